@@ -82,7 +82,7 @@ result<master_node> spawn_master_node(caf::actor_system& system,
   if (!opened)
     return std::move(opened.error());
   std::shared_ptr<replicated_log> log{std::move(*opened)};
-  if (auto bad = check_replica(options.replica.number, *log))
+  if (auto bad = check_replica(options.replica, *log))
     return bad;
   if (options.restored)
     if (auto bad = begin_branch_if_alone(*log))

@@ -80,4 +80,15 @@ std::string unnamed_members(const configuration& members, member_uid self,
   return names;
 }
 
+status check_one_of_several(const replica_options& options) {
+  if (!options.bootstrap || !options.peers.empty())
+    return {};
+  return fail(errc::invalid_config,
+              "master " + std::to_string(options.number)
+                + " cannot be one of several while it has --bootstrap and no "
+                  "other master in --peers: if it lost its disk, it would "
+                  "found a second cluster. Start it again without --bootstrap, "
+                  "or with all masters in --peers");
+}
+
 } // namespace agora

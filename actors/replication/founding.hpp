@@ -44,9 +44,16 @@ private:
 
 /// The other members of a log that `options` do not name as peers, for people.
 /// One that lost its disk and is told to found would ask the peers, and not
-/// these, whether there is a cluster: if none of the peers is left, or there
-/// are none, it would found a second one.
+/// these, whether there is a cluster: if the disks of all peers are empty as
+/// well, it would found a second one.
 std::string unnamed_members(const configuration& members, member_uid self,
                             const replica_options& options);
+
+/// Whether a member that is run with `options` may be one of several. Once its
+/// disk is lost, nothing tells the next start from the very first: so this is
+/// asked while it has the disk, at its start and before it takes anybody in.
+/// @returns errc::invalid_config: it is told to found, and has no peer to ask
+///          whether there is a cluster.
+status check_one_of_several(const replica_options& options);
 
 } // namespace agora

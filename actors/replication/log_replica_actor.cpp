@@ -291,8 +291,11 @@ caf::result<session::Done> change_members(log_replica_ptr self,
                 "another change of the masters is under way: one at a time");
   if (auto bad = check_change(what, machine.log().members()))
     return bad;
-  if (what.has_add())
+  if (what.has_add()) {
+    if (auto bad = check_one_of_several(state.options))
+      return fail(errc::conflict, text_of(bad));
     state.peers.forget_refusal(what.add().number());
+  }
   auto answer = self->make_response_promise<session::Done>();
   state.change.emplace(std::move(what), answer,
                        self->clock().now() + state.options.change_timeout,
@@ -329,16 +332,20 @@ caf::result<session::BackupPart> read_backup(log_replica_ptr self,
 
 } // namespace
 
-status check_replica(uint32_t number, const replicated_log& log) {
-  auto& machine = log.machine();
-  auto* self = machine.log().members().find(machine.self());
-  if (self == nullptr || self->number == number)
+status check_replica(const replica_options& options,
+                     const replicated_log& log) {
+  auto& members = log.machine().log().members();
+  auto* self = members.find(log.machine().self());
+  if (self != nullptr && self->number != options.number)
+    return fail(errc::invalid_config,
+                "this data directory is that of master "
+                  + std::to_string(self->number) + ", not of master "
+                  + std::to_string(options.number)
+                  + ": give it the --id that it had, or another directory");
+  auto is_alone = self != nullptr && members.members().size() == 1;
+  if (log.cluster_id().empty() || is_alone)
     return {};
-  return fail(errc::invalid_config,
-              "this data directory is that of master "
-                + std::to_string(self->number) + ", not of master "
-                + std::to_string(number)
-                + ": give it the --id that it had, or another directory");
+  return check_one_of_several(options);
 }
 
 log_replica_actor::behavior_type

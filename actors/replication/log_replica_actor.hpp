@@ -37,8 +37,8 @@ struct log_replica_state {
   /// Shared with the owner while that loads a state.
   std::shared_ptr<replicated_log> log;
   log_owner_actor owner;
-  /// Whether a wake-up is on its way: whoever writes the store may call for each
-  /// group commit, and one message is enough.
+  /// Whether a wake-up is on its way: whoever writes the store may call for
+  /// each group commit, and one message is enough.
   std::shared_ptr<std::atomic<bool>> awake;
   /// Writes the disk of a leader while that is quick.
   log_writer_actor writer;
@@ -113,8 +113,10 @@ log_replica_actor::behavior_type
 log_replica(log_replica_ptr self, replica_options options,
             std::shared_ptr<replicated_log> log, log_owner_actor owner);
 
-/// Whether a member can have this number, with the directory that it has.
-/// @returns errc::invalid_config: it is another member's directory.
-status check_replica(uint32_t number, const replicated_log& log);
+/// Whether a member can be run with `options`, on the directory that it has.
+/// @returns errc::invalid_config: it is another member's directory, or there
+/// are
+///          other members and check_one_of_several() fails.
+status check_replica(const replica_options& options, const replicated_log& log);
 
 } // namespace agora

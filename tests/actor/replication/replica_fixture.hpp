@@ -116,7 +116,6 @@ protected:
         = replicated_log::open({std::shared_ptr<void>{}, which.disk.get()},
                                "test", settings, sim.random().next());
       ASSERT_TRUE(log) << describe(log.error());
-      ASSERT_FALSE(check_replica(which.number, **log));
       which.owner->applied = (*log)->applied_index();
       ASSERT_TRUE((*log)->visit_all([&](auto key, auto value) {
         which.owner->state.emplace(key, value);
@@ -137,6 +136,7 @@ protected:
       options.link = net.make_link(which.machine, which.process);
       if (adjust)
         adjust(options);
+      ASSERT_FALSE(check_replica(options, **log));
       options.on_failure = [record = which.owner](const status& why) {
         record->failures.push_back(describe(why));
       };

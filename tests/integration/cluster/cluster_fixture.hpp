@@ -50,8 +50,10 @@ protected:
     auto log = file("master.log");
     std::filesystem::remove(log);
     std::vector<std::string> arguments{
-      program("agorad"), "master",     "--listen", "127.0.0.1:0", "--work-dir",
-      file("master"),    "--log-file", log,        "--bootstrap"};
+      program("agorad"), "master",       "--listen",   "127.0.0.1:0",
+      "--work-dir",      file("master"), "--log-file", log};
+    if (bootstraps_)
+      arguments.emplace_back("--bootstrap");
     arguments.insert(arguments.end(), master_flags_.begin(),
                      master_flags_.end());
     master_ = std::make_unique<child_process>(arguments);
@@ -60,6 +62,17 @@ protected:
     }))
       << contents(log);
     address_ = listens_at(log);
+  }
+
+  /// Starts the master again, without --bootstrap from now on: as one that
+  /// shall take in others.
+  void take_bootstrap_away() {
+    // It is up before its cluster is founded. Only who leads a cluster says how
+    // it stands.
+    ASSERT_EQ(agora({"status"}).code, 0);
+    kill_master();
+    bootstraps_ = false;
+    start_master();
   }
 
   /// Starts the agent of this name, again on the same data if it ran before.
@@ -240,6 +253,7 @@ private:
   pid_t task_ = 0;
   pid_t shim_ = 0;
   std::string address_;
+  bool bootstraps_ = true;
   std::vector<std::string> master_flags_;
   std::unique_ptr<child_process> master_;
   std::map<std::string, std::unique_ptr<child_process>> agents_;

@@ -3,7 +3,7 @@
 
 // A backup of a cluster at work, and the cluster that comes of it. Real
 // processes.
-#include "tests/integration/cluster/cluster_fixture.hpp"
+#include "tests/integration/cluster/two_masters_fixture.hpp"
 
 #include <gmock/gmock.h>
 
@@ -13,7 +13,7 @@ namespace {
 using testing::HasSubstr;
 using testing::Not;
 
-class ClusterRestoreTest : public cluster_fixture {
+class ClusterRestoreTest : public two_masters_fixture {
 protected:
   command_result restore(std::vector<std::string> arguments) {
     arguments.insert(arguments.begin(), {program("agorad"), "restore"});
@@ -23,14 +23,6 @@ protected:
     result.out = child.out();
     result.err = child.err();
     return result;
-  }
-
-  /// Of the master with this work directory.
-  std::string address_in(const std::string& work) const {
-    auto port = contents(file(work + "/port"));
-    while (!port.empty() && port.back() == '\n')
-      port.pop_back();
-    return "127.0.0.1:" + port;
   }
 
   /// Of the master that runs: "1.7".
@@ -67,28 +59,6 @@ protected:
     ASSERT_EQ(done.code, 0) << done.err;
   }
 
-  /// Starts master 2, on the directory that it had if it ran before.
-  void start_second() {
-    auto log = file("second.log");
-    std::filesystem::remove(log);
-    second_ = std::make_unique<child_process>(std::vector<std::string>{
-      program("agorad"), "master", "--id", "2", "--work-dir", file("second"),
-      "--listen", "127.0.0.1:0", "--log-file", log});
-    ASSERT_TRUE(eventually([&] {
-      return contents(log).find("master up listen=") != std::string::npos;
-    }))
-      << contents(log);
-  }
-
-  void kill_second() {
-    second_->signal(SIGKILL);
-    ASSERT_NE(second_->wait(), -1);
-  }
-
-  command_result add_second() {
-    return agora({"masters", "add", "2=" + address_in("second")});
-  }
-
   /// Its directory is of the cluster as it went on without the restored master.
   void expect_second_is_taken_only_anew() {
     auto refused = add_second();
@@ -103,17 +73,6 @@ protected:
     EXPECT_EQ(added.code, 0) << added.err;
     expect_all_agree();
   }
-
-  void expect_all_agree() {
-    EXPECT_TRUE(eventually([&] {
-      auto all = agora({"log", "verify"});
-      return all.code == 0 && all.out.find("all agree") != std::string::npos;
-    }))
-      << agora({"log", "verify"}).out << agora({"log", "status"}).out;
-  }
-
-private:
-  std::unique_ptr<child_process> second_;
 };
 
 TEST_F(ClusterRestoreTest, TasksOfTheBackupGoOnAndLaterOnesAreOrphans) {
@@ -255,6 +214,7 @@ TEST_F(ClusterRestoreTest, TheDirectoryOfAnotherNumberIsRefused) {
 
 TEST_F(ClusterRestoreTest, OneThatIsRestoredTakesInOthers) {
   start_master();
+  take_bootstrap_away();
   start_agent("a1");
   back_up();
   restore_master();
@@ -269,6 +229,7 @@ TEST_F(ClusterRestoreTest, OneThatIsRestoredTakesInOthers) {
 /// it says of entries can be believed.
 TEST_F(ClusterRestoreTest, ADirectoryOfTheClusterBeforeIsRefused) {
   start_master();
+  take_bootstrap_away();
   back_up();
   start_second();
   ASSERT_EQ(add_second().code, 0);
@@ -283,9 +244,7 @@ TEST_F(ClusterRestoreTest, ADirectoryOfTheClusterBeforeIsRefused) {
 /// The same with a copy of the directory instead of a backup.
 TEST_F(ClusterRestoreTest, ADirectoryOfWhatFollowedACopyIsRefused) {
   start_master();
-  // It is up before its cluster is founded, and an empty copy would found
-  // another one. Only who leads a cluster says how it stands.
-  ASSERT_EQ(agora({"status"}).code, 0);
+  take_bootstrap_away();
   kill_master();
   std::filesystem::copy(file("master/data"), file("copy"),
                         std::filesystem::copy_options::recursive);

@@ -113,11 +113,11 @@ result<running_node> start(const log_member_settings& settings,
     = replicated_log::open(disk, log_name, limits, std::random_device{}());
   if (!log)
     return log.error();
-  if (auto bad = check_replica(settings.id, **log))
-    return bad;
   auto link = system.spawn(tcp_link, tcp_link_options{});
-  auto actors = spawn_member(system, std::move(*log),
-                             replica_of(settings, link, control));
+  auto replica = replica_of(settings, link, control);
+  if (auto bad = check_replica(replica, **log))
+    return bad;
+  auto actors = spawn_member(system, std::move(*log), std::move(replica));
   const auto& [host, port] = settings.listen;
   auto open = open_gate(system, actors.gateway, host, port);
   if (!open)
