@@ -114,9 +114,8 @@ log_replica(log_replica_ptr self, replica_options options,
             std::shared_ptr<replicated_log> log, log_owner_actor owner);
 
 /// Whether a member can be run with `options`, on the directory that it has.
-/// @returns errc::invalid_config: it is another member's directory, or there
-/// are
-///          other members and check_one_of_several() fails.
+/// @returns errc::invalid_config: it is another member's directory, or
+///          there are other members and check_one_of_several() fails.
 status check_replica(const replica_options& options, const replicated_log& log);
 
 } // namespace agora

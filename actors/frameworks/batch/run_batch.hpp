@@ -64,8 +64,7 @@ result<std::string> read_job_file(const std::string& path);
 /// runs, and report; the second one ends the framework at once. They leave a
 /// durable batch as it is.
 /// @returns 0 if every job finished; 1 if one failed or the framework did, or
-/// if
-///          some output could not be written;
+///          if some output could not be written;
 ///          128 + signal if interrupted.
 int run_batch(batch_options options);
 
