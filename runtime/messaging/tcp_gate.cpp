@@ -3,7 +3,6 @@
 #include "runtime/messaging/tcp_gate.hpp"
 
 #include "runtime/messaging/node_network.hpp"
-#include "runtime/messaging/tcp_socket.hpp"
 
 #include <utility>
 
@@ -15,10 +14,16 @@ result<uint16_t> open_gate(caf::actor_system& system,
   auto listener = tcp_listen(host, port);
   if (!listener)
     return std::move(listener.error());
-  if (auto bad = node_network::of(system).serve(owned_socket{listener->socket},
-                                                listener->port, gateway))
+  return open_gate(system, gateway, std::move(*listener));
+}
+
+result<uint16_t> open_gate(caf::actor_system& system,
+                           const gateway_actor& gateway,
+                           bound_socket listener) {
+  if (auto bad = node_network::of(system).serve(std::move(listener.socket),
+                                                listener.port, gateway))
     return bad;
-  return listener->port;
+  return listener.port;
 }
 
 void close_gate(caf::actor_system& system, uint16_t port) {

@@ -4,6 +4,7 @@
 
 #include "runtime/base/result.hpp"
 #include "runtime/messaging/session_frame.hpp"
+#include "runtime/messaging/tcp_socket.hpp"
 
 #include <caf/fwd.hpp>
 
@@ -18,6 +19,11 @@ namespace agora {
 result<uint16_t> open_gate(caf::actor_system& system,
                            const gateway_actor& gateway,
                            const std::string& host, uint16_t port);
+
+/// The same on a socket of tcp_listen, for a node that has to know its port
+/// before it has a gateway. Who has dialed meanwhile is accepted now.
+result<uint16_t> open_gate(caf::actor_system& system,
+                           const gateway_actor& gateway, bound_socket listener);
 
 /// Stops accepting connections on `port`. Open sessions stay.
 void close_gate(caf::actor_system& system, uint16_t port);

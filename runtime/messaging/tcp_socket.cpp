@@ -112,6 +112,36 @@ uint16_t port_of(int fd) {
   return ntohs(reinterpret_cast<sockaddr_in&>(bound).sin_port);
 }
 
+enum class port_use { reserve, listen };
+
+result<bound_socket> bind_port(const std::string& host, uint16_t port,
+                               port_use use) {
+  auto addresses = resolve(host, port, AI_PASSIVE);
+  if (!addresses)
+    return std::move(addresses.error());
+  auto code = EADDRNOTAVAIL;
+  for (auto* one = addresses->get(); one != nullptr; one = one->ai_next) {
+    owned_socket fd{
+      ::socket(one->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
+    if (fd.get() < 0) {
+      code = errno;
+      continue;
+    }
+    // Shares the port with sockets that do not listen: a reservation, and the
+    // connections that an earlier process has left.
+    int on = 1;
+    ::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    set_options(fd.get());
+    if (::bind(fd.get(), one->ai_addr, one->ai_addrlen) == 0
+        && (use == port_use::reserve || ::listen(fd.get(), tcp_backlog) == 0)) {
+      auto bound = port_of(fd.get());
+      return bound_socket{std::move(fd), bound};
+    }
+    code = errno;
+  }
+  return listen_failed(host, port, code);
+}
+
 } // namespace
 
 owned_socket::~owned_socket() {
@@ -152,29 +182,12 @@ result<owned_socket> tcp_connect(const node_address& to, milliseconds timeout) {
                 + text_of_errno(code));
 }
 
-result<tcp_listener> tcp_listen(const std::string& host, uint16_t port) {
-  auto addresses = resolve(host, port, AI_PASSIVE);
-  if (!addresses)
-    return std::move(addresses.error());
-  auto code = EADDRNOTAVAIL;
-  for (auto* one = addresses->get(); one != nullptr; one = one->ai_next) {
-    owned_socket fd{
-      ::socket(one->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
-    if (fd.get() < 0) {
-      code = errno;
-      continue;
-    }
-    int on = 1;
-    ::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-    set_options(fd.get());
-    if (::bind(fd.get(), one->ai_addr, one->ai_addrlen) == 0
-        && ::listen(fd.get(), tcp_backlog) == 0) {
-      auto bound = port_of(fd.get());
-      return tcp_listener{fd.take(), bound};
-    }
-    code = errno;
-  }
-  return listen_failed(host, port, code);
+result<bound_socket> tcp_listen(const std::string& host, uint16_t port) {
+  return bind_port(host, port, port_use::listen);
+}
+
+result<bound_socket> tcp_reserve(const std::string& host, uint16_t port) {
+  return bind_port(host, port, port_use::reserve);
 }
 
 } // namespace agora

@@ -68,9 +68,9 @@ result<owned_socket> tcp_connect(const node_address& to,
 /// Ends a connection whoever holds its descriptors: those who read see its end.
 void shut_down(const owned_socket& socket);
 
-/// A listening socket and the port it got. The caller closes it.
-struct tcp_listener {
-  int socket = -1;
+/// A socket and the port it got.
+struct bound_socket {
+  owned_socket socket;
   uint16_t port = 0;
 };
 
@@ -79,6 +79,12 @@ struct tcp_listener {
 ///             machine's.
 /// @returns errc::unreachable, errc::permission_denied or errc::conflict (port
 ///          in use), with the address in the text.
-result<tcp_listener> tcp_listen(const std::string& host, uint16_t port);
+result<bound_socket> tcp_listen(const std::string& host, uint16_t port);
+
+/// Keeps a port for a process that is yet to start, or to start again. While
+/// the socket lives, the system chooses the port for nobody else, but
+/// tcp_listen gets it by its number; until then, who dials it is refused.
+/// Arguments and errors are those of tcp_listen.
+result<bound_socket> tcp_reserve(const std::string& host, uint16_t port);
 
 } // namespace agora

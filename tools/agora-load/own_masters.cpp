@@ -2,14 +2,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora-load/own_masters.hpp"
 
-#include "runtime/process/unique_fd.hpp"
-
-#include <arpa/inet.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
-
-#include <cerrno>
-#include <cstring>
 #include <fstream>
 #include <unistd.h>
 #include <utility>
@@ -20,31 +12,18 @@ namespace {
 
 constexpr const char* host = "127.0.0.1";
 
-status no_port() {
-  return fail(errc::io_failed, std::string{"no port to be had on "} + host
-                                 + ": " + std::strerror(errno));
-}
-
 } // namespace
 
-result<std::vector<node_address>> free_addresses(uint32_t count) {
-  // Open until all are chosen, so that they differ.
-  std::vector<unique_fd> sockets;
-  std::vector<node_address> addresses;
+result<reserved_addresses> reserve_addresses(uint32_t count) {
+  reserved_addresses all;
   for (uint32_t i = 0; i < count; ++i) {
-    auto& socket = sockets.emplace_back();
-    socket.reset(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-    sockaddr_in at{};
-    at.sin_family = AF_INET;
-    ::inet_pton(AF_INET, host, &at.sin_addr);
-    socklen_t size = sizeof(at);
-    auto* plain = reinterpret_cast<sockaddr*>(&at);
-    if (socket.get() < 0 || ::bind(socket.get(), plain, size) != 0
-        || ::getsockname(socket.get(), plain, &size) != 0)
-      return no_port();
-    addresses.push_back({host, ntohs(at.sin_port)});
+    auto one = tcp_reserve(host, 0);
+    if (!one)
+      return std::move(one.error());
+    all.addresses.push_back({host, one->port});
+    all.reservations.push_back(std::move(one->socket));
   }
-  return addresses;
+  return all;
 }
 
 std::string beside_this_program(const std::string& name) {
@@ -55,18 +34,18 @@ std::string beside_this_program(const std::string& name) {
 
 result<own_masters> own_masters::choose(std::filesystem::path directory,
                                         uint32_t count, uint64_t sessions) {
-  auto addresses = free_addresses(count);
+  auto addresses = reserve_addresses(count);
   if (!addresses)
     return std::move(addresses.error());
   return own_masters{std::move(directory), sessions, std::move(*addresses)};
 }
 
 own_masters::own_masters(std::filesystem::path directory, uint64_t sessions,
-                         std::vector<node_address> addresses)
+                         reserved_addresses reserved)
   : directory_(std::move(directory)),
     sessions_(sessions),
-    addresses_(std::move(addresses)),
-    programs_(addresses_.size()) {
+    reserved_(std::move(reserved)),
+    programs_(addresses().size()) {
   // nop
 }
 
@@ -82,16 +61,16 @@ status own_masters::start(size_t which) {
   std::error_code ignored;
   std::filesystem::remove(log_of(which), ignored);
   std::string peers;
-  for (uint32_t i = 0; i < addresses_.size(); ++i)
+  for (uint32_t i = 0; i < addresses().size(); ++i)
     peers += (i == 0 ? "" : ",")
-             + to_string(numbered_address{i + 1, addresses_[i]});
+             + to_string(numbered_address{i + 1, addresses()[i]});
   std::vector<std::string> arguments{"master",
                                      "--id",
                                      std::to_string(which + 1),
                                      "--peers",
                                      peers,
                                      "--listen",
-                                     to_string(addresses_[which]),
+                                     to_string(addresses()[which]),
                                      "--work-dir",
                                      (directory_ / name_of(which)).string(),
                                      "--end-with-parent",

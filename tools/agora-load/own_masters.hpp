@@ -4,6 +4,7 @@
 
 #include "runtime/base/result.hpp"
 #include "runtime/messaging/address.hpp"
+#include "runtime/messaging/tcp_socket.hpp"
 #include "tools/agora-load/child_program.hpp"
 
 #include <cstddef>
@@ -15,21 +16,31 @@
 
 namespace agora::load {
 
+/// Addresses on loopback for the processes of a run, which stay theirs while
+/// they are down.
+struct reserved_addresses {
+  std::vector<node_address> addresses;
+  std::vector<owned_socket> reservations;
+};
+
+/// Fails: as tcp_reserve.
+result<reserved_addresses> reserve_addresses(uint32_t count);
+
 /// The masters of a run's own cluster, each a process that may be killed and
 /// started again on its port and data.
 class own_masters {
 public:
-  /// Chooses their ports. Fails: errc::io_failed.
+  /// Chooses their ports. Fails: as tcp_reserve.
   static result<own_masters> choose(std::filesystem::path directory,
                                     uint32_t count, uint64_t sessions);
 
   /// Where they listen, in their order.
   const std::vector<node_address>& addresses() const noexcept {
-    return addresses_;
+    return reserved_.addresses;
   }
 
   size_t size() const noexcept {
-    return addresses_.size();
+    return reserved_.addresses.size();
   }
 
   /// Starts one that does not run. Fails: as spawn_child.
@@ -49,20 +60,16 @@ public:
 
 private:
   own_masters(std::filesystem::path directory, uint64_t sessions,
-              std::vector<node_address> addresses);
+              reserved_addresses reserved);
 
   std::string name_of(size_t which) const;
   std::string log_of(size_t which) const;
 
   std::filesystem::path directory_;
   uint64_t sessions_;
-  std::vector<node_address> addresses_;
+  reserved_addresses reserved_;
   std::vector<std::optional<child_program>> programs_;
 };
-
-/// Addresses on loopback at which nobody listens at the moment, each another
-/// one. Fails: errc::io_failed.
-result<std::vector<node_address>> free_addresses(uint32_t count);
 
 /// The program of that name in this program's directory.
 std::string beside_this_program(const std::string& name);

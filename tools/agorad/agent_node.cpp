@@ -109,10 +109,10 @@ private:
 };
 
 result<running_node> start(const agent_node_settings& settings,
-                           const std::filesystem::path& work_dir, uint16_t port,
-                           std::unique_ptr<store>& disk,
+                           const std::filesystem::path& work_dir,
+                           bound_socket listener, std::unique_ptr<store>& disk,
                            caf::actor_system& system, node_control& control) {
-  auto options = make_options(settings, work_dir, port);
+  auto options = make_options(settings, work_dir, listener.port);
   if (!options)
     return options.error();
   rocksdb_settings disk_settings;
@@ -139,7 +139,7 @@ result<running_node> start(const agent_node_settings& settings,
   end_with_actor(control, *agent);
   auto entrance = system.spawn(gateway, make_gateway_options(*agent, software));
   const auto& host = settings.common.listens_at().host;
-  auto open = open_gate(system, entrance, host, port);
+  auto open = open_gate(system, entrance, std::move(listener));
   if (!open)
     return open.error();
   spdlog::info("agent up listen={} work_dir={}",
@@ -197,9 +197,10 @@ int run_agent_node(agent_node_settings settings) {
   std::unique_ptr<store> disk;
   return run_cluster_node(
     settings.common, "agent",
-    [&](const std::filesystem::path& work_dir, uint16_t port,
+    [&](const std::filesystem::path& work_dir, bound_socket listener,
         caf::actor_system& system, node_control& control) {
-      return start(settings, work_dir, port, disk, system, control);
+      return start(settings, work_dir, std::move(listener), disk, system,
+                   control);
     });
 }
 

@@ -56,10 +56,10 @@ int run_cluster_node(const cluster_node_settings& settings,
         settings.work_dir.empty() ? default_work_dir(kind) : settings.work_dir);
       if (!work_dir)
         return work_dir.error();
-      auto port = choose_port(*work_dir, host, asked_port);
-      if (!port)
-        return port.error();
-      return start(*work_dir, *port, system, control);
+      auto listener = take_port(*work_dir, host, asked_port, tcp_listen);
+      if (!listener)
+        return listener.error();
+      return start(*work_dir, std::move(*listener), system, control);
     });
 }
 

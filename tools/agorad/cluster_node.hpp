@@ -3,6 +3,7 @@
 #pragma once
 
 #include "runtime/messaging/address.hpp"
+#include "runtime/messaging/tcp_socket.hpp"
 #include "runtime/node/node_program.hpp"
 #include "runtime/node/setting_values.hpp"
 
@@ -55,10 +56,10 @@ void add_cluster_node_options(command& cmd, cluster_node_settings& settings,
                               const std::string& contents,
                               const std::string& peers);
 
-/// Starts the actors of a node whose work directory is there, listening on the
-/// port that was chosen for it.
+/// Starts the actors of a node whose work directory is there, and opens its
+/// gate on `listener`: a port that was let go meanwhile might be another's.
 using start_cluster_node = std::function<result<running_node>(
-  const std::filesystem::path& work_dir, uint16_t port,
+  const std::filesystem::path& work_dir, bound_socket listener,
   caf::actor_system& system, node_control& control)>;
 
 /// Runs a node until it is told to end: its address is judged and its work

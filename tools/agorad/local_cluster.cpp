@@ -110,10 +110,10 @@ namespace {
 
 /// The first master is where the user says, and the others are behind it, or
 /// wherever there is room.
-result<std::vector<node_address>>
-master_addresses(const local_settings& settings,
-                 const std::filesystem::path& work_dir) {
-  std::vector<node_address> masters;
+result<std::vector<bound_socket>>
+reserve_master_ports(const local_settings& settings,
+                     const std::filesystem::path& work_dir) {
+  std::vector<bound_socket> ports;
   auto& listen = settings.listen;
   for (uint32_t i = 0; i < settings.masters; ++i) {
     auto note
@@ -126,12 +126,13 @@ master_addresses(const local_settings& settings,
       return fail(errc::invalid_config,
                   "--listen: there are not enough ports behind "
                     + std::to_string(listen.port));
-    auto port = choose_port(note, listen.host, static_cast<uint16_t>(asked));
+    auto port
+      = take_port(note, listen.host, static_cast<uint16_t>(asked), tcp_reserve);
     if (!port)
       return std::move(port.error());
-    masters.push_back({listen.host, *port});
+    ports.push_back(std::move(*port));
   }
-  return masters;
+  return ports;
 }
 
 /// Where the number of masters is noted.
@@ -178,25 +179,29 @@ int run_local_cluster(const local_settings& settings) {
     return refuse(lock.error());
   if (auto err = check_masters(settings, *work_dir))
     return refuse(err);
-  auto masters = master_addresses(settings, *work_dir);
-  if (!masters)
-    return refuse(masters.error());
+  // Kept to the end: an agent must not get the port of a master that is down.
+  auto ports = reserve_master_ports(settings, *work_dir);
+  if (!ports)
+    return refuse(ports.error());
+  std::vector<node_address> masters;
+  for (auto& reserved : *ports)
+    masters.push_back({settings.listen.host, reserved.port});
   std::ofstream{masters_note(*work_dir)} << settings.masters << '\n';
   if (settings.end_with_parent != 0
       && !end_with_parent(settings.end_with_parent))
     return refuse(fail(errc::shutting_down, "the parent has ended already"));
   adopt_orphans();
   std::string where;
-  for (auto& master : *masters)
+  for (auto& master : masters)
     where += (where.empty() ? "" : ",") + to_string(master);
   std::fprintf(stderr,
                "agorad local: %s on %s and %u agents, data in %s; Ctrl-C ends "
                "them\n",
-               masters->size() == 1
+               masters.size() == 1
                  ? "a master"
-                 : (std::to_string(masters->size()) + " masters").c_str(),
+                 : (std::to_string(masters.size()) + " masters").c_str(),
                where.c_str(), settings.agents, work_dir->c_str());
-  return supervisor{local_parts(settings, *work_dir, *masters)}.run();
+  return supervisor{local_parts(settings, *work_dir, masters)}.run();
 }
 
 } // namespace agora

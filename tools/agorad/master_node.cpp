@@ -103,8 +103,8 @@ state_settings_of(const master_node_settings& settings) {
 }
 
 result<running_node> start(const master_node_settings& settings,
-                           const std::filesystem::path& work_dir, uint16_t port,
-                           std::shared_ptr<store>& disk,
+                           const std::filesystem::path& work_dir,
+                           bound_socket listener, std::shared_ptr<store>& disk,
                            caf::actor_system& system, node_control& control) {
   if (settings.max_sessions == 0)
     return fail(errc::invalid_config, "max-sessions: at least 1");
@@ -114,7 +114,7 @@ result<running_node> start(const master_node_settings& settings,
   if (settings.master.agent_timeout < std::chrono::seconds{1})
     return fail(errc::invalid_config, "agent-timeout: at least 1s");
   const auto& host = settings.common.listens_at().host;
-  auto own = own_address(settings, port);
+  auto own = own_address(settings, listener.port);
   auto replica = replica_of(settings, own);
   if (!replica)
     return replica.error();
@@ -154,7 +154,7 @@ result<running_node> start(const master_node_settings& settings,
   if (!node)
     return node.error();
   end_with_actor(control, node->master);
-  auto open = open_gate(system, node->gateway, host, port);
+  auto open = open_gate(system, node->gateway, std::move(listener));
   if (!open)
     return open.error();
   spdlog::info("master up listen={} id={} data={} max_sessions={} "
@@ -242,9 +242,10 @@ int run_master_node(master_node_settings settings) {
   std::shared_ptr<store> disk;
   return run_cluster_node(
     settings.common, "master",
-    [&](const std::filesystem::path& work_dir, uint16_t port,
+    [&](const std::filesystem::path& work_dir, bound_socket listener,
         caf::actor_system& system, node_control& control) {
-      return start(settings, work_dir, port, disk, system, control);
+      return start(settings, work_dir, std::move(listener), disk, system,
+                   control);
     });
 }
 

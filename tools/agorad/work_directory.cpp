@@ -2,8 +2,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/work_directory.hpp"
 
-#include "runtime/messaging/tcp_socket.hpp"
-
 #include <sys/file.h>
 
 #include <cerrno>
@@ -16,19 +14,6 @@
 #include <utility>
 
 namespace agora {
-
-namespace {
-
-// Whether `port` can be bound now; for 0 the one that the system chose.
-result<uint16_t> probe(const std::string& host, uint16_t port) {
-  auto listener = tcp_listen(host, port);
-  if (!listener)
-    return listener.error();
-  ::close(listener->socket);
-  return listener->port;
-}
-
-} // namespace
 
 std::filesystem::path default_work_dir(const std::string& name) {
   if (geteuid() == 0)
@@ -85,18 +70,19 @@ directory_lock::take(const std::filesystem::path& directory) {
   return lock;
 }
 
-result<uint16_t> choose_port(const std::filesystem::path& directory,
-                             const std::string& host, uint16_t asked) {
+result<bound_socket> take_port(const std::filesystem::path& directory,
+                               const std::string& host, uint16_t asked,
+                               port_binder& bind) {
   if (asked != 0)
-    return probe(host, asked);
+    return bind(host, asked);
   auto note = directory / "port";
   uint16_t last = 0;
   if (std::ifstream{note} >> last && last != 0)
-    if (auto again = probe(host, last))
+    if (auto again = bind(host, last))
       return again;
-  auto fresh = probe(host, 0);
+  auto fresh = bind(host, 0);
   if (fresh)
-    std::ofstream{note} << *fresh << '\n';
+    std::ofstream{note} << fresh->port << '\n';
   return fresh;
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "runtime/base/result.hpp"
+#include "runtime/messaging/tcp_socket.hpp"
 
 #include <cstdint>
 #include <filesystem>
@@ -36,10 +37,15 @@ private:
   int descriptor_ = -1;
 };
 
-/// The port to listen on: `asked`, or for 0 the one of the last time, so that
-/// who knows the node finds it again, or else one that is free. What is chosen
-/// is noted in `directory`. Fails: as tcp_listen, if the port is taken.
-result<uint16_t> choose_port(const std::filesystem::path& directory,
-                             const std::string& host, uint16_t asked);
+/// tcp_listen or tcp_reserve.
+using port_binder
+  = result<bound_socket>(const std::string& host, uint16_t port);
+
+/// Takes a node's port: `asked`, or for 0 the one of the last time, so that who
+/// knows the node finds it again, or else one that is free. What is chosen is
+/// noted in `directory`. Fails: as `bind`, if another has the port.
+result<bound_socket> take_port(const std::filesystem::path& directory,
+                               const std::string& host, uint16_t asked,
+                               port_binder& bind);
 
 } // namespace agora

@@ -176,7 +176,7 @@ uint16_t start_member(Serve serve) {
   auto listener = tcp_listen("127.0.0.1", 0);
   if (!listener)
     give_up(text_of(listener.error()));
-  auto entrance = blocking(owned_socket{listener->socket});
+  auto entrance = blocking(std::move(listener->socket));
   auto child = ::fork();
   if (child < 0)
     give_up("cannot fork");

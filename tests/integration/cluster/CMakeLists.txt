@@ -16,7 +16,7 @@ agora_test(cluster_integration_test INTEGRATION
           failure_test.cpp framework_failover_test.cpp gone_agent_test.cpp
           log_admin_test.cpp lone_founder_test.cpp masters_test.cpp
           orphan_test.cpp restore_test.cpp
-  DEPENDS agora::runtime_base)
+  DEPENDS agora::runtime_messaging)
 target_compile_definitions(cluster_integration_test PRIVATE
   AGORA_GATED_EXECUTOR="$<TARGET_FILE:gated-executor>"
   AGORA_LASTING_FRAMEWORK="$<TARGET_FILE:lasting-framework>")

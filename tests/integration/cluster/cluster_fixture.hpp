@@ -4,6 +4,7 @@
 
 #include "tests/support/child_process.hpp"
 #include "tests/support/gate.hpp"
+#include "tests/support/reserved_address.hpp"
 #include "tests/support/scratch_directory.hpp"
 
 #include <gtest/gtest.h>
@@ -50,7 +51,7 @@ protected:
     auto log = file("master.log");
     std::filesystem::remove(log);
     std::vector<std::string> arguments{
-      program("agorad"), "master",       "--listen",   "127.0.0.1:0",
+      program("agorad"), "master",       "--listen",   address_,
       "--work-dir",      file("master"), "--log-file", log};
     if (bootstraps_)
       arguments.emplace_back("--bootstrap");
@@ -58,10 +59,9 @@ protected:
                      master_flags_.end());
     master_ = std::make_unique<child_process>(arguments);
     ASSERT_TRUE(eventually([&] {
-      return !listens_at(log).empty();
+      return contents(log).find("master up listen=") != std::string::npos;
     }))
       << contents(log);
-    address_ = listens_at(log);
   }
 
   /// Starts the master again, without --bootstrap from now on: as one that
@@ -93,6 +93,10 @@ protected:
       program("agorad"), "agent", "--master", address_, "--listen",
       "127.0.0.1:0", "--work-dir", file(name), "--log-file", log, "--resources",
       "cpus:4;mem:1024;disk:1024"});
+  }
+
+  const std::string& master_address() const {
+    return address_;
   }
 
   child_process& master() {
@@ -221,18 +225,6 @@ protected:
   }
 
 private:
-  /// HOST:PORT from the line that says that the node is up.
-  static std::string listens_at(const std::string& log) {
-    auto text = contents(log);
-    const std::string mark = "master up listen=";
-    auto at = text.find(mark);
-    if (at == std::string::npos)
-      return {};
-    at += mark.size();
-    auto end = text.find_first_of(" \n", at);
-    return end == std::string::npos ? "" : text.substr(at, end - at);
-  }
-
   /// A line of /proc/PID/status, without its name; empty if there is none.
   static std::string field_of(pid_t pid, const std::string& name) {
     std::istringstream all{
@@ -252,7 +244,8 @@ private:
   scratch_directory scratch_;
   pid_t task_ = 0;
   pid_t shim_ = 0;
-  std::string address_;
+  reserved_address reserved_;
+  std::string address_ = reserved_.text();
   bool bootstraps_ = true;
   std::vector<std::string> master_flags_;
   std::unique_ptr<child_process> master_;

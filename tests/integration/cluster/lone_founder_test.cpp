@@ -21,7 +21,7 @@ TEST_F(LoneFounderTest, TakesOthersInOnlyOnceItIsNotToldToFound) {
   auto refused = add_second();
   ASSERT_EQ(refused.code, 1);
   EXPECT_THAT(refused.err, HasSubstr("without --bootstrap"));
-  EXPECT_THAT(agora({"masters"}).out, Not(HasSubstr(address_in("second"))));
+  EXPECT_THAT(agora({"masters"}).out, Not(HasSubstr(second_address())));
   take_bootstrap_away();
   auto added = add_second();
   EXPECT_EQ(added.code, 0) << added.err;
@@ -41,7 +41,7 @@ TEST_F(LoneFounderTest, DoesNotStartAsOneOfSeveral) {
   EXPECT_THAT(as_at_first.err(), HasSubstr("without --bootstrap"));
   // Who asks the others first may keep the flag.
   start_master({"--bootstrap", "--peers",
-                "1=" + address_in("master") + ",2=" + address_in("second")});
+                "1=" + master_address() + ",2=" + second_address()});
   expect_all_agree();
 }
 

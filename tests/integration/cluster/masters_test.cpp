@@ -4,10 +4,9 @@
 // Three masters, real processes, and what may happen to them.
 #include "tests/integration/tools/local_cluster_fixture.hpp"
 #include "tests/support/gate.hpp"
+#include "tests/support/reserved_address.hpp"
 
 #include <gmock/gmock.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
 
 #include <filesystem>
 #include <fstream>
@@ -84,20 +83,6 @@ protected:
     return all.str();
   }
 
-  /// HOST:PORT where nobody listens, and which the system has just had free.
-  static std::string free_address() {
-    sockaddr_in to{};
-    to.sin_family = AF_INET;
-    to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    socklen_t size = sizeof to;
-    auto* address = reinterpret_cast<sockaddr*>(&to);
-    auto socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    AGORA_CHECK(::bind(socket, address, size) == 0);
-    AGORA_CHECK(::getsockname(socket, address, &size) == 0);
-    ::close(socket);
-    return "127.0.0.1:" + std::to_string(ntohs(to.sin_port));
-  }
-
   /// As many lines in it as there are masters that lag by nothing.
   bool all_have_caught_up() const {
     auto list = agora({"masters"}).out;
@@ -108,6 +93,9 @@ protected:
     return connected == 3 && list.find("not reached") == std::string::npos
            && list.find("learner") == std::string::npos;
   }
+
+  /// Of none of the cluster's masters.
+  reserved_address spare_address_;
 };
 
 TEST_F(MastersTest, AnotherOneLeadsWhenTheLeaderIsKilledAndATaskRunsOn) {
@@ -187,9 +175,9 @@ TEST_F(MastersTest, WithoutAMajorityNothingIsDecidedAndItIsSaid) {
   EXPECT_EQ(list.code, 3) << list.err;
   EXPECT_THAT(list.out, HasSubstr("may be old"));
   EXPECT_EQ(saved.code, 0) << saved.err;
-  auto restored
-    = run_program({"agorad", "restore", scratch_.file("saved"), "--data",
-                   scratch_.file("restored"), "--advertise", free_address()});
+  auto restored = run_program({"agorad", "restore", scratch_.file("saved"),
+                               "--data", scratch_.file("restored"),
+                               "--advertise", spare_address_.text()});
   EXPECT_EQ(restored.code, 0) << restored.err;
   EXPECT_TRUE(eventually([this] {
     return agora({"status"}).code == 0;
@@ -293,7 +281,7 @@ TEST_F(MastersTest, OneThatCannotBeReachedIsNotTakenIn) {
 }
 
 TEST_F(MastersTest, AMasterListensWhereItsPeersAreTold) {
-  auto own = free_address();
+  auto own = spare_address_.text();
   child_process master{{program("agorad"), "master", "--id", "2", "--peers",
                         "1=127.0.0.1:1,2=" + own, "--data",
                         scratch_.file("data"), "--work-dir",

@@ -48,7 +48,7 @@ protected:
     std::filesystem::remove_all(file("master/data"));
     std::vector<std::string> arguments{file("backup"), "--data",
                                        file("master/data"), "--advertise",
-                                       address_in("master")};
+                                       master_address()};
     arguments.insert(arguments.end(), more.begin(), more.end());
     auto done = restore(arguments);
     ASSERT_EQ(done.code, 0) << done.err;

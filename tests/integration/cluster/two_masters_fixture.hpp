@@ -9,12 +9,8 @@ namespace agora {
 /// A master that began alone, and a second one for it to take in.
 class two_masters_fixture : public cluster_fixture {
 protected:
-  /// Of the master with this work directory.
-  std::string address_in(const std::string& work) const {
-    auto port = contents(file(work + "/port"));
-    while (!port.empty() && port.back() == '\n')
-      port.pop_back();
-    return "127.0.0.1:" + port;
+  std::string second_address() const {
+    return second_address_.text();
   }
 
   /// Starts master 2, on the directory that it had if it ran before.
@@ -23,7 +19,7 @@ protected:
     std::filesystem::remove(log);
     second_ = std::make_unique<child_process>(std::vector<std::string>{
       program("agorad"), "master", "--id", "2", "--work-dir", file("second"),
-      "--listen", "127.0.0.1:0", "--log-file", log});
+      "--listen", second_address(), "--log-file", log});
     ASSERT_TRUE(eventually([&] {
       return contents(log).find("master up listen=") != std::string::npos;
     }))
@@ -36,7 +32,7 @@ protected:
   }
 
   command_result add_second() {
-    return agora({"masters", "add", "2=" + address_in("second")});
+    return agora({"masters", "add", "2=" + second_address()});
   }
 
   void expect_all_agree() {
@@ -48,6 +44,7 @@ protected:
   }
 
 private:
+  reserved_address second_address_;
   std::unique_ptr<child_process> second_;
 };
 

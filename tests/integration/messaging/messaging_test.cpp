@@ -8,6 +8,7 @@
 
 #include <gmock/gmock.h>
 
+#include <map>
 #include <set>
 
 namespace agora::test {
@@ -366,7 +367,6 @@ TEST_F(link_test, more_dials_than_the_limit_are_refused) {
 TEST(tcp_socket, a_port_in_use_is_a_conflict_that_names_it) {
   auto first = tcp_listen("127.0.0.1", 0);
   ASSERT_TRUE(first);
-  owned_socket own{first->socket};
   auto second = tcp_listen("127.0.0.1", first->port);
   ASSERT_FALSE(second);
   EXPECT_EQ(describe(second.error()),
@@ -374,6 +374,29 @@ TEST(tcp_socket, a_port_in_use_is_a_conflict_that_names_it) {
               + std::to_string(first->port)
               + ": Address already in use; stop the process that has it, or "
                 "choose another");
+}
+
+TEST(tcp_socket, a_reserved_port_refuses_all_but_while_somebody_listens) {
+  auto reserved = tcp_reserve("127.0.0.1", 0);
+  ASSERT_TRUE(reserved);
+  node_address at{"127.0.0.1", reserved->port};
+  for (auto life = 0; life < 2; ++life) {
+    EXPECT_FALSE(tcp_connect(at, 5s));
+    auto listener = tcp_listen(at.host, at.port);
+    ASSERT_TRUE(listener) << describe(listener.error());
+    EXPECT_TRUE(tcp_connect(at, 5s));
+    EXPECT_FALSE(tcp_reserve(at.host, at.port));
+  }
+}
+
+TEST(tcp_socket, the_system_never_chooses_a_reserved_port) {
+  // Of the 7,000 that Linux draws from, some 17 would come twice by chance.
+  std::map<uint16_t, owned_socket> reserved;
+  for (auto i = 0; i < 500; ++i) {
+    auto one = tcp_reserve("127.0.0.1", 0);
+    ASSERT_TRUE(one) << describe(one.error());
+    ASSERT_TRUE(reserved.emplace(one->port, std::move(one->socket)).second);
+  }
 }
 
 TEST(tcp_socket, no_attempt_that_fails_keeps_a_descriptor) {

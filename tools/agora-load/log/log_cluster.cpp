@@ -84,19 +84,19 @@ status log_cluster::begin(bool keys_in_turn) {
   if (!directory)
     return directory.error();
   directory_ = std::move(*directory);
-  auto addresses = free_addresses(settings_.members);
-  if (!addresses)
-    return addresses.error();
-  addresses_ = std::move(*addresses);
-  members_.resize(addresses_.size());
+  auto reserved = reserve_addresses(settings_.members);
+  if (!reserved)
+    return reserved.error();
+  reserved_ = std::move(*reserved);
+  members_.resize(addresses().size());
   for (size_t i = 0; i < members_.size(); ++i)
     if (auto err = start_member(i))
       return err;
   client_settings what{settings_.size, settings_.keys};
   if (keys_in_turn)
     what.in_turn = std::make_shared<std::atomic<uint64_t>>(0);
-  clients_ = std::make_unique<log_clients>(addresses_, connections_, what);
-  questions_ = std::make_unique<cluster_client>(addresses_, answer_patience);
+  clients_ = std::make_unique<log_clients>(addresses(), connections_, what);
+  questions_ = std::make_unique<cluster_client>(addresses(), answer_patience);
   auto led = wait([&]() -> std::optional<std::string> {
     if (leading_member())
       return std::nullopt;
@@ -112,8 +112,8 @@ std::string log_cluster::name_of(size_t which) const {
 
 status log_cluster::start_member(size_t which) {
   std::vector<numbered_address> peers;
-  for (uint32_t i = 0; i < addresses_.size(); ++i)
-    peers.push_back({i + 1, addresses_[i]});
+  for (uint32_t i = 0; i < addresses().size(); ++i)
+    peers.push_back({i + 1, addresses()[i]});
   std::vector<std::string> arguments{
     "log-member",
     "--id",
@@ -121,7 +121,7 @@ status log_cluster::start_member(size_t which) {
     "--peers",
     setting_codec<std::vector<numbered_address>>::render(peers),
     "--listen",
-    to_string(addresses_[which]),
+    to_string(addresses()[which]),
     "--data",
     (directory_ / name_of(which)).string(),
     "--retained-entries",
@@ -156,8 +156,8 @@ status log_cluster::wipe_member(size_t which) {
 
 result<size_t> log_cluster::leading_member() const {
   auto leader = clients_->totals().leader();
-  for (size_t i = 0; i < addresses_.size(); ++i)
-    if (to_string(addresses_[i]) == leader)
+  for (size_t i = 0; i < addresses().size(); ++i)
+    if (to_string(addresses()[i]) == leader)
       return i;
   return fail(errc::not_leader, "no member leads");
 }
@@ -191,7 +191,7 @@ status log_cluster::remove_from_log(size_t which) {
 status log_cluster::add_to_log(size_t which) {
   session::ChangeMasters what;
   what.mutable_add()->set_number(static_cast<uint32_t>(which + 1));
-  what.mutable_add()->set_address(to_string(addresses_[which]));
+  what.mutable_add()->set_address(to_string(addresses()[which]));
   return change(what);
 }
 

@@ -7,6 +7,7 @@
 #include "tools/agora-load/child_program.hpp"
 #include "tools/agora-load/log/log_clients.hpp"
 #include "tools/agora-load/log/log_run.hpp"
+#include "tools/agora-load/own_masters.hpp"
 #include "tools/agora-load/process_usage.hpp"
 #include "tools/agora-load/progress_line.hpp"
 
@@ -61,7 +62,7 @@ public:
   }
 
   const std::vector<node_address>& addresses() const noexcept {
-    return addresses_;
+    return reserved_.addresses;
   }
 
   /// Which member the clients follow. Fails: errc::not_leader: none.
@@ -108,7 +109,7 @@ private:
   progress_line progress_;
   std::filesystem::path directory_;
   unique_fd signals_;
-  std::vector<node_address> addresses_;
+  reserved_addresses reserved_;
   std::vector<std::optional<child_program>> members_;
   /// Members that were wiped found nothing any more.
   bool founded_ = false;

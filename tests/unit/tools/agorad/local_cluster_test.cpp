@@ -88,9 +88,22 @@ TEST(work_directory, is_made_with_its_parents) {
 
 TEST(ports, that_nobody_chose_stay_the_same) {
   scratch_directory scratch;
-  auto first = choose_port(scratch.path(), "127.0.0.1", 0);
+  auto first = take_port(scratch.path(), "127.0.0.1", 0, tcp_reserve);
   ASSERT_TRUE(first) << text_of(first.error());
-  EXPECT_EQ(choose_port(scratch.path(), "127.0.0.1", 0), *first);
+  auto again = take_port(scratch.path(), "127.0.0.1", 0, tcp_listen);
+  ASSERT_TRUE(again) << text_of(again.error());
+  EXPECT_EQ(again->port, first->port);
+}
+
+TEST(ports, of_a_node_that_is_starting_go_to_no_other) {
+  scratch_directory starting;
+  auto first = take_port(starting.path(), "127.0.0.1", 0, tcp_listen);
+  ASSERT_TRUE(first) << text_of(first.error());
+  scratch_directory had_it_before;
+  std::ofstream{had_it_before.file("port")} << first->port;
+  auto other = take_port(had_it_before.path(), "127.0.0.1", 0, tcp_listen);
+  ASSERT_TRUE(other) << text_of(other.error());
+  EXPECT_NE(other->port, first->port);
 }
 
 } // namespace
