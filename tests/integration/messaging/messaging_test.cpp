@@ -210,13 +210,13 @@ TEST(sessions, who_has_dialed_tells_why_it_ends) {
 TEST(sessions, a_connection_ends_with_the_last_handle_that_leads_over_it) {
   serving_node server;
   dialing_node client;
-  auto before = open_descriptors();
+  auto before = open_sockets();
   auto gateway = client.reach(server.port());
   ASSERT_TRUE(gateway);
-  EXPECT_GT(open_descriptors(), before);
+  EXPECT_GT(open_sockets(), before);
   gateway = nullptr;
   auto end = std::chrono::steady_clock::now() + patience;
-  while (open_descriptors() > before)
+  while (open_sockets() > before)
     ASSERT_LT(std::chrono::steady_clock::now(), end);
 }
 
@@ -402,11 +402,11 @@ TEST(tcp_socket, the_system_never_chooses_a_reserved_port) {
 TEST(tcp_socket, no_attempt_that_fails_keeps_a_descriptor) {
   plain_socket taken;
   auto port = taken.bind();
-  auto before = open_descriptors();
+  auto before = open_sockets();
   for (auto i = 0; i < 20; ++i)
     EXPECT_FALSE(tcp_connect({"127.0.0.1", port}, 1s));
   EXPECT_FALSE(tcp_listen("127.0.0.1", port));
-  EXPECT_EQ(open_descriptors(), before);
+  EXPECT_EQ(open_sockets(), before);
 }
 
 TEST(tcp_gate, a_gate_that_is_closed_accepts_nobody) {

@@ -39,10 +39,12 @@ namespace agora::test {
 /// Longer than anything takes; waiting ends with what is waited for.
 inline constexpr std::chrono::seconds patience{40};
 
-inline size_t open_descriptors() {
+/// Not all descriptors: a sanitizer opens pipes whenever it first needs names.
+inline size_t open_sockets() {
+  std::error_code closed_meanwhile;
   size_t count = 0;
   for (auto& entry : std::filesystem::directory_iterator("/proc/self/fd"))
-    count += entry.is_symlink() ? 1 : 0;
+    count += entry.is_socket(closed_meanwhile) ? 1 : 0;
   return count;
 }
 
