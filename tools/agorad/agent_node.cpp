@@ -14,6 +14,7 @@
 #include "storage/store/rocksdb_store.hpp"
 #include "tools/agorad/node_end.hpp"
 #include "tools/agorad/software.hpp"
+#include "tools/agorad/work_directory.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/send.hpp>
@@ -121,6 +122,7 @@ result<running_node> start(const agent_node_settings& settings,
   if (!opened)
     return opened.error();
   disk = std::move(*opened);
+  note_port(work_dir, settings.common.listens_at().port, listener);
   auto link = system.spawn(tcp_link, tcp_link_options{});
   auto seams = make_agent_seams(system, *options, link);
   if (!seams)

@@ -130,6 +130,7 @@ reserve_master_ports(const local_settings& settings,
       = take_port(note, listen.host, static_cast<uint16_t>(asked), tcp_reserve);
     if (!port)
       return std::move(port.error());
+    note_port(note, listen.port, *port);
     ports.push_back(std::move(*port));
   }
   return ports;

@@ -12,6 +12,7 @@
 #include "storage/store/rocksdb_store.hpp"
 #include "tools/agorad/node_end.hpp"
 #include "tools/agorad/software.hpp"
+#include "tools/agorad/work_directory.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/send.hpp>
@@ -129,6 +130,7 @@ result<running_node> start(const master_node_settings& settings,
   if (!opened)
     return opened.error();
   disk = std::move(*opened);
+  note_port(work_dir, settings.common.listens_at().port, listener);
   auto link = system.spawn(tcp_link, tcp_link_options{});
   replica->link = link;
   master_node_options options;

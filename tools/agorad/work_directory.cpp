@@ -15,6 +15,18 @@
 
 namespace agora {
 
+namespace {
+
+constexpr auto port_note = "port";
+
+/// 0: there is none.
+uint16_t noted_port(const std::filesystem::path& directory) {
+  uint16_t port = 0;
+  return std::ifstream{directory / port_note} >> port ? port : uint16_t{0};
+}
+
+} // namespace
+
 std::filesystem::path default_work_dir(const std::string& name) {
   if (geteuid() == 0)
     return std::filesystem::path{"/var/lib/agora"} / name;
@@ -75,15 +87,17 @@ result<bound_socket> take_port(const std::filesystem::path& directory,
                                port_binder& bind) {
   if (asked != 0)
     return bind(host, asked);
-  auto note = directory / "port";
-  uint16_t last = 0;
-  if (std::ifstream{note} >> last && last != 0)
+  if (auto last = noted_port(directory); last != 0)
     if (auto again = bind(host, last))
       return again;
-  auto fresh = bind(host, 0);
-  if (fresh)
-    std::ofstream{note} << fresh->port << '\n';
-  return fresh;
+  return bind(host, 0);
+}
+
+void note_port(const std::filesystem::path& directory, uint16_t asked,
+               const bound_socket& taken) {
+  // Writing it again would leave it empty for a moment.
+  if (asked == 0 && taken.port != noted_port(directory))
+    std::ofstream{directory / port_note} << taken.port << '\n';
 }
 
 } // namespace agora

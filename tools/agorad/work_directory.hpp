@@ -42,10 +42,16 @@ using port_binder
   = result<bound_socket>(const std::string& host, uint16_t port);
 
 /// Takes a node's port: `asked`, or for 0 the one of the last time, so that who
-/// knows the node finds it again, or else one that is free. What is chosen is
-/// noted in `directory`. Fails: as `bind`, if another has the port.
+/// knows the node finds it again, or else one that is free. Fails: as `bind`,
+/// if another has the port.
 result<bound_socket> take_port(const std::filesystem::path& directory,
                                const std::string& host, uint16_t asked,
                                port_binder& bind);
+
+/// Notes a port that take_port has chosen, for the next time. Only for who has
+/// locked the node's data: a second process, which will be refused, would
+/// replace the note of the one that runs.
+void note_port(const std::filesystem::path& directory, uint16_t asked,
+               const bound_socket& taken);
 
 } // namespace agora

@@ -90,6 +90,7 @@ TEST(ports, that_nobody_chose_stay_the_same) {
   scratch_directory scratch;
   auto first = take_port(scratch.path(), "127.0.0.1", 0, tcp_reserve);
   ASSERT_TRUE(first) << text_of(first.error());
+  note_port(scratch.path(), 0, *first);
   auto again = take_port(scratch.path(), "127.0.0.1", 0, tcp_listen);
   ASSERT_TRUE(again) << text_of(again.error());
   EXPECT_EQ(again->port, first->port);
