@@ -107,6 +107,12 @@ void log_checker::check_counted(const consensus_machine& machine,
                     + std::to_string(members.voters()) + " disks"};
 }
 
+void log_checker::received(const consensus_message& what) {
+  if (auto* request = std::get_if<append_request>(&what.body))
+    asked_for_[{what.to, what.term}].insert(request->previous.index
+                                            + request->entries.size());
+}
+
 void log_checker::check_sent(const consensus_message& what, const disks& all) {
   if (auto* vote = std::get_if<vote_answer>(&what.body);
       vote != nullptr && vote->granted && !vote->pre) {
@@ -117,10 +123,6 @@ void log_checker::check_sent(const consensus_message& what, const disks& all) {
                       + to_string(what.to) + " in term "
                       + std::to_string(what.term)};
   }
-  if (auto* request = std::get_if<append_request>(&what.body)) {
-    auto& asked = asked_for_[{what.to, what.term}];
-    asked = std::max(asked, request->previous.index + request->entries.size());
-  }
   if (auto* answer = std::get_if<append_answer>(&what.body);
       answer != nullptr && answer->accepted)
     check_promise(what.from, what.term, answer->index, all);
@@ -129,15 +131,13 @@ void log_checker::check_sent(const consensus_message& what, const disks& all) {
 /// Behind what its leader asked for, a log may be another than the leader's.
 /// What is committed is not.
 void log_checker::check_promise(member_uid who, uint64_t term, uint64_t index,
-                                const disks& all) const {
+                                const disks& all) {
   if (auto there = all.at(who).last_index(); there < index)
     throw violation{to_string(who) + " promises " + std::to_string(index)
                     + ", and its disk has " + std::to_string(there)};
-  auto found = asked_for_.find({who, term});
-  auto asked = found == asked_for_.end() ? 0 : found->second;
-  if (index > std::max<uint64_t>(asked, committed_.size()))
+  if (index > committed_.size() && !asked_for_[{who, term}].extract(index))
     throw violation{to_string(who) + " promises " + std::to_string(index)
-                    + ", and was asked for " + std::to_string(asked)};
+                    + ", where no request ends that it has yet to answer"};
 }
 
 void log_checker::founded(const log_entry& first) {

@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <stdexcept>
 #include <string>
 #include <unordered_map>
@@ -36,6 +37,9 @@ public:
   /// A member was started again: what it does not know any more it may learn
   /// again.
   void restarted(member_uid who);
+
+  /// A message has arrived: a request for entries may be answered, once.
+  void received(const consensus_message& what);
 
   /// A message goes out: each member votes once in a term, and promises only
   /// what its disk has and its leader asked for.
@@ -87,7 +91,7 @@ private:
   void check_commit(const consensus_machine& machine, const disks& all);
   void check_counted(const consensus_machine& machine, const disks& all);
   void check_promise(member_uid who, uint64_t term, uint64_t index,
-                     const disks& all) const;
+                     const disks& all);
   void check_change(const log_entry& entry, const identity& written) const;
   void check_members(const log_view& log, member_uid who) const;
   std::pair<log_position, const configuration*>
@@ -96,8 +100,8 @@ private:
   std::map<member_uid, consensus_invariants> invariants_;
   std::map<uint64_t, member_uid> leaders_;
   std::map<std::pair<member_uid, uint64_t>, member_uid> votes_;
-  /// By member and term: the last index that the term's leader sent it.
-  std::map<std::pair<member_uid, uint64_t>, uint64_t> asked_for_;
+  /// By member and term: where the requests end that it may yet answer.
+  std::map<std::pair<member_uid, uint64_t>, std::multiset<uint64_t>> asked_for_;
   std::unordered_map<uint64_t, identity> written_;
   /// By index - 1.
   std::vector<committed_entry> committed_;

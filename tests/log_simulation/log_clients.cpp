@@ -24,6 +24,7 @@ log_clients::log_clients(simulated_log_world& world, log_checker& checker,
 }
 
 void log_clients::start() {
+  stopped_ = false;
   for (uint32_t i = 0; i < clients; ++i)
     next(i);
 }
@@ -35,9 +36,9 @@ bool log_clients::idle() const {
 }
 
 void log_clients::next(uint32_t which) {
-  if (stopped_)
-    return;
   auto& one = clients_[which];
+  if (stopped_ || one.busy)
+    return;
   auto& random = world_.random;
   one.busy = true;
   one.reads = random.chance(0.4);

@@ -31,7 +31,7 @@ public:
 
   void start();
 
-  /// They ask nothing new any more.
+  /// They ask nothing new until they are started again.
   void stop() noexcept {
     stopped_ = true;
   }

@@ -86,6 +86,7 @@ plan make_plan(simulation::random_source& random, std::optional<profile> how) {
   settings.promote_lag = 20;
   settings.round_entries
     = random.chance(0.5) ? static_cast<uint64_t>(random.between(2, 20)) : 0;
+  result.lull = random.chance(0.5) ? random.between(500, 3'000) : 0;
   return result;
 }
 

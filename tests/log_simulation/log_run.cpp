@@ -15,6 +15,7 @@ constexpr uint64_t answers_when_mended = 10;
 constexpr size_t members_most = 9;
 constexpr milliseconds snapshot_least = 20;
 constexpr milliseconds snapshot_most = 300;
+constexpr milliseconds reconnect_time = 100;
 
 /// All of one run.
 class run {
@@ -52,9 +53,8 @@ public:
       found();
       clients_.start();
       faults_.start();
-      until(plan_.turbulence, [] {
-        return false;
-      });
+      let_pass(plan_.turbulence);
+      mend();
       settle();
     } catch (const violation& why) {
       outcome.violation = why.what();
@@ -98,9 +98,21 @@ private:
       throw violation{to_string(message.from) + " writes to "
                       + to_string(message.to) + ", which does not exist"};
     network_.carry(message.from, message.to, [this, message] {
+      checker_.received(message);
       members_.at(message.to)->with([message](consensus_machine& machine) {
         machine.receive(message);
       });
+    });
+  }
+
+  /// A connection that breaks loses all that is said over it for a while: the
+  /// receipt of a snapshot, and the promise that follows it.
+  void maybe_break(member_uid from, member_uid to) {
+    if (network_.is_cut(from, to) || !world_.random.chance(plan_.loss))
+      return;
+    network_.cut(from, to);
+    world_.after(reconnect_time, [this, from, to] {
+      network_.join(from, to);
     });
   }
 
@@ -110,6 +122,7 @@ private:
     world_.after(takes, [this, from, to, mark, state, term] {
       auto arrives
         = !network_.is_cut(from, to) && !world_.random.chance(plan_.loss);
+      maybe_break(to, from);
       auto& receiver = *members_.at(to);
       // Who has all of it refuses it.
       auto refused
@@ -117,7 +130,8 @@ private:
           && mark.last.index <= receiver.machine().log().commit_index();
       if (arrives)
         receiver.install(mark, state, from, term);
-      auto index = arrives && !refused ? mark.last.index : 0;
+      auto confirmed = arrives && !refused && !network_.is_cut(to, from);
+      auto index = confirmed ? mark.last.index : 0;
       world_.after(1, [this, from, to, index] {
         members_.at(from)->with([to, index](consensus_machine& machine) {
           machine.snapshot_ended(to, index);
@@ -135,10 +149,25 @@ private:
     return done();
   }
 
+  void let_pass(milliseconds time) {
+    until(time, [] {
+      return false;
+    });
+  }
+
+  void mend() {
+    if (plan_.lull == 0)
+      return faults_.stop();
+    clients_.stop();
+    let_pass(plan_.lull);
+    faults_.stop();
+    come_to_rest();
+    clients_.start();
+  }
+
   /// When all is mended, work goes on, and everybody who is a member and there
   /// has everything.
   void settle() {
-    faults_.stop();
     auto before = clients_.answered();
     if (!until(plan_.settle_limit, [&] {
           return clients_.answered() >= before + answers_when_mended;
@@ -146,6 +175,10 @@ private:
       throw violation{"does not settle: clients got "
                       + std::to_string(clients_.answered() - before)
                       + " answers; " + what_lacks()};
+    come_to_rest();
+  }
+
+  void come_to_rest() {
     clients_.stop();
     if (!until(plan_.settle_limit, [&] {
           return clients_.idle() && all_agree();
@@ -185,10 +218,14 @@ private:
     if (leads == members_.end())
       return false;
     auto& log = leads->second->machine().log();
+    auto& leadership = *leads->second->machine().leads();
     auto& members = log.members().members();
     return std::all_of(members.begin(), members.end(), [&](auto& member) {
       auto& one = *members_.at(member.uid);
-      return !one.up() || one.applied() == log.last_index();
+      // A leader that does not know it would go on sending for ever.
+      auto* progress = leadership.progress_of(member.uid);
+      auto known = progress == nullptr || progress->match() == log.last_index();
+      return !one.up() || (one.applied() == log.last_index() && known);
     });
   }
 
