@@ -42,13 +42,25 @@ public:
     return cut_.contains({from, to});
   }
 
-  /// From now on nothing is lost.
+  /// As often as a message is lost, cuts a way until it is connected again.
+  void maybe_break(member_uid from, member_uid to) {
+    if (is_cut(from, to) || !world_.random.chance(plan_.loss))
+      return;
+    cut(from, to);
+    world_.after(reconnect_time, [this, from, to] {
+      join(from, to);
+    });
+  }
+
+  /// From now on nothing is lost, but by maybe_break.
   void heal() {
     cut_.clear();
     healed_ = true;
   }
 
 private:
+  static constexpr milliseconds reconnect_time = 100;
+
   void send(member_uid from, member_uid to, std::function<void()> arrive) {
     world_.after(world_.random.between(1, plan_.delay_most),
                  [this, from, to, arrive = std::move(arrive)] {

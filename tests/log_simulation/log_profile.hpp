@@ -56,9 +56,7 @@ struct plan {
   /// Besides the founders, to be taken in.
   size_t spares = 0;
   milliseconds turbulence = 20'000;
-  /// With one entry a message on the slowest network, a member catches up by
-  /// some 20 entries a second.
-  milliseconds settle_limit = 60'000;
+  milliseconds settle_limit = 20'000;
   milliseconds fault_pause = 1'000;
   /// Faults go on for so long while nothing new is asked, and members have to
   /// catch up without: a write may set going again what is stuck. 0: clients

@@ -15,7 +15,6 @@ constexpr uint64_t answers_when_mended = 10;
 constexpr size_t members_most = 9;
 constexpr milliseconds snapshot_least = 20;
 constexpr milliseconds snapshot_most = 300;
-constexpr milliseconds reconnect_time = 100;
 
 /// All of one run.
 class run {
@@ -105,24 +104,14 @@ private:
     });
   }
 
-  /// A connection that breaks loses all that is said over it for a while: the
-  /// receipt of a snapshot, and the promise that follows it.
-  void maybe_break(member_uid from, member_uid to) {
-    if (network_.is_cut(from, to) || !world_.random.chance(plan_.loss))
-      return;
-    network_.cut(from, to);
-    world_.after(reconnect_time, [this, from, to] {
-      network_.join(from, to);
-    });
-  }
-
   void carry_snapshot(member_uid from, member_uid to, const snapshot_mark& mark,
                       const state_at& state, uint64_t term) {
     auto takes = world_.random.between(snapshot_least, snapshot_most);
     world_.after(takes, [this, from, to, mark, state, term] {
       auto arrives
         = !network_.is_cut(from, to) && !world_.random.chance(plan_.loss);
-      maybe_break(to, from);
+      // The receipt may be lost, and with it the promise that follows.
+      network_.maybe_break(to, from);
       auto& receiver = *members_.at(to);
       // Who has all of it refuses it.
       auto refused
@@ -224,7 +213,9 @@ private:
       auto& one = *members_.at(member.uid);
       // A leader that does not know it would go on sending for ever.
       auto* progress = leadership.progress_of(member.uid);
-      auto known = progress == nullptr || progress->match() == log.last_index();
+      auto known
+        = member.uid == leads->first
+          || (progress != nullptr && progress->match() == log.last_index());
       return !one.up() || (one.applied() == log.last_index() && known);
     });
   }
