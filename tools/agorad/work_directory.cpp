@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/work_directory.hpp"
 
+#include <spdlog/spdlog.h>
 #include <sys/file.h>
 
 #include <cerrno>
@@ -96,8 +97,13 @@ result<bound_socket> take_port(const std::filesystem::path& directory,
 void note_port(const std::filesystem::path& directory, uint16_t asked,
                const bound_socket& taken) {
   // Writing it again would leave it empty for a moment.
-  if (asked == 0 && taken.port != noted_port(directory))
-    std::ofstream{directory / port_note} << taken.port << '\n';
+  if (asked != 0 || taken.port == noted_port(directory))
+    return;
+  auto note = directory / port_note;
+  if (!(std::ofstream{note} << taken.port << '\n' << std::flush))
+    spdlog::warn("cannot note the port, so the next start may take another; "
+                 "name it with --listen port={} file={}",
+                 taken.port, note.string());
 }
 
 } // namespace agora

@@ -50,7 +50,7 @@ result<bound_socket> take_port(const std::filesystem::path& directory,
 
 /// Notes a port that take_port has chosen, for the next time. Only for who has
 /// locked the node's data: a second process, which will be refused, would
-/// replace the note of the one that runs.
+/// replace the note of the one that runs. Warns if it cannot be written.
 void note_port(const std::filesystem::path& directory, uint16_t asked,
                const bound_socket& taken);
 

@@ -66,10 +66,15 @@ protected:
       << cluster_->err();
   }
 
-  std::string master_address() const {
+  /// What is noted in a work directory; empty if nothing is.
+  std::string noted_port(const std::string& directory) const {
     std::string port;
-    std::ifstream{scratch_.file("cluster/port")} >> port;
-    return "127.0.0.1:" + port;
+    std::ifstream{scratch_.file(directory + "/port")} >> port;
+    return port;
+  }
+
+  std::string master_address() const {
+    return "127.0.0.1:" + noted_port("cluster");
   }
 
   /// Runs the admin tool on the cluster.

@@ -73,18 +73,13 @@ TEST_F(local_cluster, refuses_a_work_dir_in_use) {
 // Executors that outlive their agent look for it where it was.
 TEST_F(local_cluster, keeps_the_port_of_an_agent_that_is_started_twice) {
   start_cluster(1);
-  auto noted_port = [&] {
-    uint16_t port = 0;
-    std::ifstream{scratch_.file("cluster/agent-1/port")} >> port;
-    return port;
-  };
-  auto port = noted_port();
-  ASSERT_NE(port, 0);
+  auto port = noted_port("cluster/agent-1");
+  ASSERT_NE(port, "");
   auto second = run_program({"agorad", "agent", "--master", master_address(),
                              "--work-dir", scratch_.file("cluster/agent-1"),
                              "--listen", "127.0.0.1:0"});
   EXPECT_THAT(second.err, HasSubstr("is in use by another process"));
-  EXPECT_EQ(noted_port(), port);
+  EXPECT_EQ(noted_port("cluster/agent-1"), port);
 }
 
 TEST_F(local_cluster, refuses_another_number_of_masters_than_before) {
