@@ -3,6 +3,7 @@
 # Each folder below is one target.
 add_subdirectory(agent)
 add_subdirectory(allocator)
+add_subdirectory(client)
 add_subdirectory(executor)
 add_subdirectory(frameworks)
 add_subdirectory(gateway)

@@ -2,15 +2,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/agent_actor.hpp"
 
-#include "actors/agent/agent_masters.hpp"
-#include "actors/agent/attachment.hpp"
 #include "actors/agent/containerizer/containerizer_actor.hpp"
-#include "actors/agent/containerizer/sandbox_keeper_actor.hpp"
-#include "actors/agent/executor_lifecycle.hpp"
-#include "actors/agent/kill_tasks.hpp"
-#include "actors/agent/recovery.hpp"
-#include "actors/agent/run_tasks.hpp"
-#include "actors/agent/task_statuses.hpp"
+#include "actors/agent/core/recovery.hpp"
+#include "actors/agent/executors/executor_lifecycle.hpp"
+#include "actors/agent/registration/agent_masters.hpp"
+#include "actors/agent/registration/attachment.hpp"
+#include "actors/agent/sandbox/sandbox_keeper_actor.hpp"
+#include "actors/agent/tasks/kill_tasks.hpp"
+#include "actors/agent/tasks/run_tasks.hpp"
+#include "actors/agent/tasks/task_statuses.hpp"
 #include "actors/session/session_actor.hpp"
 
 #include <spdlog/spdlog.h>

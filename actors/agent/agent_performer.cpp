@@ -1,12 +1,12 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/agent_state.hpp"
-#include "actors/agent/attachment.hpp"
 #include "actors/agent/checkpoint/checkpoint_failure.hpp"
-#include "actors/agent/executor_contract.hpp"
-#include "actors/agent/run_tasks.hpp"
-#include "actors/agent/start_tasks.hpp"
+#include "actors/agent/executors/executor_contract.hpp"
+#include "actors/agent/registration/attachment.hpp"
 #include "actors/agent/status_stream/status_stream_actor.hpp"
+#include "actors/agent/tasks/run_tasks.hpp"
+#include "actors/agent/tasks/start_tasks.hpp"
 #include "actors/executor/command_executor_actor.hpp"
 #include "actors/session/in_parts.hpp"
 #include "actors/session/session_actor.hpp"

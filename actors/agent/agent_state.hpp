@@ -2,9 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/agent/agent_books.hpp"
-#include "actors/agent/agent_outbox.hpp"
-#include "actors/agent/ended_sandboxes.hpp"
+#include "actors/agent/core/agent_books.hpp"
+#include "actors/agent/core/agent_outbox.hpp"
+#include "actors/agent/operator/ended_sandboxes.hpp"
 #include "actors/agent/spawn_agent.hpp"
 #include "actors/interfaces.hpp"
 #include "actors/session/known_masters.hpp"

@@ -4,7 +4,7 @@
 
 #include "actors/agent/agent_actor.hpp"
 #include "actors/agent/checkpoint/checkpoint_writer_actor.hpp"
-#include "actors/agent/containerizer/sandbox_layout.hpp"
+#include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/session/connector_actor.hpp"
 #include "runtime/base/check.hpp"
 #include "runtime/process/posix_launcher.hpp"

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/agent/agent_options.hpp"
-#include "actors/agent/containerizer/sandbox_files.hpp"
+#include "actors/agent/sandbox/sandbox_files.hpp"
 #include "actors/interfaces.hpp"
 #include "actors/session/known_masters.hpp"
 #include "runtime/base/wall_clock.hpp"

@@ -3,20 +3,24 @@
 
 # What a master decides: plain C++.
 agora_library(actors/master_decisions
-  SOURCES accept_planner.cpp agent_book.cpp agent_desk.cpp attachment_line.cpp
-          attachment_sorter.cpp call_validator.cpp digest_points.cpp framework_book.cpp
-          framework_desk.cpp framework_state_desk.cpp framework_state_settings.cpp
-          launch_overlay.cpp master_machine.cpp master_outbox.cpp
-          master_standing.cpp offer_book.cpp offer_desk.cpp own_view.cpp
-          state_listing.cpp status_backlog.cpp task_desk.cpp task_statuses.cpp
-          task_validator.cpp tool_desk.cpp tool_listings.cpp waiting_reads.cpp
+  SOURCES agents/agent_book.cpp agents/agent_desk.cpp agents/attachment_line.cpp
+          agents/attachment_sorter.cpp core/master_machine.cpp
+          core/master_outbox.cpp framework_state/framework_state_desk.cpp
+          framework_state/state_listing.cpp framework_state_settings.cpp
+          frameworks/call_validator.cpp frameworks/framework_book.cpp
+          frameworks/framework_desk.cpp frameworks/status_backlog.cpp
+          leadership/digest_points.cpp leadership/master_standing.cpp
+          leadership/waiting_reads.cpp offers/accept_planner.cpp
+          offers/launch_overlay.cpp offers/offer_book.cpp offers/offer_desk.cpp
+          offers/task_validator.cpp operator/own_view.cpp operator/tool_desk.cpp
+          operator/tool_listings.cpp tasks/task_desk.cpp tasks/task_statuses.cpp
   DEPENDS agora::proto agora::runtime_base agora::runtime_messaging
           agora::runtime_resources agora::runtime_validation
           agora::storage_cluster)
 
 agora_library(actors/master ACTORS
-  SOURCES master_actor.cpp master_node.cpp master_role.cpp master_tools.cpp
-          master_turn.cpp
+  SOURCES leadership/master_role.cpp leadership/master_turn.cpp master_actor.cpp
+          master_node.cpp operator/master_tools.cpp
   DEPENDS agora::actors_master_decisions agora::actors_allocator_actor
           agora::actors_gateway agora::actors_replication
           agora::storage_cluster agora::storage_log)

@@ -2,9 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/master_actor.hpp"
 
-#include "actors/master/master_role.hpp"
-#include "actors/master/master_tools.hpp"
-#include "actors/master/master_turn.hpp"
+#include "actors/master/leadership/master_role.hpp"
+#include "actors/master/leadership/master_turn.hpp"
+#include "actors/master/operator/master_tools.hpp"
 #include "runtime/base/check.hpp"
 
 #include <spdlog/spdlog.h>

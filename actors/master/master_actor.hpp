@@ -3,10 +3,10 @@
 #pragma once
 
 #include "actors/interfaces.hpp"
-#include "actors/master/digest_points.hpp"
-#include "actors/master/master_machine.hpp"
-#include "actors/master/master_standing.hpp"
-#include "actors/master/waiting_reads.hpp"
+#include "actors/master/core/master_machine.hpp"
+#include "actors/master/leadership/digest_points.hpp"
+#include "actors/master/leadership/master_standing.hpp"
+#include "actors/master/leadership/waiting_reads.hpp"
 #include "runtime/base/wall_clock.hpp"
 
 #include <caf/typed_event_based_actor.hpp>

@@ -1,7 +1,5 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 agora_library(actors/sandbox_reader ACTORS
-  SOURCES file_cursor.cpp file_follower_actor.cpp leader_search.cpp
-          sandbox_reader_actor.cpp tool_session_actor.cpp
-  DEPENDS agora::actors_session agora::proto agora::runtime_base
-          agora::runtime_messaging)
+  SOURCES file_cursor.cpp file_follower_actor.cpp sandbox_reader_actor.cpp
+  DEPENDS agora::actors_client)

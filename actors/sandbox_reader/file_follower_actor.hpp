@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/client/tool_session_actor.hpp"
 #include "actors/sandbox_reader/file_cursor.hpp"
-#include "actors/sandbox_reader/tool_session_actor.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 

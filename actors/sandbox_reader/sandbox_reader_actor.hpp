@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/client/tool_session_actor.hpp"
 #include "actors/sandbox_reader/file_follower_actor.hpp"
-#include "actors/sandbox_reader/tool_session_actor.hpp"
 #include "runtime/base/ids.hpp"
 #include "runtime/messaging/address.hpp"
 

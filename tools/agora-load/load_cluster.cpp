@@ -5,7 +5,7 @@
 #include "runtime/node/setting_values.hpp"
 #include "tools/agora-load/emulated_agents.hpp"
 #include "tools/agora-load/latency_histogram.hpp"
-#include "tools/agora/cluster_client.hpp"
+#include "tools/agora/client/cluster_client.hpp"
 #include "tools/agorad/child.hpp"
 
 #include <sys/signalfd.h>

@@ -3,20 +3,23 @@
 
 # What the tool makes of answers: plain C++.
 agora_library(tools/agora_views
-  SOURCES digest_agreement.cpp human.cpp list_pages.cpp log_views.cpp
-          short_id.cpp table.cpp views.cpp
+  SOURCES client/digest_agreement.cpp client/list_pages.cpp output/human.cpp
+          output/log_views.cpp output/short_id.cpp output/table.cpp
+          output/views.cpp
   DEPENDS agora::proto agora::runtime_base)
 
 agora_library(tools/agora_client ACTORS
-  SOURCES cluster_client.cpp
+  SOURCES client/cluster_client.cpp
   DEPENDS agora::actors_sandbox_reader agora::runtime_node
           agora::tools_agora_views)
 
 agora_library(tools/agora_commands
-  SOURCES backup_command.cpp change_commands.cpp console.cpp entry_printer.cpp
-          inspect_commands.cpp log_commands.cpp log_masters.cpp lookup.cpp
-          master_commands.cpp observer.cpp run_commands.cpp state_commands.cpp
-          stored_log_commands.cpp tool_commands.cpp
+  SOURCES client/log_masters.cpp client/lookup.cpp client/observer.cpp
+          commands/backup_command.cpp commands/change_commands.cpp
+          commands/inspect_commands.cpp commands/log_commands.cpp
+          commands/master_commands.cpp commands/run_commands.cpp
+          commands/state_commands.cpp commands/stored_log_commands.cpp
+          commands/tool_commands.cpp output/console.cpp commands/entry_printer.cpp
   DEPENDS agora::actors_frameworks_batch agora::runtime_json
           agora::runtime_node agora::storage_inspection agora::storage_log
           agora::tools_agora_client agora::tools_agora_views)

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/node/command_line.hpp"
-#include "tools/agora/tool_commands.hpp"
+#include "tools/agora/commands/tool_commands.hpp"
 
 int main(int argc, char** argv) {
   agora::tool_commands commands;

@@ -1,7 +1,5 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 agora_library(actors/agent/containerizer ACTORS
-  SOURCES clock_jumps.cpp command_files.cpp containerizer_actor.cpp posix_sandbox_files.cpp
-          process_limits.cpp process_spec.cpp sandbox_gc_policy.cpp
-          sandbox_keeper_actor.cpp sandbox_layout.cpp thread_rights.cpp
-  DEPENDS agora::actors_session agora::runtime_process spdlog::spdlog)
+  SOURCES containerizer_actor.cpp process_limits.cpp process_spec.cpp
+  DEPENDS agora::actors_agent_sandbox)

@@ -3,8 +3,8 @@
 #include "actors/agent/containerizer/containerizer_actor.hpp"
 
 #include "actors/agent/containerizer/process_spec.hpp"
-#include "actors/agent/containerizer/sandbox_gc_policy.hpp"
-#include "actors/agent/containerizer/sandbox_layout.hpp"
+#include "actors/agent/sandbox/sandbox_gc_policy.hpp"
+#include "actors/agent/sandbox/sandbox_layout.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "actors/agent/agent_options.hpp"
-#include "actors/agent/containerizer/clock_jumps.hpp"
-#include "actors/agent/containerizer/sandbox_files.hpp"
+#include "actors/agent/sandbox/clock_jumps.hpp"
+#include "actors/agent/sandbox/sandbox_files.hpp"
 #include "actors/interfaces.hpp"
 #include "runtime/base/wall_clock.hpp"
 

@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/containerizer/containerizer_actor.hpp"
 #include "actors/agent/containerizer/process_spec.hpp"
-#include "actors/agent/containerizer/sandbox_keeper_actor.hpp"
-#include "actors/agent/containerizer/sandbox_layout.hpp"
+#include "actors/agent/sandbox/sandbox_keeper_actor.hpp"
+#include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "tests/support/deterministic_actors.hpp"
 #include "tests/support/fake_launcher.hpp"
 #include "tests/support/scratch_directory.hpp"

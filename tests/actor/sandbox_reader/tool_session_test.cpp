@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/sandbox_reader/tool_session_actor.hpp"
+#include "actors/client/tool_session_actor.hpp"
 #include "tests/support/deterministic_actors.hpp"
 #include "tests/support/fake_session.hpp"
 

@@ -7,7 +7,7 @@
 #include "runtime/base/check.hpp"
 #include "runtime/messaging/tcp_gate.hpp"
 #include "runtime/node/node_config.hpp"
-#include "tools/agora/cluster_client.hpp"
+#include "tools/agora/client/cluster_client.hpp"
 
 #include <caf/all.hpp>
 #include <gmock/gmock.h>

@@ -3,7 +3,7 @@
 #include "tools/agora-load/log/log_cluster.hpp"
 
 #include "tools/agora-load/own_masters.hpp"
-#include "tools/agora/cluster_client.hpp"
+#include "tools/agora/client/cluster_client.hpp"
 
 #include <sys/signalfd.h>
 

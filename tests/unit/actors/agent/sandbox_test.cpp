@@ -1,11 +1,11 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/containerizer/command_files.hpp"
 #include "actors/agent/containerizer/process_limits.hpp"
 #include "actors/agent/containerizer/process_spec.hpp"
-#include "actors/agent/containerizer/sandbox_files.hpp"
-#include "actors/agent/containerizer/sandbox_gc_policy.hpp"
-#include "actors/agent/containerizer/sandbox_layout.hpp"
+#include "actors/agent/sandbox/command_files.hpp"
+#include "actors/agent/sandbox/sandbox_files.hpp"
+#include "actors/agent/sandbox/sandbox_gc_policy.hpp"
+#include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "tests/support/scratch_directory.hpp"
 
 #include <gtest/gtest.h>

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/master/attachment_line.hpp"
+#include "actors/master/agents/attachment_line.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/master/digest_points.hpp"
+#include "actors/master/leadership/digest_points.hpp"
 
 #include <gtest/gtest.h>
 

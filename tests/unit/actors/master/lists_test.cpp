@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/master/list_page.hpp"
+#include "actors/master/operator/list_page.hpp"
 #include "tests/unit/actors/master/master_fixture.hpp"
 
 #include <gmock/gmock.h>

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/master/master_standing.hpp"
+#include "actors/master/leadership/master_standing.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

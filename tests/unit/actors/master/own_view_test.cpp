@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/master/own_view.hpp"
+#include "actors/master/operator/own_view.hpp"
 #include "tests/unit/actors/master/master_fixture.hpp"
 
 #include <gmock/gmock.h>

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/master/task_validator.hpp"
+#include "actors/master/offers/task_validator.hpp"
 #include "storage/cluster/cluster_limits.hpp"
 #include "tests/support/master_calls.hpp"
 

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/master/tool_reads.hpp"
+#include "actors/client/tool_reads.hpp"
 
 #include <gtest/gtest.h>
 

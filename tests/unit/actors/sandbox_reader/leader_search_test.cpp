@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/sandbox_reader/leader_search.hpp"
+#include "actors/client/leader_search.hpp"
 
 #include <gmock/gmock.h>
 

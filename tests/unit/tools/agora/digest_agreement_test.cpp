@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "tools/agora/digest_agreement.hpp"
+#include "tools/agora/client/digest_agreement.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

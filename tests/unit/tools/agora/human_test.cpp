@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "tools/agora/human.hpp"
+#include "tools/agora/output/human.hpp"
 
 #include <gtest/gtest.h>
 

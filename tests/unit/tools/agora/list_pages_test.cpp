@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "tools/agora/list_pages.hpp"
+#include "tools/agora/client/list_pages.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "tools/agora/log_views.hpp"
+#include "tools/agora/output/log_views.hpp"
 
 #include "agora/cluster/entries.pb.h"
 

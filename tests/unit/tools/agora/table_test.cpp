@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "tools/agora/table.hpp"
+#include "tools/agora/output/table.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,0 +1,7 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+agora_library(actors/agent/sandbox ACTORS
+  SOURCES clock_jumps.cpp command_files.cpp posix_sandbox_files.cpp
+          sandbox_gc_policy.cpp sandbox_keeper_actor.cpp sandbox_layout.cpp
+          thread_rights.cpp
+  DEPENDS agora::actors_session agora::runtime_process spdlog::spdlog)

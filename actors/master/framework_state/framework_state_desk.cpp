@@ -1,0 +1,398 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/master/framework_state/framework_state_desk.hpp"
+
+#include "actors/master/framework_state/state_listing.hpp"
+#include "runtime/base/check.hpp"
+#include "storage/cluster/cluster_rules.hpp"
+
+#include <algorithm>
+
+namespace agora {
+
+namespace {
+
+/// Keys and bytes that a framework's state has, or would have.
+struct space_size {
+  size_t keys = 0;
+  size_t bytes = 0;
+};
+
+status over_limit(errc code, std::string_view key, const std::string& what,
+                  size_t limit, const char* setting) {
+  return fail(code, "key \"" + std::string{key} + "\" cannot be stored: " + what
+                      + "; the limit is " + std::to_string(limit) + ", by the "
+                      + "masters' setting " + setting);
+}
+
+status no_framework() {
+  return fail(errc::stale_incarnation,
+              "this session holds no framework: its scheduler has not "
+              "subscribed yet, or another one has since");
+}
+
+status check_prefix(const std::string& prefix) {
+  if (prefix.size() <= state_key_bytes)
+    return {};
+  return fail(errc::invalid_argument,
+              "prefix has " + std::to_string(prefix.size())
+                + " bytes; the limit is " + std::to_string(state_key_bytes));
+}
+
+} // namespace
+
+framework_state_desk::framework_state_desk(master_context& context)
+  : context_(context) {
+  // nop
+}
+
+// -- requests -----------------------------------------------------------------
+
+void framework_state_desk::handle(session_number session,
+                                  session::StateRequest& request) {
+  using wire = session::StateRequest;
+  auto held = context_.frameworks.framework_of(session);
+  auto* framework = held ? context_.state.find_framework(*held) : nullptr;
+  if (framework == nullptr)
+    return refuse(session, request.id(), no_framework());
+  status bad;
+  switch (request.request_case()) {
+    case wire::kStore:
+    case wire::kErase:
+      return change(session, *framework, request);
+    case wire::kWatch:
+    case wire::kUnwatch:
+      return watch(session, request);
+    case wire::kFetch:
+      bad = check_state_key(request.fetch().key());
+      break;
+    case wire::kList:
+      bad = check_prefix(request.list().prefix());
+      break;
+    default:
+      bad = fail(errc::invalid_argument,
+                 "the request is of no kind that this master knows");
+  }
+  auto bytes = request.ByteSizeLong();
+  if (!bad)
+    bad = check_window(session, bytes);
+  if (bad)
+    return refuse(session, request.id(), bad);
+  begin(session, bytes);
+  master_outbox::state_read read{session, std::move(request)};
+  auto pending = pending_.find(framework->id);
+  if (pending == pending_.end())
+    context_.out.state_reads.push_back(std::move(read));
+  else
+    pending->second.reads.emplace_back(
+      pending->second.applied + pending->second.all.size(), std::move(read));
+}
+
+void framework_state_desk::barrier_passed(
+  session_number session, const session::StateRequest& request) {
+  if (!sessions_.contains(session))
+    return;
+  end(session, request.ByteSizeLong());
+  auto held = context_.frameworks.framework_of(session);
+  auto* framework = held ? context_.state.find_framework(*held) : nullptr;
+  if (framework == nullptr)
+    return refuse(session, request.id(), no_framework());
+  auto& space = framework->space;
+  if (request.has_list()) {
+    *answer(session, request.id()).mutable_list()
+      = list_state(space, request.list(), context_.settings);
+    return;
+  }
+  auto& key = request.fetch().key();
+  auto* found = space.find(key);
+  if (found == nullptr)
+    return refuse(session, request.id(),
+                  fail(errc::not_found, "key \"" + key
+                                          + "\" of the framework's state is "
+                                            "not there"));
+  *answer(session, request.id()).mutable_value()
+    = describe_value(key, *found, true);
+}
+
+void framework_state_desk::barrier_failed(session_number session,
+                                          const session::StateRequest& request,
+                                          const status& reason) {
+  if (!sessions_.contains(session))
+    return;
+  end(session, request.ByteSizeLong());
+  refuse(session, request.id(), reason);
+}
+
+void framework_state_desk::watch(session_number session,
+                                 const session::StateRequest& request) {
+  auto watches = request.has_watch();
+  auto& prefix
+    = watches ? request.watch().prefix() : request.unwatch().prefix();
+  if (auto bad = check_prefix(prefix))
+    return refuse(session, request.id(), bad);
+  auto& all = sessions_[session].watches;
+  auto limit = context_.settings.framework_state.watches;
+  if (!watches)
+    all.erase(prefix);
+  else if (all.size() >= limit && !all.contains(prefix))
+    return refuse(session, request.id(),
+                  fail(errc::limit_reached,
+                       "the session watches " + std::to_string(all.size())
+                         + " prefixes already, which is the limit"));
+  else
+    all.insert(prefix);
+  answer(session, request.id()).set_watching_from(context_.applied_index);
+}
+
+// -- changes ------------------------------------------------------------------
+
+void framework_state_desk::change(session_number session,
+                                  const framework_record& framework,
+                                  session::StateRequest& request) {
+  auto& store = request.store();
+  auto& key = request.has_store() ? store.key() : request.erase().key();
+  auto bad = check_state_key(key);
+  if (!bad && (request.client() == 0 || request.id() == 0))
+    bad = fail(errc::invalid_argument, "the request has no client, or no id");
+  if (!bad
+      && context_.state.version()
+           < since_version(cluster::Entry::kFrameworkStateChanged))
+    bad = fail(errc::version_mismatch,
+               "the cluster's log does not take frameworks' state yet: it is "
+               "at version "
+                 + std::to_string(context_.state.version()));
+  if (bad)
+    return refuse(session, request.id(), bad);
+  if (is_old_request(framework.space, request.client(), request.id()))
+    return repeat(session, framework.space, request.client(), request.id());
+  auto open = sessions_.find(session);
+  if (open != sessions_.end()
+      && open->second.proposed.contains({request.client(), request.id()}))
+    return; // It is answered once, when it is applied.
+  if (request.has_store())
+    bad = check_limits(framework, key, store.value());
+  if (!bad)
+    bad = check_window(session, request.ByteSizeLong());
+  if (bad)
+    return refuse(session, request.id(), bad);
+  propose(session, framework, request);
+}
+
+status framework_state_desk::check_window(session_number session,
+                                          size_t bytes) const {
+  auto& limits = context_.settings.framework_state;
+  auto found = sessions_.find(session);
+  if (found == sessions_.end())
+    return {};
+  auto& open = found->second;
+  if (open.requests < limits.requests
+      && open.bytes + bytes <= limits.request_bytes)
+    return {};
+  return fail(errc::limit_reached,
+              std::to_string(open.requests) + " requests with "
+                + std::to_string(open.bytes)
+                + " bytes wait for an answer already; at most "
+                + std::to_string(limits.requests) + " with "
+                + std::to_string(limits.request_bytes) + " bytes may");
+}
+
+status framework_state_desk::check_limits(const framework_record& framework,
+                                          std::string_view key,
+                                          std::string_view value) const {
+  auto& limits = context_.settings.framework_state;
+  if (value.size() > limits.value_bytes)
+    return over_limit(errc::too_large, key,
+                      "its value has " + std::to_string(value.size())
+                        + " bytes",
+                      limits.value_bytes, "framework-state-value-limit");
+  auto& space = framework.space;
+  auto found = pending_.find(framework.id);
+  static const pending_changes none;
+  auto& pending = found != pending_.end() ? found->second : none;
+  // Most often there is room whatever becomes of what is under way.
+  if (space.values.size() + pending.stores + 1 <= limits.keys
+      && space.bytes + pending.bytes + bytes_of(key, value)
+           <= limits.total_bytes)
+    return {};
+  // What the newest change of each key makes of the applied state.
+  std::map<std::string_view, std::optional<size_t>> newest;
+  for (auto& change : pending.all)
+    newest[change.key] = change.value_bytes;
+  auto size = [&] {
+    space_size sum{space.values.size(), space.bytes};
+    for (auto& [changed, value_bytes] : newest) {
+      if (auto* before = space.find(changed)) {
+        --sum.keys;
+        sum.bytes -= bytes_of(changed, before->value);
+      }
+      if (value_bytes) {
+        ++sum.keys;
+        sum.bytes += changed.size() + *value_bytes;
+      }
+    }
+    return sum;
+  };
+  auto before = size();
+  newest[key] = value.size();
+  auto after = size();
+  if (after.keys > limits.keys && after.keys > before.keys)
+    return over_limit(errc::limit_reached, key,
+                      "the framework would have " + std::to_string(after.keys)
+                        + " keys",
+                      limits.keys, "framework-state-keys");
+  if (after.bytes > limits.total_bytes && after.bytes > before.bytes)
+    return over_limit(errc::limit_reached, key,
+                      "its value has " + std::to_string(value.size())
+                        + " bytes, and the framework's state would have "
+                        + std::to_string(after.bytes),
+                      limits.total_bytes, "framework-state-limit");
+  return {};
+}
+
+void framework_state_desk::propose(session_number session,
+                                   const framework_record& framework,
+                                   session::StateRequest& request) {
+  proposed_state_change why{session, framework.id, request.client(),
+                            request.id(), request.ByteSizeLong()};
+  cluster::Entry entry;
+  auto& what = *entry.mutable_framework_state_changed();
+  what.mutable_framework_id()->set_value(framework.id.text());
+  what.set_incarnation(context_.frameworks.incarnation_of(framework.id));
+  what.set_client(request.client());
+  what.set_request(request.id());
+  what.set_answered_below(request.answered_below());
+  auto take = [&](auto& wanted) {
+    what.mutable_key()->swap(*wanted.mutable_key());
+    if (wanted.has_expected_version())
+      what.set_expected_version(wanted.expected_version());
+  };
+  auto& pending = pending_[framework.id];
+  pending_change made;
+  if (request.has_store()) {
+    take(*request.mutable_store());
+    what.mutable_value()->swap(*request.mutable_store()->mutable_value());
+    made.value_bytes = what.value().size();
+    ++pending.stores;
+    pending.bytes += bytes_of(what.key(), what.value());
+  } else {
+    take(*request.mutable_erase());
+  }
+  made.key = what.key();
+  pending.all.push_back(std::move(made));
+  begin(session, why.bytes);
+  sessions_[session].proposed.insert({why.client, why.id});
+  context_.out.propose(std::move(entry), std::move(why));
+}
+
+// -- what was applied ---------------------------------------------------------
+
+void framework_state_desk::request_applied(const applied_entry& applied,
+                                           const proposed_state_change& why) {
+  auto pending = pending_.find(why.framework);
+  AGORA_CHECK(pending != pending_.end());
+  auto& all = pending->second.all;
+  auto& done = all.front();
+  if (done.value_bytes) {
+    --pending->second.stores;
+    pending->second.bytes -= done.key.size() + *done.value_bytes;
+  }
+  all.pop_front();
+  ++pending->second.applied;
+  for (auto& reads = pending->second.reads;
+       !reads.empty() && reads.front().first <= pending->second.applied;
+       reads.pop_front())
+    context_.out.state_reads.push_back(std::move(reads.front().second));
+  if (all.empty())
+    pending_.erase(pending);
+  auto open = sessions_.find(why.session);
+  if (open == sessions_.end())
+    return;
+  open->second.proposed.erase({why.client, why.id});
+  end(why.session, why.bytes);
+  if (applied.state_changed)
+    return tell(why.session, applied.state_changed->outcome);
+  auto* framework = context_.state.find_framework(why.framework);
+  if (code_of(applied.rejected) == errc::already_exists && framework != nullptr)
+    return repeat(why.session, framework->space, why.client, why.id);
+  refuse(why.session, why.id, applied.rejected);
+}
+
+void framework_state_desk::change_applied(
+  const framework_state_change& change) {
+  auto session = context_.frameworks.session_of(change.framework);
+  if (!change.changed || !session)
+    return;
+  auto found = sessions_.find(*session);
+  if (found == sessions_.end())
+    return;
+  auto& watches = found->second.watches;
+  if (std::none_of(watches.begin(), watches.end(), [&](auto& prefix) {
+        return change.key.starts_with(prefix);
+      }))
+    return;
+  auto& news = context_.out.state_changes[*session].emplace_back();
+  news.set_key(change.key);
+  news.set_version(change.outcome.version());
+  if (change.value != nullptr)
+    news.set_value(*change.value);
+}
+
+void framework_state_desk::session_lost(session_number session) {
+  sessions_.erase(session);
+}
+
+// -- answers ------------------------------------------------------------------
+
+void framework_state_desk::begin(session_number session, size_t bytes) {
+  auto& open = sessions_[session];
+  ++open.requests;
+  open.bytes += bytes;
+}
+
+void framework_state_desk::end(session_number session, size_t bytes) {
+  auto& open = sessions_.at(session);
+  AGORA_CHECK(open.requests > 0 && open.bytes >= bytes);
+  --open.requests;
+  open.bytes -= bytes;
+}
+
+session::StateAnswer& framework_state_desk::answer(session_number session,
+                                                   uint64_t id) {
+  auto& made = context_.out.state_answers[session].emplace_back();
+  made.set_id(id);
+  return made;
+}
+
+void framework_state_desk::refuse(session_number session, uint64_t id,
+                                  const status& reason) {
+  auto& made = answer(session, id);
+  made.set_code(to_string(code_of(reason)));
+  made.set_text(text_of(reason));
+}
+
+void framework_state_desk::repeat(session_number session,
+                                  const framework_space& space, uint64_t client,
+                                  uint64_t id) {
+  if (auto* outcome = find_state_outcome(space, client, id))
+    return tell(session, *outcome);
+  // To a framework, not_found would mean that there is no such key.
+  refuse(session, id,
+         fail(errc::timeout, "whether request " + std::to_string(id)
+                               + " was done is not known any more: later ones "
+                                 "of this driver were answered"));
+}
+
+void framework_state_desk::tell(session_number session,
+                                const cluster::FrameworkStateOutcome& outcome) {
+  auto& made = answer(session, outcome.request());
+  if (!outcome.has_code()) {
+    made.set_version(outcome.version());
+    return;
+  }
+  made.set_code(outcome.code());
+  made.set_text(outcome.text());
+  if (outcome.has_found_version())
+    made.set_found_version(outcome.found_version());
+}
+
+} // namespace agora

@@ -1,0 +1,94 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/master/core/master_context.hpp"
+#include "actors/master/offers/offer_desk.hpp"
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace agora {
+
+/// Decides who holds a framework: subscriptions, lost schedulers, failover
+/// timeouts, teardowns. Owned by the master machine.
+class framework_desk {
+public:
+  framework_desk(master_context& context, offer_desk& offers);
+
+  /// Starts to wait for every framework that the log knows and that has not
+  /// ended: its scheduler was connected to an earlier leader.
+  void begin();
+
+  /// SUBSCRIBE on a session that holds no framework yet.
+  void subscribe(const call_origin& from, v1::scheduler::Call::Subscribe& call);
+
+  void update(const framework_id& framework, const call_origin& from,
+              v1::scheduler::Call::UpdateFramework& call);
+
+  /// TEARDOWN, by the framework or an operator.
+  void teardown(const framework_id& framework, std::string reason,
+                proposal_context why = {});
+
+  void revive(const framework_id& framework,
+              const v1::scheduler::Call::Revive& call);
+
+  void suppress(const framework_id& framework,
+                const v1::scheduler::Call::Suppress& call);
+
+  /// The scheduler's session has ended.
+  /// @param reason errc::limit_reached if this side ended it because a queue
+  ///               was full: that is not the framework's fault, which then has
+  ///               time to come back whatever its failover timeout.
+  void session_lost(session_number session, const status& reason);
+
+  /// Ends the frameworks that stayed away for too long.
+  void end_overdue();
+
+  /// A FrameworkSubscribed of this leader was applied or rejected.
+  void subscription_applied(const applied_entry& applied,
+                            const proposed_subscription& why);
+
+  /// A FrameworkUpdated of this leader was applied or rejected.
+  void update_applied(const applied_entry& applied, const proposed_update& why);
+
+  /// A FrameworkDisconnected was applied.
+  void disconnection_applied(const framework_id& framework);
+
+  /// A framework has acknowledged the end of a task, and that was applied.
+  void acknowledged(const task_key& task);
+
+  /// A FrameworkEnded was applied.
+  void end_applied(const framework_end& end);
+
+  /// Tells a scheduler why it is not served, and ends its session.
+  /// @param code invalid_argument if it did something wrong.
+  void refuse(session_number session, std::string text,
+              errc code = errc::invalid_argument);
+
+private:
+  /// When a framework that is away ends.
+  offer_book::time_point end_of(const framework_record& framework) const;
+
+  /// The framework that this driver has subscribed last, if it has not ended;
+  /// null if there is none.
+  const framework_record* subscribed_by(uint64_t driver) const;
+
+  void send_subscribed(session_number session, const framework_record& record);
+
+  void send_updates(session_number session,
+                    std::vector<v1::TaskStatus> statuses);
+
+  master_context& context_;
+  offer_desk& offers_;
+  /// Sessions whose subscription is proposed and not yet applied, and whose
+  /// driver it is; 0 if it does not say.
+  std::map<session_number, uint64_t> subscribing_;
+  /// Frameworks whose session the master ended because a queue was full, until
+  /// that is logged.
+  std::set<framework_id> turned_away_;
+};
+
+} // namespace agora

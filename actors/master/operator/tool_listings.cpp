@@ -1,0 +1,360 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/master/operator/tool_listings.hpp"
+
+#include "actors/master/framework_state/state_listing.hpp"
+#include "actors/master/offers/task_validator.hpp"
+#include "actors/master/operator/list_page.hpp"
+#include "runtime/resources/dominant_share.hpp"
+#include "runtime/resources/resources_codec.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+namespace agora {
+
+namespace {
+
+void put(const resources& amount, wire_resources& out) {
+  out = resources_to_wire(amount);
+}
+
+void describe_task(const task_record& task, bool with_info,
+                   session::TaskSummary& out) {
+  out.mutable_task_id()->set_value(*task.id);
+  out.set_name(task.name.text());
+  out.mutable_framework_id()->set_value(task.framework->id.text());
+  out.mutable_agent_id()->set_value(task.agent->id.text());
+  if (!task.executor.empty())
+    out.mutable_executor_id()->set_value(task.executor.text());
+  out.set_state(task.state);
+  *out.mutable_status() = task.latest_status();
+  put(task.amount, *out.mutable_resources());
+  out.set_launched_ns(task.launched_ns);
+  if (task.terminal())
+    out.set_ended_ns(task.ended_ns);
+  out.set_confirmed(task.confirmed);
+  out.set_kill_requested(task.kill_requested);
+  out.set_acknowledged(false);
+  if (with_info)
+    out.mutable_info()->ParseFromString(task.task_info);
+}
+
+void describe_ended(const cluster::TaskRecord& task, bool with_info,
+                    session::TaskSummary& out) {
+  out.mutable_task_id()->set_value(task.task_id());
+  out.set_name(task.name());
+  out.mutable_framework_id()->set_value(task.framework_id());
+  out.mutable_agent_id()->set_value(task.agent_id());
+  if (task.has_executor_id())
+    out.mutable_executor_id()->set_value(task.executor_id());
+  out.set_state(task.state());
+  out.mutable_status()->ParseFromString(task.status());
+  out.mutable_status()->mutable_task_id()->set_value(task.task_id());
+  out.mutable_status()->mutable_agent_id()->set_value(task.agent_id());
+  *out.mutable_resources() = task.resources();
+  out.set_launched_ns(task.launched_ns());
+  out.set_ended_ns(task.ended_ns());
+  out.set_confirmed(task.confirmed());
+  out.set_kill_requested(task.kill_requested());
+  out.set_acknowledged(true);
+  if (with_info)
+    out.mutable_info()->ParseFromString(task.task_info());
+}
+
+bool state_matches(const session::GetTasks& query, v1::TaskState state) {
+  if (query.states().empty())
+    return true;
+  return std::find(query.states().begin(), query.states().end(), state)
+         != query.states().end();
+}
+
+} // namespace
+
+bool tool_listings::is_attached(const agent_record& agent) const {
+  return leading_ != nullptr ? leading_->agents.attached(agent.id)
+                             : agent.attached();
+}
+
+bool tool_listings::is_connected(const framework_record& framework) const {
+  return leading_ != nullptr ? leading_->frameworks.connected(framework.id)
+                             : framework.connected();
+}
+
+std::string tool_listings::state_name(const agent_record& agent) const {
+  if (is_attached(agent))
+    return "attached";
+  switch (agent.state) {
+    case cluster::AGENT_UNREACHABLE:
+      return "unreachable";
+    case cluster::AGENT_GONE:
+      return "gone";
+    case cluster::AGENT_ATTACHED:
+      return "awaited";
+    default:
+      return "detached";
+  }
+}
+
+std::string tool_listings::state_name(const framework_record& framework) const {
+  if (framework.has_ended())
+    return "ended";
+  return is_connected(framework) ? "connected" : "disconnected";
+}
+
+void tool_listings::status(session::ClusterStatus& out) const {
+  auto own = leading_ != nullptr ? leading_->own_epoch : state_.current_epoch();
+  out.set_cluster_id(state_.cluster_id());
+  out.set_software(settings_.software);
+  out.mutable_epoch()->set_generation(own.generation);
+  out.mutable_epoch()->set_term(own.term);
+  out.set_applied_index(applied_index_);
+  out.set_committed_index(applied_index_);
+  resources total;
+  resources used;
+  uint32_t attached = 0;
+  uint32_t detached = 0;
+  state_.for_each_agent([&](const agent_record& agent) {
+    if (is_attached(agent)) {
+      total.add_scalars(agent.total);
+      used.add_scalars(agent.used);
+      ++attached;
+    } else if (agent.counted()) {
+      ++detached;
+    }
+    return true;
+  });
+  put(total, *out.mutable_total());
+  put(used, *out.mutable_used());
+  out.set_agents_attached(attached);
+  out.set_agents_detached(detached);
+  out.set_agents_unreachable(
+    static_cast<uint32_t>(state_.agent_count(cluster::AGENT_UNREACHABLE)));
+  uint32_t connected = 0;
+  state_.for_each_framework([&](const framework_record& framework) {
+    connected += is_connected(framework) ? 1 : 0;
+    return true;
+  });
+  out.set_frameworks_connected(connected);
+  out.set_frameworks_disconnected(
+    static_cast<uint32_t>(state_.framework_count()) - connected);
+  out.set_tasks_active(static_cast<uint32_t>(state_.counts().live()));
+  out.set_tasks_ended(static_cast<uint32_t>(state_.ended_task_count()
+                                            + state_.counts().total()
+                                            - state_.counts().live()));
+  if (leading_ == nullptr)
+    return;
+  out.set_leading_since_ns(to_nanoseconds(leading_->started_wall));
+  resources offered;
+  for (auto& [id, offer] : leading_->offers.offers())
+    offered.add_scalars(offer.amount);
+  put(offered, *out.mutable_offered());
+  out.set_offers_outstanding(static_cast<uint32_t>(leading_->offers.size()));
+  out.set_orphans(static_cast<uint32_t>(leading_->agents.orphan_count()));
+}
+
+void tool_listings::agents(const session::GetAgents& query,
+                           session::AgentList& out) const {
+  list_page page{out, query.page(), agent_id{query.page().after()}, settings_};
+  auto add = [&](const agent_record& agent) {
+    if (page.was_sent(agent.id)
+        || (agent.state == cluster::AGENT_GONE && !query.gone()))
+      return true;
+    if (page.is_full())
+      return false;
+    auto& one = *out.add_agents();
+    *one.mutable_info() = agent.info();
+    one.mutable_info()->mutable_id()->set_value(agent.id.text());
+    one.set_state(state_name(agent));
+    one.set_state_since_ns(agent.state_since_ns);
+    one.set_registered_ns(agent.registered_ns);
+    one.set_incarnation(agent.incarnation);
+    one.set_software(agent.software);
+    put(agent.used, *one.mutable_used());
+    if (leading_ != nullptr)
+      put(leading_->offers.offered_of(agent.id), *one.mutable_offered());
+    one.set_tasks(static_cast<uint32_t>(agent.counts.live()));
+    page.added(agent.id.text(), one);
+    return true;
+  };
+  if (query.only().empty())
+    return state_.for_each_agent(add);
+  std::set<agent_id> only;
+  for (auto& id : query.only())
+    only.insert(id_of<agent_id>(id));
+  for (auto& id : only)
+    if (auto* agent = state_.find_agent(id); agent && !add(*agent))
+      return;
+}
+
+void tool_listings::tasks(const session::GetTasks& query,
+                          session::TaskList& out) const {
+  auto limit = static_cast<int>(
+    query.has_limit() ? std::min(query.limit(), settings_.query_tasks_limit)
+                      : settings_.query_tasks_default);
+  size_t bytes = 0;
+  auto full = [&] {
+    if (out.tasks_size() < limit && bytes < settings_.query_bytes_limit)
+      return false;
+    out.set_truncated(true);
+    return true;
+  };
+  auto complete = [&](session::TaskSummary& one) {
+    if (auto* agent = state_.find_agent(id_of<agent_id>(one.agent_id()))) {
+      one.set_agent_hostname(agent->hostname);
+      one.set_agent_port(static_cast<uint32_t>(agent->port));
+    }
+    bytes += one.ByteSizeLong();
+  };
+  cluster_state::task_filter filter;
+  if (query.has_framework_id())
+    filter.framework = id_of<framework_id>(query.framework_id());
+  if (query.has_agent_id())
+    filter.agent = id_of<agent_id>(query.agent_id());
+  state_.for_each_task(filter, [&](const task_record& task) {
+    if ((query.has_task_id() && query.task_id().value() != *task.id)
+        || !state_matches(query, task.state)
+        || (task.terminal() && !query.ended()))
+      return true;
+    if (full())
+      return false;
+    auto& one = *out.add_tasks();
+    describe_task(task, query.with_info(), one);
+    complete(one);
+    return true;
+  });
+  if (!query.ended())
+    return;
+  state_.for_each_ended_task([&](const cluster::TaskRecord& task) {
+    if ((query.has_task_id() && query.task_id().value() != task.task_id())
+        || !state_matches(query, task.state())
+        || (filter.framework && filter.framework->text() != task.framework_id())
+        || (filter.agent && filter.agent->text() != task.agent_id()))
+      return true;
+    if (full())
+      return false;
+    auto& one = *out.add_tasks();
+    describe_ended(task, query.with_info(), one);
+    complete(one);
+    return true;
+  });
+}
+
+void tool_listings::frameworks(const session::GetFrameworks& query,
+                               const share_report& shares,
+                               session::FrameworkList& out) const {
+  std::map<std::string, const share_report::share*> by_name;
+  for (auto& share : shares.frameworks)
+    by_name[share.name] = &share;
+  list_page page{out, query.page(), framework_id{query.page().after()},
+                 settings_};
+  state_.for_each_framework([&](const framework_record& framework) {
+    if (page.was_sent(framework.id)
+        || (framework.has_ended() && !query.ended()))
+      return true;
+    if (page.is_full())
+      return false;
+    auto& one = *out.add_frameworks();
+    *one.mutable_info() = framework.info;
+    one.mutable_info()->mutable_id()->set_value(framework.id.text());
+    one.set_state(state_name(framework));
+    one.set_state_since_ns(framework.state_since_ns);
+    one.set_subscribed_ns(framework.subscribed_ns);
+    one.set_incarnation(framework.incarnation);
+    one.set_tasks(static_cast<uint32_t>(framework.counts.live()));
+    if (leading_ != nullptr) {
+      auto& offers = leading_->offers;
+      one.set_offers(static_cast<uint32_t>(offers.count(framework.id)));
+      put(offers.offered_to(framework.id), *one.mutable_offered());
+    }
+    one.set_end_reason(framework.end_reason);
+    resources used;
+    for (auto& [id, task] : framework.tasks)
+      if (!task.terminal())
+        used.add_scalars(task.amount);
+    for (auto& [id, executor] : framework.executors)
+      used.add_scalars(executor->amount);
+    put(used, *one.mutable_used());
+    if (auto found = by_name.find(framework.id.text()); found != by_name.end())
+      one.set_dominant_share(found->second->dominant_share);
+    page.added(framework.id.text(), one);
+    return true;
+  });
+}
+
+void tool_listings::roles(const session::GetRoles& query,
+                          const share_report& shares,
+                          session::RoleList& out) const {
+  std::map<std::string, std::vector<const framework_id*>> members;
+  state_.for_each_framework([&](const framework_record& framework) {
+    if (!framework.has_ended())
+      for (auto& role : roles_of(framework.info))
+        members[role].push_back(&framework.id);
+    return true;
+  });
+  list_page page{out, query.page(), query.page().after(), settings_};
+  for (auto& share : shares.roles) {
+    if (page.was_sent(share.name))
+      continue;
+    if (page.is_full())
+      return;
+    auto& one = *out.add_roles();
+    one.set_name(share.name);
+    one.set_dominant_share(share.dominant_share);
+    put(share.allocated, *one.mutable_allocated());
+    for (auto* framework : members[share.name])
+      one.add_frameworks()->set_value(framework->text());
+    page.added(share.name, one);
+  }
+}
+
+result<session::StateList>
+tool_listings::framework_state(const session::GetFrameworkState& query) const {
+  auto id = id_of<framework_id>(query.framework_id());
+  auto* framework = state_.find_framework(id);
+  if (framework == nullptr)
+    return fail(errc::not_found,
+                "framework " + id.text()
+                  + " is not known to this cluster, or ended long ago");
+  if (framework->has_ended())
+    return fail(errc::conflict,
+                "framework " + id.text() + " has ended, and its state with it");
+  return list_state(framework->space, query.list(), settings_);
+}
+
+share_report tool_listings::logged_shares() const {
+  std::map<std::string, resources> of_roles;
+  std::map<std::string, resources> of_frameworks;
+  resources total;
+  state_.for_each_framework([&](const framework_record& framework) {
+    if (framework.has_ended())
+      return true;
+    of_frameworks.try_emplace(framework.id.text());
+    for (auto& role : roles_of(framework.info))
+      of_roles.try_emplace(role);
+    return true;
+  });
+  state_.for_each_agent([&](const agent_record& agent) {
+    if (!agent.counted())
+      return true;
+    total.add_scalars(agent.total);
+    for (auto& part : agent.usage) {
+      of_roles[part.role].add_scalars(part.amount);
+      of_frameworks[part.framework.text()].add_scalars(part.amount);
+    }
+    return true;
+  });
+  auto report = [&](std::map<std::string, resources>& held) {
+    std::vector<share_report::share> all;
+    for (auto& [name, amount] : held) {
+      auto share = dominant_share(amount, total).share.to_double();
+      all.push_back({name, share, std::move(amount)});
+    }
+    return all;
+  };
+  return {report(of_roles), report(of_frameworks)};
+}
+
+} // namespace agora

@@ -1,0 +1,186 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agora/commands/run_commands.hpp"
+
+#include "actors/frameworks/batch/batch_records.hpp"
+#include "actors/frameworks/batch/job.hpp"
+#include "actors/frameworks/batch/run_batch.hpp"
+#include "actors/frameworks/batch/run_command.hpp"
+#include "tools/agora/client/cluster_client.hpp"
+#include "tools/agora/client/lookup.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+#include <map>
+#include <utility>
+
+namespace agora {
+
+namespace {
+
+constexpr double bytes_per_mib = 1024.0 * 1024.0;
+
+result<job_size> size_of(const work_settings& work) {
+  auto cpus = to_milli(work.cpus, "--cpus");
+  if (!cpus)
+    return cpus.error();
+  auto mem
+    = to_milli(static_cast<double>(work.mem.bytes) / bytes_per_mib, "--mem");
+  if (!mem)
+    return mem.error();
+  return job_size{*cpus, *mem};
+}
+
+result<std::map<std::string, std::string>>
+environment_of(const std::vector<std::string>& words) {
+  std::map<std::string, std::string> variables;
+  for (const auto& word : words) {
+    auto equals = word.find('=');
+    auto name = word.substr(0, equals);
+    if (name.empty())
+      return fail(errc::invalid_config,
+                  "--env: \"" + word + "\" is not of the form NAME=VALUE");
+    const auto* inherited = std::getenv(name.c_str());
+    if (equals != std::string::npos)
+      variables[name] = word.substr(equals + 1);
+    else if (inherited != nullptr)
+      variables[name] = inherited;
+    else
+      return fail(errc::invalid_config, "--env: " + name
+                                          + " is not set here; write " + name
+                                          + "=VALUE");
+  }
+  return variables;
+}
+
+/// Reads the file, with what the command line says of each job.
+result<std::vector<job>> jobs_of(const batch_settings& batch) {
+  auto size = size_of(batch.each);
+  if (!size)
+    return size.error();
+  auto variables = environment_of(batch.each.env);
+  if (!variables)
+    return variables.error();
+  auto text = read_job_file(batch.file);
+  if (!text)
+    return text.error();
+  job defaults;
+  defaults.size = *size;
+  defaults.env = std::move(*variables);
+  defaults.retries = batch.retries;
+  auto jobs = parse_jobs(*text, defaults);
+  if (!jobs)
+    return fail(code_of(jobs.error()),
+                batch.file + ": " + text_of(jobs.error()));
+  return jobs;
+}
+
+/// Whether a durable batch lies there, or had begun to when its process died.
+/// Another framework's scheduler would be thrown out, and its tasks ended.
+/// @returns the framework's whole id.
+result<std::string> batch_to_resume(const tool_settings& settings,
+                                    const batch_settings& batch) {
+  cluster_client cluster{settings.masters, settings.timeout};
+  auto framework = find_framework(cluster, batch.resume);
+  if (!framework)
+    return std::move(framework.error());
+  auto& id = framework->info().id();
+  auto named = "framework " + id.value();
+  if (framework->state() == "ended")
+    return fail(errc::conflict,
+                named + " has ended: " + framework->end_reason());
+  session::ListState all;
+  auto state = framework_state(cluster, id, std::move(all));
+  if (!state)
+    return std::move(state.error());
+  auto& keys = state->values();
+  auto has_list = std::any_of(keys.begin(), keys.end(), [](auto& one) {
+    return one.key() == batch_records::head_key;
+  });
+  auto has_parts = std::all_of(keys.begin(), keys.end(), [](auto& one) {
+    return one.key().starts_with(batch_records::piece_prefix)
+           || one.key().starts_with(batch_records::block_prefix);
+  });
+  auto& capabilities = framework->info().capabilities();
+  // An ordinary batch is not.
+  auto is_durable
+    = framework->info().name() == batch_framework_name
+      && std::any_of(capabilities.begin(), capabilities.end(), [](auto& one) {
+           return one.type() == v1::FrameworkInfo::Capability::PARTITION_AWARE;
+         });
+  auto may_begin = is_durable && framework->tasks() == 0 && has_parts;
+  if (!has_list && !may_begin)
+    return fail(errc::conflict, named + " (" + framework->info().name()
+                                  + ") is no durable batch");
+  if (!has_list && batch.file.empty())
+    return fail(errc::conflict,
+                named + " has no list yet: name the FILE that it shall run");
+  return id.value();
+}
+
+int refuse(const status& why) {
+  report(why);
+  return static_cast<int>(tool_exit::usage);
+}
+
+} // namespace
+
+int run_in_cluster(const tool_settings& settings, const work_settings& work,
+                   const std::vector<std::string>& words) {
+  if (words.empty())
+    return refuse(fail(errc::invalid_config,
+                       "run: what? Put the command after --, as in: agora run "
+                       "-- echo hello"));
+  if (!work.name.empty() && !is_job_name(work.name))
+    return refuse(fail(errc::invalid_config,
+                       "--name: use at most 100 letters, digits, '.', '_' and "
+                       "'-', and no '.' in front"));
+  auto size = size_of(work);
+  if (!size)
+    return refuse(size.error());
+  auto variables = environment_of(work.env);
+  if (!variables)
+    return refuse(variables.error());
+  run_options options;
+  options.masters = settings.masters;
+  options.master_timeout = settings.timeout;
+  options.command = words;
+  if (!work.name.empty())
+    options.name = work.name;
+  options.size = *size;
+  options.env = std::move(*variables);
+  options.quiet = settings.json();
+  return run_command(std::move(options));
+}
+
+int run_batch_in_cluster(const tool_settings& settings,
+                         const batch_settings& batch) {
+  if (batch.file.empty() && batch.resume.empty())
+    return refuse(fail(errc::invalid_config,
+                       "batch: which jobs? Name a FILE with one a line, or - "
+                       "for standard input, or a batch to go on with: --resume "
+                       "FRAMEWORK"));
+  batch_options options;
+  if (!batch.file.empty()) {
+    auto jobs = jobs_of(batch);
+    if (!jobs)
+      return refuse(jobs.error());
+    options.jobs = std::move(*jobs);
+  }
+  options.masters = settings.masters;
+  options.master_timeout = settings.timeout;
+  options.durable = batch.durable;
+  if (!batch.resume.empty()) {
+    auto id = batch_to_resume(settings, batch);
+    if (!id)
+      return static_cast<int>(report(id.error()));
+    options.resume = std::move(*id);
+  }
+  options.parallelism = batch.parallelism;
+  options.output_folder = batch.output_folder;
+  options.json = settings.json();
+  options.quiet = batch.quiet;
+  return run_batch(std::move(options));
+}
+
+} // namespace agora
