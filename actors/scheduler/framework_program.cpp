@@ -4,6 +4,7 @@
 
 #include "actors/scheduler/scheduler_calls.hpp"
 #include "actors/session/connector_actor.hpp"
+#include "runtime/base/utf8.hpp"
 #include "runtime/messaging/tcp_link_actor.hpp"
 #include "runtime/node/node_program.hpp"
 
@@ -103,7 +104,7 @@ int exit_code_for(const status& reason, int signal) {
   auto in_order = !reason || reason == caf::exit_reason::normal
                   || reason == caf::exit_reason::user_shutdown;
   if (!in_order) {
-    std::fprintf(stderr, "error: %s\n", describe(reason).c_str());
+    std::fprintf(stderr, "error: %s\n", printable(describe(reason)).c_str());
     if (code_of(reason) == errc::unreachable)
       std::fputs("Is a cluster running there? `agorad local` starts one here; "
                  "--master or AGORA_MASTER names another.\n",

@@ -2,7 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/base/utf8.hpp"
 
+#include <spdlog/fmt/fmt.h>
+
 #include <cstddef>
+#include <cstdint>
 
 namespace agora {
 
@@ -37,6 +40,52 @@ size_t sequence_length(std::string_view text) {
   return 0;
 }
 
+uint32_t code_point_of(std::string_view sequence) {
+  uint32_t point = static_cast<unsigned char>(sequence.front());
+  if (sequence.size() > 1)
+    point &= 0x7FU >> sequence.size();
+  for (auto byte : sequence.substr(1))
+    point = point << 6 | (static_cast<unsigned char>(byte) & 0x3FU);
+  return point;
+}
+
+bool is_control_point(uint32_t point) {
+  return point < 0x20 || (point >= 0x7F && point <= 0x9F)
+         || (point >= 0x2028 && point <= 0x202E)
+         || (point >= 0x2066 && point <= 0x2069);
+}
+
+std::string escape_of_point(uint32_t point) {
+  switch (point) {
+    case '\n':
+      return "\\n";
+    case '\r':
+      return "\\r";
+    case '\t':
+      return "\\t";
+    default:
+      return point < 0x80 ? fmt::format("\\x{:02x}", point)
+                          : fmt::format("\\u{:04x}", point);
+  }
+}
+
+template <class Escape>
+std::string with_escapes(std::string_view text, Escape escape) {
+  std::string shown;
+  shown.reserve(text.size());
+  while (!text.empty()) {
+    auto sequence = text.substr(0, sequence_length(text));
+    if (sequence.empty())
+      shown += fmt::format("\\x{:02x}", static_cast<unsigned char>(text[0]));
+    else if (auto point = code_point_of(sequence); is_control_point(point))
+      shown += escape(point);
+    else
+      shown += sequence;
+    text.remove_prefix(sequence.empty() ? 1 : sequence.size());
+  }
+  return shown;
+}
+
 } // namespace
 
 bool is_utf8(std::string_view text) {
@@ -63,6 +112,18 @@ std::string valid_utf8(std::string_view text) {
     }
   }
   return valid;
+}
+
+std::string printable(std::string_view text) {
+  return with_escapes(text, escape_of_point);
+}
+
+std::string printable_json(std::string_view json) {
+  return with_escapes(json, [](uint32_t point) {
+    // In valid JSON, these are the white space between tokens.
+    return point < 0x20 ? std::string(1, static_cast<char>(point))
+                        : fmt::format("\\u{:04x}", point);
+  });
 }
 
 } // namespace agora

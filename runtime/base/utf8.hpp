@@ -17,4 +17,14 @@ bool is_utf8(std::string_view text);
 /// sequence.
 std::string valid_utf8(std::string_view text);
 
+/// `text` as one line that cannot control a terminal or forge a log line.
+/// Control characters, line separators, bidirectional overrides and malformed
+/// bytes become escapes such as \n, \x1b and \u009b. Escaping twice changes
+/// nothing.
+std::string printable(std::string_view text);
+
+/// `json` with the same value, and \u escapes for the characters that JSON
+/// allows in strings but `printable` does not.
+std::string printable_json(std::string_view json);
+
 } // namespace agora

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/node/command_line.hpp"
 
+#include "runtime/base/utf8.hpp"
 #include "runtime/node/config_file.hpp"
 #include "runtime/node/known_variables.hpp"
 
@@ -387,7 +388,7 @@ command_line::parse(const std::vector<std::string>& words,
     apply_all(chosen, environment);
   } catch (const usage_error& err) {
     outcome.exit_code = exit_usage;
-    outcome.error = app.get_name() + ": " + err.text + "\n";
+    outcome.error = app.get_name() + ": " + printable(err.text) + "\n";
     return outcome;
   }
   for (size_t i = 1; i < chosen.size(); ++i)

@@ -2,13 +2,55 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/node/log_setup.hpp"
 
+#include "runtime/base/utf8.hpp"
+
+#include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/basic_file_sink.h>
+#include <spdlog/sinks/dist_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
 #include <memory>
+#include <vector>
 
 namespace agora {
+
+namespace {
+
+/// The message of a log line with its control characters escaped: names and
+/// commands in it come from users.
+class escaped_message final : public spdlog::custom_flag_formatter {
+public:
+  void format(const spdlog::details::log_msg& line, const std::tm&,
+              spdlog::memory_buf_t& out) override {
+    auto text = printable({line.payload.data(), line.payload.size()});
+    out.append(text.data(), text.data() + text.size());
+  }
+
+  std::unique_ptr<custom_flag_formatter> clone() const override {
+    return std::make_unique<escaped_message>();
+  }
+};
+
+result<spdlog::sink_ptr> open_log_sink(const std::string& file) {
+  spdlog::sink_ptr sink;
+  try {
+    if (file.empty())
+      sink = std::make_shared<spdlog::sinks::stderr_sink_mt>();
+    else
+      sink = std::make_shared<spdlog::sinks::basic_file_sink_mt>(file);
+  } catch (const spdlog::spdlog_ex& err) {
+    return fail(errc::io_failed, std::string{"log-file: "} + err.what());
+  }
+  auto format = std::make_unique<spdlog::pattern_formatter>(
+    spdlog::pattern_time_type::utc);
+  format->add_flag<escaped_message>('*').set_pattern(
+    "%Y-%m-%dT%H:%M:%S.%eZ %l %*");
+  sink->set_formatter(std::move(format));
+  return sink;
+}
+
+} // namespace
 
 status set_up_log(const log_output& settings) {
   auto level = spdlog::level::from_str(settings.level);
@@ -17,23 +59,26 @@ status set_up_log(const log_output& settings) {
     return fail(errc::invalid_config,
                 "log-level: \"" + settings.level
                   + "\" is not one of error, warn, info, debug");
-  spdlog::sink_ptr sink;
-  if (settings.file.empty()) {
-    sink = std::make_shared<spdlog::sinks::stderr_sink_mt>();
-  } else {
-    try {
-      sink = std::make_shared<spdlog::sinks::basic_file_sink_mt>(settings.file);
-    } catch (const spdlog::spdlog_ex& err) {
-      return fail(errc::io_failed, std::string{"log-file: "} + err.what());
-    }
-  }
-  auto logger = std::make_shared<spdlog::logger>("agora", std::move(sink));
+  auto sink = open_log_sink(settings.file);
+  if (!sink)
+    return sink.error();
+  // A dist_sink lets reopen_log replace the file while other threads log.
+  auto logger = std::make_shared<spdlog::logger>(
+    "agora", std::make_shared<spdlog::sinks::dist_sink_mt>(std::vector{*sink}));
   logger->set_level(level);
   // A process that is killed must not take its last lines with it.
   logger->flush_on(spdlog::level::info);
-  logger->set_pattern("%Y-%m-%dT%H:%M:%S.%eZ %l %v",
-                      spdlog::pattern_time_type::utc);
   spdlog::set_default_logger(std::move(logger));
+  return {};
+}
+
+status reopen_log(const log_output& settings) {
+  auto sink = open_log_sink(settings.file);
+  if (!sink)
+    return sink.error();
+  for (auto& outer : spdlog::default_logger()->sinks())
+    if (auto* slot = dynamic_cast<spdlog::sinks::dist_sink_mt*>(outer.get()))
+      slot->set_sinks({*sink});
   return {};
 }
 

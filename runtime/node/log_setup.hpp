@@ -23,4 +23,8 @@ struct log_output {
 /// cannot be written; the text names it.
 status set_up_log(const log_output& settings);
 
+/// Opens the log file again after it was rotated. Fails: errc::io_failed; the
+/// log then continues in the old file.
+status reopen_log(const log_output& settings);
+
 } // namespace agora

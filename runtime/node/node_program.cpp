@@ -30,6 +30,13 @@ sigset_t ending_signals() {
   return set;
 }
 
+void block_hangup() {
+  sigset_t set;
+  sigemptyset(&set);
+  sigaddset(&set, SIGHUP);
+  pthread_sigmask(SIG_BLOCK, &set, nullptr);
+}
+
 // The next of the ending signals within `longest`, or 0.
 int next_signal(std::chrono::nanoseconds longest) {
   auto set = ending_signals();
@@ -63,8 +70,11 @@ void start_watchdog(std::chrono::milliseconds deadline) {
 }
 
 // Until a signal that ends the node, or stop().
-void wait_for_end(const running_node& node, const std::atomic<bool>& stopping) {
+void wait_for_end(const node_settings& settings, const running_node& node,
+                  const std::atomic<bool>& stopping) {
   auto set = ending_signals();
+  if (settings.reopens_log)
+    sigaddset(&set, SIGHUP);
   sigaddset(&set, stop_signal);
   for (;;) {
     int signal = 0;
@@ -72,7 +82,12 @@ void wait_for_end(const running_node& node, const std::atomic<bool>& stopping) {
       continue;
     if (stopping.load())
       return;
-    if (!node.on_signal || !node.on_signal(signal)) {
+    if (signal == SIGHUP) {
+      if (auto err = reopen_log(settings.log))
+        spdlog::error("log not reopened reason=\"{}\"", text_of(err));
+      else
+        spdlog::info("log reopened");
+    } else if (!node.on_signal || !node.on_signal(signal)) {
       spdlog::info("shutting down signal={}", signal);
       return;
     }
@@ -112,6 +127,8 @@ void node_control::fail_node(const status& why) {
 
 int run_node(const node_settings& settings, const node_start& start) {
   block_signals();
+  if (settings.reopens_log)
+    block_hangup();
   if (auto err = set_up_log(settings.log)) {
     std::fprintf(stderr, "%s: %s\n", settings.program.c_str(),
                  text_of(err).c_str());
@@ -142,7 +159,7 @@ int run_node(const node_settings& settings, const node_start& start) {
     running_node node;
     if (auto started = start(system, control)) {
       node = std::move(*started);
-      wait_for_end(node, control.stopping_);
+      wait_for_end(settings, node, control.stopping_);
     } else {
       spdlog::error("cannot start program=\"{}\" reason=\"{}\"",
                     settings.program, text_of(started.error()));

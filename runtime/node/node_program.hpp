@@ -56,6 +56,9 @@ struct node_settings {
 
   /// From the first signal to the end of the process, at most.
   std::chrono::milliseconds shutdown_timeout{4500};
+
+  /// SIGHUP reopens the log file instead of ending the process. For daemons.
+  bool reopens_log = false;
 };
 
 /// Declares the settings that all nodes have: --log-level, --log-file,

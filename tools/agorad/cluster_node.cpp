@@ -42,8 +42,10 @@ void add_cluster_node_options(command& cmd, cluster_node_settings& settings,
 
 int run_cluster_node(const cluster_node_settings& settings,
                      const std::string& kind, const start_cluster_node& start) {
+  auto daemon = settings.node;
+  daemon.reopens_log = true;
   return run_node(
-    settings.node,
+    daemon,
     [&](caf::actor_system& system,
         node_control& control) -> result<running_node> {
       if (settings.end_with_parent != 0

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/local_cluster.hpp"
 
+#include "runtime/base/utf8.hpp"
 #include "runtime/node/command_line.hpp"
 #include "runtime/node/node_program.hpp"
 #include "tools/agorad/child.hpp"
@@ -39,11 +40,14 @@ supervised_part part_of(const std::string& name,
     arguments.push_back(std::move(more));
   if (settings.insecure_listen)
     arguments.emplace_back("--insecure-listen");
-  return {name, std::move(arguments), (work_dir / (name + ".log")).string()};
+  // Its output goes there too, but only a named file can be reopened.
+  auto log = (work_dir / (name + ".log")).string();
+  arguments.insert(arguments.end(), {"--log-file", log});
+  return {name, std::move(arguments), log};
 }
 
 int refuse(const status& why) {
-  std::fprintf(stderr, "agorad local: %s\n", text_of(why).c_str());
+  std::fprintf(stderr, "agorad local: %s\n", printable(text_of(why)).c_str());
   return code_of(why) == errc::invalid_config ? exit_usage : exit_failed;
 }
 

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/restore.hpp"
 
+#include "runtime/base/utf8.hpp"
 #include "runtime/node/command_line.hpp"
 #include "storage/inspection/log_restorer.hpp"
 
@@ -12,7 +13,7 @@ namespace agora {
 namespace {
 
 int restore_failed(const status& why) {
-  std::fprintf(stderr, "agorad: %s\n", text_of(why).c_str());
+  std::fprintf(stderr, "agorad: %s\n", printable(text_of(why)).c_str());
   auto code = code_of(why);
   return code == errc::invalid_config || code == errc::invalid_argument
            ? exit_usage

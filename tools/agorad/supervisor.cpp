@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/supervisor.hpp"
 
+#include "runtime/base/utf8.hpp"
 #include "runtime/node/command_line.hpp"
 #include "runtime/node/node_program.hpp"
 #include "runtime/node/setting_values.hpp"
@@ -38,7 +39,7 @@ sigset_t awaited_signals() {
 }
 
 void tell(const std::string& text) {
-  std::fprintf(stderr, "agorad local: %s\n", text.c_str());
+  std::fprintf(stderr, "agorad local: %s\n", printable(text).c_str());
 }
 
 int wait_for(std::chrono::nanoseconds longest) {

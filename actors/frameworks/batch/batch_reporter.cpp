@@ -135,7 +135,7 @@ void batch_reporter::line(const std::string& text, bool always) {
   if (quiet_ && !always)
     return;
   clear_bar();
-  std::fprintf(stderr, "%s\n", text.c_str());
+  std::fprintf(stderr, "%s\n", printable(text).c_str());
 }
 
 void batch_reporter::output(const std::string& out, const std::string& err) {

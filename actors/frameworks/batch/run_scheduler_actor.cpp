@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/batch/batch_planner.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
+#include "runtime/base/utf8.hpp"
 
 #include <cstdio>
 #include <memory>
@@ -31,7 +32,7 @@ constexpr auto patience = 10s;
 
 void say(run_self self, const std::string& text) {
   if (!self->state.options.quiet)
-    std::fprintf(stderr, "%s\n", text.c_str());
+    std::fprintf(stderr, "%s\n", printable(text).c_str());
 }
 
 void send(run_self self, v1::scheduler::Call call) {
@@ -115,7 +116,8 @@ void kill_task(run_self self) {
 void copy_failed(run_self self, const char* stream, bool nobody_reads,
                  const caf::error& why) {
   auto& state = self->state;
-  std::fprintf(stderr, "cannot copy %s: %s\n", stream, describe(why).c_str());
+  std::fprintf(stderr, "cannot copy %s: %s\n", stream,
+               printable(describe(why)).c_str());
   state.outcome->output_is_cut = true;
   // As a program that writes to a closed pipe ends.
   if (nobody_reads && !state.ended)

@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/word_count/word_count_scheduler_actor.hpp"
 #include "actors/scheduler/framework_program.hpp"
+#include "runtime/base/utf8.hpp"
 
 #include <caf/actor_system.hpp>
 
@@ -34,7 +35,8 @@ int run_word_count(word_count_options options) {
   }
   auto files = find_files(options.paths);
   if (!files) {
-    std::fprintf(stderr, "error: %s\n", describe(files.error()).c_str());
+    std::fprintf(stderr, "error: %s\n",
+                 printable(describe(files.error())).c_str());
     return 1;
   }
   if (files->empty())

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/change_commands.hpp"
 
+#include "runtime/base/utf8.hpp"
 #include "tools/agora/client/cluster_client.hpp"
 #include "tools/agora/client/lookup.hpp"
 
@@ -15,7 +16,8 @@ tool_exit change(const tool_settings& settings, cluster_client& cluster,
   auto answer = cluster.ask(std::move(request));
   if (!answer)
     return report(answer.error());
-  return settings.json() ? print_json(answer->done()) : print_text(done + "\n");
+  return settings.json() ? print_json(answer->done())
+                         : print_text(printable(done) + "\n");
 }
 
 } // namespace

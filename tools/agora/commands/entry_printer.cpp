@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/entry_printer.hpp"
 
+#include "runtime/base/utf8.hpp"
 #include "runtime/json/json_codec.hpp"
 #include "tools/agora/output/log_views.hpp"
 
@@ -50,7 +51,8 @@ tool_exit entry_printer::print(const session::LogEntryList& page, uint64_t to) {
     auto shown
       = shown_entry(entry.index(), entry.term(), entry.kind(), entry.payload(),
                     entry.index() <= page.commit_index());
-    text += json_ ? to_json(shown) + "\n" : line_of(shown, style_);
+    text
+      += json_ ? printable_json(to_json(shown)) + "\n" : line_of(shown, style_);
   }
   return print_text(text);
 }

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/master_commands.hpp"
 
+#include "runtime/base/utf8.hpp"
 #include "tools/agora/client/cluster_client.hpp"
 
 #include <algorithm>
@@ -109,7 +110,7 @@ tool_exit change(const tool_settings& settings,
           || !turns_out_made(settings, made)))
     return report(answer.error());
   return settings.json() ? print_json(session::Done{})
-                         : print_text(done + "\n");
+                         : print_text(printable(done) + "\n");
 }
 
 bool has(const session::MasterList& list, uint32_t number) {

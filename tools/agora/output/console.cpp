@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/output/console.hpp"
 
+#include "runtime/base/utf8.hpp"
 #include "runtime/base/wall_clock.hpp"
 #include "runtime/json/json_codec.hpp"
 
@@ -31,7 +32,7 @@ view_style style_of(const tool_settings& settings) {
 }
 
 tool_exit print_json(const google::protobuf::Message& answer) {
-  return print_text(to_json_answer(answer) + "\n");
+  return print_text(printable_json(to_json_answer(answer)) + "\n");
 }
 
 tool_exit print_text(const std::string& text) {
@@ -42,7 +43,7 @@ tool_exit print_text(const std::string& text) {
 }
 
 tool_exit report(const status& why) {
-  std::fprintf(stderr, "agora: %s\n", text_of(why).c_str());
+  std::fprintf(stderr, "agora: %s\n", printable(text_of(why)).c_str());
   switch (code_of(why)) {
     case errc::unreachable:
       return tool_exit::unreachable;

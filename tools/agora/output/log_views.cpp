@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/output/log_views.hpp"
 
+#include "runtime/base/utf8.hpp"
 #include "storage/consensus/log_entry.hpp"
 #include "tools/agora/output/human.hpp"
 
@@ -28,12 +29,7 @@ constexpr size_t value_columns = 40;
 constexpr int summary_depth = 2;
 
 std::string shortened(std::string text, size_t columns) {
-  std::replace_if(
-    text.begin(), text.end(),
-    [](char c) {
-      return static_cast<unsigned char>(c) < 0x20 || c == 0x7f;
-    },
-    '?');
+  text = printable(text);
   if (text.size() <= columns)
     return text;
   text.resize(columns);

@@ -3,6 +3,7 @@
 #include "tools/agora/output/table.hpp"
 
 #include "runtime/base/check.hpp"
+#include "runtime/base/utf8.hpp"
 
 #include <algorithm>
 
@@ -29,16 +30,6 @@ const char* escape_of(tone what) {
   }
 }
 
-std::string without_controls(std::string text) {
-  std::replace_if(
-    text.begin(), text.end(),
-    [](char c) {
-      return static_cast<unsigned char>(c) < 0x20 || c == 0x7f;
-    },
-    '?');
-  return text;
-}
-
 } // namespace
 
 std::string painted(std::string_view text, tone what, bool colour) {
@@ -62,7 +53,7 @@ table::table(std::vector<table_column> columns) : columns_(std::move(columns)) {
 void table::add(std::vector<table_cell> row) {
   AGORA_CHECK(row.size() == columns_.size());
   for (auto& cell : row)
-    cell.text = without_controls(std::move(cell.text));
+    cell.text = printable(cell.text);
   rows_.push_back(std::move(row));
 }
 

@@ -63,7 +63,7 @@ public:
   }
 
   /// One line for the headings and one for each row; no blanks at a line's end.
-  /// Control characters in cells show as "?": what a cell says comes from
+  /// Control characters in cells are escaped: what a cell says comes from
   /// users of the cluster, and must not drive the terminal.
   std::string render(bool colour) const;
 

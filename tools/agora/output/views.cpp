@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/output/views.hpp"
 
+#include "runtime/base/utf8.hpp"
 #include "tools/agora/output/human.hpp"
 
 #include <algorithm>
@@ -100,7 +101,7 @@ public:
     for (const auto& [name, value] : lines_)
       text += painted(name, tone::heading, colour_)
               + std::string(width_ - name.size() + 2, ' ')
-              + painted(value.text, value.what, colour_) + "\n";
+              + painted(printable(value.text), value.what, colour_) + "\n";
     return text;
   }
 
@@ -356,9 +357,10 @@ std::string view_of(const session::MasterList& list, const view_style& style) {
 std::string view_of(const session::FrameworkExplanation& explanation,
                     const view_style& style) {
   auto text
-    = painted(explanation.summary(), tone::heading, style.colour) + "\n";
+    = painted(printable(explanation.summary()), tone::heading, style.colour)
+      + "\n";
   for (const auto& reason : explanation.general())
-    text += "- " + reason + "\n";
+    text += "- " + printable(reason) + "\n";
   if (explanation.agents().empty())
     return text;
   table rows{{{"AGENT"}, {"HOST"}, {"VERDICT"}, {"FREE"}, {"WHY"}}};
