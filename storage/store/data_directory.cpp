@@ -6,7 +6,9 @@
 #include "storage/journal/durable_directory.hpp"
 #include "storage/journal/errno_failure.hpp"
 
+#include <spdlog/spdlog.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 
 #include <array>
 #include <cerrno>
@@ -158,6 +160,11 @@ result<data_directory> data_directory::claim(std::string path,
     return held;
   if (auto bad = held->read_or_make_marker(kind))
     return bad;
+  // It holds the variables of tasks. A directory that belongs to another user
+  // must still open.
+  if (::fchmod(held->lock_, S_IRWXU) != 0)
+    spdlog::warn("data directory not made private reason=\"{}\"",
+                 text_of(errno_failure(errno, "chmod", held->path_)));
   return held;
 }
 
