@@ -40,6 +40,8 @@ struct json_limits {
   size_t bytes = size_t{8} << 20;
   /// Objects and arrays within each other.
   size_t depth = 64;
+  /// For text that users write: an unknown name is a typo, not a newer field.
+  bool refuse_unknown = false;
 };
 
 /// Sets the fields of `message` that `text`, an object, names; null counts as

@@ -59,6 +59,8 @@ private:
     for (const auto& member : value.GetObject()) {
       std::string name{text_of_value(member.name)};
       const auto* field = type->FindFieldByName(name);
+      if (field == nullptr && limits_.refuse_unknown)
+        return complain(joined(path, name), "no such field");
       if (field == nullptr || member.value.IsNull())
         continue;
       if (!read_field(member.value, message, field, joined(path, name), depth))

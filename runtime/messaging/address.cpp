@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/messaging/address.hpp"
 
+#include "runtime/base/text_file.hpp"
+
 #include <algorithm>
 #include <charconv>
 #include <utility>
@@ -13,6 +15,18 @@ namespace {
 status invalid(std::string_view text, const char* why) {
   return fail(errc::invalid_argument,
               "\"" + std::string{text} + "\" is not HOST:PORT: " + why);
+}
+
+/// Clients of Mesos write a master as a URL or as a libprocess PID.
+std::string_view without_master_prefix(std::string_view text) {
+  for (std::string_view prefix : {"http://", "mesos://", "master@"}) {
+    if (!ascii_lower(text).starts_with(prefix))
+      continue;
+    text.remove_prefix(prefix.size());
+    if (text.ends_with('/'))
+      text.remove_suffix(1);
+  }
+  return text;
 }
 
 } // namespace
@@ -28,6 +42,14 @@ std::string to_string(const node_address& address) {
 }
 
 result<node_address> parse_address(std::string_view text) {
+  text = trim_blanks(text);
+  if (text.find("zk://") != std::string_view::npos)
+    return invalid(text, "Agora has no ZooKeeper; name the masters themselves, "
+                         "with commas between them");
+  if (text.starts_with("https://"))
+    return invalid(text, "nodes do not speak TLS; leave out https://");
+  if (text.find("://") != std::string_view::npos)
+    return invalid(text, "it is a URL; leave out the scheme");
   auto colon = text.rfind(':');
   if (colon == std::string_view::npos)
     return invalid(text, "there is no port");
@@ -59,7 +81,8 @@ result<std::vector<node_address>> parse_addresses(std::string_view text) {
   std::vector<node_address> all;
   for (;;) {
     auto comma = text.find(',');
-    auto one = parse_address(text.substr(0, comma));
+    auto one = parse_address(
+      without_master_prefix(trim_blanks(text.substr(0, comma))));
     if (!one)
       return std::move(one.error());
     all.push_back(std::move(*one));
@@ -78,7 +101,7 @@ parse_numbered_addresses(std::string_view text) {
   std::vector<numbered_address> all;
   for (;;) {
     auto comma = text.find(',');
-    auto item = text.substr(0, comma);
+    auto item = trim_blanks(text.substr(0, comma));
     auto equals = item.find('=');
     numbered_address one;
     auto end = item.data() + std::min(equals, item.size());

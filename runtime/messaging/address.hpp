@@ -41,7 +41,8 @@ std::string to_string(const node_address& address);
 /// @returns errc::invalid_argument that says which part is wrong.
 result<node_address> parse_address(std::string_view text);
 
-/// Reads a list separated by commas.
+/// Reads a list of masters separated by commas. Each may begin with http://,
+/// mesos:// or master@.
 /// @returns errc::invalid_argument that says which part is wrong; the list may
 ///          not be empty.
 result<std::vector<node_address>> parse_addresses(std::string_view text);

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/node/command_line.hpp"
 
+#include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/node/config_file.hpp"
 #include "runtime/node/known_variables.hpp"
@@ -37,6 +38,16 @@ std::string variable_of(const std::string& name) {
            ? '_'
            : static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
   return variable;
+}
+
+// "OFFER_TIMEOUT", "--offer-timeout", "AGORA_OFFER_TIMEOUT" -> "offer-timeout".
+std::string plain_setting_name(std::string_view written) {
+  for (auto prefix : {std::string_view{"--"}, variable_prefix})
+    if (written.starts_with(prefix))
+      written.remove_prefix(prefix.size());
+  auto name = ascii_lower(written);
+  std::replace(name.begin(), name.end(), '_', '-');
+  return name;
 }
 
 std::string did_you_mean(std::string_view word,
@@ -114,6 +125,26 @@ struct command::state {
         into.insert(entry.variable);
     for (const auto& child : children)
       child->state_->collect_variables(into);
+  }
+
+  bool declares(const std::string& name) const {
+    for (const auto& entry : settings)
+      if (entry.name == name)
+        return true;
+    return std::any_of(children.begin(), children.end(), [&](auto& child) {
+      return child->state_->declares(name);
+    });
+  }
+
+  /// Turns --work_dir, as Mesos spells flags, into --work-dir.
+  void respell(std::string& word) const {
+    if (!word.starts_with("--"))
+      return;
+    auto name = word.substr(2, word.find('=') - 2);
+    auto plain = name;
+    std::replace(plain.begin(), plain.end(), '_', '-');
+    if (!declares(name) && declares(plain))
+      word.replace(2, name.size(), plain);
   }
 
   /// `text`, its help, with what follows -- in its first line, which CLI11
@@ -203,7 +234,10 @@ void command::choice(const std::string& flags, std::string& target,
     names += (names.empty() ? "" : "|") + choice;
   auto store = [&target, choices,
                 names](const std::vector<std::string>& values) -> status {
-    const auto& value = values.back();
+    auto value = values.back();
+    if (std::count(choices.begin(), choices.end(), ascii_lower(value)) > 0
+        && std::count(choices.begin(), choices.end(), value) == 0)
+      value = ascii_lower(value);
     if (std::find(choices.begin(), choices.end(), value) == choices.end())
       return fail(errc::invalid_config,
                   "\"" + value + "\" is not one of " + names);
@@ -334,14 +368,16 @@ void command_line::apply_file(const std::vector<state*>& chosen,
   for (const auto& line : *lines) {
     auto origin = path + ":" + std::to_string(line.line);
     auto at = known.find(line.name);
+    if (at == known.end())
+      at = known.find(plain_setting_name(line.name));
     if (at == known.end()) {
       std::vector<std::string> names;
       for (const auto& [name, entry] : known)
         names.push_back(name);
       throw usage_error{origin + ": " + line.name + " is no setting here"
-                        + did_you_mean(line.name, names)};
+                        + did_you_mean(plain_setting_name(line.name), names)};
     }
-    auto [first, fresh] = seen.emplace(line.name, line.line);
+    auto [first, fresh] = seen.emplace(at->first, line.line);
     if (!fresh)
       throw usage_error{origin + ": " + line.name + " stands in line "
                         + std::to_string(first->second) + " already"};
@@ -359,6 +395,8 @@ command_line::parse(const std::vector<std::string>& words,
   // CLI11 takes them in reverse order.
   std::vector<std::string> head{std::make_reverse_iterator(marker),
                                 arguments.rend()};
+  for (auto& word : head)
+    state_->respell(word);
   std::vector<state*> chosen;
   try {
     try {

@@ -2,20 +2,42 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/node/config_file.hpp"
 
-#include <cerrno>
-#include <cstring>
-#include <fstream>
+#include "runtime/base/text_file.hpp"
+
+#include <filesystem>
 
 namespace agora {
 
 namespace {
 
-std::string_view trimmed(std::string_view text) {
-  constexpr std::string_view blanks = " \t\r";
-  auto first = text.find_first_not_of(blanks);
-  if (first == std::string_view::npos)
-    return {};
-  return text.substr(first, text.find_last_not_of(blanks) - first + 1);
+/// Where the comment in `text` begins: at a # after white space.
+size_t comment_start(std::string_view text) {
+  auto at = text.find('#', 1);
+  while (at != std::string_view::npos && text[at - 1] != ' '
+         && text[at - 1] != '\t')
+    at = text.find('#', at + 1);
+  return at;
+}
+
+/// Sets the value of `line` from what follows its =.
+status read_config_value(std::string_view text, config_line& line) {
+  auto value = trim_blanks(text);
+  if (value.starts_with('"') || value.starts_with('\'')) {
+    // The first quote that only a comment follows closes the value.
+    for (auto end = value.find(value.front(), 1); end != std::string_view::npos;
+         end = value.find(value.front(), end + 1)) {
+      auto rest = value.substr(end + 1);
+      if (trim_blanks(rest.substr(0, comment_start(rest))).empty()) {
+        line.value = value.substr(1, end - 1);
+        return {};
+      }
+    }
+    return fail(errc::invalid_config, "the value's closing quote is missing");
+  }
+  line.value = trim_blanks(text.substr(0, comment_start(text)));
+  if (line.value != value)
+    line.with_comment = value;
+  return {};
 }
 
 } // namespace
@@ -26,44 +48,40 @@ result<std::vector<config_line>> parse_config(std::string_view text,
   size_t number = 0;
   while (!text.empty()) {
     ++number;
-    auto end = text.find('\n');
-    auto line = trimmed(text.substr(0, end));
-    text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
+    auto line = trim_blanks(take_line(text));
     if (line.empty() || line.front() == '#' || line.front() == ';')
       continue;
     auto at = origin + ":" + std::to_string(number) + ": ";
     auto equals = line.find('=');
-    auto name = trimmed(line.substr(0, equals));
+    auto name = trim_blanks(line.substr(0, equals));
     if (equals == std::string_view::npos || name.empty())
       return fail(errc::invalid_config,
                   at + "expected a line of the form: name = value");
-    auto value = trimmed(line.substr(equals + 1));
-    if (!value.empty() && value.front() == '"') {
-      if (value.size() < 2 || value.back() != '"')
-        return fail(errc::invalid_config,
-                    at + "the value's closing quote is missing");
-      value = value.substr(1, value.size() - 2);
-    }
-    lines.push_back({number, std::string{name}, std::string{value}});
+    lines.push_back({number, std::string{name}, {}});
+    if (auto err = read_config_value(line.substr(equals + 1), lines.back()))
+      return fail(errc::invalid_config, at + text_of(err));
   }
   return lines;
 }
 
 result<std::vector<config_line>> read_config_file(const std::string& path) {
-  std::ifstream file{path, std::ios::binary};
-  if (!file)
-    return fail(errc::invalid_config, "cannot read the configuration file "
-                                        + path + ": " + std::strerror(errno));
-  std::string text(config_file_bytes_limit + 1, '\0');
-  file.read(text.data(), static_cast<std::streamsize>(text.size()));
-  if (file.bad())
-    return fail(errc::invalid_config, "cannot read the configuration file "
-                                        + path + ": is it a directory?");
-  text.resize(static_cast<size_t>(file.gcount()));
-  if (text.size() > config_file_bytes_limit)
+  auto text = read_text_file(path, config_file_bytes_limit);
+  if (!text)
     return fail(errc::invalid_config,
-                "the configuration file " + path + " is larger than 1 MiB");
-  return parse_config(text, path);
+                "configuration file: " + text_of(text.error()));
+  auto lines = parse_config(*text, path);
+  if (!lines)
+    return lines;
+  // A node must not silently leave a directory with such a name behind.
+  std::error_code ignored;
+  for (const auto& line : *lines)
+    if (std::filesystem::exists(line.with_comment, ignored))
+      return fail(errc::invalid_config,
+                  path + ":" + std::to_string(line.line)
+                    + ": the # may begin a comment, or be part of the "
+                      "existing path \""
+                    + line.with_comment + "\"; put the value in quotes");
+  return lines;
 }
 
 } // namespace agora

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/node/setting_values.hpp"
 
+#include "runtime/base/text_file.hpp"
+
 #include <array>
 #include <charconv>
 #include <cmath>
@@ -14,29 +16,31 @@ namespace {
 struct unit {
   std::string_view name;
   int64_t factor;
+  /// Other spellings in lower case, each between spaces; any case is read.
+  std::string_view aliases = {};
 };
 
 // The largest first, for rendering.
 constexpr std::array duration_units = {
-  unit{"w", int64_t{7} * 24 * 3600 * 1'000'000'000},
-  unit{"d", int64_t{24} * 3600 * 1'000'000'000},
-  unit{"h", int64_t{3600} * 1'000'000'000},
-  unit{"m", int64_t{60} * 1'000'000'000},
-  unit{"s", 1'000'000'000},
-  unit{"ms", 1'000'000},
+  unit{"w", int64_t{7} * 24 * 3600 * 1'000'000'000, " week weeks "},
+  unit{"d", int64_t{24} * 3600 * 1'000'000'000, " day days "},
+  unit{"h", int64_t{3600} * 1'000'000'000, " hr hrs hour hours "},
+  unit{"m", int64_t{60} * 1'000'000'000, " min mins minute minutes "},
+  unit{"s", 1'000'000'000, " s sec secs second seconds "},
+  unit{"ms", 1'000'000, " ms msec msecs "},
   unit{"us", 1'000},
   unit{"ns", 1},
 };
 
 constexpr std::array size_units = {
-  unit{"TiB", int64_t{1} << 40},
-  unit{"GiB", int64_t{1} << 30},
-  unit{"MiB", int64_t{1} << 20},
-  unit{"KiB", int64_t{1} << 10},
-  unit{"TB", 1'000'000'000'000},
-  unit{"GB", 1'000'000'000},
-  unit{"MB", 1'000'000},
-  unit{"kB", 1'000},
+  unit{"TiB", int64_t{1} << 40, " tib ti "},
+  unit{"GiB", int64_t{1} << 30, " gib gi "},
+  unit{"MiB", int64_t{1} << 20, " mib mi "},
+  unit{"KiB", int64_t{1} << 10, " kib ki "},
+  unit{"TB", 1'000'000'000'000, " tb "},
+  unit{"GB", 1'000'000'000, " gb "},
+  unit{"MB", 1'000'000, " mb "},
+  unit{"kB", 1'000, " kb "},
   unit{"B", 1},
 };
 
@@ -72,9 +76,13 @@ std::optional<int64_t> take_unit(std::string_view& rest,
   size_t length = 0;
   while (length < rest.size() && !is_digit_or_point(rest[length]))
     ++length;
-  auto name = rest.substr(0, length);
+  auto name = trim_blanks(rest.substr(0, length));
+  auto alias = " " + ascii_lower(name) + " ";
+  if (name.find(' ') != std::string_view::npos)
+    return std::nullopt;
   for (const auto& candidate : units) {
-    if (candidate.name == name) {
+    if (candidate.name == name
+        || candidate.aliases.find(alias) != std::string_view::npos) {
       rest.remove_prefix(length);
       return candidate.factor;
     }
@@ -152,10 +160,19 @@ std::string render_byte_size(byte_size value) {
   return "0B";
 }
 
+result<memory_size> parse_memory_size(std::string_view text) {
+  auto size
+    = parse_byte_size(std::string{text} + (parse_number(text) ? "MiB" : ""));
+  if (!size)
+    return bad(text, "a number of MiB, or a size such as 64MiB or 1.5GiB");
+  return memory_size{*size};
+}
+
 result<bool> parse_switch(std::string_view text) {
-  if (text == "true" || text == "yes" || text == "on" || text == "1")
+  auto word = ascii_lower(text);
+  if (word == "true" || word == "yes" || word == "on" || word == "1")
     return true;
-  if (text == "false" || text == "no" || text == "off" || text == "0")
+  if (word == "false" || word == "no" || word == "off" || word == "0")
     return false;
   return bad(text, "true or false");
 }

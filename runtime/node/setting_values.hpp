@@ -3,6 +3,7 @@
 #pragma once
 
 #include "runtime/base/result.hpp"
+#include "runtime/base/text_file.hpp"
 #include "runtime/messaging/address.hpp"
 
 #include <chrono>
@@ -28,8 +29,12 @@ struct byte_size {
   friend auto operator<=>(const byte_size&, const byte_size&) = default;
 };
 
-/// Reads "75s", "1.5h" or "1h30m"; units are ns, us, ms, s, m, h, d, w. Only
-/// zero may stand without one. Fails: errc::invalid_config.
+/// The memory of a task: a number without a unit is MiB, as in resources.
+struct memory_size : byte_size {};
+
+/// Reads "75s", "1.5h" or "1h30m"; units are ns, us, ms, s, m, h, d, w, or
+/// words such as Mesos' secs, mins, hrs, days and weeks. Only zero may stand
+/// without one. Fails: errc::invalid_config.
 result<std::chrono::nanoseconds> parse_duration(std::string_view text);
 
 /// "1h30m", "75s": the shortest form that parse_duration reads back.
@@ -42,6 +47,9 @@ result<byte_size> parse_byte_size(std::string_view text);
 
 /// "64MiB": in the largest binary unit that leaves no fraction.
 std::string render_byte_size(byte_size value);
+
+/// Reads "32" (MiB), or as parse_byte_size. Fails: errc::invalid_config.
+result<memory_size> parse_memory_size(std::string_view text);
 
 /// Reads true, yes, on, 1, false, no, off, 0. Fails: errc::invalid_config.
 result<bool> parse_switch(std::string_view text);
@@ -168,6 +176,13 @@ struct setting_codec<byte_size> {
 };
 
 template <>
+struct setting_codec<memory_size> : setting_codec<byte_size> {
+  static result<memory_size> parse(std::string_view text) {
+    return parse_memory_size(text);
+  }
+};
+
+template <>
 struct setting_codec<node_address> {
   static constexpr std::string_view type_name = "HOST:PORT";
 
@@ -204,13 +219,16 @@ struct setting_codec<listen_address> {
   }
 };
 
-/// Several values in one text, with commas between them.
+/// Several values with commas between them, or file://PATH with one a line.
 template <>
 struct setting_codec<std::vector<node_address>> {
   static constexpr std::string_view type_name = "HOST:PORT,...";
 
   static result<std::vector<node_address>> parse(std::string_view text) {
-    return parse_addresses(text);
+    auto list = expand_file_value(text, ',');
+    if (!list)
+      return list.error();
+    return parse_addresses(*list);
   }
 
   static std::string render(const std::vector<node_address>& value) {

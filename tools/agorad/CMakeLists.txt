@@ -3,9 +3,10 @@
 
 # Keeps processes running: plain C++.
 agora_library(tools/agorad_supervisor
-  SOURCES child.cpp local_cluster.cpp restart_policy.cpp supervisor.cpp
-          work_directory.cpp
-  DEPENDS agora::runtime_messaging agora::runtime_node)
+  SOURCES child.cpp local_cluster.cpp resources_flag.cpp restart_policy.cpp
+          supervisor.cpp work_directory.cpp
+  DEPENDS agora::runtime_json agora::runtime_messaging agora::runtime_node
+          agora::runtime_resources)
 
 agora_program(agorad ACTORS
   SOURCES agent_node.cpp cluster_node.cpp main.cpp master_node.cpp restore.cpp

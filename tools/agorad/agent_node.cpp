@@ -4,6 +4,7 @@
 
 #include "actors/agent/spawn_agent.hpp"
 #include "actors/gateway/gateway_actor.hpp"
+#include "runtime/base/text_file.hpp"
 #include "runtime/messaging/tcp_gate.hpp"
 #include "runtime/messaging/tcp_link_actor.hpp"
 #include "runtime/node/command_line.hpp"
@@ -13,6 +14,7 @@
 #include "runtime/resources/resources_text.hpp"
 #include "storage/store/rocksdb_store.hpp"
 #include "tools/agorad/node_end.hpp"
+#include "tools/agorad/resources_flag.hpp"
 #include "tools/agorad/software.hpp"
 #include "tools/agorad/work_directory.hpp"
 
@@ -50,10 +52,17 @@ result<agent_options> make_options(const agent_node_settings& settings,
   auto host = detect_host(work_dir);
   if (!host)
     return host.error();
-  auto offered = agent_resources(settings.resources, *host);
+  auto wanted = expand_resources_flag(settings.resources);
+  if (!wanted)
+    return wanted.error();
+  auto offered = agent_resources(*wanted, *host);
   if (!offered)
     return fail(errc::invalid_config, "resources: " + text_of(offered.error()));
-  auto attributes = parse_attributes(settings.attributes);
+  auto written = expand_file_value(settings.attributes, ';');
+  if (!written)
+    return fail(errc::invalid_config,
+                "attributes: " + text_of(written.error()));
+  auto attributes = parse_attributes(*written);
   if (!attributes)
     return fail(errc::invalid_config,
                 "attributes: " + text_of(attributes.error()));

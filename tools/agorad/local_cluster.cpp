@@ -6,6 +6,7 @@
 #include "runtime/node/command_line.hpp"
 #include "runtime/node/node_program.hpp"
 #include "tools/agorad/child.hpp"
+#include "tools/agorad/resources_flag.hpp"
 #include "tools/agorad/work_directory.hpp"
 
 #include <cstdio>
@@ -162,8 +163,12 @@ status check_masters(const local_settings& settings,
 
 } // namespace
 
-int run_local_cluster(const local_settings& settings) {
+int run_local_cluster(local_settings settings) {
   supervisor::block_signals();
+  auto offered = expand_resources_flag(settings.resources);
+  if (!offered)
+    return refuse(offered.error());
+  settings.resources = std::move(*offered);
   if (settings.agents > local_agents_limit)
     return refuse(
       fail(errc::invalid_config,

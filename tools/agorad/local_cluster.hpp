@@ -49,6 +49,6 @@ local_parts(const local_settings& settings,
 
 /// Runs a whole cluster on this machine until it is told to end; then nothing
 /// of it is left, its tasks included. Returns the exit code.
-int run_local_cluster(const local_settings& settings);
+int run_local_cluster(local_settings settings);
 
 } // namespace agora

@@ -2,8 +2,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/batch/job.hpp"
 
+#include "actors/frameworks/batch/job_entries.hpp"
 #include "runtime/base/check.hpp"
+#include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
+#include "runtime/node/setting_values.hpp"
 
 #include <google/protobuf/struct.pb.h>
 #include <google/protobuf/util/json_util.h>
@@ -32,20 +35,20 @@ status bad_field(const std::string& name, const char* expected) {
   return fail(errc::invalid_argument, "\"" + name + "\" must be " + expected);
 }
 
-std::string_view trimmed(std::string_view text) {
-  constexpr auto space = " \t\r";
-  auto first = text.find_first_not_of(space);
-  if (first == std::string_view::npos)
-    return {};
-  return text.substr(first, text.find_last_not_of(space) - first + 1);
+/// A number, also in quotes.
+std::optional<double> number_in(const Value& value) {
+  if (value.kind_case() == Value::kNumberValue)
+    return value.number_value();
+  if (auto number = parse_number(trim_blanks(value.string_value())))
+    return *number;
+  return std::nullopt;
 }
 
-/// A shell may begin a line with '{', too, but never with '{"'.
-bool looks_like_json(std::string_view line) {
-  if (!line.starts_with('{'))
-    return false;
-  auto next = trimmed(line.substr(1));
-  return next.starts_with('"') || next == "}";
+/// MiB, or a size with its unit.
+std::optional<double> mib_in(const Value& value) {
+  if (auto size = parse_byte_size(trim_blanks(value.string_value())))
+    return static_cast<double>(size->bytes) / (1024 * 1024);
+  return number_in(value);
 }
 
 result<std::map<std::string, std::string>> read_env(const Value& value) {
@@ -54,7 +57,7 @@ result<std::map<std::string, std::string>> read_env(const Value& value) {
   std::map<std::string, std::string> env;
   for (auto& [name, text] : value.struct_value().fields()) {
     if (text.kind_case() != Value::kStringValue)
-      return bad_field("env." + name, "a string");
+      return bad_field("env." + name, "a string; put the value in quotes");
     if (name.empty() || name.find('=') != std::string::npos
         || name.find('\0') != std::string::npos)
       return fail(errc::invalid_argument,
@@ -65,9 +68,8 @@ result<std::map<std::string, std::string>> read_env(const Value& value) {
 }
 
 result<unsigned> read_retries(const Value& value, unsigned limit) {
-  auto number = value.number_value();
-  if (value.kind_case() != Value::kNumberValue || !(number >= 0)
-      || number != std::floor(number) || number > limit)
+  auto number = number_in(value).value_or(-1);
+  if (!(number >= 0) || number != std::floor(number) || number > limit)
     return fail(errc::invalid_argument,
                 "\"retries\" must be a whole number from 0 to "
                   + std::to_string(limit));
@@ -77,8 +79,11 @@ result<unsigned> read_retries(const Value& value, unsigned limit) {
 /// Sets one field of `to`.
 status read_field(const std::string& name, const Value& value,
                   const job_list_limits& limits, job& to) {
+  static const std::set<std::string> optional{"name", "cpus", "mem", "env",
+                                              "retries"};
+  if (value.has_null_value() && optional.contains(name))
+    return {};
   auto is_text = value.kind_case() == Value::kStringValue;
-  auto is_number = value.kind_case() == Value::kNumberValue;
   if (name == "name" || name == "command") {
     if (!is_text)
       return bad_field(name, "a string");
@@ -86,9 +91,12 @@ status read_field(const std::string& name, const Value& value,
     return {};
   }
   if (name == "cpus" || name == "mem") {
-    if (!is_number)
-      return bad_field(name, "a number");
-    auto milli = to_milli(value.number_value(), "\"" + name + "\"");
+    auto amount = name == "cpus" ? number_in(value) : mib_in(value);
+    if (!amount)
+      return bad_field(
+        name, name == "cpus" ? "a number such as 0.5"
+                             : "a number of MiB, or a size such as \"1.5GiB\"");
+    auto milli = to_milli(*amount, "\"" + name + "\"");
     if (!milli)
       return std::move(milli.error());
     (name == "cpus" ? to.size.cpus_milli : to.size.mem_mib_milli) = *milli;
@@ -115,17 +123,21 @@ status read_field(const std::string& name, const Value& value,
                   "mem, env and retries");
 }
 
-result<job> read_object(std::string_view line, job defaults,
+result<job> read_object(std::string_view json, job defaults,
                         const job_list_limits& limits) {
-  Struct object;
+  Value parsed;
   auto read = google::protobuf::util::JsonStringToMessage(
-    google::protobuf::StringPiece{line.data(), line.size()}, &object);
+    google::protobuf::StringPiece{json.data(), json.size()}, &parsed);
   if (!read.ok())
     return fail(errc::invalid_argument,
                 "not a JSON object: " + std::string{read.message()});
+  // A string in an array is a command.
+  defaults.command = parsed.string_value();
   // By name, so that of several mistakes always the same one is reported.
-  std::map<std::string, Value> fields{object.fields().begin(),
-                                      object.fields().end()};
+  std::map<std::string, Value> fields;
+  for (auto& [name, value] : parsed.struct_value().fields())
+    if (!fields.emplace(ascii_lower(name), value).second)
+      return bad_field(ascii_lower(name), "given once only");
   for (auto& [name, value] : fields)
     if (auto bad = read_field(name, value, limits, defaults))
       return bad;
@@ -177,35 +189,32 @@ result<std::vector<job>> parse_jobs(std::string_view text, const job& defaults,
                   + " times at most, not " + std::to_string(defaults.retries));
   std::vector<job> jobs;
   std::set<std::string> names;
-  for (size_t number = 1; !text.empty(); ++number) {
-    auto end = std::min(text.find('\n'), text.size());
-    auto line = trimmed(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-    if (line.empty() || line.front() == '#')
-      continue;
-    if (line.size() > limits.line_bytes)
+  auto err = for_each_job_entry(text, [&](job_entry entry) -> status {
+    if (entry.text.size() > limits.line_bytes)
       return fail(errc::too_large,
-                  "line " + std::to_string(number) + " is longer than "
+                  "line " + std::to_string(entry.line) + " is longer than "
                     + std::to_string(limits.line_bytes) + " bytes");
     if (jobs.size() == limits.jobs)
       return fail(errc::too_large, "there are more than "
                                      + std::to_string(limits.jobs) + " jobs");
     auto next = defaults;
-    next.name = "job-" + std::to_string(number);
-    next.command = line;
-    if (looks_like_json(line)) {
-      next.command.clear();
-      auto object = read_object(line, std::move(next), limits);
+    next.name = "job-" + std::to_string(entry.position);
+    next.command = entry.text;
+    if (entry.is_json) {
+      auto object = read_object(entry.text, std::move(next), limits);
       if (!object)
-        return bad_line(number, text_of(object.error()));
+        return bad_line(entry.line, text_of(object.error()));
       next = std::move(*object);
     }
     if (auto bad = check_job(next))
-      return bad_line(number, text_of(bad));
+      return bad_line(entry.line, text_of(bad));
     if (!names.insert(next.name).second)
-      return bad_line(number, "there is another job \"" + next.name + "\"");
+      return bad_line(entry.line, "there is another job \"" + next.name + "\"");
     jobs.push_back(std::move(next));
-  }
+    return {};
+  });
+  if (err)
+    return err;
   if (jobs.empty())
     return fail(errc::invalid_argument, "there are no jobs in the list");
   return jobs;

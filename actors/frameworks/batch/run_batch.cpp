@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/batch/batch_scheduler_actor.hpp"
 #include "actors/scheduler/framework_program.hpp"
+#include "runtime/base/text_file.hpp"
 #include "runtime/node/node_program.hpp"
 
 #include <caf/actor_system.hpp>
@@ -41,24 +42,7 @@ void last(const batch_options& options, framework_options& program) {
 } // namespace
 
 result<std::string> read_job_file(const std::string& path) {
-  auto from_stdin = path == "-";
-  std::unique_ptr<std::FILE, int (*)(std::FILE*)> file{
-    from_stdin ? stdin : std::fopen(path.c_str(), "re"),
-    from_stdin ? [](std::FILE*) { return 0; } : std::fclose};
-  if (!file)
-    return fail(errno == ENOENT ? errc::not_found : errc::io_failed,
-                "cannot open " + path + ": " + std::strerror(errno));
-  std::string text;
-  char buffer[65536];
-  while (auto count = std::fread(buffer, 1, sizeof buffer, file.get())) {
-    text.append(buffer, count);
-    if (text.size() > job_file_bytes)
-      return fail(errc::too_large, path + " is larger than 64 MiB");
-  }
-  if (std::ferror(file.get()) != 0)
-    return fail(errc::io_failed,
-                "cannot read " + path + ": " + std::strerror(errno));
-  return text;
+  return read_text_file(path, job_file_bytes);
 }
 
 int run_batch(batch_options options) {

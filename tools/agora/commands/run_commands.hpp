@@ -16,7 +16,7 @@ namespace agora {
 /// What each job gets.
 struct work_settings {
   double cpus = 0.1;
-  byte_size mem{size_t{32} << 20};
+  memory_size mem{{size_t{32} << 20}};
   std::string name;
   /// NAME=VALUE, or NAME to hand on the tool's own.
   std::vector<std::string> env;

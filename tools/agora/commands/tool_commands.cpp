@@ -251,7 +251,7 @@ void tool_commands::add_backup() {
 void tool_commands::add_work_options(command& cmd, work_settings& into) {
   cmd.flags_only();
   cmd.option("--cpus", into.cpus, "cpus of each task");
-  cmd.option("--mem", into.mem, "memory of each task");
+  cmd.option("--mem", into.mem, "memory of each task; MiB without a unit");
   cmd.repeated("--env", into.env, "NAME=VALUE",
                "a variable of each task; NAME alone hands on the tool's own");
 }
