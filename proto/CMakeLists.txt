@@ -17,5 +17,16 @@ target_include_directories(agora_proto SYSTEM PUBLIC
 # Those who find us installed take all our headers for the system's.
 target_include_directories(agora_proto PUBLIC
   $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}/agora>)
-# protoc gives each file a static `schemas` and the like: they cannot be joined.
-set_target_properties(agora_proto PROPERTIES UNITY_BUILD OFF)
+
+# Generated files share most of their headers and templates, so unity units
+# halve their build. protoc gives each file statics of the same two names: they
+# are renamed for each file, after the header that uses these words itself.
+set_target_properties(agora_proto PROPERTIES
+  UNITY_BUILD_BATCH_SIZE 9
+  UNITY_BUILD_UNIQUE_ID AGORA_PROTO_FILE
+  UNITY_BUILD_CODE_BEFORE_INCLUDE [[
+#include <google/protobuf/generated_message_reflection.h>
+#define AGORA_PASTE(a, b) a##b
+#define AGORA_JOIN(a, b) AGORA_PASTE(a, b)
+#define schemas AGORA_JOIN(schemas_, AGORA_PROTO_FILE)
+#define file_default_instances AGORA_JOIN(instances_, AGORA_PROTO_FILE)]])

@@ -1,5 +1,16 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
+# These are a hundred programs, and mold links them much faster than ld.
+include(CheckLinkerFlag)
+check_linker_flag(CXX -fuse-ld=mold AGORA_HAS_MOLD)
+if(AGORA_HAS_MOLD AND NOT AGORA_FUZZ)
+  add_link_options(-fuse-ld=mold)
+endif()
+
+agora_precompiled_header(agora_test_pch test_pch.hpp agora::proto GTest::gmock)
+target_include_directories(agora_test_pch PRIVATE ${PROJECT_SOURCE_DIR})
+target_compile_options(agora_test_pch PRIVATE -O0)
+
 # Each folder below is one target.
 add_subdirectory(actor)
 add_subdirectory(benchmark)

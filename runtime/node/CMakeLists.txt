@@ -5,3 +5,4 @@ agora_library(runtime/node
           node_config.cpp node_program.cpp setting_values.cpp
   DEPENDS agora::runtime_base agora::runtime_messaging agora::runtime_workers
           spdlog::spdlog)
+target_compile_options(agora_runtime_node PRIVATE ${AGORA_COLD_CODE})

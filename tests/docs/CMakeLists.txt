@@ -15,34 +15,29 @@ function(documented_code block)
 endfunction()
 
 documented_code(hello_framework.cpp)
-agora_program(documented_hello_framework ACTORS
+agora_test_program(documented_hello_framework
   SOURCES ${CMAKE_CURRENT_BINARY_DIR}/hello_framework.cpp
   DEPENDS agora::framework)
 
 documented_code(counting_framework.cpp)
-agora_program(documented_counting_framework ACTORS
+agora_test_program(documented_counting_framework
   SOURCES ${CMAKE_CURRENT_BINARY_DIR}/counting_framework.cpp
   DEPENDS agora::framework)
 
 documented_code(shout_executor.cpp)
-agora_program(documented_shout_executor ACTORS
+agora_test_program(documented_shout_executor
   SOURCES ${CMAKE_CURRENT_BINARY_DIR}/shout_executor.cpp
   DEPENDS agora::framework)
 
 documented_code(coming_back.cpp)
 documented_code(failing_handler.cpp)
 documented_code(shout_task.cpp)
-agora_library(tests/documented_pieces ACTORS
+agora_library(tests/documented_pieces
   SOURCES ${CMAKE_CURRENT_BINARY_DIR}/coming_back.cpp
           ${CMAKE_CURRENT_BINARY_DIR}/failing_handler.cpp
           ${CMAKE_CURRENT_BINARY_DIR}/shout_task.cpp
   DEPENDS agora::framework)
-
-foreach(program documented_counting_framework documented_hello_framework
-                documented_shout_executor)
-  set_target_properties(${program} PROPERTIES
-    RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
-endforeach()
+agora_test_code(agora_tests_documented_pieces)
 
 add_test(NAME docs.every_block_is_compiled
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_blocks ${document}

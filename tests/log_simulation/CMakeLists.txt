@@ -8,6 +8,7 @@ agora_program(log_simulation
           simulated_registers.cpp ../seeds/seed_processes.cpp
           ../seeds/seed_program.cpp
   DEPENDS agora::runtime_node agora::storage_consensus)
+target_compile_options(log_simulation PRIVATE ${AGORA_COLD_CODE})
 
 # As tests/simulation: sanitizers need fewer.
 set(seeds 1-500)

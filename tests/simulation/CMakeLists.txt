@@ -9,6 +9,7 @@ agora_program(cluster_simulation ACTORS
           simulated_scheduler.cpp stale_leader.cpp tested_cluster.cpp
           ../seeds/seed_processes.cpp ../seeds/seed_program.cpp
   DEPENDS agora::actors_testing agora::runtime_node)
+target_compile_options(cluster_simulation PRIVATE ${AGORA_COLD_CODE})
 
 # Where everything is many times slower, fewer seeds do: what sanitizers look
 # for does not depend on the order of events.

@@ -8,6 +8,7 @@ set(checker history_checker.cpp history_file.cpp known_values.cpp operation.cpp
 agora_program(state_history ACTORS
   SOURCES history_book.cpp history_client_actor.cpp main.cpp ${checker}
   DEPENDS agora::actors_session agora::runtime_node agora::runtime_process)
+target_compile_options(state_history PRIVATE ${AGORA_COLD_CODE})
 
 agora_test(state_history_test
   SOURCES history_book_test.cpp history_checker_test.cpp history_file_test.cpp

@@ -27,3 +27,8 @@ target_compile_definitions(agora_tools_agora_commands PUBLIC
   AGORA_VERSION="${PROJECT_VERSION}")
 
 agora_program(agora SOURCES main.cpp DEPENDS agora::tools_agora_commands)
+
+foreach(cold agora agora_tools_agora_client agora_tools_agora_commands
+             agora_tools_agora_views)
+  target_compile_options(${cold} PRIVATE ${AGORA_COLD_CODE})
+endforeach()

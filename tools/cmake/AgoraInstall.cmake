@@ -53,8 +53,8 @@ list(REMOVE_DUPLICATES folders)
 set(headers ${CMAKE_INSTALL_INCLUDEDIR}/agora)
 foreach(folder ${folders})
   file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${folder})
-  file(GLOB found CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/*.hpp)
-  install(FILES ${found} DESTINATION ${headers}/${folder})
+  install(DIRECTORY ${PROJECT_SOURCE_DIR}/${folder}/
+          DESTINATION ${headers}/${folder} FILES_MATCHING PATTERN "*.hpp")
 endforeach()
 file(GLOB found CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/actors/*.hpp)
 install(FILES ${found} DESTINATION ${headers}/actors)
@@ -65,8 +65,13 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/proto/agora
         FILES_MATCHING PATTERN "*.proto")
 
 install(TARGETS ${libraries} EXPORT agoraTargets)
-install(TARGETS agora agora-load agora-shim agora-word-count
-                agora-word-count-executor agorad)
+set(programs agora agora-load agora-shim agora-word-count
+             agora-word-count-executor agorad)
+install(TARGETS ${programs})
+
+# All that `cmake --install` needs, and no test.
+add_custom_target(installable)
+add_dependencies(installable ${libraries} ${programs})
 
 set(package ${CMAKE_INSTALL_LIBDIR}/cmake/agora)
 install(EXPORT agoraTargets NAMESPACE agora:: DESTINATION ${package})
@@ -75,10 +80,10 @@ configure_package_config_file(
   ${PROJECT_BINARY_DIR}/agoraConfig.cmake
   INSTALL_DESTINATION ${package}
   PATH_VARS CMAKE_INSTALL_DATADIR)
-# Before 1.0, any minor version may change what schedulers are written against.
+# Every release keeps the API of all earlier ones: see docs/api.md.
 write_basic_package_version_file(
   ${PROJECT_BINARY_DIR}/agoraConfigVersion.cmake
-  COMPATIBILITY SameMinorVersion)
+  COMPATIBILITY AnyNewerVersion)
 install(FILES ${PROJECT_BINARY_DIR}/agoraConfig.cmake
               ${PROJECT_BINARY_DIR}/agoraConfigVersion.cmake
               ${CMAKE_CURRENT_LIST_DIR}/FindCAF.cmake

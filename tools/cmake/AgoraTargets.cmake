@@ -11,12 +11,32 @@ target_compile_options(agora_compile_options INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor
   $<$<BOOL:${AGORA_WARNINGS_AS_ERRORS}>:-Werror>)
 
-# The one precompiled header. A file with an actor takes 8 to 18 s to compile
-# without it and about half with it.
-add_library(agora_pch OBJECT ${PROJECT_SOURCE_DIR}/tools/cmake/pch.cpp)
-target_precompile_headers(agora_pch PRIVATE ${PROJECT_SOURCE_DIR}/tools/cmake/pch.hpp)
-target_link_libraries(agora_pch PRIVATE agora_compile_options CAF::core
-                      spdlog::spdlog protobuf::libprotobuf)
+# agora_precompiled_header(<target> <header> <library>...)
+function(agora_precompiled_header name header)
+  add_library(${name} OBJECT ${PROJECT_SOURCE_DIR}/tools/cmake/pch.cpp)
+  target_precompile_headers(${name} PRIVATE
+    ${PROJECT_SOURCE_DIR}/tools/cmake/${header})
+  target_link_libraries(${name} PRIVATE agora_compile_options CAF::core
+                        spdlog::spdlog protobuf::libprotobuf ${ARGN})
+endfunction()
+
+# A file with an actor takes 8 to 18 s to compile without it, and about half
+# with it.
+agora_precompiled_header(agora_pch pch.hpp)
+
+# For code whose speed does not matter. Not -O0: the linker keeps one copy of
+# each inline function, and a program's hot code might get the slow one.
+set(AGORA_COLD_CODE $<$<CONFIG:Release>:-O1>)
+
+# agora_test_code(<target>): compiles a program of the tests without
+# optimisation, and with the tests' precompiled header.
+function(agora_test_code name)
+  target_compile_options(${name} PRIVATE -O0)
+  target_link_libraries(${name} PRIVATE agora::proto CAF::core spdlog::spdlog
+                        GTest::gmock)
+  target_precompile_headers(${name} REUSE_FROM agora_test_pch)
+  set_target_properties(${name} PROPERTIES JOB_POOL_COMPILE heavy)
+endfunction()
 
 # What programs allocate with that live long or are busy. It takes malloc's
 # place when it is linked; the sanitizers have one of their own.
@@ -62,13 +82,22 @@ function(agora_program name)
   endif()
 endfunction()
 
-# agora_test(<name> [ACTORS] [INTEGRATION] SOURCES... [DEPENDS...] [TIMEOUT s])
+# agora_test_program(<name> SOURCES... [DEPENDS...]): a program that tests start.
+function(agora_test_program name)
+  agora_program(${name} ${ARGN})
+  agora_test_code(${name})
+  set_target_properties(${name} PROPERTIES
+    RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+endfunction()
+
+# agora_test(<name> [OPTIMIZED] [INTEGRATION] SOURCES... [DEPENDS...] [TIMEOUT s])
 #
 # A GoogleTest program whose cases ctest knows one by one. INTEGRATION tests
 # start real processes: they get the label "integration" and the path of the
-# programs in AGORA_BIN_DIR.
+# programs in AGORA_BIN_DIR. OPTIMIZED is for those that run longer than they
+# compile.
 function(agora_test name)
-  cmake_parse_arguments(arg "ACTORS;INTEGRATION" "TIMEOUT" "SOURCES;DEPENDS" ${ARGN})
+  cmake_parse_arguments(arg "OPTIMIZED;INTEGRATION" "TIMEOUT" "SOURCES;DEPENDS" ${ARGN})
   if(NOT arg_TIMEOUT)
     set(arg_TIMEOUT 60)
   endif()
@@ -79,9 +108,10 @@ function(agora_test name)
   target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(${name} PRIVATE ${arg_DEPENDS} agora_compile_options
                         GTest::gmock GTest::gtest_main)
-  if(arg_ACTORS)
-    target_precompile_headers(${name} REUSE_FROM agora_pch)
-    set_target_properties(${name} PROPERTIES JOB_POOL_COMPILE heavy)
+  if(arg_OPTIMIZED)
+    target_compile_options(${name} PRIVATE ${AGORA_COLD_CODE})
+  else()
+    agora_test_code(${name})
   endif()
   if(arg_INTEGRATION)
     set(label integration)
@@ -134,6 +164,7 @@ function(agora_fuzz_target name)
     RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
   target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(${name} PRIVATE ${arg_DEPENDS} agora_compile_options)
+  agora_test_code(${name})
   add_test(NAME fuzz.${name} COMMAND ${name} ${show_once} ${corpus})
   set_tests_properties(fuzz.${name} PROPERTIES TIMEOUT 60 LABELS unit)
 endfunction()

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
-agora_test(actors_agent_actor_test ACTORS
+agora_test(actors_agent_actor_test
   SOURCES agent_leaders_test.cpp agent_recovery_test.cpp agent_tasks_test.cpp
           containerizer_test.cpp custom_executor_recovery_test.cpp
           custom_executor_test.cpp

@@ -1,13 +1,11 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
-agora_program(lasting-framework ACTORS
+agora_test_program(lasting-framework
   SOURCES lasting_framework.cpp
   DEPENDS agora::framework)
-agora_program(gated-executor ACTORS
+agora_test_program(gated-executor
   SOURCES gated_executor.cpp
   DEPENDS agora::actors_executor)
-set_target_properties(gated-executor lasting-framework PROPERTIES
-  RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 
 agora_test(cluster_integration_test INTEGRATION
   TIMEOUT 300

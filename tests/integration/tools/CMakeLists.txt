@@ -8,7 +8,7 @@ add_dependencies(tools_integration_test agora agora-shim agorad)
 target_compile_definitions(tools_integration_test PRIVATE
   AGORA_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
-agora_test(cluster_client_integration_test ACTORS INTEGRATION
+agora_test(cluster_client_integration_test INTEGRATION
   SOURCES cluster_client_test.cpp
   DEPENDS agora::actors_gateway agora::runtime_node agora::tools_agora_client
   TIMEOUT 120)
