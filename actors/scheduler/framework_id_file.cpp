@@ -9,6 +9,7 @@
 #include <string_view>
 #include <system_error>
 #include <unistd.h>
+#include "runtime/base/text_file.hpp"
 
 namespace agora {
 
@@ -40,9 +41,8 @@ result<std::string> load(const path& file) {
   auto count = in ? ::read(in.get(), bytes.data(), bytes.size()) : -1;
   if (count < 0)
     return cannot("read", file);
-  std::string_view text{bytes.data(), static_cast<size_t>(count)};
-  while (text.ends_with('\n'))
-    text.remove_suffix(1);
+  auto decoded = decode_text({bytes.data(), static_cast<size_t>(count)});
+  auto text = decoded ? trim_blanks(*decoded) : std::string_view{};
   if (text.empty() || text.size() == bytes.size()
       || text.find_first_of(std::string_view{"\n\0 ", 3}) != text.npos)
     return fail(errc::store_corrupt,

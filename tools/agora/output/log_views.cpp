@@ -161,7 +161,7 @@ std::string view_of(const inspection::LogReport& logs,
   for (auto& copy : logs.logs()) {
     auto& stands = copy.status();
     if (!copy.problem().empty())
-      problems += painted(copy.where() + ": " + copy.problem(), tone::bad,
+      problems += painted(printable(copy.where() + ": " + copy.problem()), tone::bad,
                           style.colour)
                   + "\n";
     auto number = stands.number() == 0 ? "-" : std::to_string(stands.number());
