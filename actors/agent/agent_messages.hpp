@@ -119,6 +119,9 @@ struct sandbox_list {
 
 struct sandbox_remove {
   std::vector<std::filesystem::path> sandboxes;
+  /// Removed next, in this order, while the disk is at least `disk_limit` full.
+  std::vector<std::filesystem::path> expendable = {};
+  double disk_limit = 1;
 };
 
 /// Nothing runs in these any more: their age counts from `since` on.

@@ -77,8 +77,8 @@ struct agent_limits {
 struct sandbox_gc_settings {
   /// At most this old...
   std::chrono::seconds age{std::chrono::hours{24 * 7}};
-  /// ... and younger the fuller the disk is: with this fraction of it free, or
-  /// less, at once.
+  /// ... and the oldest go earlier while at most this fraction of the disk is
+  /// free.
   double disk_headroom = 0.1;
   /// Between two looks.
   std::chrono::seconds interval{60};

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/agent_node.hpp"
 
+#include "actors/agent/sandbox/sandbox_collection.hpp"
 #include "actors/agent/spawn_agent.hpp"
 #include "actors/gateway/gateway_actor.hpp"
 #include "runtime/base/text_file.hpp"
@@ -22,6 +23,7 @@
 #include <caf/send.hpp>
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <memory>
 #include <mutex>
 
@@ -78,6 +80,8 @@ result<agent_options> make_options(const agent_node_settings& settings,
   options.own_address = local_address(settings.common.listens_at(), port);
   options.timeouts = settings.timeouts;
   options.gc = settings.gc;
+  options.gc.interval = std::clamp(settings.gc.age, std::chrono::seconds{1},
+                                   settings.gc.interval);
   spdlog::info("agent offers resources=\"{}\"", to_string(*offered));
   return options;
 }
@@ -118,6 +122,24 @@ private:
   node_control* control_;
 };
 
+/// Opens the agent's store. On a full disk, it frees sandboxes of ended tasks:
+/// first down to the headroom, and all of them if that is not enough.
+result<std::unique_ptr<store>> open_agent_store(const agent_options& options) {
+  rocksdb_settings settings;
+  settings.kind = "agent";
+  auto path = (options.work_dir / "data").string();
+  auto opened = open_rocksdb_store(path, settings);
+  auto gc = options.gc;
+  for (auto headroom : {gc.disk_headroom, 1.0}) {
+    if (opened || code_of(opened.error()) != errc::store_full)
+      break;
+    gc.disk_headroom = headroom;
+    if (collect_sandboxes_offline(options.work_dir, gc) > 0)
+      opened = open_rocksdb_store(path, settings);
+  }
+  return opened;
+}
+
 result<running_node> start(const agent_node_settings& settings,
                            const std::filesystem::path& work_dir,
                            bound_socket listener, std::unique_ptr<store>& disk,
@@ -125,9 +147,7 @@ result<running_node> start(const agent_node_settings& settings,
   auto options = make_options(settings, work_dir, listener.port);
   if (!options)
     return options.error();
-  rocksdb_settings disk_settings;
-  disk_settings.kind = "agent";
-  auto opened = open_rocksdb_store((work_dir / "data").string(), disk_settings);
+  auto opened = open_agent_store(*options);
   if (!opened)
     return opened.error();
   disk = std::move(*opened);

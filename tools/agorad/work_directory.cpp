@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/work_directory.hpp"
 
+#include "runtime/base/directories.hpp"
+
 #include <spdlog/spdlog.h>
 #include <sys/file.h>
 
@@ -42,8 +44,9 @@ result<std::filesystem::path>
 make_work_directory(const std::filesystem::path& path) {
   std::error_code err;
   auto absolute = std::filesystem::absolute(path, err);
+  // Tasks of other users must get through to their sandboxes.
   if (!err)
-    std::filesystem::create_directories(absolute, err);
+    err = make_directories(absolute, 0755);
   if (err)
     return fail(err == std::errc::permission_denied ? errc::permission_denied
                                                     : errc::io_failed,

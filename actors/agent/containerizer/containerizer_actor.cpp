@@ -162,8 +162,10 @@ void forget(self_ptr self, const containers_forget& what) {
 void sweep(self_ptr self, const containers_known& wanted) {
   auto& state = self->state;
   std::set<std::string> known;
-  for (auto& id : wanted.containers)
+  for (auto& id : wanted.containers) {
     known.insert(id.text());
+    state.spared.insert(path_element(id.text()));
+  }
   auto directory = run_directory(state.options.work_dir);
   std::error_code ignored;
   for (auto& entry : std::filesystem::directory_iterator{directory, ignored}) {
@@ -246,21 +248,23 @@ void process_changed(self_ptr self, const process_event& event) {
     event);
 }
 
+void spare_sandboxes_in_use(state_type& state) {
+  for (auto& [id, which] : state.containers)
+    state.spared.insert(which.what.sandbox.filename());
+}
+
 void collect_garbage(self_ptr self, sandbox_inventory inventory) {
   auto& state = self->state;
   auto now = state.options.clock();
   state.jumps.look(now, self->clock().now());
   for (auto& sandbox : inventory.sandboxes)
     sandbox.since = state.jumps.corrected(sandbox.since);
-  std::set<std::filesystem::path> in_use;
-  for (auto& [id, which] : state.containers)
-    in_use.insert(which.what.sandbox);
-  auto garbage = sandboxes_to_remove(inventory, in_use, state.options.gc, now);
-  if (garbage.empty())
-    return;
-  spdlog::info("sandboxes removed count={} disk_used={:.2f}", garbage.size(),
-               inventory.disk_used);
-  self->send(state.keepers.janitor, sandbox_remove{std::move(garbage)});
+  spare_sandboxes_in_use(state);
+  auto garbage
+    = sandboxes_to_remove(std::move(inventory), std::exchange(state.spared, {}),
+                          state.options.gc, now);
+  if (!garbage.sandboxes.empty() || !garbage.expendable.empty())
+    self->send(state.keepers.janitor, std::move(garbage));
 }
 
 void look_for_garbage(self_ptr self) {
@@ -268,6 +272,7 @@ void look_for_garbage(self_ptr self) {
   self->delayed_send(self, state.options.gc.interval, caf::tick_atom::value);
   if (std::exchange(state.listing, true))
     return;
+  spare_sandboxes_in_use(state);
   self
     ->request(state.keepers.janitor, state.options.file_timeout,
               sandbox_list{sandbox_root(state.options.work_dir)})

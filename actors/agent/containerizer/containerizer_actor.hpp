@@ -14,6 +14,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <unordered_map>
 
@@ -64,6 +65,10 @@ struct containerizer_state {
   std::map<caf::actor_addr, container_events> news;
   bool flush_sent = false;
   bool listing = false;
+  /// Names of sandboxes that the next collection keeps besides those of
+  /// `containers`: recovered ones that may not be re-attached yet, and those
+  /// that were in use when the listing began, whose age it may have wrong.
+  std::set<std::filesystem::path> spared;
   clock_jumps jumps;
 };
 

@@ -3,6 +3,7 @@
 #include "actors/agent/core/recovery.hpp"
 
 #include "actors/agent/executors/executor_lifecycle.hpp"
+#include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/tasks/kill_tasks.hpp"
 #include "actors/agent/tasks/task_statuses.hpp"
 
@@ -41,7 +42,8 @@ void recover_executors(agent_books& books,
     executor.key = {framework_id{record.framework_id()},
                     id_of<executor_id>(executor.info.executor_id())};
     executor.container = container_id{record.container_id()};
-    executor.sandbox = record.sandbox();
+    executor.sandbox
+      = relocated_sandbox(books.options.work_dir, record.sandbox());
     executor.kind = executor.container.empty() ? executor_kind::group
                                                : executor_kind::custom;
     if (executor.kind == executor_kind::group) {
@@ -186,6 +188,9 @@ void recover_agent(agent_books& books, agent_checkpoint stored,
     if (auto task = books.tasks.find(
           {framework_id{record.framework_id()}, task_id{record.task_id()}}))
       task->take(record);
+  books.tasks.for_each([&](held_task& task) {
+    task.sandbox = relocated_sandbox(books.options.work_dir, task.sandbox);
+  });
   // In the order of their numbers: the last one wins.
   for (auto& record : stored.statuses)
     if (auto task

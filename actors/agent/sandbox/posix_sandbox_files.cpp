@@ -4,6 +4,8 @@
 #include "actors/agent/sandbox/sandbox_files.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/sandbox/thread_rights.hpp"
+#include "actors/agent/sandbox/tree_removal.hpp"
+#include "runtime/base/directories.hpp"
 #include "runtime/process/unique_fd.hpp"
 #include "runtime/process/user_lookup.hpp"
 
@@ -98,9 +100,7 @@ status copy_file(const fs::path& sandbox, const file_copy& copy) {
   if (!S_ISREG(info.st_mode))
     return fail(errc::invalid_argument, "'" + name + "' is not a file");
   auto target = sandbox / copy.to;
-  std::error_code code;
-  fs::create_directories(target.parent_path(), code);
-  if (code)
+  if (auto code = make_directories(target.parent_path(), 0755))
     return file_error("cannot make '" + target.parent_path().string() + "'",
                       code.value());
   auto mode = (info.st_mode & 0777) | S_IRUSR | S_IWUSR;
@@ -177,37 +177,27 @@ public:
 
   result<sandbox_inventory> list(const fs::path& root) override {
     sandbox_inventory found;
-    struct statvfs disk {};
-    if (::statvfs(root.c_str(), &disk) != 0) {
-      if (errno == ENOENT)
-        return found;
+    auto top = open_root(root);
+    if (!top && errno == ENOENT)
+      return found;
+    if (!top)
       return file_error("cannot look at '" + root.string() + "'", errno);
-    }
+    found.disk_used = disk_used(root);
+    list_below(top, root, 1, found.sandboxes);
+    return found;
+  }
+
+  double disk_used(const fs::path& root) override {
+    struct statvfs disk {};
+    if (::statvfs(root.c_str(), &disk) != 0)
+      return 0;
     auto used = [](auto free, auto all) {
       return all == 0
                ? 0.0
                : 1.0 - static_cast<double>(free) / static_cast<double>(all);
     };
-    found.disk_used = std::max(used(disk.f_bavail, disk.f_blocks),
-                               used(disk.f_favail, disk.f_files));
-    std::error_code code;
-    fs::recursive_directory_iterator at{
-      root, fs::directory_options::skip_permission_denied, code};
-    for (; !code && at != fs::recursive_directory_iterator{};
-         at.increment(code)) {
-      if (at.depth() + 1 < sandbox_depth)
-        continue;
-      at.disable_recursion_pending();
-      struct stat info {};
-      if (::lstat(at->path().c_str(), &info) != 0 || !S_ISDIR(info.st_mode))
-        continue;
-      found.sandboxes.push_back(
-        {at->path(),
-         std::chrono::system_clock::from_time_t(info.st_mtim.tv_sec)});
-      if (found.sandboxes.size() >= sandbox_list_limit)
-        break;
-    }
-    return found;
+    return std::max(used(disk.f_bavail, disk.f_blocks),
+                    used(disk.f_favail, disk.f_files));
   }
 
   status mark_idle(const fs::path& sandbox, wall_time since) override {
@@ -220,9 +210,16 @@ public:
   }
 
   status remove(const fs::path& sandbox) override {
-    std::error_code code;
-    fs::remove_all(sandbox, code);
-    if (code)
+    auto root = root_of_sandbox(sandbox);
+    auto above = open_root(root);
+    if (above)
+      above = open_plain_directory(
+        above.get(), sandbox.parent_path().lexically_relative(root));
+    if (!above && errno == ENOENT)
+      return {};
+    if (!above)
+      return file_error("cannot reach '" + sandbox.string() + "'", errno);
+    if (auto code = remove_tree(above.get(), sandbox.filename()))
       return file_error("cannot remove '" + sandbox.string() + "'",
                         code.value());
     // Each only goes if it is empty.
@@ -236,21 +233,46 @@ public:
   }
 
 private:
+  /// The root alone may be a link or a mount: an operator has made it one.
+  static unique_fd open_root(const fs::path& root) {
+    return unique_fd{::open(root.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  }
+
+  static void list_below(const unique_fd& directory, const fs::path& path,
+                         int depth, std::vector<idle_sandbox>& found) {
+    std::error_code code;
+    for (fs::directory_iterator at{path, code};
+         !code && at != fs::directory_iterator{}
+         && found.size() < sandbox_list_limit;
+         at.increment(code)) {
+      auto name = at->path().filename();
+      struct stat info {};
+      if (name == probe_element)
+        continue;
+      if (depth < sandbox_depth) {
+        if (auto below = open_plain_directory(directory.get(), name))
+          list_below(below, at->path(), depth + 1, found);
+      } else if (::lstat(at->path().c_str(), &info) == 0) {
+        // Also what a task has put in the place of its sandbox.
+        found.push_back({at->path(), std::chrono::system_clock::from_time_t(
+                                       info.st_mtim.tv_sec)});
+      }
+    }
+  }
+
   static status make_sandbox(const fs::path& sandbox,
                              const std::optional<user_ids>& user) {
     // Somebody may remove an empty parent in between: see remove.
     for (int attempt = 0;; ++attempt) {
-      std::error_code code;
-      fs::create_directories(sandbox.parent_path(), code);
-      if (code && attempt < 3)
-        continue;
-      if (code)
-        return file_error(
-          "cannot make '" + sandbox.parent_path().string() + "'", code.value());
-      if (::mkdir(sandbox.c_str(), 0750) == 0 || errno == EEXIST)
+      // Tasks of all users must get through to their own sandboxes.
+      auto code = make_directories(sandbox.parent_path(), 0755);
+      if (!code)
+        code = make_directories(sandbox, 0750);
+      if (!code)
         break;
-      if (errno != ENOENT || attempt >= 3)
-        return file_error("cannot make '" + sandbox.string() + "'", errno);
+      if (attempt >= 3)
+        return file_error("cannot make '" + sandbox.string() + "'",
+                          code.value());
     }
     if (user && ::chown(sandbox.c_str(), user->uid, user->gid) != 0)
       return file_error("cannot give '" + sandbox.string() + "' to its user",
@@ -299,6 +321,10 @@ public:
 
   result<sandbox_inventory> list(const fs::path&) override {
     return sandbox_inventory{};
+  }
+
+  double disk_used(const fs::path&) override {
+    return 0;
   }
 
   status mark_idle(const fs::path&, wall_time) override {

@@ -38,12 +38,16 @@ public:
   /// file system is, in bytes or in files, whichever is more.
   virtual result<sandbox_inventory> list(const std::filesystem::path& root) = 0;
 
+  /// How full the file system of `root` is, as in `list`; 0 if unknown.
+  virtual double disk_used(const std::filesystem::path& root) = 0;
+
   /// Nothing runs there any more: its age counts from `since` on.
   virtual status mark_idle(const std::filesystem::path& sandbox,
                            wall_time since)
     = 0;
 
   /// Removes a sandbox, and the directories above it that have become empty.
+  /// Never crosses a link or a mount point: see remove_tree.
   virtual status remove(const std::filesystem::path& sandbox) = 0;
 };
 

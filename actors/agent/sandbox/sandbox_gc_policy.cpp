@@ -6,25 +6,25 @@
 
 namespace agora {
 
-std::chrono::seconds sandbox_age_limit(const sandbox_gc_settings& settings,
-                                       double disk_used) {
-  auto part = std::clamp(1.0 - settings.disk_headroom - disk_used, 0.0, 1.0);
-  return std::chrono::seconds{
-    static_cast<int64_t>(static_cast<double>(settings.age.count()) * part)};
-}
-
-std::vector<std::filesystem::path>
-sandboxes_to_remove(const sandbox_inventory& inventory,
+sandbox_remove
+sandboxes_to_remove(sandbox_inventory inventory,
                     const std::set<std::filesystem::path>& in_use,
                     const sandbox_gc_settings& settings, wall_time now) {
-  auto limit = sandbox_age_limit(settings, inventory.disk_used);
-  std::vector<std::filesystem::path> garbage;
-  // On a full disk also what seems to be of tomorrow.
-  auto all = limit == std::chrono::seconds{0};
-  for (auto& sandbox : inventory.sandboxes)
-    if (!in_use.contains(sandbox.path) && (all || now - sandbox.since >= limit))
-      garbage.push_back(sandbox.path);
-  return garbage;
+  sandbox_remove plan;
+  plan.disk_limit = 1.0 - settings.disk_headroom;
+  auto& all = inventory.sandboxes;
+  std::stable_sort(all.begin(), all.end(), [](auto& one, auto& other) {
+    return one.since < other.since;
+  });
+  for (auto& sandbox : all) {
+    if (in_use.contains(sandbox.path.filename()))
+      continue;
+    if (now - sandbox.since >= settings.age)
+      plan.sandboxes.push_back(std::move(sandbox.path));
+    else if (inventory.disk_used >= plan.disk_limit)
+      plan.expendable.push_back(std::move(sandbox.path));
+  }
+  return plan;
 }
 
 } // namespace agora

@@ -12,14 +12,11 @@
 
 namespace agora {
 
-/// How old a sandbox may become while the disk is this full: the full age on
-/// an empty disk, falling in a line to none when only the headroom is left.
-std::chrono::seconds sandbox_age_limit(const sandbox_gc_settings& settings,
-                                       double disk_used);
-
-/// Which sandboxes go now: those that are too old and not in use.
-std::vector<std::filesystem::path>
-sandboxes_to_remove(const sandbox_inventory& inventory,
+/// Which sandboxes go now: those that are too old, and on a full disk the
+/// others too, oldest first.
+/// @param in_use The last path elements of the sandboxes that must stay.
+sandbox_remove
+sandboxes_to_remove(sandbox_inventory inventory,
                     const std::set<std::filesystem::path>& in_use,
                     const sandbox_gc_settings& settings, wall_time now);
 

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/sandbox/sandbox_keeper_actor.hpp"
 
+#include "actors/agent/sandbox/sandbox_collection.hpp"
+
 #include <spdlog/spdlog.h>
 
 #include <utility>
@@ -34,10 +36,7 @@ sandbox_keeper_actor::behavior_type sandbox_keeper(
       return answer(self->state.files->list(what.root));
     },
     [self](const sandbox_remove& what) {
-      for (auto& sandbox : what.sandboxes)
-        if (auto err = self->state.files->remove(sandbox))
-          spdlog::warn("sandbox not removed path={} reason={}",
-                       sandbox.string(), describe(err));
+      remove_sandboxes(*self->state.files, what);
     },
     [self](const sandboxes_idle& what) {
       for (auto& sandbox : what.sandboxes)

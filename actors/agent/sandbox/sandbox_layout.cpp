@@ -28,6 +28,20 @@ std::filesystem::path sandbox_root(const std::filesystem::path& work_dir) {
   return work_dir / "sandboxes";
 }
 
+std::filesystem::path root_of_sandbox(std::filesystem::path sandbox) {
+  for (int level = 0; level < sandbox_depth; ++level)
+    sandbox = sandbox.parent_path();
+  return sandbox;
+}
+
+std::filesystem::path relocated_sandbox(const std::filesystem::path& work_dir,
+                                        const std::filesystem::path& stored) {
+  if (stored.empty())
+    return {};
+  return sandbox_root(work_dir)
+         / stored.lexically_relative(root_of_sandbox(stored));
+}
+
 std::filesystem::path run_directory(const std::filesystem::path& work_dir) {
   return work_dir / "run";
 }

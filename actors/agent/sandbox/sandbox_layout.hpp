@@ -21,6 +21,18 @@ inline constexpr int sandbox_depth = 4;
 
 std::filesystem::path sandbox_root(const std::filesystem::path& work_dir);
 
+/// Names the directories of the host check's trial sandbox. No id has this
+/// name.
+inline constexpr std::string_view probe_element = ".probe";
+
+/// The sandbox root that `sandbox` is in.
+std::filesystem::path root_of_sandbox(std::filesystem::path sandbox);
+
+/// A stored sandbox path as it is below `work_dir`, which may have been moved
+/// or spelled differently since. An empty path stays empty.
+std::filesystem::path relocated_sandbox(const std::filesystem::path& work_dir,
+                                        const std::filesystem::path& stored);
+
 std::filesystem::path run_directory(const std::filesystem::path& work_dir);
 
 /// A directory's name for an id with any bytes: what is not a letter, digit,
