@@ -56,8 +56,9 @@ struct launch_spec {
   /// program's name for itself. Empty: just `command`.
   std::vector<std::string> arguments;
 
-  /// The whole environment: nothing of the agent's own is inherited. The last
-  /// of several values of one variable counts.
+  /// The environment besides HOME, LOGNAME, SHELL and USER, which are those of
+  /// `user`: nothing of the agent's own is inherited. The last of several
+  /// values of one variable counts.
   std::vector<std::pair<std::string, std::string>> environment;
 
   /// Empty: the agent's own user. Another one takes an agent that is root.
@@ -176,7 +177,7 @@ const std::string& key_of(const process_event& event);
 
 /// How hard to stop a task.
 enum class kill_mode : uint8_t {
-  /// SIGTERM to the process group of the task, which may take its time.
+  /// SIGTERM to every process of the task; all may take their time.
   terminate,
   /// SIGKILL to all that the task has started, until none is left.
   kill,

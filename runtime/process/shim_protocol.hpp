@@ -43,7 +43,7 @@ inline constexpr int version = 1;
 inline constexpr int spec_fd = 0;
 inline constexpr int report_fd = 3;
 
-/// Makes the shim send SIGTERM to the task's process group.
+/// Makes the shim send SIGTERM to all its descendants.
 inline constexpr int terminate_signal = SIGTERM;
 
 /// Makes the shim kill all its descendants.

@@ -3,6 +3,7 @@
 #include "runtime/process/shim_watcher.hpp"
 
 #include "runtime/base/check.hpp"
+#include "runtime/base/directories.hpp"
 #include "runtime/process/shim_protocol.hpp"
 #include "runtime/process/shim_spawn.hpp"
 
@@ -226,7 +227,7 @@ bool shim_watcher::run_commands() {
 
 // -- starting and forgetting --------------------------------------------------
 
-void shim_watcher::start(entry& target, const launch_spec& spec) {
+void shim_watcher::start(entry& target, launch_spec& spec) {
   auto user = resolve_user(spec.user);
   if (!user) {
     auto denied = code_of(user.error()) == errc::permission_denied;
@@ -235,8 +236,16 @@ void shim_watcher::start(entry& target, const launch_spec& spec) {
   }
   if (auto err = ensure_directory(spec.run_directory))
     return tell_failed(target, "make run directory", 0, text_of(err));
+  // In front: the task's own variables win.
+  spec.environment.insert(
+    spec.environment.begin(),
+    {{"HOME", user->home.empty() ? spec.sandbox.string() : user->home},
+     {"LOGNAME", user->name},
+     {"SHELL", user->shell.empty() ? "/bin/sh" : user->shell},
+     {"USER", user->name}});
+  auto ids = ::geteuid() == 0 ? std::optional{*user} : std::nullopt;
   auto spawned = spawn_shim(options_.shim_program, spec.task_key,
-                            encode_shim_spec(spec, options_.boot_id, *user));
+                            encode_shim_spec(spec, options_.boot_id, ids));
   if (!spawned)
     return tell_failed(target, "start shim", 0, text_of(spawned.error()));
   target.report = std::move(spawned->report);
@@ -247,15 +256,16 @@ void shim_watcher::start(entry& target, const launch_spec& spec) {
     send_signal(target, *target.pending);
 }
 
-result<std::optional<user_ids>>
-shim_watcher::resolve_user(const std::string& name) {
-  if (name.empty())
-    return std::optional<user_ids>{};
+result<user_ids> shim_watcher::resolve_user(const std::string& name) {
   auto now = clock::now();
   auto cached = users_.find(name);
   if (cached == users_.end()
       || now - cached->second.looked_up >= user_lifetime) {
     auto found = look_up_user(name);
+    // In a container, the agent's own user may have no account.
+    if (!found && name.empty())
+      found
+        = user_ids{::geteuid(), ::getegid(), {}, std::to_string(::geteuid())};
     if (!found)
       return std::move(found.error());
     if (users_.size() >= max_cached_users)
@@ -263,10 +273,8 @@ shim_watcher::resolve_user(const std::string& name) {
     cached = users_.insert_or_assign(name, cached_user{std::move(*found), now})
                .first;
   }
-  if (::geteuid() == 0)
-    return std::optional<user_ids>{cached->second.ids};
-  if (::geteuid() == cached->second.ids.uid)
-    return std::optional<user_ids>{};
+  if (::geteuid() == 0 || ::geteuid() == cached->second.ids.uid)
+    return cached->second.ids;
   return fail(errc::permission_denied,
               "only an agent that runs as root can run tasks as user \"" + name
                 + "\"");
@@ -275,9 +283,7 @@ shim_watcher::resolve_user(const std::string& name) {
 status shim_watcher::ensure_directory(const std::filesystem::path& directory) {
   if (directory == last_directory_)
     return {};
-  std::error_code error;
-  std::filesystem::create_directories(directory, error);
-  if (error)
+  if (auto error = make_directories(directory, 0700))
     return fail(errc::io_failed, "cannot make the run directory "
                                    + directory.string() + ": "
                                    + error.message());

@@ -113,8 +113,8 @@ private:
   int wait_milliseconds() const;
   void handle(uint64_t number, uint32_t events);
   bool run_commands();
-  void start(entry& target, const launch_spec& spec);
-  result<std::optional<user_ids>> resolve_user(const std::string& name);
+  void start(entry& target, launch_spec& spec);
+  result<user_ids> resolve_user(const std::string& name);
   status ensure_directory(const std::filesystem::path& directory);
   void remove(entry& target);
   void watch(int operation, int fd, uint32_t events, uint64_t number);

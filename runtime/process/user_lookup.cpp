@@ -8,6 +8,7 @@
 #include <cstring>
 #include <grp.h>
 #include <pwd.h>
+#include <unistd.h>
 
 namespace agora {
 namespace {
@@ -23,8 +24,10 @@ result<user_ids> look_up_user(const std::string& name) {
   std::vector<char> bytes(4096);
   int error = 0;
   for (;;) {
-    error
-      = getpwnam_r(name.c_str(), &entry, bytes.data(), bytes.size(), &found);
+    error = name.empty() ? getpwuid_r(geteuid(), &entry, bytes.data(),
+                                      bytes.size(), &found)
+                         : getpwnam_r(name.c_str(), &entry, bytes.data(),
+                                      bytes.size(), &found);
     if (error != ERANGE || bytes.size() >= max_entry_bytes)
       break;
     bytes.resize(bytes.size() * 2);
@@ -34,9 +37,10 @@ result<user_ids> look_up_user(const std::string& name) {
   if (found == nullptr)
     return fail(errc::io_failed, "cannot look up user \"" + name
                                    + "\": " + std::strerror(error));
-  user_ids ids{entry.pw_uid, entry.pw_gid, std::vector<gid_t>(32)};
+  user_ids ids{entry.pw_uid,  entry.pw_gid, std::vector<gid_t>(32),
+               entry.pw_name, entry.pw_dir, entry.pw_shell};
   auto count = static_cast<int>(ids.groups.size());
-  while (getgrouplist(name.c_str(), ids.gid, ids.groups.data(), &count) < 0) {
+  while (getgrouplist(entry.pw_name, ids.gid, ids.groups.data(), &count) < 0) {
     if (ids.groups.size() >= shim::max_spec_groups)
       return fail(errc::too_large, "user \"" + name + "\" has over "
                                      + std::to_string(shim::max_spec_groups)

@@ -17,11 +17,15 @@ struct user_ids {
   gid_t gid = 0;
   /// All their groups, with `gid`.
   std::vector<gid_t> groups;
+  std::string name = {};
+  std::string home = {};
+  std::string shell = {};
 };
 
 /// Looks `name` up in the system's databases; may block on the network where
 /// these are remote. (The static shim cannot do it: they are plug-ins of libc.)
-/// Fails: not_found; too_large (more than 65,536 groups); io_failed.
+/// An empty name is the user of this process. Fails: not_found; too_large (more
+/// than 65,536 groups); io_failed.
 result<user_ids> look_up_user(const std::string& name);
 
 } // namespace agora

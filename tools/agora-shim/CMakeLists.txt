@@ -1,6 +1,7 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
-set(sources main.cpp program_search.cpp task_start.cpp task_watch.cpp)
+set(sources descendants.cpp main.cpp process_defaults.cpp program_search.cpp
+            task_start.cpp task_watch.cpp)
 set(libraries)
 option(AGORA_SHIM_FREESTANDING "Link agora-shim without the C library" ON)
 if(AGORA_SHIM_FREESTANDING AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora-shim/task_start.hpp"
 
+#include "tools/agora-shim/process_defaults.hpp"
 #include "tools/agora-shim/program_search.hpp"
 
 #include <sys/mman.h>
@@ -46,9 +47,11 @@ bool switch_user(const spec_view& spec) {
   auto& header = *spec.header;
   if (header.switch_user == 0)
     return true;
-  return setgroups(header.groups, spec.groups) == 0
-         && setresgid(header.gid, header.gid, header.gid) == 0
-         && setresuid(header.uid, header.uid, header.uid) == 0;
+  auto switched = setgroups(header.groups, spec.groups) == 0
+                  && setresgid(header.gid, header.gid, header.gid) == 0
+                  && setresuid(header.uid, header.uid, header.uid) == 0;
+  // Root only gives up its agent's groups, which a user namespace may forbid.
+  return switched || header.uid == 0;
 }
 
 /// Unblocks all signals, and undoes what posix_spawn did to the shim: it sets
@@ -96,6 +99,7 @@ start_step become_task(const child_plan& plan) {
   auto& spec = plan.spec;
   if (setsid() < 0)
     return start_step::create_process;
+  set_process_defaults();
   if (!set_limits(spec))
     return start_step::set_limit;
   if (!switch_user(spec))

@@ -14,7 +14,8 @@ struct task_end {
 
 /// Waits until the task's first process has ended and none of its descendants
 /// is left: the calling process must be their subreaper. What the first process
-/// leaves behind is killed. Until then obeys terminate_signal and kill_signal.
+/// leaves behind is killed, unless terminate_signal has come: then all
+/// processes may run on until kill_signal.
 ///
 /// All signals must be blocked. Descendants that this process may not kill
 /// (set-user-id programs, under an agent that is not root) are waited for.

@@ -114,13 +114,19 @@ void adopt_orphans() {
   prctl(PR_SET_CHILD_SUBREAPER, 1);
 }
 
+bool signal_children(int signal) {
+  std::ifstream list{"/proc/self/task/" + std::to_string(getpid())
+                     + "/children"};
+  auto any = false;
+  for (pid_t child = 0; list >> child; any = true)
+    ::kill(child, signal);
+  return any;
+}
+
 void kill_children(int tries) {
   constexpr int pause_ms = 5;
   for (int i = 0; i < tries; ++i) {
-    std::ifstream list{"/proc/self/task/" + std::to_string(getpid())
-                       + "/children"};
-    for (pid_t child = 0; list >> child;)
-      ::kill(child, SIGKILL);
+    signal_children(SIGKILL);
     while (::waitpid(-1, nullptr, WNOHANG) > 0) {
       // nop
     }

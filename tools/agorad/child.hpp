@@ -44,6 +44,10 @@ bool end_with_parent(uint32_t parent);
 /// ends, and so the one that can end them.
 void adopt_orphans();
 
+/// Sends `signal` to all children of this process; 0 only looks for them.
+/// @returns whether there are any.
+bool signal_children(int signal);
+
 /// Kills all children of this process and whatever becomes its child by that,
 /// until none is left or `tries` rounds have passed.
 void kill_children(int tries);

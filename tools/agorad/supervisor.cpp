@@ -13,6 +13,7 @@
 #include <algorithm>
 #include <csignal>
 #include <cstdio>
+#include <utility>
 
 namespace agora {
 
@@ -158,7 +159,11 @@ void supervisor::end_all() {
       ::kill(part.pid, SIGTERM);
   auto begun = clock::now();
   auto deadline = begun + end_timeout;
-  while (any_alive() && clock::now() < deadline) {
+  auto tasks_asked = false;
+  while (signal_children(0) && clock::now() < deadline) {
+    // The shims are left. Their tasks get the rest of the time to stop.
+    if (!any_alive() && !std::exchange(tasks_asked, true))
+      signal_children(SIGTERM);
     auto signal = wait_for(deadline - clock::now());
     reap();
     // Whoever asks twice does not want to wait.

@@ -1,0 +1,12 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+namespace agora::shim {
+
+/// Resets what a process inherits to the values in docs/tasks.md, so that a
+/// task does not depend on how its agent was started. Best effort: an agent
+/// that is not root cannot raise a hard limit or a priority.
+void set_process_defaults();
+
+} // namespace agora::shim
