@@ -52,6 +52,8 @@ struct container_start {
 struct container_reattach {
   container_id container;
   std::filesystem::path sandbox;
+  /// The agent knows that it was started, whatever the launcher finds.
+  bool started = false;
 };
 
 /// Asks a container to end, or ends it. Ignored if it has ended. One that is

@@ -61,7 +61,8 @@ void command_task_machine::launch(const v1::TaskInfo& info) {
       longest_completion_time);
   by_container_[where.container] = id;
   if (where.reattach) {
-    outputs_.push_back(container_reattach{where.container, where.sandbox});
+    outputs_.push_back(container_reattach{where.container, where.sandbox,
+                                          where.reported == v1::TASK_RUNNING});
     return;
   }
   report(id, v1::TASK_STARTING, {});

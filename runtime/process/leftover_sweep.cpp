@@ -3,6 +3,7 @@
 #include "runtime/process/leftover_sweep.hpp"
 
 #include "runtime/process/launcher.hpp"
+#include "runtime/process/shim_protocol.hpp"
 #include "runtime/process/unique_fd.hpp"
 
 #include <sys/syscall.h>
@@ -24,8 +25,8 @@ namespace {
 /// larger one the end goes unread.
 constexpr size_t max_environment_bytes = 2 * max_launch_bytes;
 
-std::string read_environment(pid_t pid) {
-  auto path = "/proc/" + std::to_string(pid) + "/environ";
+std::string read_process_file(pid_t pid, const char* name) {
+  auto path = "/proc/" + std::to_string(pid) + "/" + name;
   unique_fd file{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
   std::string text;
   char bytes[16384];
@@ -40,14 +41,14 @@ std::string read_environment(pid_t pid) {
 
 /// Kills the process that `seen` describes, and no other that may have got its
 /// pid since.
-bool kill_exactly(const process_stat& seen) {
+bool kill_exactly(const process_stat& seen, int signal) {
   unique_fd process{static_cast<int>(::syscall(SYS_pidfd_open, seen.pid, 0))};
   if (!process)
     return false;
   auto now = read_process_stat(seen.pid);
   if (!now || now->start_ticks != seen.start_ticks)
     return false;
-  return ::syscall(SYS_pidfd_send_signal, process.get(), SIGKILL, nullptr, 0)
+  return ::syscall(SYS_pidfd_send_signal, process.get(), signal, nullptr, 0)
          == 0;
 }
 
@@ -79,8 +80,20 @@ public:
     auto session = by_session_.find(process.session);
     if (session != by_session_.end())
       return session->second;
-    auto environment = read_environment(process.pid);
+    auto environment = read_process_file(process.pid, "environ");
     auto key = by_key_.find(task_key_in(environment));
+    return key == by_key_.end() ? nullptr : key->second;
+  }
+
+  /// The task whose shim `process` is: its command line names the key.
+  leftover_task* find_by_shim(const process_stat& process) const {
+    if (process.session != process.pid)
+      return nullptr;
+    auto words = read_process_file(process.pid, "cmdline");
+    if (words.c_str() != shim::program_name
+        || words.size() <= shim::program_name.size())
+      return nullptr;
+    auto key = by_key_.find(words.c_str() + shim::program_name.size() + 1);
     return key == by_key_.end() ? nullptr : key->second;
   }
 
@@ -121,8 +134,12 @@ void kill_leftovers(std::vector<leftover_task>& tasks) {
     auto seen = read_process_stat(pid);
     if (!seen || is_over(*seen))
       continue;
-    auto owner = owners.find(*seen);
-    if (owner != nullptr && kill_exactly(*seen))
+    // A shim whose record is lost knows all processes of its task.
+    auto owner = owners.find_by_shim(*seen);
+    auto signal = owner != nullptr ? shim::kill_signal : SIGKILL;
+    if (owner == nullptr)
+      owner = owners.find(*seen);
+    if (owner != nullptr && kill_exactly(*seen, signal))
       ++owner->killed;
   }
 }

@@ -33,7 +33,8 @@ struct leftover_task {
 std::string_view task_key_in(std::string_view environment);
 
 /// Looks once at all processes of this machine, and kills those of `tasks`: the
-/// ones whose environment names the key, wherever they have gone, and the ones
+/// ones below a shim that still runs, the ones whose environment names the key,
+/// wherever they have gone, and the ones
 /// in the task's session, if it surely still is the task's. Repeat it until
 /// none is killed: they take a moment to die, and may have forked before.
 void kill_leftovers(std::vector<leftover_task>& tasks);

@@ -49,6 +49,9 @@ inline constexpr int terminate_signal = SIGTERM;
 /// Makes the shim kill all its descendants.
 inline constexpr int kill_signal = SIGUSR1;
 
+/// A shim's command line is this name and its task's key.
+inline constexpr std::string_view program_name = "agora-shim";
+
 inline constexpr std::string_view record_magic = "agora-shim";
 inline constexpr std::string_view abandoned_line = "abandoned\n";
 

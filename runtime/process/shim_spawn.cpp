@@ -203,7 +203,7 @@ result<spawned_shim> spawn_shim(const std::filesystem::path& program,
   spawn_actions actions{spec->get(), shim_end.get()};
   if (!actions.good())
     return step_failed("prepare the shim", ENOMEM);
-  std::string name = "agora-shim";
+  std::string name{shim::program_name};
   auto key = task_key;
   char* arguments[] = {name.data(), key.data(), nullptr};
   char* environment[] = {nullptr};

@@ -89,6 +89,9 @@ private:
     bool died_watched = false;
     exit_status verdict; // once the sweep is done
     int sweeps = 0;
+    /// It has no record: either it was never started, or the record was
+    /// deleted.
+    bool unrecorded = false;
   };
 
   using entry_ptr = std::shared_ptr<entry>;

@@ -171,11 +171,9 @@ void shim_watcher::poll_searched() {
 void shim_watcher::conclude(entry& target, const result<shim_record>& record) {
   using cause = exit_status::cause;
   target.concluded = true;
-  if (!record)
+  target.unrecorded = record && record->abandoned;
+  if (!record || record->abandoned)
     return sweep_later(target, cause::record_lost);
-  if (record->abandoned)
-    return tell_failed(target, "launch", 0,
-                       "the agent ended before it had started the task");
   if (record->failed) {
     target.foreign_record
       = record->failed->step == shim::start_step::create_record;
@@ -218,7 +216,10 @@ void shim_watcher::sweep() {
   }
   swept_ = std::move(again);
   for (auto& target : done) {
-    if (target->reattached || target->told_started)
+    if (target->unrecorded && target->sweeps == 0)
+      tell_failed(*target, "launch", 0,
+                  "the agent ended before it had started the task");
+    else if (target->reattached || target->told_started)
       tell_over(*target, process_exited{target->key, target->verdict});
     else
       tell_failed(*target, "start shim", 0,

@@ -114,6 +114,7 @@ void reattach(self_ptr self, container_reattach what, caf::actor_addr owner) {
   which.what.sandbox = std::move(what.sandbox);
   which.at = state_type::phase::launched;
   which.reattached = true;
+  which.started = what.started;
   if (auto err = state.processes->reattach(
         what.container.text(), run_directory(state.options.work_dir)))
     fail_container(self, what.container,
@@ -220,6 +221,25 @@ bool unpack_event(self_ptr self, const process_event& event) {
   return true;
 }
 
+/// A re-attached container without a record is started anew, unless anything
+/// shows that it has run. The shim creates stdout before it executes a command.
+void start_failed(self_ptr self, const container_id& id,
+                  const process_start_failed& how) {
+  auto& which = self->state.containers.at(id);
+  std::error_code ignored;
+  auto has_run
+    = which.reattached
+      && (which.started
+          || std::filesystem::exists(which.what.sandbox / "stdout", ignored));
+  // With an errno, the record is there and says why nothing ran.
+  if (has_run && how.error_number == 0)
+    tell(self, which,
+         container_exited{
+           id, exit_status::make_unknown(exit_status::cause::record_lost)});
+  else
+    fail_container(self, id, "cannot start: " + how.text, which.reattached);
+}
+
 void process_changed(self_ptr self, const process_event& event) {
   auto& state = self->state;
   auto& key = key_of(event);
@@ -239,9 +259,7 @@ void process_changed(self_ptr self, const process_event& event) {
       if constexpr (std::is_same_v<what_type, process_started>)
         tell(self, found->second, container_started{id, what.reattached});
       else if constexpr (std::is_same_v<what_type, process_start_failed>)
-        // Of a re-attached one: the earlier agent process did not get so far.
-        fail_container(self, id, "cannot start: " + what.text,
-                       found->second.reattached);
+        start_failed(self, id, what);
       else
         tell(self, found->second, container_exited{id, what.status});
     },

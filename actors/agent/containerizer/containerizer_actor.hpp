@@ -53,6 +53,8 @@ struct containerizer_state {
     phase at = phase::preparing;
     bool cancelled = false;
     bool reattached = false;
+    /// As in container_reattach.
+    bool started = false;
   };
 
   containerizer_options options;

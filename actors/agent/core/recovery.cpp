@@ -62,8 +62,8 @@ void recover_executors(agent_books& books,
       executor.shutdown_requested_ns = record.shutdown_requested_ns();
       if (executor.shutdown_requested_ns != 0)
         begin_end(books, executor, now);
-      out.now.push_back(
-        reattach_process{{executor.container, executor.sandbox}});
+      out.now.push_back(reattach_process{
+        {executor.container, executor.sandbox, executor.used}});
     }
     books.executors.insert(std::move(executor));
   }
