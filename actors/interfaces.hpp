@@ -218,6 +218,13 @@ using sandbox_keeper_actor = caf::typed_actor<
   // From the containerizer. What fails is logged.
   caf::reacts_to<sandbox_remove>, caf::reacts_to<sandboxes_idle>>;
 
+/// HOST MONITOR: finds out whether the agent's machine can start tasks.
+using host_monitor_actor = caf::typed_actor<
+  // From the agent: at its start, and when a launch has failed.
+  caf::reacts_to<host_check_request>,
+  // INTERNAL: time for the next check.
+  caf::reacts_to<caf::tick_atom>>;
+
 /// STATUS STREAM: the status updates of one framework's tasks on one agent,
 /// durable and sent again until acknowledged.
 using status_stream_actor = caf::typed_actor<
@@ -241,6 +248,8 @@ using agent_actor = caf::typed_actor<
   caf::reacts_to<container_events>,
   // From a status stream.
   caf::reacts_to<stream_report>,
+  // From the host monitor.
+  caf::reacts_to<host_report>,
   // From whoever stops the process.
   caf::reacts_to<agent_stop>,
   // From tests and people.

@@ -176,6 +176,13 @@ struct agent_withdrawn {
   agent_id agent;
 };
 
+/// The attached agent cannot start tasks, or can again if `problem` is empty.
+/// Nothing new is offered meanwhile; agent_offerable clears it.
+struct agent_impaired {
+  agent_id agent;
+  std::string problem;
+};
+
 /// The agent is gone for good; forget it.
 struct agent_removed {
   agent_id agent;
@@ -252,7 +259,7 @@ using allocation_change
   = std::variant<agent_offerable, agent_withdrawn, agent_removed,
                  framework_active, framework_inactive, framework_removed,
                  offered_used, offered_returned, used_released, used_added,
-                 roles_revived, roles_suppressed>;
+                 roles_revived, roles_suppressed, agent_impaired>;
 
 /// Everything that changed for the allocator in one turn of the master, in
 /// order.

@@ -29,6 +29,27 @@ void decide(agent_ptr self, Decision&& decision) {
   perform(self, std::move(effects));
 }
 
+// -- the host -----------------------------------------------------------------
+
+void request_host_check(agent_ptr self) {
+  if (self->state.host)
+    self->send(self->state.host, host_check_request{self->state.books->id()});
+}
+
+void host_changed(agent_ptr self, const host_report& report) {
+  if (report.problem.empty())
+    spdlog::info("agent can start tasks again");
+  else
+    spdlog::error("agent cannot start tasks, and offers nothing reason=\"{}\"",
+                  report.problem);
+  self->state.host_problem = report.problem;
+  session::AgentMessage message;
+  message.mutable_host_condition()->set_problem(report.problem);
+  decide(self, [&](agent_books&, moment, agent_effects& out) {
+    out.now.push_back(tell_master{std::move(message)});
+  });
+}
+
 // -- the master ---------------------------------------------------------------
 
 void attached(agent_ptr self, const session::AgentAttached& answer) {
@@ -59,6 +80,7 @@ void attached(agent_ptr self, const session::AgentAttached& answer) {
                new_introduction{make_introduction(*self->state.books)});
   });
   attach_streams(self);
+  request_host_check(self);
   perform(self, std::move(effects));
 }
 
@@ -84,6 +106,8 @@ void refused(agent_ptr self, const session::AgentRefused& why) {
   spdlog::log(news ? spdlog::level::err : spdlog::level::debug,
               "agent refused by the master code={} text=\"{}\"{}", why.code(),
               why.text(), gone ? "" : "; its tasks are left as they are");
+  if (why.code() == to_string(errc::already_exists))
+    self->state.duplicate = true;
   if (gone)
     disowned(self);
   give_up_later(self);
@@ -177,6 +201,12 @@ void handle_master(agent_ptr self, session::MasterMessage& what) {
       case message::kAdoptTask:
         adopt_task(books, what.adopt_task(), out);
         break;
+      case message::kIdentityProbe: {
+        session::AgentMessage echo;
+        *echo.mutable_identity_probe() = what.identity_probe();
+        out.now.push_back(tell_master{std::move(echo)});
+        break;
+      }
       default:
         break;
     }
@@ -320,6 +350,9 @@ void spawn_children(agent_ptr self) {
   state.containers
     = self->spawn<caf::linked>(containerizer, std::move(with),
                                state.seams.make_launcher, std::move(keepers));
+  if (state.seams.check_host)
+    state.host = self->spawn<caf::linked + caf::detached>(
+      host_monitor, agent_actor{self}, state.seams.check_host);
 }
 
 } // namespace
@@ -340,6 +373,7 @@ agent_actor::behavior_type agent(agent_ptr self, agent_options options,
     recover_agent(books, std::move(stored), random, self->state.seams.boot_id,
                   now, out);
   });
+  request_host_check(self);
   return {
     [self](const session_up& news, const session_actor& session) {
       session_opened(self, news, session);
@@ -365,6 +399,9 @@ agent_actor::behavior_type agent(agent_ptr self, agent_options options,
       answer_tool(self, number, body);
     },
     [self](v1::executor::Call& call) {
+      if (call.update().status().reason()
+          == v1::TaskStatus::REASON_CONTAINER_LAUNCH_FAILED)
+        request_host_check(self);
       executor_key key{id_of<framework_id>(call.framework_id()),
                        id_of<executor_id>(call.executor_id())};
       decide(self, [&](agent_books& books, moment now, agent_effects& out) {
@@ -375,9 +412,15 @@ agent_actor::behavior_type agent(agent_ptr self, agent_options options,
     },
     [self](const container_events& news) {
       decide(self, [&](agent_books& books, moment now, agent_effects& out) {
-        for (auto& event : news.events)
+        for (auto& event : news.events) {
+          if (std::holds_alternative<container_failed>(event))
+            request_host_check(self);
           executor_process_changed(books, event, now, out);
+        }
       });
+    },
+    [self](const host_report& report) {
+      host_changed(self, report);
     },
     [self](stream_report& news) {
       if (self->state.disowned)

@@ -233,6 +233,19 @@ struct stream_report {
   std::vector<task_id> settled;
 };
 
+// -- the host -----------------------------------------------------------------
+
+/// To the host monitor: check the machine now.
+struct host_check_request {
+  /// Empty before the agent is admitted.
+  agent_id agent;
+};
+
+/// From the host monitor: why no task can be started; empty once they can.
+struct host_report {
+  std::string problem;
+};
+
 // -- the agent ----------------------------------------------------------------
 
 /// To the agent, from whoever stops the process: say goodbye to the master and
@@ -278,6 +291,8 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::stream_acknowledge)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::stream_attached)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::stream_release)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::stream_report)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::host_check_request)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::host_report)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::agent_stop)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::get_agent_status)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::agent_status)

@@ -31,6 +31,10 @@ struct agent_state {
 
   // -- the actors under it ----------------------------------------------------
   containerizer_actor containers;
+  /// Null if the seams have no check.
+  host_monitor_actor host;
+  /// Why the machine cannot start tasks; empty if it can.
+  std::string host_problem;
   std::map<framework_id, status_stream_actor> streams;
   /// What an earlier process has stored, until its stream is started.
   std::map<framework_id, std::vector<checkpoint::PendingStatus>> recovered;
@@ -55,6 +59,9 @@ struct agent_state {
   /// An operator has marked this agent gone: it ends what it holds, and nobody
   /// waits to hear of it.
   bool disowned = false;
+  /// Another live process has this agent's identity. This one never attaches
+  /// again: it would take the other's place at the next lost connection.
+  bool duplicate = false;
   /// Why the master refused it the last time, if it did.
   std::string refusal;
   /// By when the master has to answer the attach.

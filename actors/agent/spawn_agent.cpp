@@ -4,12 +4,14 @@
 
 #include "actors/agent/agent_actor.hpp"
 #include "actors/agent/checkpoint/checkpoint_writer_actor.hpp"
+#include "actors/agent/core/resource_fit.hpp"
+#include "actors/agent/host/host_check.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/session/connector_actor.hpp"
 #include "runtime/base/check.hpp"
+#include "runtime/process/kernel_features.hpp"
 #include "runtime/process/posix_launcher.hpp"
 #include "runtime/process/process_identity.hpp"
-#include "runtime/resources/resources_codec.hpp"
 
 #include <sys/random.h>
 
@@ -61,23 +63,6 @@ status make_directory(const std::filesystem::path& path,
   return {};
 }
 
-/// Frameworks hold what this agent has offered, so it must not shrink.
-status check_resources(const checkpoint::AgentIdentity& stored,
-                       const v1::AgentInfo& info) {
-  if (stored.info().resources_size() == 0)
-    return {};
-  auto before = resources_from_wire(stored.info().resources());
-  auto now = resources_from_wire(info.resources());
-  if (!now)
-    return now.error();
-  if (before && !now->contains(*before))
-    return fail(errc::invalid_config,
-                "this agent was registered with more resources than it has "
-                "now; start it with at least these, or with another work "
-                "directory");
-  return {};
-}
-
 } // namespace
 
 checkpoint_writer_actor
@@ -89,6 +74,8 @@ spawn_checkpoint_writer(caf::actor_system& system, store& disk,
 result<agent_seams> make_agent_seams(caf::actor_system& system,
                                      const agent_options& options,
                                      link_actor link) {
+  if (auto err = check_kernel_features())
+    return err;
   auto boot = read_boot_id();
   if (!boot)
     return boot.error();
@@ -102,6 +89,10 @@ result<agent_seams> make_agent_seams(caf::actor_system& system,
   seams.random_bytes = system_random_bytes;
   seams.own_user = name_of_own_user();
   seams.files = make_posix_sandbox_files();
+  seams.check_host = [files = seams.files, work_dir = options.work_dir,
+                      program = *shim](const agent_id& agent) {
+    return check_launch_paths(*files, work_dir, agent, program);
+  };
   posix_launcher_options with;
   with.shim_program = std::move(*shim);
   seams.make_launcher = [with](launcher::listener listener) {
@@ -135,11 +126,13 @@ result<agent_actor> spawn_agent(caf::actor_system& system,
                                       checkpoint_keys{options.key_prefix});
   if (!stored)
     return stored.error();
-  if (auto err = check_resources(stored->identity, options.info))
+  if (auto err = check_tasks_fit(*stored, options.info))
     return err;
-  // Tasks of other users must get through to their own sandboxes.
+  // Tasks of other users must get through to their own sandboxes. If the host
+  // is checked, the agent starts without them and reports the problem.
   if (auto err = make_directory(sandbox_root(options.work_dir),
-                                std::filesystem::perms{0755}))
+                                std::filesystem::perms{0755});
+      err && !seams.check_host)
     return err;
   if (auto err = make_directory(run_directory(options.work_dir),
                                 std::filesystem::perms{0700}))

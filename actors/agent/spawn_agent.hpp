@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/agent/agent_options.hpp"
+#include "actors/agent/host/host_monitor_actor.hpp"
 #include "actors/agent/sandbox/sandbox_files.hpp"
 #include "actors/interfaces.hpp"
 #include "actors/session/known_masters.hpp"
@@ -48,6 +49,9 @@ struct agent_seams {
   /// Where sandboxes are; make_posix_sandbox_files.
   std::shared_ptr<sandbox_files> files;
 
+  /// Empty for agents without a machine: they are never checked.
+  host_checker check_host;
+
   /// The user that this process runs as: tasks of this user need no switch.
   std::string own_user;
 
@@ -73,7 +77,8 @@ spawn_checkpoint_writer(caf::actor_system& system, store& disk,
 /// Seams for a real node: 16 bytes of the system's randomness, the machine's
 /// boot, `link` for reaching `options.masters`, and the posix launcher with
 /// the shim beside this program. `disk` and `writer` are up to the caller.
-/// @returns errc::io_failed, errc::invalid_argument.
+/// @returns errc::io_failed, errc::invalid_argument, errc::launch_failed (the
+///          kernel lacks a feature).
 result<agent_seams> make_agent_seams(caf::actor_system& system,
                                      const agent_options& options,
                                      link_actor link);
@@ -86,7 +91,7 @@ result<agent_seams> make_agent_seams(caf::actor_system& system,
 /// It ends on agent_stop, or with an exit message; its tasks run on.
 /// @returns errc::store_corrupt, errc::io_failed (checkpoints, work_dir),
 ///          errc::invalid_argument (options), errc::invalid_config (fewer
-///          resources than this agent was registered with).
+///          resources than its tasks use).
 result<agent_actor> spawn_agent(caf::actor_system& system,
                                 agent_options options, agent_seams seams);
 

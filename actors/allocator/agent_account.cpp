@@ -25,6 +25,7 @@ void agent_account::reset(resources total) {
   free_ = total_;
   holdings_.clear();
   attached_ = true;
+  problem_.clear();
   overdrawn_ = false;
 }
 

@@ -6,6 +6,8 @@
 #include "runtime/resources/resources.hpp"
 
 #include <map>
+#include <string>
+#include <utility>
 
 namespace agora {
 
@@ -45,9 +47,18 @@ public:
   /// Whether enough is free to be worth an offer (allocation_limits).
   bool enough_free() const;
 
-  /// Whether the agent can be offered: attached, and enough is free.
+  /// Why the agent cannot start tasks; empty if it can.
+  const std::string& problem() const {
+    return problem_;
+  }
+
+  void set_problem(std::string problem) {
+    problem_ = std::move(problem);
+  }
+
+  /// Whether the agent can be offered: attached, sound, and enough is free.
   bool offerable() const {
-    return attached_ && enough_free();
+    return attached_ && problem_.empty() && enough_free();
   }
 
   /// By client. Who holds nothing is not in it.
@@ -85,6 +96,7 @@ private:
   resources free_;
   std::map<client_number, holding> holdings_;
   bool attached_ = false;
+  std::string problem_;
 
   /// More is held than exists, or one thing twice.
   bool overdrawn_ = false;

@@ -142,6 +142,8 @@ private:
     if (!agent.account.attached())
       return {verdict::not_attached,
               "it is not attached to the master" + holders(agent)};
+    if (!agent.account.problem().empty())
+      return {verdict::impaired, agent.account.problem()};
     std::vector<std::string> filters;
     if (agent.account.enough_free()) {
       for (auto client : competing_) {

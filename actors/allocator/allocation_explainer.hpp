@@ -28,6 +28,8 @@ inline constexpr auto nothing_free = "nothing_free";
 inline constexpr auto below_minimum = "below_minimum";
 /// It is not connected to the master.
 inline constexpr auto not_attached = "not_attached";
+/// Its machine cannot start tasks.
+inline constexpr auto impaired = "impaired";
 
 } // namespace verdict
 

@@ -129,6 +129,15 @@ void allocation_planner::on(const agent_withdrawn& change, time_point) {
   update_offerable(*agent);
 }
 
+void allocation_planner::on(const agent_impaired& change, time_point) {
+  auto agent = state_.find(change.agent);
+  if (agent == nullptr)
+    return;
+  agent->account.set_problem(change.problem);
+  update_offerable(*agent);
+  check_all(*agent);
+}
+
 void allocation_planner::on(const agent_removed& change, time_point) {
   auto agent = state_.find(change.agent);
   if (agent == nullptr)

@@ -48,6 +48,7 @@ public:
 private:
   void on(const agent_offerable& change, time_point now);
   void on(const agent_withdrawn& change, time_point now);
+  void on(const agent_impaired& change, time_point now);
   void on(const agent_removed& change, time_point now);
   void on(const framework_active& change, time_point now);
   void on(const framework_inactive& change, time_point now);

@@ -4,8 +4,9 @@
 # What a master decides: plain C++.
 agora_library(actors/master_decisions
   SOURCES agents/agent_book.cpp agents/agent_desk.cpp agents/attachment_line.cpp
-          agents/attachment_sorter.cpp core/master_machine.cpp
-          core/master_outbox.cpp framework_state/framework_state_desk.cpp
+          agents/attachment_sorter.cpp agents/identity_claims.cpp
+          core/master_machine.cpp core/master_outbox.cpp
+          framework_state/framework_state_desk.cpp
           framework_state/state_listing.cpp framework_state_settings.cpp
           frameworks/call_validator.cpp frameworks/framework_book.cpp
           frameworks/framework_desk.cpp frameworks/status_backlog.cpp

@@ -122,4 +122,16 @@ std::string to_string(const resources& what) {
   return text;
 }
 
+std::string describe_shortfall(const resources& used, const resources& total) {
+  std::string text;
+  used.minus_saturated(total).for_each(
+    [&](std::string_view name, const resource_value&) {
+      auto available = total.find(name);
+      text.append(text.empty() ? "" : "; ").append(name);
+      text += ": " + to_string(*used.find(name)) + " in use, "
+              + (available ? to_string(*available) : "none") + " available";
+    });
+  return text;
+}
+
 } // namespace agora

@@ -34,4 +34,8 @@ result<resources> parse_resources(std::string_view text);
 /// The same form, sorted by name; parse_resources reads it back.
 std::string to_string(const resources& what);
 
+/// "mem: 1024 in use, 1023 available" for each resource of which `total` lacks
+/// some of `used`.
+std::string describe_shortfall(const resources& used, const resources& total);
+
 } // namespace agora

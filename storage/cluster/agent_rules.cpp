@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/resources/resources_codec.hpp"
+#include "runtime/resources/resources_text.hpp"
 #include "storage/cluster/cluster_rules.hpp"
 #include "storage/cluster/record_links.hpp"
 
@@ -22,8 +23,9 @@ status check_total(const agent_record& agent, const resources& total) {
   return fail(errc::invalid_resources,
               "agent " + agent.id.text()
                 + " comes back with less than what its tasks and executors "
-                  "hold; start it with its former resources until they have "
-                  "ended");
+                  "hold ("
+                + describe_shortfall(*held, total)
+                + "); start it with enough until they have ended");
 }
 
 status check_comeback(const agent_record& agent, uint64_t incarnation,

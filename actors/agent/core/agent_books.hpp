@@ -55,6 +55,11 @@ struct agent_books {
     return agent_id{identity.agent_id()};
   }
 
+  /// Tells this process from every other with the same identity.
+  const std::string& process_token() const {
+    return random_;
+  }
+
   /// Unique among everything that this agent ever ran.
   container_id next_container();
 

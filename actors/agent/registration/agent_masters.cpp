@@ -32,7 +32,10 @@ void attach_to(agent_ptr self, const leader_session& leader) {
   state.master_epoch = leader.leads_with;
   state.master_session = state.masters.at(leader.number);
   session::AgentToMaster body;
-  *body.add_messages()->mutable_attach() = make_attach(*state.books);
+  auto& attach = *body.add_messages()->mutable_attach();
+  attach = make_attach(*state.books);
+  if (!state.host_problem.empty())
+    attach.mutable_host_condition()->set_problem(state.host_problem);
   send_body(self, state.master_session, body);
   state.attach_deadline
     = self->clock().now() + state.books->options.timeouts.attach;
@@ -63,7 +66,7 @@ void follow_leader(agent_ptr self) {
                           : "the master does not lead any more");
       detach(self);
     }
-    if (leader)
+    if (leader && !state.duplicate)
       attach_to(self, *leader);
   }
   if (!leader)

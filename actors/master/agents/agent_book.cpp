@@ -5,10 +5,11 @@
 namespace agora {
 
 uint64_t agent_book::attach(const agent_id& agent, session_number session,
-                            uint64_t incarnation) {
+                            uint64_t incarnation, std::string process) {
   detach(agent);
   awaited.erase(agent);
-  attached_[agent] = {session, incarnation, ++last_attachment_};
+  attached_[agent]
+    = {session, incarnation, ++last_attachment_, std::move(process), {}};
   by_session_[session] = agent;
   return last_attachment_;
 }
@@ -16,6 +17,20 @@ uint64_t agent_book::attach(const agent_id& agent, session_number session,
 uint64_t agent_book::attachment_of(const agent_id& agent) const {
   auto found = attached_.find(agent);
   return found == attached_.end() ? 0 : found->second.number;
+}
+
+std::string_view agent_book::process_of(const agent_id& agent) const {
+  auto found = attached_.find(agent);
+  return found == attached_.end() ? std::string_view{} : found->second.process;
+}
+
+std::string_view agent_book::problem_of(const agent_id& agent) const {
+  auto found = attached_.find(agent);
+  return found == attached_.end() ? std::string_view{} : found->second.problem;
+}
+
+void agent_book::set_problem(const agent_id& agent, std::string problem) {
+  attached_.at(agent).problem = std::move(problem);
 }
 
 bool agent_book::detach(const agent_id& agent) {

@@ -11,6 +11,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace agora {
@@ -23,7 +24,7 @@ public:
   /// The agent can be talked to over this session.
   /// @returns the number of this attachment: no two have the same.
   uint64_t attach(const agent_id& agent, session_number session,
-                  uint64_t incarnation);
+                  uint64_t incarnation, std::string process = {});
 
   /// The agent cannot be talked to. Does nothing if it was not attached.
   /// @returns Whether it was.
@@ -40,6 +41,15 @@ public:
 
   /// The number of the agent's attachment; 0 if it is not attached.
   uint64_t attachment_of(const agent_id& agent) const;
+
+  /// The token of the attached process; empty if unknown.
+  std::string_view process_of(const agent_id& agent) const;
+
+  /// Why the attached agent cannot start tasks; empty if it can.
+  std::string_view problem_of(const agent_id& agent) const;
+
+  /// @pre The agent is attached.
+  void set_problem(const agent_id& agent, std::string problem);
 
   bool attached(const agent_id& agent) const {
     return session_of(agent).has_value();
@@ -79,6 +89,8 @@ private:
     session_number session = 0;
     uint64_t incarnation = 0;
     uint64_t number = 0;
+    std::string process;
+    std::string problem;
   };
 
   uint64_t last_attachment_ = 0;

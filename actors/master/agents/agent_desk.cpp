@@ -22,7 +22,7 @@ status check_request(const session::AttachAgent& request,
   if (auto bad = check_required(request.info(), "info"))
     return bad;
   if (request.info().ByteSizeLong() + request.software().size()
-        + request.boot_id().size()
+        + request.boot_id().size() + request.process().size()
       > description_bytes_limit)
     return fail(errc::too_large, "info, software and boot_id are larger than "
                                    + std::to_string(description_bytes_limit)
@@ -81,10 +81,66 @@ void agent_desk::attach(session_number session, session::AttachAgent& request) {
 
 void agent_desk::attach_next() {
   while (auto next = line_.next())
-    if (auto bad = propose(next->session, next->request)) {
+    if (defer_if_held(next->session, next->request)) {
+      line_.done();
+    } else if (auto bad = propose(next->session, next->request)) {
       refuse(next->session, bad);
       line_.done();
     }
+}
+
+bool agent_desk::defer_if_held(session_number session,
+                               session::AttachAgent& request) {
+  session_number holder = 0;
+  std::string_view process;
+  auto pending = attaching_.find(request.uid());
+  auto* known = context_.state.find_agent_by_uid(request.uid());
+  if (pending != attaching_.end()) {
+    holder = pending->second.session;
+    process = pending->second.process;
+  } else if (known != nullptr) {
+    holder = context_.agents.session_of(known->id).value_or(0);
+    process = context_.agents.process_of(known->id);
+  }
+  // Agents of older versions have no token, and answer no probe.
+  if (process.empty() || process == request.process() || holder == session
+      || !context_.open_sessions.contains(holder))
+    return false;
+  // A pending holder is probed once it is attached.
+  if (pending == attaching_.end())
+    context_.out.to_agent(holder).mutable_identity_probe()->set_claim(session);
+  claims_.add({session, holder, std::move(request)});
+  return true;
+}
+
+void agent_desk::requeue_claims(session_number holder) {
+  for (auto& claim : claims_.take_all(holder))
+    line_.join(claim.session, std::move(claim.request));
+  attach_next();
+}
+
+void agent_desk::probe_answered(const agent_id& agent,
+                                const session::IdentityProbe& probe) {
+  auto claim = claims_.take(probe.claim(), *context_.agents.session_of(agent));
+  if (!claim)
+    return;
+  auto info = context_.state.find_agent(agent)->info();
+  refuse(claim->session,
+         fail(errc::already_exists,
+              "agent " + agent.text() + " already runs at " + info.hostname()
+                + ":" + std::to_string(info.port())
+                + ", so this work directory is a copy of that agent's; stop "
+                  "this agent and start it with an empty work directory"));
+}
+
+void agent_desk::condition_changed(const agent_id& agent,
+                                   const session::HostCondition& condition) {
+  auto problem = condition.problem().substr(0, reason_bytes_limit);
+  if (problem == context_.agents.problem_of(agent))
+    return;
+  context_.agents.set_problem(agent, problem);
+  context_.out.allocate(agent_impaired{agent, std::move(problem)});
+  offers_.rescind_agent(agent);
 }
 
 status agent_desk::propose(session_number session,
@@ -137,7 +193,7 @@ status agent_desk::propose(session_number session,
   if (newest.number != 0 && newest.session != session)
     context_.out.close(
       newest.session, fail(errc::stale_incarnation, "the agent attached anew"));
-  newest = {++last_proposed_, session};
+  newest = {++last_proposed_, session, request.process()};
   attaching_sessions_[session] = request.uid();
   context_.out.propose(
     std::move(entry),
@@ -169,16 +225,17 @@ void agent_desk::withdraw(const agent_id& agent) {
 void agent_desk::session_lost(session_number session, const status& reason,
                               std::chrono::nanoseconds silent_for) {
   line_.leave(session);
+  claims_.drop(session);
   attaching_sessions_.erase(session);
-  auto agent = context_.agents.agent_of(session);
-  if (!agent)
-    return;
-  withdraw(*agent);
-  // Sessions are given up long before that. If one was silent for longer, this
-  // process did not run: the agent has to have time to come back.
-  auto timeout = context_.settings.agent_timeout;
-  log_loss(*context_.state.find_agent(*agent), text_of(reason),
-           timeout - std::min(silent_for, session_silence(timeout)));
+  if (auto agent = context_.agents.agent_of(session)) {
+    withdraw(*agent);
+    // Sessions are given up long before that. If one was silent for longer,
+    // this process did not run: the agent has to have time to come back.
+    auto timeout = context_.settings.agent_timeout;
+    log_loss(*context_.state.find_agent(*agent), text_of(reason),
+             timeout - std::min(silent_for, session_silence(timeout)));
+  }
+  requeue_claims(session);
 }
 
 void agent_desk::log_loss(const agent_record& agent, std::string reason,
@@ -234,7 +291,7 @@ void agent_desk::attachment_applied(const applied_entry& applied,
                                     const proposed_attach& why) {
   welcome(applied, why);
   line_.done();
-  attach_next();
+  requeue_claims(why.session);
 }
 
 void agent_desk::welcome(const applied_entry& applied,
@@ -262,8 +319,8 @@ void agent_desk::welcome(const applied_entry& applied,
     context_.out.allocate(agent_withdrawn{agent});
     return;
   }
-  auto attachment
-    = context_.agents.attach(agent, why.session, applied.attached->incarnation);
+  auto attachment = context_.agents.attach(
+    agent, why.session, applied.attached->incarnation, why.request.process());
   // The answer comes before anything else that the agent is told.
   auto at = context_.out.agents[why.session].size();
   context_.out.to_agent(why.session).mutable_attached();
@@ -283,6 +340,7 @@ void agent_desk::welcome(const applied_entry& applied,
   context_.agents.set_orphans(agent, std::move(orphans));
   context_.out.allocate(agent_offerable{agent, record->hostname, record->total,
                                         usage_of(*record), attachment});
+  condition_changed(agent, why.request.host_condition());
   if (!context_.open_sessions.contains(why.session))
     session_lost(why.session, fail(errc::session_lost, "it ended at once"), {});
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/master/agents/attachment_line.hpp"
+#include "actors/master/agents/identity_claims.hpp"
 #include "actors/master/core/master_context.hpp"
 #include "actors/master/offers/offer_desk.hpp"
 
@@ -32,6 +33,15 @@ public:
   void session_lost(session_number session, const status& reason,
                     std::chrono::nanoseconds silent_for);
 
+  /// The attached agent says whether its machine can start tasks.
+  void condition_changed(const agent_id& agent,
+                         const session::HostCondition& condition);
+
+  /// The attached agent is alive, so the process that claims its uid is
+  /// refused.
+  void probe_answered(const agent_id& agent,
+                      const session::IdentityProbe& probe);
+
   /// Marks agents unreachable that stayed away for too long.
   void give_up_overdue();
 
@@ -48,6 +58,14 @@ public:
 private:
   /// Proposes the attachments whose turn it is.
   void attach_next();
+
+  /// Makes `request` wait if another process holds its uid, and probes that
+  /// one.
+  /// @returns whether it waits.
+  bool defer_if_held(session_number session, session::AttachAgent& request);
+
+  /// Puts the claims that waited for `holder` back in line.
+  void requeue_claims(session_number holder);
 
   /// @returns why it cannot be attached.
   status propose(session_number session, session::AttachAgent& request);
@@ -74,11 +92,13 @@ private:
   master_context& context_;
   offer_desk& offers_;
   attachment_line line_;
+  identity_claims claims_;
   /// The newest attachment of each agent, by uid, that is proposed and not yet
   /// applied. Older ones have no effect any more.
   struct attaching {
     uint64_t number = 0;
     session_number session = 0;
+    std::string process;
   };
   std::map<std::string, attaching> attaching_;
   /// Which agent each session is attaching as, by uid.

@@ -103,6 +103,10 @@ void master_machine::handle(const agent_id& agent,
       return tasks_.executor_ended(agent, message.executor_ended());
     case session::AgentMessage::kFrameworkMessage:
       return tasks_.message_to_framework(agent, message.framework_message());
+    case session::AgentMessage::kHostCondition:
+      return agents_.condition_changed(agent, message.host_condition());
+    case session::AgentMessage::kIdentityProbe:
+      return agents_.probe_answered(agent, message.identity_probe());
     case session::AgentMessage::kDetach:
       if (auto session = context_.agents.session_of(agent))
         context_.out.close(*session,

@@ -88,7 +88,8 @@ void offer_desk::send_offers(planned_offers planned) {
       continue;
     auto session = context_.frameworks.session_of(plan.framework);
     auto* agent = context_.state.find_agent(plan.agent);
-    if (!session || agent == nullptr) {
+    if (!session || agent == nullptr
+        || !context_.agents.problem_of(plan.agent).empty()) {
       context_.out.allocate(offered_returned{
         plan.framework, plan.role, plan.agent, plan.amount, std::nullopt});
       continue;

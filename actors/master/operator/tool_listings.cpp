@@ -173,8 +173,12 @@ void tool_listings::agents(const session::GetAgents& query,
     one.set_incarnation(agent.incarnation);
     one.set_software(agent.software);
     put(agent.used, *one.mutable_used());
-    if (leading_ != nullptr)
+    if (leading_ != nullptr) {
       put(leading_->offers.offered_of(agent.id), *one.mutable_offered());
+      if (auto problem = leading_->agents.problem_of(agent.id);
+          !problem.empty())
+        one.set_problem(std::string{problem});
+    }
     one.set_tasks(static_cast<uint32_t>(agent.counts.live()));
     page.added(agent.id.text(), one);
     return true;

@@ -192,19 +192,25 @@ std::string view_of(const session::AgentList& list, const view_style& style) {
               {"CPUS", true},
               {"MEM", true},
               {"DISK", true}}};
+  std::string problems;
   for (const auto& agent : list.agents()) {
     const auto& total = agent.info().resources();
+    if (agent.has_problem())
+      problems += painted(printable(agent.info().id().value()
+                                    + " offers nothing: " + agent.problem()),
+                          tone::bad, style.colour)
+                  + "\n";
     rows.add(
       {agent.info().id().value(),
        agent.info().hostname() + ":" + std::to_string(agent.info().port()),
-       state_cell(agent.state()),
+       state_cell(agent.has_problem() ? "impaired" : agent.state()),
        human_age(agent.state_since_ns(), style.now_ns),
        count_cell(agent.tasks(), tone::plain),
        used_of(agent.used(), total, "cpus"),
        used_mib_of(agent.used(), total, "mem"),
        used_mib_of(agent.used(), total, "disk")});
   }
-  return rows.render(style.colour);
+  return rows.render(style.colour) + problems;
 }
 
 std::string view_of(const session::FrameworkList& list,

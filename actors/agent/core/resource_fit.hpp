@@ -1,0 +1,18 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/agent/checkpoint/agent_checkpoint.hpp"
+#include "runtime/base/result.hpp"
+
+#include "agora/v1/agents.pb.h"
+
+namespace agora {
+
+/// Checks that the unfinished tasks and the executors in `stored` fit into the
+/// resources that the agent starts with.
+/// @returns errc::invalid_config, naming each resource that is short.
+status check_tasks_fit(const agent_checkpoint& stored,
+                       const v1::AgentInfo& info);
+
+} // namespace agora

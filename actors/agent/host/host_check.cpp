@@ -1,0 +1,55 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/agent/host/host_check.hpp"
+
+#include "actors/agent/sandbox/sandbox_layout.hpp"
+#include "runtime/base/directories.hpp"
+#include "runtime/process/unique_fd.hpp"
+
+#include <cerrno>
+#include <fcntl.h>
+#include <unistd.h>
+
+namespace agora {
+
+namespace {
+
+status host_failure(const std::string& what, const std::filesystem::path& path,
+                    int number) {
+  return fail(errc::io_failed, "cannot " + what + " '" + path.string() + "': "
+                                 + std::generic_category().message(number));
+}
+
+status check_writable(const std::filesystem::path& directory) {
+  auto path = directory / probe_element;
+  const unique_fd file{
+    ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)};
+  auto number = file && ::write(file.get(), "\n", 1) == 1 ? 0 : errno;
+  ::unlink(path.c_str());
+  return number == 0 ? status{} : host_failure("write in", directory, number);
+}
+
+} // namespace
+
+status check_launch_paths(sandbox_files& files,
+                          const std::filesystem::path& work_dir,
+                          const agent_id& agent,
+                          const std::filesystem::path& shim) {
+  sandbox_prepare trial;
+  trial.sandbox = sandbox_root(work_dir) / path_element(agent.text());
+  for (int level = 1; level < sandbox_depth; ++level)
+    trial.sandbox /= probe_element;
+  auto made = files.prepare(trial);
+  auto err = made ? check_writable(trial.sandbox) : made.error();
+  static_cast<void>(files.remove(trial.sandbox));
+  if (err)
+    return fail(code_of(err), "cannot create sandboxes: " + text_of(err));
+  auto records = run_directory(work_dir);
+  if (auto code = make_directories(records, 0700))
+    return host_failure("make", records, code.value());
+  if (::access(shim.c_str(), X_OK) != 0)
+    return host_failure("execute", shim, errno);
+  return check_writable(records);
+}
+
+} // namespace agora
