@@ -23,6 +23,13 @@ size_t bytes_of(const job& what) {
   return bytes;
 }
 
+bool avoids(const job_table::entry& waiting, const v1::Offer& offer,
+            std::optional<job_table::time_point> now) {
+  return now && waiting.attempts > 0
+         && waiting.agent.value() == offer.agent_id().value()
+         && *now - waiting.ended_at < retry_elsewhere_for;
+}
+
 } // namespace
 
 job_size room_of(const v1::Offer& offer) {
@@ -30,7 +37,8 @@ job_size room_of(const v1::Offer& offer) {
 }
 
 std::vector<batch_plan> plan_batch(const std::vector<v1::Offer>& offers,
-                                   const job_table& table, size_t parallelism) {
+                                   const job_table& table, size_t parallelism,
+                                   std::optional<job_table::time_point> now) {
   auto slots
     = parallelism == 0 ? std::numeric_limits<size_t>::max() : parallelism;
   slots -= std::min(slots, table.totals().active);
@@ -47,7 +55,7 @@ std::vector<batch_plan> plan_batch(const std::vector<v1::Offer>& offers,
          && room.cpus_milli > 0 && room.mem_mib_milli > 0;) {
       auto& what = table.at(*at).what;
       auto& size = what.size;
-      if (!size.fits_into(room)) {
+      if (!size.fits_into(room) || avoids(table.at(*at), offer, now)) {
         ++skipped;
         ++at;
         continue;

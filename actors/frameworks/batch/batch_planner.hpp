@@ -6,7 +6,9 @@
 
 #include "agora/v1/offers.pb.h"
 
+#include <chrono>
 #include <cstddef>
+#include <optional>
 #include <vector>
 
 namespace agora {
@@ -30,13 +32,19 @@ inline constexpr size_t planner_lookahead = 1'000;
 inline constexpr size_t jobs_per_offer = 1'000;
 inline constexpr size_t bytes_per_offer = size_t{1} << 20;
 
+/// How long a job that has failed waits for an offer of another agent.
+inline constexpr std::chrono::seconds retry_elsewhere_for{10};
+
 /// How much of cpus and mem `offer` has.
 job_size room_of(const v1::Offer& offer);
 
 /// Packs waiting jobs into offers: each offer takes, in the list's order, what
 /// still fits. An offer that gets no job is in the plan, too, with none.
 /// @param parallelism At most so many jobs are active at once; 0 means any.
-std::vector<batch_plan> plan_batch(const std::vector<v1::Offer>& offers,
-                                   const job_table& table, size_t parallelism);
+/// @param now If given, a job does not return to the agent on which it failed
+///            less than retry_elsewhere_for ago.
+std::vector<batch_plan>
+plan_batch(const std::vector<v1::Offer>& offers, const job_table& table,
+           size_t parallelism, std::optional<job_table::time_point> now = {});
 
 } // namespace agora

@@ -112,7 +112,13 @@ void on_offers(batch_self self, const Event::Offers& event) {
   std::vector<v1::Offer> offers{event.offers().begin(), event.offers().end()};
   if (!state.table)
     return decline_all(self, offers);
-  auto plans = plan_batch(offers, *state.table, state.options.parallelism);
+  for (auto& offer : offers)
+    if (state.agents_seen.size() < 2)
+      state.agents_seen.insert(offer.agent_id().value());
+  auto plans = plan_batch(offers, *state.table, state.options.parallelism,
+                          state.agents_seen.size() > 1
+                            ? std::optional{self->clock().now()}
+                            : std::nullopt);
   std::vector<v1::OfferID> unused;
   for (size_t i = 0; i < plans.size(); ++i) {
     if (plans[i].jobs.empty()) {

@@ -90,6 +90,8 @@ struct batch_state {
   /// Ended jobs whose output is still being fetched, by fetch: a job that was
   /// given up for lost may end twice.
   std::multiset<size_t> fetching;
+  /// Up to two agents that were offered: is there another one for a retry?
+  std::set<std::string> agents_seen;
   /// Offers were declined since the last REVIVE.
   bool declined = false;
   bool suppressed = false;
