@@ -20,8 +20,8 @@ agora_library(actors/master_decisions
           agora::storage_cluster)
 
 agora_library(actors/master ACTORS
-  SOURCES leadership/master_role.cpp leadership/master_turn.cpp master_actor.cpp
-          master_node.cpp operator/master_tools.cpp
+  SOURCES master_actor.cpp master_node.cpp leadership/master_role.cpp
+          leadership/master_turn.cpp operator/master_tools.cpp
   DEPENDS agora::actors_master_decisions agora::actors_allocator_actor
           agora::actors_gateway agora::actors_replication
           agora::storage_cluster agora::storage_log)

@@ -84,7 +84,7 @@ void wait_for_end(const node_settings& settings, const running_node& node,
       return;
     if (signal == SIGHUP) {
       if (auto err = reopen_log(settings.log))
-        spdlog::error("log not reopened reason=\"{}\"", text_of(err));
+        spdlog::error("log not reopened reason=\"{}\"", describe(err));
       else
         spdlog::info("log reopened");
     } else if (!node.on_signal || !node.on_signal(signal)) {

@@ -49,6 +49,7 @@ foreach(library ${libraries})
   list(APPEND folders ${folder})
 endforeach()
 list(REMOVE_DUPLICATES folders)
+list(REMOVE_ITEM folders ${PROJECT_SOURCE_DIR}/proto)
 
 set(headers ${CMAKE_INSTALL_INCLUDEDIR}/agora)
 foreach(folder ${folders})
