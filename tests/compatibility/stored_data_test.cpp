@@ -1,0 +1,74 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/integration/cluster/cluster_fixture.hpp"
+
+#include <gmock/gmock.h>
+
+#include <regex>
+
+namespace agora {
+namespace {
+
+namespace fs = std::filesystem;
+using testing::HasSubstr;
+
+std::vector<std::string> fixture_names() {
+  std::vector<std::string> names;
+  for (const auto& archive : fs::directory_iterator{AGORA_FIXTURES})
+    names.push_back(archive.path().filename());
+  return names;
+}
+
+class StoredDataTest : public cluster_fixture,
+                       public testing::WithParamInterface<std::string> {
+protected:
+  void SetUp() override {
+    child_process tar{{"tar", "--extract", "--directory", file(""), "--file",
+                       AGORA_FIXTURES "/" + GetParam()}};
+    ASSERT_EQ(tar.wait(), 0) << tar.err();
+    // The age of a sandbox counts from when the fixture was made.
+    agent_flags = {"--sandbox-age", "5000w", "--sandbox-disk-headroom", "0"};
+  }
+
+  /// The cluster knows its past, and finishes the batch.
+  void expect_whole_cluster() {
+    start_master();
+    EXPECT_THAT(agora({"task", "quick.1"}).out, HasSubstr("finished"));
+    EXPECT_THAT(agora({"task", "slow.1"}).out, HasSubstr("running"));
+    start_agent("agent");
+    EXPECT_THAT(contents(file("agent.log")), HasSubstr("-S0 "));
+    EXPECT_EQ(run_shell("echo new").out, "new\n");
+    std::smatch id;
+    auto listed = agora({"frameworks"}).out;
+    ASSERT_TRUE(std::regex_search(listed, id, std::regex{R"(\w+-0000)"}))
+      << listed;
+    EXPECT_THAT(agora({"state", id.str()}).out, HasSubstr("batch"));
+    if (::geteuid() != 0)
+      GTEST_SKIP() << "only root can resume the batch";
+    auto batch = agora({"batch", "--resume", id.str()});
+    EXPECT_EQ(batch.code, 0) << batch.err;
+    EXPECT_EQ(batch.out, "hello again\n");
+    EXPECT_THAT(batch.err, HasSubstr("2 of 2 jobs finished"));
+  }
+};
+
+TEST_P(StoredDataTest, DirectoriesLeftByKillOpenAndWork) {
+  auto verified = agora({"log", "verify", "--data", file("master/data")});
+  EXPECT_EQ(verified.code, 0) << verified.err;
+  expect_whole_cluster();
+}
+
+TEST_P(StoredDataTest, BackupRestoresAndWorks) {
+  fs::remove_all(file("master"));
+  child_process restore{{program("agorad"), "restore", file("backup"), "--data",
+                         file("master/data"), "--id", "1", "--advertise",
+                         master_address()}};
+  ASSERT_EQ(restore.wait(), 0) << restore.err();
+  expect_whole_cluster();
+}
+
+INSTANTIATE_TEST_SUITE_P(Formats, StoredDataTest,
+                         testing::ValuesIn(fixture_names()));
+
+} // namespace
+} // namespace agora
