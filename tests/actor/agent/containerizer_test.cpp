@@ -26,6 +26,7 @@ namespace fs = std::filesystem;
 class files_on_a_full_disk final : public sandbox_files {
 public:
   double used = 0;
+  double freed_by_each = 0;
 
   result<sandbox_prepared> prepare(const sandbox_prepare& what) override {
     return real_->prepare(what);
@@ -42,11 +43,16 @@ public:
     return found;
   }
 
+  double disk_used(const fs::path&) override {
+    return used;
+  }
+
   status mark_idle(const fs::path& sandbox, wall_time since) override {
     return real_->mark_idle(sandbox, since);
   }
 
   status remove(const fs::path& sandbox) override {
+    used -= freed_by_each;
     return real_->remove(sandbox);
   }
 
@@ -60,7 +66,7 @@ protected:
   void SetUp() override {
     containerizer_options with;
     with.work_dir = work_.path();
-    with.gc.age = 1'000s;
+    with.gc.age = 900s;
     with.gc.disk_headroom = 0.1;
     with.gc.interval = 60s;
     with.own_user = "root";
@@ -138,7 +144,6 @@ TEST_F(ContainerizerTest, SandboxesOfEndedContainersGoByAge) {
   advance(500s);
   auto young = start(command("young"));
   end("young");
-  // A tenth of the age is gone with the headroom: 900 s are left.
   advance(399s);
   EXPECT_TRUE(fs::exists(old));
   advance(1s);
@@ -173,14 +178,36 @@ TEST_F(ContainerizerTest, WhatEndsAfterAJumpAgesAsEver) {
   EXPECT_FALSE(fs::exists(sandbox));
 }
 
-TEST_F(ContainerizerTest, SandboxesGoSoonerAsTheDiskFills) {
+TEST_F(ContainerizerTest, SandboxesKeepTheirAgeWhileTheHeadroomIsFree) {
   auto sandbox = start(command("c"));
   end("c");
-  files_->used = 0.5;
-  advance(390s);
+  files_->used = 0.89;
+  advance(899s);
   EXPECT_TRUE(fs::exists(sandbox));
-  advance(30s);
-  EXPECT_FALSE(fs::exists(sandbox)) << "400 s at half a disk";
+}
+
+TEST_F(ContainerizerTest, FullDiskLosesTheOldestSandboxesUntilThereIsRoom) {
+  std::vector<fs::path> sandboxes;
+  for (auto id : {"z", "m", "a"}) {
+    sandboxes.push_back(start(command(id)));
+    end(id);
+    advance(60s);
+  }
+  files_->used = 0.95;
+  files_->freed_by_each = 0.03;
+  advance(60s);
+  EXPECT_FALSE(fs::exists(sandboxes[0]));
+  EXPECT_FALSE(fs::exists(sandboxes[1]));
+  EXPECT_TRUE(fs::exists(sandboxes[2]));
+}
+
+TEST_F(ContainerizerTest, RecoveredSandboxIsKeptBeforeItIsReattached) {
+  auto what = command("c");
+  fs::create_directories(what.sandbox);
+  ASSERT_FALSE(files_->mark_idle(what.sandbox, wall_now() - 10'000s));
+  tell(containers_, containers_known{{what.container}});
+  advance(60s);
+  EXPECT_TRUE(fs::exists(what.sandbox));
 }
 
 TEST_F(ContainerizerTest, FullDiskTakesAllIdleSandboxesAtOnce) {

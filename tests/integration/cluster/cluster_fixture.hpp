@@ -38,6 +38,12 @@ protected:
     std::string err;
   };
 
+  /// For agents that are started from now on. The wrapper is a command that
+  /// executes its arguments.
+  std::vector<std::string> agent_wrapper;
+  std::vector<std::string> agent_flags;
+  std::string agent_resources = "cpus:4;mem:1024;disk:1024";
+
   static std::string program(const std::string& name) {
     auto* directory = std::getenv("AGORA_BIN_DIR");
     AGORA_CHECK(directory != nullptr);
@@ -89,10 +95,13 @@ protected:
   void begin_agent(const std::string& name) {
     auto log = file(name + ".log");
     std::filesystem::remove(log);
-    agents_[name] = std::make_unique<child_process>(std::vector<std::string>{
-      program("agorad"), "agent", "--master", address_, "--listen",
-      "127.0.0.1:0", "--work-dir", file(name), "--log-file", log, "--resources",
-      "cpus:4;mem:1024;disk:1024"});
+    auto arguments = agent_wrapper;
+    arguments.insert(arguments.end(),
+                     {program("agorad"), "agent", "--master", address_,
+                      "--listen", "127.0.0.1:0", "--work-dir", file(name),
+                      "--log-file", log, "--resources", agent_resources});
+    arguments.insert(arguments.end(), agent_flags.begin(), agent_flags.end());
+    agents_[name] = std::make_unique<child_process>(std::move(arguments));
   }
 
   const std::string& master_address() const {
@@ -125,6 +134,22 @@ protected:
     result.out = tool->out();
     result.err = tool->err();
     return result;
+  }
+
+  /// Runs a shell command as a task, to its end.
+  command_result run_shell(const std::string& command) {
+    return agora({"run", "--", "/bin/sh", "-c", command});
+  }
+
+  /// Waits until the log of the node `name` has `text`.
+  ::testing::AssertionResult logs(const std::string& name,
+                                  const std::string& text) {
+    std::string log;
+    return ::testing::AssertionResult{eventually([&] {
+             log = contents(file(name + ".log"));
+             return log.find(text) != std::string::npos;
+           })}
+           << log;
   }
 
   /// Starts the admin tool, or a framework that it runs.

@@ -44,25 +44,24 @@ TEST(SandboxLayoutTest, IdsBecomeNamesThatLeadNowhereElse) {
   EXPECT_NE(a, b);
 }
 
-TEST(SandboxGcTest, AgeShrinksAsTheDiskFills) {
-  sandbox_gc_settings settings;
-  settings.age = 1000s;
-  EXPECT_EQ(sandbox_age_limit(settings, 0.0), 900s);
-  EXPECT_EQ(sandbox_age_limit(settings, 0.4), 500s);
-  EXPECT_EQ(sandbox_age_limit(settings, 0.95), 0s);
+TEST(SandboxGcTest, DefaultsKeepTwoDayOldSandboxOnADiskWithRoom) {
+  wall_time now{1000h};
+  auto plan = sandboxes_to_remove({{{"/a", now - 48h}}, 0.7}, {}, {}, now);
+  EXPECT_TRUE(plan.sandboxes.empty());
+  EXPECT_TRUE(plan.expendable.empty());
 }
 
 TEST(SandboxGcTest, OldOnesGoUnlessInUse) {
   sandbox_gc_settings settings;
-  settings.age = 1000s;
+  settings.age = 500s;
   settings.disk_headroom = 0;
   wall_time now{std::chrono::seconds{10'000}};
   sandbox_inventory inventory;
   inventory.disk_used = 0.5;
   inventory.sandboxes = {
     {"/old", now - 500s}, {"/old-in-use", now - 900s}, {"/young", now - 499s}};
-  auto garbage = sandboxes_to_remove(inventory, {"/old-in-use"}, settings, now);
-  EXPECT_EQ(garbage, std::vector<fs::path>{"/old"});
+  auto garbage = sandboxes_to_remove(inventory, {"old-in-use"}, settings, now);
+  EXPECT_EQ(garbage.sandboxes, std::vector<fs::path>{"/old"});
 }
 
 TEST(CommandFilesTest, PlansCopiesAndArchives) {

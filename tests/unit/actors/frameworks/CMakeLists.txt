@@ -3,7 +3,7 @@
 agora_test(actors_frameworks_test
   SOURCES batch/batch_journal_test.cpp batch/batch_planner_test.cpp
           batch/batch_records_test.cpp batch/exit_code_test.cpp
-          batch/job_table_test.cpp batch/job_test.cpp
+          batch/job_layouts_test.cpp batch/job_table_test.cpp batch/job_test.cpp
           batch/progress_line_test.cpp word_count/chunk_table_test.cpp
           word_count/file_chunks_test.cpp word_count/word_counts_test.cpp
   DEPENDS agora::actors_frameworks_batch agora::actors_frameworks_word_count)

@@ -42,7 +42,7 @@ TEST(config_file, names_the_line_that_it_cannot_read) {
 TEST(config_file, says_which_file_is_missing) {
   auto lines = read_config_file("/nonexistent/agora.conf");
   EXPECT_EQ(text_of(lines.error()),
-            "cannot read the configuration file /nonexistent/agora.conf: No "
+            "configuration file: cannot read /nonexistent/agora.conf: No "
             "such file or directory");
 }
 

@@ -1,5 +1,5 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 agora_test(tools_agorad_test
-  SOURCES local_cluster_test.cpp restart_policy_test.cpp
+  SOURCES local_cluster_test.cpp resources_flag_test.cpp restart_policy_test.cpp
   DEPENDS agora::tools_agorad_supervisor)

@@ -39,6 +39,28 @@ TEST(BatchPlanner, FillsOffersInTheListsOrder) {
   EXPECT_THAT(plans[1].jobs, ElementsAre(2));
 }
 
+TEST(BatchPlanner, RetryPrefersAnotherAgentForALimitedTime) {
+  auto table = table_of({{1000, 1000}});
+  auto entry = table.at(0).what;
+  entry.retries = 1;
+  table = job_table{{entry}};
+  auto same = offer("o1", 2, 64);
+  auto other = offer("o2", 2, 64);
+  same.mutable_agent_id()->set_value("bad");
+  other.mutable_agent_id()->set_value("good");
+  job_table::time_point now{};
+  v1::TaskStatus end;
+  end.mutable_task_id()->set_value(
+    table.launched(0, same.agent_id(), now).text());
+  end.set_state(v1::TASK_FAILED);
+  ASSERT_EQ(table.updated(end, now), job_table::change::retry);
+  auto plans = plan_batch({same, other}, table, 0, now);
+  EXPECT_THAT(plans[0].jobs, IsEmpty());
+  EXPECT_THAT(plans[1].jobs, ElementsAre(0));
+  EXPECT_THAT(plan_batch({same}, table, 0, now + retry_elsewhere_for)[0].jobs,
+              ElementsAre(0));
+}
+
 TEST(BatchPlanner, PacksExactly) {
   // Ten tenths are one: not so with doubles.
   auto table = table_of(std::vector<job_size>(11, {100, 1000}));

@@ -65,13 +65,14 @@ TEST(ParseJobs, NonsenseIsNamedWithItsLine) {
   EXPECT_THAT(error_of(R"({"comand":"x"})"),
               HasSubstr("\"comand\" is unknown"));
   EXPECT_THAT(error_of(R"({"command":7})"), HasSubstr("must be a string"));
-  EXPECT_THAT(error_of(R"({"command":"x","cpus":"1"})"), HasSubstr("a number"));
+  EXPECT_THAT(error_of(R"({"command":"x","cpus":"one"})"),
+              HasSubstr("a number"));
   for (auto amount : {"0", "-1", "1e18", "0.0001"})
     EXPECT_THAT(
       error_of(R"({"command":"x","cpus":)" + std::string{amount} + "}"),
       HasSubstr("\"cpus\" must be from"))
       << amount;
-  for (auto retries : {"-1", "0.5", "1e9", "\"3\""})
+  for (auto retries : {"-1", "0.5", "1e9", "\"many\""})
     EXPECT_THAT(
       error_of(R"({"command":"x","retries":)" + std::string{retries} + "}"),
       HasSubstr("\"retries\" must be a whole number"))
