@@ -36,11 +36,13 @@ std::string proc_path_of(const unique_fd& file) {
 }
 
 bool detach_mount(int directory, const char* name) {
-  const unique_fd top{::openat(directory, name, O_PATH | O_NOFOLLOW | O_CLOEXEC)};
+  const unique_fd top{
+    ::openat(directory, name, O_PATH | O_NOFOLLOW | O_CLOEXEC)};
   auto path = proc_path_of(top);
   // Private first: detaching a recursive bind mount would otherwise propagate,
   // and unmount the host's own mounts below its source.
-  return ::mount(nullptr, path.c_str(), nullptr, MS_REC | MS_PRIVATE, nullptr) == 0
+  return ::mount(nullptr, path.c_str(), nullptr, MS_REC | MS_PRIVATE, nullptr)
+           == 0
          && ::umount2(path.c_str(), MNT_DETACH) == 0;
 }
 
@@ -62,7 +64,8 @@ void unlock_entry(int directory, const char* name) {
   const unique_fd file{::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
   constexpr int locks = FS_IMMUTABLE_FL | FS_APPEND_FL;
   int flags = 0;
-  if (::ioctl(file.get(), FS_IOC_GETFLAGS, &flags) == 0 && (flags & locks) != 0) {
+  if (::ioctl(file.get(), FS_IOC_GETFLAGS, &flags) == 0
+      && (flags & locks) != 0) {
     flags &= ~locks;
     ::ioctl(file.get(), FS_IOC_SETFLAGS, &flags);
   }
@@ -132,7 +135,8 @@ private:
       return note_errno();
     // NOLINTNEXTLINE(concurrency-mt-unsafe): the stream is not shared.
     while (auto* entry = ::readdir(entries.get()))
-      if (const std::string_view name{entry->d_name}; name != "." && name != "..")
+      if (const std::string_view name{entry->d_name};
+          name != "." && name != "..")
         remove_or_queue(entry->d_name);
   }
 

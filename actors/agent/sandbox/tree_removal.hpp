@@ -12,7 +12,8 @@ namespace agora {
 
 /// Opens the directory `path` below `directory` without following a symbolic
 /// link or crossing a mount point. Empty, with errno, if that fails.
-unique_fd open_plain_directory(int directory, const std::filesystem::path& path);
+unique_fd open_plain_directory(int directory,
+                               const std::filesystem::path& path);
 
 /// Removes the entry `name` of `directory` with everything below it, and
 /// nothing else. Links are not followed. Mounts are detached, never entered.
