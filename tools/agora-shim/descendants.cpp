@@ -19,6 +19,8 @@ namespace {
 /// The kernel's largest pid_max. Only the pages in use take memory.
 constexpr size_t descendants_limit = size_t{1} << 22;
 
+constexpr std::string_view zero_byte{"\0", 1};
+
 /// Calls `visit` with each pid in a `children` file of /proc.
 template <class Visitor>
 void read_children(const char* path, Visitor visit) {
@@ -49,7 +51,7 @@ template <class Visitor>
 void for_each_child(pid_t parent, Visitor visit) {
   record_text threads;
   threads.add("/proc/").add(static_cast<uint64_t>(parent)).add("/task/");
-  auto fd = open(record_text{threads}.add({"", 1}).view().data(),
+  auto fd = open(record_text{threads}.add(zero_byte).view().data(),
                  O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (fd < 0)
     return;
@@ -60,7 +62,7 @@ void for_each_child(pid_t parent, Visitor visit) {
       const auto* entry = reinterpret_cast<const dirent64*>(bytes + at);
       at += entry->d_reclen;
       auto path = threads;
-      path.add(entry->d_name).add("/children").add({"", 1});
+      path.add(entry->d_name).add("/children").add(zero_byte);
       if (entry->d_name[0] != '.')
         read_children(path.view().data(), visit);
     }

@@ -129,7 +129,8 @@ public:
     if (!plan)
       return plan.error();
     std::optional<user_ids> user;
-    if (!what.user.empty()) {
+    // Root's tasks must not get the group that their agent was started with.
+    if (!what.user.empty() || (::geteuid() == 0 && ::getegid() != 0)) {
       auto found = look_up_user(what.user);
       if (!found)
         return found.error();

@@ -25,9 +25,9 @@ using namespace std::chrono_literals;
 namespace {
 
 struct tally_state {
-  framework_driver_actor driver;
   /// Empty: no task for the executor.
   std::string executor;
+  framework_driver_actor driver;
   int launched = 0;
   int finished = 0;
 };

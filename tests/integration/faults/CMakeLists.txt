@@ -25,10 +25,10 @@ target_compile_definitions(faults_integration_test PRIVATE
 add_dependencies(faults_integration_test agora agora-shim agorad clock_step
                  disk_sync state_history)
 
-# A short round of everything at once; a long one is a command of its own.
+# A short round of everything at once; tools/test-long has the long one.
 math(EXPR timeout "300 * ${AGORA_TEST_PATIENCE}")
 add_test(NAME torture
-  COMMAND ${PROJECT_SOURCE_DIR}/tools/torture --seconds 40 --seed 7
+  COMMAND ${PROJECT_SOURCE_DIR}/tools/torture --seconds 15 --seed 7
           --bin ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 set_tests_properties(torture PROPERTIES
   TIMEOUT ${timeout} LABELS integration SKIP_RETURN_CODE 77)

@@ -20,6 +20,7 @@ namespace agora::test {
 namespace {
 
 using testing::ElementsAre;
+using testing::StartsWith;
 using testing::UnorderedElementsAre;
 
 std::vector<std::string> lines_of(const std::string& text) {
@@ -118,12 +119,17 @@ TEST_F(LaunchTest, ScriptThatNamesNoInterpreterIsGivenToTheShell) {
 TEST_F(LaunchTest, EnvironmentIsExactlyWhatWasGiven) {
   ::setenv("AGORA_TEST_LEAK", "leaked", 1);
   auto spec = program({"/usr/bin/env"});
-  spec.environment
-    = {{"A", "1"}, {"B", "two words = x"}, {"A", "last"}, {"C", ""}};
+  spec.environment = {{"A", "1"},
+                      {"B", "two words = x"},
+                      {"A", "last"},
+                      {"C", ""},
+                      {"HOME", "/mine"}};
   run(spec);
   EXPECT_THAT(lines_of(contents(spec.sandbox / "stdout")),
               UnorderedElementsAre("A=last", "B=two words = x",
-                                   "C=", "AGORA_TASK_KEY=" + spec.task_key));
+                                   "C=", "HOME=/mine", StartsWith("LOGNAME="),
+                                   StartsWith("SHELL="), StartsWith("USER="),
+                                   "AGORA_TASK_KEY=" + spec.task_key));
 }
 
 TEST_F(LaunchTest, LargeEnvironmentInManyVariablesIsPassed) {
@@ -246,7 +252,7 @@ TEST_F(LaunchTest, NumberOfKeysIsLimited) {
 
 TEST_F(LaunchTest, TerminateAsksAndTheTaskMayAnswer) {
   named_pipe ready{scratch_.file("ready")};
-  auto spec = shell("trap 'exit 3' TERM; echo up > " + ready.path()
+  auto spec = shell("trap 'kill -9 $!; exit 3' TERM; echo up > " + ready.path()
                     + "; while :; do sleep 1000 & wait $!; done");
   ASSERT_FALSE(launcher_->launch(spec));
   ready.read_line();

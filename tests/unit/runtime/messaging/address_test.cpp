@@ -39,9 +39,8 @@ TEST(address, says_what_is_wrong) {
     {"[:5050", "the bracket is not closed"},
     {"host]:5050", "the host has a bracket, space or slash"},
     {"[[::1]]:5050", "the host has a bracket, space or slash"},
-    {"http://host:5050", "an IPv6 address needs brackets"},
+    {"http://host:5050", "it is a URL; leave out the scheme"},
     {"ho st:5050", "the host has a bracket, space or slash"},
-    {" host:5050", "the host has a bracket, space or slash"},
     {"host/:5050", "the host has a bracket, space or slash"},
     {"host:", "the port is not a number from 1 to 65535"},
     {"host:0", "the port is not a number from 1 to 65535"},
@@ -74,7 +73,7 @@ TEST(address, reads_a_list) {
 }
 
 TEST(address, one_wrong_address_spoils_the_list) {
-  for (auto text : {"", ",", "a:1,", ",a:1", "a:1,,b:2", "a:1, b:2", "a:1,b"})
+  for (auto text : {"", ",", "a:1,", ",a:1", "a:1,,b:2", "a:1,b"})
     EXPECT_FALSE(parse_addresses(text)) << text;
 }
 

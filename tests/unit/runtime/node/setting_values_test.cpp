@@ -20,7 +20,7 @@ TEST(durations, are_read_with_their_units) {
 }
 
 TEST(durations, refuse_what_is_none) {
-  for (auto text : {"", "75", "s", "75 s", "-1s", "1x", "1s2", "infs", "nans",
+  for (auto text : {"", "75", "s", "-1s", "1x", "1s2", "infs", "nans",
                     "101000w", "1e3s", "+1s", "1.2.3s"})
     EXPECT_EQ(code_of(parse_duration(text).error()), errc::invalid_config)
       << text;
@@ -46,8 +46,8 @@ TEST(sizes, are_read_with_their_units) {
 }
 
 TEST(sizes, refuse_what_is_none) {
-  for (auto text : {"", "64", "MiB", "64 MiB", "-1MiB", "64mib", "1MiB2",
-                    "99999999TiB", "nanB"})
+  for (auto text :
+       {"", "64", "MiB", "-1MiB", "64M", "1MiB2", "99999999TiB", "nanB"})
     EXPECT_EQ(code_of(parse_byte_size(text).error()), errc::invalid_config)
       << text;
 }

@@ -35,7 +35,7 @@ TEST(log_views, a_summary_is_bounded_and_drives_no_terminal) {
   ended.set_reason(std::string(10'000, 'x'));
   auto text = summary_of(ended);
   EXPECT_LT(text.size(), 200u);
-  EXPECT_THAT(text, HasSubstr("framework_id=?[2J"));
+  EXPECT_THAT(text, HasSubstr("framework_id=\\x1b[2J"));
   EXPECT_THAT(text, HasSubstr("..."));
 }
 

@@ -35,7 +35,7 @@ TEST(table, colours_without_moving_anything) {
 TEST(table, keeps_control_characters_from_the_terminal) {
   table sut{{{"NAME", false}}};
   sut.add({"a\x1b[31m\nb"});
-  EXPECT_EQ(sut.render(false), "NAME\na?[31m?b\n");
+  EXPECT_EQ(sut.render(false), "NAME\na\\x1b[31m\\nb\n");
 }
 
 TEST(table, without_rows_has_its_headings) {

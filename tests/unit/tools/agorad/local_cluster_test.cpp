@@ -30,7 +30,8 @@ TEST(local_cluster, has_a_master_and_agents_with_ports_of_their_own) {
               ElementsAre("master", "--listen", "127.0.0.1:7050", "--id", "1",
                           "--peers", "1=127.0.0.1:7050", "--bootstrap",
                           "--work-dir", "/work/master", "--log-level", "info",
-                          "--end-with-parent", std::to_string(getpid())));
+                          "--end-with-parent", std::to_string(getpid()),
+                          "--log-file", "/work/master.log"));
   EXPECT_THAT(parts[1].arguments, Contains("cpus:4;ports:[31000-31599]"));
   EXPECT_THAT(parts[2].arguments, Contains("cpus:4;ports:[31600-32199]"));
   EXPECT_THAT(parts[2].arguments, Contains("/work/agent-2"));
