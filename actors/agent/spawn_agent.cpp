@@ -134,6 +134,11 @@ result<agent_actor> spawn_agent(caf::actor_system& system,
                                 std::filesystem::perms{0755});
       err && !seams.check_host)
     return err;
+  // An older version left its mode to the umask.
+  std::error_code ignored;
+  std::filesystem::permissions(sandbox_root(options.work_dir)
+                                 / path_element(stored->identity.agent_id()),
+                               std::filesystem::perms{0755}, ignored);
   if (auto err = make_directory(run_directory(options.work_dir),
                                 std::filesystem::perms{0700}))
     return err;

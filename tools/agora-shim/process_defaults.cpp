@@ -82,9 +82,10 @@ void reset_oom_score() {
 
 void set_process_defaults() {
   syscall(SYS_umask, 022);
+  // Before RLIMIT_NICE, which may be what allows it.
+  set_default_scheduling();
   for (const auto& limit : default_limits)
     set_default_limit(limit);
-  set_default_scheduling();
   reset_oom_score();
   syscall(SYS_personality, 0);
   prctl(PR_SET_THP_DISABLE, 0UL, 0UL, 0UL, 0UL);

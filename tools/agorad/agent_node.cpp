@@ -3,6 +3,7 @@
 #include "tools/agorad/agent_node.hpp"
 
 #include "actors/agent/sandbox/sandbox_collection.hpp"
+#include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/spawn_agent.hpp"
 #include "actors/gateway/gateway_actor.hpp"
 #include "runtime/base/text_file.hpp"
@@ -22,10 +23,12 @@
 #include <caf/actor_system.hpp>
 #include <caf/send.hpp>
 #include <spdlog/spdlog.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <memory>
 #include <mutex>
+#include <unistd.h>
 
 namespace agora {
 
@@ -122,22 +125,43 @@ private:
   node_control* control_;
 };
 
+bool on_same_disk(const std::filesystem::path& one,
+                  const std::filesystem::path& other) {
+  struct stat first {};
+  struct stat second {};
+  return ::stat(one.c_str(), &first) == 0 && ::stat(other.c_str(), &second) == 0
+         && first.st_dev == second.st_dev;
+}
+
 /// Opens the agent's store. On a full disk, it frees sandboxes of ended tasks:
-/// first down to the headroom, and all of them if that is not enough.
+/// down to the headroom, and further while the store still lacks room.
 result<std::unique_ptr<store>> open_agent_store(const agent_options& options) {
   rocksdb_settings settings;
   settings.kind = "agent";
   auto path = (options.work_dir / "data").string();
   auto opened = open_rocksdb_store(path, settings);
-  auto gc = options.gc;
-  for (auto headroom : {gc.disk_headroom, 1.0}) {
-    if (opened || code_of(opened.error()) != errc::store_full)
-      break;
-    gc.disk_headroom = headroom;
+  if (!on_same_disk(path, sandbox_root(options.work_dir)))
+    return opened;
+  for (auto gc = options.gc;
+       !opened && code_of(opened.error()) == errc::store_full
+       && gc.disk_headroom < 2;
+       gc.disk_headroom = std::max(2 * gc.disk_headroom, 0.01))
     if (collect_sandboxes_offline(options.work_dir, gc) > 0)
       opened = open_rocksdb_store(path, settings);
-  }
   return opened;
+}
+
+/// Tasks of other users fail unless they can reach their sandboxes.
+void warn_if_unreachable(const std::filesystem::path& work_dir) {
+  namespace fs = std::filesystem;
+  std::error_code ignored;
+  for (auto at = fs::canonical(work_dir, ignored);
+       ::geteuid() == 0 && at.has_relative_path(); at = at.parent_path())
+    if ((fs::status(at, ignored).permissions() & fs::perms::others_exec)
+        == fs::perms::none)
+      spdlog::warn("tasks of other users may not reach their sandboxes; allow "
+                   "it with chmod o+x path={}",
+                   at.string());
 }
 
 result<running_node> start(const agent_node_settings& settings,
@@ -151,6 +175,7 @@ result<running_node> start(const agent_node_settings& settings,
   if (!opened)
     return opened.error();
   disk = std::move(*opened);
+  warn_if_unreachable(work_dir);
   note_port(work_dir, settings.common.listens_at().port, listener);
   auto link = system.spawn(tcp_link, tcp_link_options{});
   auto seams = make_agent_seams(system, *options, link);

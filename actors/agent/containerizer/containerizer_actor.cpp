@@ -271,6 +271,23 @@ void spare_sandboxes_in_use(state_type& state) {
     state.spared.insert(which.what.sandbox.filename());
 }
 
+/// A running task may have renamed its sandbox: if that is missing, everything
+/// beside it stays.
+void spare_renamed_sandboxes(state_type& state,
+                             const sandbox_inventory& inventory) {
+  std::set<std::filesystem::path> missing;
+  for (auto& [id, which] : state.containers)
+    missing.insert(which.what.sandbox);
+  for (auto& sandbox : inventory.sandboxes)
+    missing.erase(sandbox.path);
+  std::set<std::filesystem::path> parents;
+  for (auto& sandbox : missing)
+    parents.insert(sandbox.parent_path());
+  for (auto& sandbox : inventory.sandboxes)
+    if (parents.contains(sandbox.path.parent_path()))
+      state.spared.insert(sandbox.path.filename());
+}
+
 void collect_garbage(self_ptr self, sandbox_inventory inventory) {
   auto& state = self->state;
   auto now = state.options.clock();
@@ -278,6 +295,7 @@ void collect_garbage(self_ptr self, sandbox_inventory inventory) {
   for (auto& sandbox : inventory.sandboxes)
     sandbox.since = state.jumps.corrected(sandbox.since);
   spare_sandboxes_in_use(state);
+  spare_renamed_sandboxes(state, inventory);
   auto garbage
     = sandboxes_to_remove(std::move(inventory), std::exchange(state.spared, {}),
                           state.options.gc, now);

@@ -239,6 +239,15 @@ private:
     return unique_fd{::open(root.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
   }
 
+  /// A task of the agent's own user can lock the directories above its sandbox.
+  static void restore_mode(const unique_fd& directory, const fs::path& name) {
+    struct stat info {};
+    if (::fstatat(directory.get(), name.c_str(), &info, AT_SYMLINK_NOFOLLOW)
+          == 0
+        && S_ISDIR(info.st_mode) && (info.st_mode & S_IRWXU) != S_IRWXU)
+      ::fchmodat(directory.get(), name.c_str(), 0755, AT_SYMLINK_NOFOLLOW);
+  }
+
   static void list_below(const unique_fd& directory, const fs::path& path,
                          int depth, std::vector<idle_sandbox>& found) {
     std::error_code code;
@@ -251,6 +260,8 @@ private:
       if (name == probe_element)
         continue;
       if (depth < sandbox_depth) {
+        if (depth > 1)
+          restore_mode(directory, name);
         if (auto below = open_plain_directory(directory.get(), name))
           list_below(below, at->path(), depth + 1, found);
       } else if (::lstat(at->path().c_str(), &info) == 0) {

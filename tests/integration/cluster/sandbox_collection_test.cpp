@@ -70,6 +70,7 @@ TEST_F(SandboxCollectionTest, RemovesLockedAndDeepTreesAndFollowsNoLink) {
     + " link && mkdir -p a/b i && touch a/b/f i/f"
       " && chmod 500 a/b && chmod 0 a && { chattr +i i/f i; true; }"
       " && mkdir -p $(printf 'd/%.0s' $(seq 3000))");
+  run_and_collect("chmod 0 ..");
   run_and_collect("cd .. && rm -r $MESOS_SANDBOX && ln -s " + file("outside")
                   + " $MESOS_SANDBOX");
   EXPECT_EQ(contents(file("outside/kept")), "kept");
@@ -88,6 +89,34 @@ TEST_F(SandboxCollectionTest, KeepsARunningTaskWhenTheWorkDirIsSpelledAnew) {
   open_gate();
   EXPECT_EQ(run->wait(), 0) << run->err();
   EXPECT_EQ(run->out(), "begun\nthrough\n");
+}
+
+TEST_F(SandboxCollectionTest, KeepsARunningTaskThatRenamedItsSandbox) {
+  start_master();
+  start_collecting_agent();
+  auto run = start_agora(
+    {"run", "--", "sh", "-c",
+     "touch mine; mv $PWD $PWD.x; (" + gated_script(0) + "); test -e mine"});
+  await_gated_task();
+  run_and_collect("true");
+  open_gate();
+  ASSERT_NE(run->wait(), -1);
+  EXPECT_EQ(agora({"tasks", "--all"}).out.find("failed"), std::string::npos);
+}
+
+TEST_F(SandboxCollectionTest, FullDataDiskCostsNoSandboxOnAnotherDisk) {
+  if (auto why = enter_own_mounts(); !why.empty())
+    GTEST_SKIP() << why;
+  const small_disk disk{file("a1"), 128 << 20};
+  const small_disk sandboxes{file("a1/sandboxes"), 8 << 20};
+  start_master();
+  start_agent("a1");
+  ASSERT_EQ(run_shell("ln -s $PWD " + file("ended")).code, 0);
+  kill_agent("a1");
+  child_process{{"cp", "/dev/zero", file("a1/large")}}.wait();
+  begin_agent("a1");
+  EXPECT_EQ(agent("a1").wait(), 1);
+  EXPECT_TRUE(fs::exists(file("ended/stdout")));
 }
 
 TEST_F(SandboxCollectionTest, AgentFreesAFullDiskAtItsStart) {
