@@ -12,6 +12,7 @@
 #include "runtime/process/kernel_features.hpp"
 #include "runtime/process/posix_launcher.hpp"
 #include "runtime/process/process_identity.hpp"
+#include "runtime/process/shim_record.hpp"
 
 #include <sys/random.h>
 
@@ -126,7 +127,12 @@ result<agent_actor> spawn_agent(caf::actor_system& system,
                                       checkpoint_keys{options.key_prefix});
   if (!stored)
     return stored.error();
-  if (auto err = check_tasks_fit(*stored, options.info))
+  auto is_over = [&](const std::string& container) {
+    return stored->identity.boot_id() != seams.boot_id
+           || recorded_as_over(
+             shim_record_path(run_directory(options.work_dir), container));
+  };
+  if (auto err = check_tasks_fit(*stored, options.info, is_over))
     return err;
   // Tasks of other users must get through to their own sandboxes. If the host
   // is checked, the agent starts without them and reports the problem.

@@ -147,6 +147,15 @@ result<shim_record> read_shim_record(const std::filesystem::path& path) {
   return record;
 }
 
+bool recorded_as_over(const std::filesystem::path& path) {
+  auto record = read_shim_record(path);
+  if (!record || !record->shim)
+    return false;
+  auto boot = read_boot_id();
+  return record->ended || record->failed
+         || (boot && !is_alive(*record->shim, *boot));
+}
+
 status abandon_shim_record(const std::filesystem::path& path) {
   std::error_code ignored; // what matters is whether the file can be made
   std::filesystem::create_directories(path.parent_path(), ignored);

@@ -48,6 +48,10 @@ result<shim_record> read_shim_record(const std::filesystem::path& path);
 /// io_failed.
 status abandon_shim_record(const std::filesystem::path& path);
 
+/// Whether the record `path` shows that its task is over: it says so, or its
+/// shim no longer exists. False if there is no readable record.
+bool recorded_as_over(const std::filesystem::path& path);
+
 /// What a step is called in messages to people: "enter sandbox".
 std::string to_string(shim::start_step step);
 

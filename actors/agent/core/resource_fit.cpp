@@ -13,10 +13,14 @@
 namespace agora {
 
 status check_tasks_fit(const agent_checkpoint& stored,
-                       const v1::AgentInfo& info) {
+                       const v1::AgentInfo& info,
+                       const std::function<bool(const std::string&)>& is_over) {
   auto total = resources_from_wire(info.resources());
   if (!total)
     return total.error();
+  auto before = resources_from_wire(stored.identity.info().resources());
+  if (!before || total->contains(*before))
+    return {};
   std::set<std::pair<std::string, std::string>> ended;
   for (const auto& record : stored.statuses)
     if (is_terminal(record.status().state()))
@@ -29,13 +33,14 @@ status check_tasks_fit(const agent_checkpoint& stored,
       static_cast<void>(used.add(*amount));
   };
   for (const auto& task : stored.tasks)
-    if (!ended.contains({task.framework_id(), task.info().task_id().value()}))
+    if (!ended.contains({task.framework_id(), task.info().task_id().value()})
+        && !is_over(task.container_id()))
       add(task.info());
   for (const auto& executor : stored.executors)
-    add(executor.info());
+    if (!is_over(executor.container_id()))
+      add(executor.info());
   // Only what the agent had can be missing now.
-  if (auto before = resources_from_wire(stored.identity.info().resources()))
-    used = used.intersected(*before);
+  used = used.intersected(*before);
   if (total->contains(used))
     return {};
   return fail(errc::invalid_config,

@@ -7,12 +7,17 @@
 
 #include "agora/v1/agents.pb.h"
 
+#include <functional>
+#include <string>
+
 namespace agora {
 
 /// Checks that the unfinished tasks and the executors in `stored` fit into the
 /// resources that the agent starts with.
+/// @param is_over Whether a container ended while no agent ran.
 /// @returns errc::invalid_config, naming each resource that is short.
 status check_tasks_fit(const agent_checkpoint& stored,
-                       const v1::AgentInfo& info);
+                       const v1::AgentInfo& info,
+                       const std::function<bool(const std::string&)>& is_over);
 
 } // namespace agora

@@ -4,28 +4,11 @@
 
 #include "actors/agent/sandbox/sandbox_gc_policy.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
-#include "runtime/process/process_identity.hpp"
 #include "runtime/process/shim_record.hpp"
 
 #include <spdlog/spdlog.h>
 
 namespace agora {
-
-namespace {
-
-bool shim_may_run(const std::filesystem::path& record_file) {
-  auto record = read_shim_record(record_file);
-  if (!record)
-    return code_of(record.error()) != errc::not_found;
-  if (!record->shim || record->ended || record->failed)
-    return false;
-  auto boot = read_boot_id();
-  auto process = read_process_stat(record->shim->pid);
-  return (!boot || *boot == record->shim->boot_id) && process
-         && process->start_ticks == record->shim->start_ticks;
-}
-
-} // namespace
 
 size_t remove_sandboxes(sandbox_files& files, const sandbox_remove& plan) {
   size_t removed = 0;
@@ -59,7 +42,9 @@ size_t collect_sandboxes_offline(const std::filesystem::path& work_dir,
   std::set<std::filesystem::path> in_use;
   for (const auto& sandbox : inventory->sandboxes) {
     auto container = sandbox.path.filename();
-    if (shim_may_run(shim_record_path(run_directory(work_dir), container)))
+    auto record = shim_record_path(run_directory(work_dir), container);
+    std::error_code ignored;
+    if (std::filesystem::exists(record, ignored) && !recorded_as_over(record))
       in_use.insert(container);
   }
   // Not by age: a task that ended while no agent ran still has an old sandbox.

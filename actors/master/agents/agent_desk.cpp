@@ -5,6 +5,7 @@
 #include "actors/master/agents/attachment_sorter.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/validation/required_fields.hpp"
+#include "storage/cluster/record_links.hpp"
 
 #include <map>
 
@@ -49,6 +50,18 @@ std::vector<usage> usage_of(const agent_record& agent) {
   for (auto& one : agent.usage)
     result.push_back({one.framework, one.role, one.amount});
   return result;
+}
+
+/// An agent may return with less than the log says it holds, because tasks
+/// ended while it was away. The log accepts no such total, and the agent cannot
+/// report the ends unless it is attached; so the log gets the difference on
+/// top.
+void cover_held_resources(const agent_record& agent, v1::AgentInfo& info) {
+  auto held = held_by(agent);
+  auto total = resources_from_wire(info.resources());
+  if (held && total && !total->contains(*held)
+      && !total->add(held->minus_saturated(*total)))
+    *info.mutable_resources() = resources_to_wire(*total);
 }
 
 } // namespace
@@ -129,8 +142,22 @@ void agent_desk::probe_answered(const agent_id& agent,
          fail(errc::already_exists,
               "agent " + agent.text() + " already runs at " + info.hostname()
                 + ":" + std::to_string(info.port())
-                + ", so this work directory is a copy of that agent's; stop "
-                  "this agent and start it with an empty work directory"));
+                + "; one of the two work directories is a copy of the other. "
+                  "Stop the agent on the copy and empty its work directory; "
+                  "restart this one if it is the original"));
+}
+
+void agent_desk::resources_released(const agent_id& agent) {
+  auto real = shrinking_.find(agent);
+  auto* record = context_.state.find_agent(agent);
+  if (real == shrinking_.end() || record == nullptr)
+    return;
+  if (auto held = held_by(*record); !held || !real->second.contains(*held))
+    return;
+  shrinking_.erase(real);
+  context_.out.close(
+    *context_.agents.session_of(agent),
+    fail(errc::session_lost, "attach again to log the smaller resources"));
 }
 
 void agent_desk::condition_changed(const agent_id& agent,
@@ -176,6 +203,9 @@ status agent_desk::propose(session_number session,
     attached.mutable_agent_id()->set_value(known->id.text());
     attached.set_incarnation(request.incarnation());
     *attached.mutable_info() = request.info();
+    // Agents with a token have checked that their running tasks fit.
+    if (!request.process().empty())
+      cover_held_resources(*known, *attached.mutable_info());
     attached.set_software(request.software());
     attached.set_boot_id(request.boot_id());
     if (auto bad = can_attach(context_.state, attached))
@@ -219,6 +249,7 @@ status agent_desk::check_session(session_number session,
 void agent_desk::withdraw(const agent_id& agent) {
   offers_.void_agent(agent);
   context_.agents.detach(agent);
+  shrinking_.erase(agent);
   context_.out.allocate(agent_withdrawn{agent});
 }
 
@@ -338,8 +369,11 @@ void agent_desk::welcome(const applied_entry& applied,
     *ref.mutable_task_id() = orphan.task_id();
   }
   context_.agents.set_orphans(agent, std::move(orphans));
-  context_.out.allocate(agent_offerable{agent, record->hostname, record->total,
-                                        usage_of(*record), attachment});
+  auto total = *resources_from_wire(why.request.info().resources());
+  if (total != record->total)
+    shrinking_[agent] = total;
+  context_.out.allocate(agent_offerable{
+    agent, record->hostname, std::move(total), usage_of(*record), attachment});
   condition_changed(agent, why.request.host_condition());
   if (!context_.open_sessions.contains(why.session))
     session_lost(why.session, fail(errc::session_lost, "it ended at once"), {});

@@ -42,6 +42,10 @@ public:
   void probe_answered(const agent_id& agent,
                       const session::IdentityProbe& probe);
 
+  /// A task or executor has ended. An agent that was logged with more than it
+  /// has is made to attach again once the rest fits.
+  void resources_released(const agent_id& agent);
+
   /// Marks agents unreachable that stayed away for too long.
   void give_up_overdue();
 
@@ -93,6 +97,8 @@ private:
   offer_desk& offers_;
   attachment_line line_;
   identity_claims claims_;
+  /// The real totals of attached agents that are logged with more.
+  std::map<agent_id, resources> shrinking_;
   /// The newest attachment of each agent, by uid, that is proposed and not yet
   /// applied. Older ones have no effect any more.
   struct attaching {

@@ -318,9 +318,11 @@ void master_machine::spread(const applied_entry& applied,
     if (!applied.attached) // An attached agent is reported as a whole.
       context_.out.allocate(
         used_added{change.framework, change.role, change.agent, change.amount});
-  for (auto& change : applied.released)
+  for (auto& change : applied.released) {
     context_.out.allocate(used_released{change.framework, change.role,
                                         change.agent, change.amount});
+    agents_.resources_released(change.agent);
+  }
   if (auto* attach = std::get_if<proposed_attach>(&why))
     agents_.attachment_applied(applied, *attach);
   else if (auto* subscription = std::get_if<proposed_subscription>(&why))

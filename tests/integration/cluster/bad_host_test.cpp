@@ -52,7 +52,7 @@ TEST_F(BadHostTest, CopyOfAnAgentIsRefusedAndTasksContinue) {
   ASSERT_EQ((child_process{{"cp", "-a", file("a1"), file("copy")}}.wait()), 0);
   agent("a1").signal(SIGCONT);
   begin_agent("copy");
-  ASSERT_TRUE(logs("copy", "is a copy of that agent's"));
+  ASSERT_TRUE(logs("copy", "is a copy of the other"));
   // Not even while the original is away.
   kill_agent("a1");
   kill_master();
@@ -77,6 +77,23 @@ TEST_F(BadHostTest, AgentStartsWithFewerResourcesIfItsTasksFit) {
   EXPECT_THAT(agora({"agents"}).out, HasSubstr("1023"));
   open_gate();
   EXPECT_EQ(run->wait(), 0) << run->err();
+}
+
+TEST_F(BadHostTest, TaskThatEndedMeanwhileNeedNotFit) {
+  auto run = start_gated_task(0);
+  kill_agent("a1");
+  open_gate();
+  ASSERT_TRUE(eventually([&] {
+    return task_is_over();
+  }));
+  agent_resources = "cpus:4;mem:31;disk:1024";
+  start_agent("a1");
+  EXPECT_EQ(run->wait(), 0) << run->err();
+  EXPECT_TRUE(eventually([&] {
+    return agora({"agents"}).out.find("/31 MiB") != std::string::npos;
+  }))
+    << agora({"agents"}).out;
+  EXPECT_EQ(agora({"run", "--mem", "31", "--", "true"}).code, 0);
 }
 
 TEST_F(BadHostTest, SighupReopensTheLogFile) {
