@@ -40,6 +40,19 @@ result<std::string> from_utf16(std::string bytes) {
                 + " is not valid UTF-16; save the file as UTF-8");
 }
 
+/// In quotes, a CR is an argument, as in tr -d '^M'.
+bool has_unquoted_cr(std::string_view line) {
+  for (size_t at = 0; at < line.size(); ++at) {
+    if (line[at] == '\r')
+      return true;
+    if (line[at] != '"' && line[at] != '\'')
+      continue;
+    if (auto end = line.find(line[at], at + 1); end != std::string_view::npos)
+      at = end;
+  }
+  return false;
+}
+
 result<std::string> with_lf_line_ends(std::string text) {
   if (text.ends_with('\x1A'))
     text.pop_back();
@@ -58,7 +71,7 @@ result<std::string> with_lf_line_ends(std::string text) {
     if (line.find('\0') != std::string_view::npos)
       problem = " has a zero byte: the file is binary, or UTF-16 without a "
                 "byte order mark; save it as UTF-8";
-    else if (trim_blanks(line).find('\r') != std::string_view::npos)
+    else if (has_unquoted_cr(trim_blanks(line)))
       problem = " has a carriage return (CR) inside, and other lines end with "
                 "LF; save the file with one kind of line end";
     if (problem != nullptr)
@@ -119,7 +132,7 @@ result<std::string> expand_file_value(std::string_view text, char separator) {
     return content;
   std::string joined;
   for (std::string_view rest = *content; !rest.empty();) {
-    auto line = trim_blanks(take_line(rest));
+    auto line = trim_blanks(before_comment(take_line(rest)));
     if (line.empty() || line.starts_with('#'))
       continue;
     if (!joined.empty() && !joined.ends_with(separator))
@@ -133,6 +146,10 @@ std::string_view take_line(std::string_view& text) {
   auto line = text.substr(0, text.find('\n'));
   text.remove_prefix(std::min(line.size() + 1, text.size()));
   return line;
+}
+
+std::string_view before_comment(std::string_view line) {
+  return line.substr(0, std::min(line.find(" #"), line.find("\t#")));
 }
 
 std::string_view trim_blanks(std::string_view text) {

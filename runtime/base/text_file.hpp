@@ -16,7 +16,7 @@ namespace agora {
 /// with a byte order mark, UTF-8 with or without one, CRLF or CR line ends, and
 /// a final Ctrl-Z. Other bytes pass unchanged.
 /// @returns errc::invalid_argument, naming the line, for a zero byte, malformed
-///          UTF-16, or a lone CR in a text whose lines end with LF.
+///          UTF-16, or a lone CR outside quotes where lines end with LF.
 result<std::string> decode_text(std::string_view bytes);
 
 /// Reads and decodes the file `path`, or standard input for "-".
@@ -31,6 +31,9 @@ result<std::string> expand_file_value(std::string_view text, char separator);
 
 /// Removes the first line from `text`, and returns it without its LF.
 std::string_view take_line(std::string_view& text);
+
+/// `line` up to its comment, which begins with a # after white space.
+std::string_view before_comment(std::string_view line);
 
 /// `text` without white space at its ends, no-break spaces included.
 std::string_view trim_blanks(std::string_view text);

@@ -10,15 +10,6 @@ namespace agora {
 
 namespace {
 
-/// Where the comment in `text` begins: at a # after white space.
-size_t comment_start(std::string_view text) {
-  auto at = text.find('#', 1);
-  while (at != std::string_view::npos && text[at - 1] != ' '
-         && text[at - 1] != '\t')
-    at = text.find('#', at + 1);
-  return at;
-}
-
 /// Sets the value of `line` from what follows its =.
 status read_config_value(std::string_view text, config_line& line) {
   auto value = trim_blanks(text);
@@ -27,14 +18,20 @@ status read_config_value(std::string_view text, config_line& line) {
     for (auto end = value.find(value.front(), 1); end != std::string_view::npos;
          end = value.find(value.front(), end + 1)) {
       auto rest = value.substr(end + 1);
-      if (trim_blanks(rest.substr(0, comment_start(rest))).empty()) {
+      if (trim_blanks(before_comment(rest)).empty()) {
         line.value = value.substr(1, end - 1);
         return {};
       }
     }
     return fail(errc::invalid_config, "the value's closing quote is missing");
   }
-  line.value = trim_blanks(text.substr(0, comment_start(text)));
+  line.value = trim_blanks(before_comment(text));
+  // Not in general: resources and attributes have ; between their items.
+  auto semicolon = line.value.find(" ;");
+  if (semicolon != std::string::npos && line.value.find(':') > semicolon)
+    return fail(errc::invalid_config,
+                "the ; may begin a comment, or be part of the value; begin a "
+                "comment with #, or put the value in quotes");
   if (line.value != value)
     line.with_comment = value;
   return {};

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/node/node_program.hpp"
 
+#include "runtime/base/utf8.hpp"
 #include "runtime/node/command_line.hpp"
 #include "runtime/node/descriptor_limit.hpp"
 #include "runtime/node/node_config.hpp"
@@ -131,7 +132,7 @@ int run_node(const node_settings& settings, const node_start& start) {
     block_hangup();
   if (auto err = set_up_log(settings.log)) {
     std::fprintf(stderr, "%s: %s\n", settings.program.c_str(),
-                 text_of(err).c_str());
+                 printable(text_of(err)).c_str());
     return exit_usage;
   }
   if (settings.worker_threads > most_worker_threads) {

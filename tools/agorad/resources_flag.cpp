@@ -51,13 +51,27 @@ result<std::string> resources_of_value(std::string_view value) {
   return text;
 }
 
+/// "CPUS:1" would add a custom resource, and leave all cpus to be detected.
+std::string with_standard_names(std::string text) {
+  for (size_t at = 0; at < text.size();) {
+    auto written
+      = std::string_view{text}.substr(at, text.find_first_of(":(;", at) - at);
+    auto lower = ascii_lower(written);
+    for (const auto* name : {"cpus", "disk", "gpus", "mem", "ports"})
+      if (trim_blanks(lower) == name)
+        text.replace(at, lower.size(), lower);
+    at = std::min(text.find(';', at), text.size()) + 1;
+  }
+  return text;
+}
+
 } // namespace
 
 result<std::string> expand_resources_flag(std::string_view value) {
   auto text = resources_of_value(value);
   if (!text)
     return fail(errc::invalid_config, "resources: " + text_of(text.error()));
-  return text;
+  return with_standard_names(std::move(*text));
 }
 
 } // namespace agora

@@ -53,11 +53,28 @@ bool begins_array(std::string_view line) {
   auto next = trim_blanks(line.substr(1));
   if (next.empty() || next.size() + 1 == line.size() || next.starts_with('{'))
     return true;
-  if (!next.starts_with('"') || json_length(next) == no_end)
+  if (next.find_first_of("\"'") != 0 || json_length(next) == no_end)
     return false;
-  auto after = trim_blanks(next.substr(json_length(next)));
-  return after.empty() || after.starts_with(',')
-         || (after == "]" && !next.starts_with("\"$"));
+  auto after = trim_blanks(before_comment(next.substr(json_length(next))));
+  return after.empty() || after == "]"
+         || (after.starts_with(',')
+             && after.find_last_of("],\"'}") == after.size() - 1);
+}
+
+/// Why `line` is neither safe to run nor to read as JSON; null if it is.
+const char* ambiguity_of(std::string_view line) {
+  if (line == "---" || line.starts_with("- "))
+    return "this looks like YAML; write one shell command a line, or JSON";
+  if (line.starts_with("```"))
+    return "this is a Markdown fence; remove it";
+  if (line.ends_with(" \\") && before_comment(line) == line)
+    return "a backslash does not continue a line; write the command on one "
+           "line";
+  if (line.starts_with("[ \"$") && line.ends_with("\" ]")
+      && json_length(line.substr(2)) + 4 == line.size())
+    return "this is both a shell test and a JSON array; write test -n, or no "
+           "blank after the bracket";
+  return nullptr;
 }
 
 class entry_reader {
@@ -87,23 +104,25 @@ private:
     rest_.remove_prefix(passed.size());
   }
 
-  std::string_view next_line() {
+  void next_line() {
     ++line_;
-    return take_line(rest_);
+    take_line(rest_);
   }
 
   status read_next() {
     auto line = trim_blanks(rest_.substr(0, rest_.find('\n')));
-    if (line.empty() || line.starts_with('#')) {
+    if (line.empty() || line.starts_with('#') || line.starts_with("// ")) {
       next_line();
       return {};
     }
-    if (line == "---" || line.starts_with("- "))
-      return wrong("this looks like YAML; write one shell command a line, or "
-                   "JSON");
+    if (const auto* why = ambiguity_of(line))
+      return wrong(why);
     auto is_array = begins_array(line);
-    if (!is_array && !begins_object(line))
-      return read_command();
+    if (!is_array && !begins_object(line)) {
+      job_entry command{std::string{line}, false, line_, position_};
+      next_line();
+      return visit_(std::move(command));
+    }
     advance(static_cast<size_t>(line.data() - rest_.data()));
     if (auto err = is_array ? read_array() : read_json())
       return err;
@@ -112,18 +131,6 @@ private:
       return wrong("there is more text after the JSON value");
     next_line();
     return {};
-  }
-
-  status read_command() {
-    job_entry entry{{}, false, line_, position_};
-    for (auto continued = true; continued;) {
-      auto line = next_line();
-      auto backslashes = line.size() - (line.find_last_not_of('\\') + 1);
-      continued = backslashes % 2 == 1 && !rest_.empty();
-      entry.text += line.substr(0, line.size() - (continued ? 1 : 0));
-    }
-    entry.text = std::string{trim_blanks(entry.text)};
-    return visit_(std::move(entry));
   }
 
   status read_json() {

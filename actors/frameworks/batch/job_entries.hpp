@@ -23,7 +23,7 @@ struct job_entry {
 };
 
 /// Splits a job list and calls `visit` for each job until it fails. A job is a
-/// line of shell, continued by a backslash, a JSON object of any number of
+/// line of shell, a JSON object of any number of
 /// lines, or an element of a JSON array. Blank lines and # comments are
 /// skipped.
 /// @returns the error of `visit`, or errc::invalid_argument naming the line.

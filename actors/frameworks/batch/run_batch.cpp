@@ -5,6 +5,7 @@
 #include "actors/frameworks/batch/batch_scheduler_actor.hpp"
 #include "actors/scheduler/framework_program.hpp"
 #include "runtime/base/text_file.hpp"
+#include "runtime/base/utf8.hpp"
 #include "runtime/node/node_program.hpp"
 
 #include <caf/actor_system.hpp>
@@ -51,7 +52,8 @@ int run_batch(batch_options options) {
     std::filesystem::create_directories(options.output_folder, error);
     if (error) {
       std::fprintf(stderr, "error: cannot make %s: %s\n",
-                   options.output_folder.c_str(), error.message().c_str());
+                   printable(options.output_folder).c_str(),
+                   error.message().c_str());
       return 1;
     }
   }

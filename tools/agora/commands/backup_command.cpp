@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/backup_command.hpp"
 
+#include "runtime/base/utf8.hpp"
 #include "runtime/base/wall_clock.hpp"
 #include "storage/log/backup_file.hpp"
 #include "storage/log/record_checksum.hpp"
@@ -196,13 +197,13 @@ tool_exit say(const tool_settings& settings,
               const inspection::BackupReport& done) {
   if (settings.json())
     return print_json(done);
-  return print_text(done.path() + ": " + std::to_string(done.records())
-                    + " records, " + std::to_string(done.bytes())
-                    + " bytes; cluster " + done.cluster_id() + " at entry "
-                    + std::to_string(done.index()) + ", term "
-                    + std::to_string(done.term()) + ", generation "
-                    + std::to_string(done.generation()) + ", as master at "
-                    + done.master() + " has it\n");
+  return print_text(
+    printable(done.path()) + ": " + std::to_string(done.records())
+    + " records, " + std::to_string(done.bytes()) + " bytes; cluster "
+    + done.cluster_id() + " at entry " + std::to_string(done.index())
+    + ", term " + std::to_string(done.term()) + ", generation "
+    + std::to_string(done.generation()) + ", as master at " + done.master()
+    + " has it\n");
 }
 
 } // namespace

@@ -40,6 +40,10 @@ TEST(DecodeText, OtherEncodingsPassForTheirReaderToJudge) {
   EXPECT_EQ(decoded("# caf\xE9\n"), "# caf\xE9\n");
 }
 
+TEST(DecodeText, CarriageReturnInQuotesIsAnArgument) {
+  EXPECT_EQ(decoded("tr -d '\r' <a\n"), "tr -d '\r' <a\n");
+}
+
 TEST(Printable, EscapesWhatControlsATerminalAndKeepsText) {
   EXPECT_EQ(printable("a\x1b[2J\r\n\t\x7f"), R"(a\x1b[2J\r\n\t\x7f)");
   EXPECT_EQ(printable("\xC2\x9B \x9B \xE2\x80\xA8"), R"(\u009b \x9b \u2028)");

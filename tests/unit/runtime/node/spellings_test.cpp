@@ -96,6 +96,11 @@ TEST_F(SpellingsTest, ConfigFileMayHaveCommentsAndUpperCaseNames) {
   EXPECT_EQ(parse_config("a = b#c", "")->at(0).value, "b#c");
 }
 
+TEST_F(SpellingsTest, SemicolonSeparatesItemsButBeginsNoComment) {
+  EXPECT_EQ(parse_config("a = b:1 ; c:2", "")->at(0).value, "b:1 ; c:2");
+  EXPECT_FALSE(parse_config("a = /log ; the log", ""));
+}
+
 TEST_F(SpellingsTest, TwoSpellingsOfOneSettingAreRefused) {
   EXPECT_THAT(error_of({"--config", saved("mem = 1\nMEM = 2\n")}),
               testing::HasSubstr("stands in line 1 already"));

@@ -21,7 +21,8 @@ TEST(ResourcesFlag, JsonAndFilesGiveThePlainForm) {
     {"name": "mem", "type": "SCALAR", "scalar": {"value": 0}}])";
   const scratch_directory scratch;
   std::ofstream{scratch.file("json")} << json;
-  std::ofstream{scratch.file("lines")} << "# small\r\ncpus:2\r\nmem:0\r\n";
+  std::ofstream{scratch.file("lines")}
+    << "# small\r\nCPUS:2 # two\r\nMem:0\r\n";
   for (const auto& value : {json, "file://" + scratch.file("json"),
                             "file://" + scratch.file("lines")})
     EXPECT_EQ(expanded(value), "cpus:2;mem:0") << value;

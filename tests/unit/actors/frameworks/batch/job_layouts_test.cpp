@@ -21,20 +21,19 @@ TEST(JobLayouts, AllGiveTheSameJobs) {
   for (const auto* list : {
          "echo ]\necho b",
          R"(["echo ]", "echo b"])",
+         "[ 'echo ]', 'echo b' ]",
          R"([ "echo ]", {"command": "echo b"} ])",
          "[\n  {\n    \"command\": \"echo ]\"\n  },\n  \"echo b\",\n]\n",
          "{\n  \"command\": \"echo ]\"\n}\n{ \"COMMAND\":\n\"echo b\" }",
-         "{'command': 'echo ]'},\n{\"command\": \"echo b\", \"mem\": null} # "
-         "last",
-         "echo \\\n]\necho b",
+         "{'command': 'echo ]'},\n{'command': 'echo b', 'mem': null} # c",
        })
     EXPECT_EQ(listing_of(list), "job-1=echo ];job-2=echo b;") << list;
 }
 
 TEST(JobLayouts, ShellTestsAndGroupsStayCommands) {
   for (const std::string command :
-       {"[ -f x ] && y", R"([ "$A" = b ])", R"([ "$A" ])", "[[ -f x ]]",
-        R"([ "a" ] && b)", "{ a; b; } > c", R"(echo \\)"})
+       {"[ -f x ] && y", R"([ "$A" = b ])", R"sh([ "$(echo ",")" = , ] && y)sh",
+        "[[ -f x ]]", R"([ "a" ] && b)", "{ a; b; } > c", R"(a # C: \)"})
     EXPECT_EQ(listing_of(command + "\n"), "job-1=" + command + ";");
 }
 
@@ -60,6 +59,9 @@ TEST(JobLayouts, BrokenJsonIsNeverRunAsShell) {
     {R"({"command": "a"} b)", "more text after the JSON"},
     {R"({"command": "a", "Command": "b"})", "given once only"},
     {R"({"command": "a", "cpus": "0,5"})", "a number such as 0.5"},
+    {"a \\\nb", "does not continue a line"},
+    {"```json\n[]", "Markdown fence"},
+    {R"([ "$A/run" ])", "both a shell test and a JSON array"},
     {"- command: a", "looks like YAML"},
   };
   for (const auto& [list, error] : cases)
