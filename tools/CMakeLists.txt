@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Each folder below is one target.
 add_subdirectory(agora)
+add_subdirectory(agora-fetch)
 add_subdirectory(agora-load)
 add_subdirectory(agora-shim)
 add_subdirectory(agora-word-count)

@@ -341,6 +341,7 @@ void spawn_children(agent_ptr self) {
   containerizer_options with;
   with.work_dir = options.work_dir;
   with.gc = options.gc;
+  with.fetcher = options.fetcher;
   with.own_user = state.seams.own_user;
   with.clock = state.seams.clock;
   sandbox_keepers keepers;

@@ -4,6 +4,7 @@
 
 #include "runtime/base/ids.hpp"
 #include "runtime/base/result.hpp"
+#include "runtime/process/fetch_protocol.hpp"
 #include "runtime/process/launcher.hpp"
 #include "storage/store/write_batch.hpp"
 
@@ -96,10 +97,10 @@ struct sandbox_prepare {
   v1::CommandInfo command;
 };
 
-/// What is left to do after the files are in place: the commands that unpack
-/// archives, each for /bin/sh in the sandbox. Empty for most tasks.
+/// What is left for the fetcher once local files are copied: downloads and
+/// archives. Empty for most tasks.
 struct sandbox_prepared {
-  std::vector<std::string> unpack_commands;
+  std::vector<fetch_step> steps;
 };
 
 /// A sandbox in which nothing runs any more.

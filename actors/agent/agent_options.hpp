@@ -8,8 +8,10 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <filesystem>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace agora {
@@ -84,6 +86,15 @@ struct sandbox_gc_settings {
   std::chrono::seconds interval{60};
 };
 
+/// How tasks' URIs are downloaded and their archives extracted.
+struct fetcher_settings {
+  std::filesystem::path program = "agora-fetch";
+  /// Of each user's download cache.
+  uint64_t cache_bytes = uint64_t{2} << 30;
+  /// Proxies and certificate authorities.
+  std::vector<std::pair<std::string, std::string>> environment;
+};
+
 /// Everything an agent is told. Plain values; reading them from flags and
 /// files is the daemon's work.
 struct agent_options {
@@ -102,6 +113,7 @@ struct agent_options {
   agent_timeouts timeouts;
   agent_limits limits;
   sandbox_gc_settings gc;
+  fetcher_settings fetcher;
 };
 
 } // namespace agora

@@ -15,5 +15,6 @@ agora_program(agorad ACTORS
           agora::storage_store
           agora::tools_agorad_supervisor agora_allocator)
 target_compile_definitions(agorad PRIVATE AGORA_VERSION="${PROJECT_VERSION}")
-# The agent starts each task below a shim, which it looks for beside itself.
-add_dependencies(agorad agora-shim)
+# The agent starts each task below a shim, which it looks for beside itself,
+# like the fetcher.
+add_dependencies(agorad agora-fetch agora-shim)

@@ -10,6 +10,7 @@
 #include "runtime/messaging/tcp_gate.hpp"
 #include "runtime/messaging/tcp_link_actor.hpp"
 #include "runtime/node/command_line.hpp"
+#include "runtime/process/posix_launcher.hpp"
 #include "runtime/resources/attributes.hpp"
 #include "runtime/resources/detect.hpp"
 #include "runtime/resources/resources_codec.hpp"
@@ -26,6 +27,7 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <memory>
 #include <mutex>
 #include <unistd.h>
@@ -44,6 +46,23 @@ node_address local_address(const node_address& listen, uint16_t port) {
   if (listen.host == "::")
     return {"::1", port};
   return {listen.host, port};
+}
+
+result<fetcher_settings> make_fetcher_settings(byte_size cache) {
+  auto shim = default_shim_program();
+  if (!shim)
+    return shim.error();
+  fetcher_settings fetcher{
+    shim->replace_filename("agora-fetch"), cache.bytes, {}};
+  if (::access(fetcher.program.c_str(), X_OK) != 0)
+    spdlog::warn(
+      "fetcher is missing: tasks with downloads or archives will fail path={}",
+      fetcher.program.string());
+  for (const auto* name : {"http_proxy", "https_proxy", "HTTPS_PROXY",
+                           "no_proxy", "NO_PROXY", "SSL_CERT_FILE"})
+    if (const auto* value = std::getenv(name))
+      fetcher.environment.emplace_back(name, value);
+  return fetcher;
 }
 
 result<agent_options> make_options(const agent_node_settings& settings,
@@ -71,7 +90,11 @@ result<agent_options> make_options(const agent_node_settings& settings,
   if (!attributes)
     return fail(errc::invalid_config,
                 "attributes: " + text_of(attributes.error()));
+  auto fetcher = make_fetcher_settings(settings.fetcher_cache);
+  if (!fetcher)
+    return fetcher.error();
   agent_options options;
+  options.fetcher = std::move(*fetcher);
   options.masters = settings.masters;
   options.work_dir = work_dir;
   auto address = settings.common.advertised_at(port);
@@ -242,6 +265,8 @@ void add_agent_options(command& cmd, agent_node_settings& settings) {
              "how long sandboxes of ended tasks are kept");
   cmd.option("--sandbox-disk-headroom", settings.gc.disk_headroom,
              "fraction of the disk to keep free by removing them earlier");
+  cmd.option("--fetcher-cache-size", settings.fetcher_cache,
+             "disk space for each user's cached downloads; 0: no cache");
   add_node_options(cmd, settings.common.node);
   cmd.accept_config_file();
 }

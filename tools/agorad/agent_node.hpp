@@ -4,6 +4,7 @@
 
 #include "actors/agent/agent_options.hpp"
 #include "runtime/messaging/address.hpp"
+#include "runtime/node/setting_values.hpp"
 #include "tools/agorad/cluster_node.hpp"
 
 #include <string>
@@ -21,6 +22,7 @@ struct agent_node_settings {
   std::string attributes;
   agent_timeouts timeouts;
   sandbox_gc_settings gc;
+  byte_size fetcher_cache{fetcher_settings{}.cache_bytes};
 };
 
 /// Declares the settings of `agorad agent`.

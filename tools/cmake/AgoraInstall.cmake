@@ -66,7 +66,7 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/proto/agora
         FILES_MATCHING PATTERN "*.proto")
 
 install(TARGETS ${libraries} EXPORT agoraTargets)
-set(programs agora agora-load agora-shim agora-word-count
+set(programs agora agora-fetch agora-load agora-shim agora-word-count
              agora-word-count-executor agorad)
 install(TARGETS ${programs})
 

@@ -5,6 +5,8 @@
 #include "actors/agent/containerizer/process_spec.hpp"
 #include "actors/agent/sandbox/sandbox_gc_policy.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
+#include "runtime/base/text_file.hpp"
+#include "runtime/base/utf8.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
@@ -57,15 +59,14 @@ void launch(self_ptr self, const container_id& id) {
 }
 
 void unpack(self_ptr self, const container_id& id,
-            const std::vector<std::string>& commands) {
+            const std::vector<fetch_step>& steps) {
   auto& state = self->state;
   auto& which = state.containers.at(id);
   which.at = state_type::phase::unpacking;
-  auto spec
-    = unpack_spec(which.what, commands, run_directory(state.options.work_dir),
-                  state.options.own_user);
+  auto spec = fetcher_spec(which.what, steps, state.options.fetcher,
+                           state.options.work_dir, state.options.own_user);
   if (auto err = state.processes->launch(std::move(spec)))
-    fail_container(self, id, "cannot unpack its files: " + text_of(err));
+    fail_container(self, id, "cannot fetch its files: " + text_of(err));
 }
 
 void prepared(self_ptr self, const container_id& id,
@@ -75,10 +76,10 @@ void prepared(self_ptr self, const container_id& id,
     return;
   if (found->second.cancelled)
     fail_container(self, id, "killed before it was started");
-  else if (how.unpack_commands.empty())
+  else if (how.steps.empty())
     launch(self, id);
   else
-    unpack(self, id, how.unpack_commands);
+    unpack(self, id, how.steps);
 }
 
 void start(self_ptr self, container_start what, caf::actor_addr owner) {
@@ -182,6 +183,8 @@ void sweep(self_ptr self, const containers_known& wanted) {
     }
     spdlog::warn("stray container killed container={}", key);
     state.strays[key] = true;
+    if (auto id = unpacked_container(key); known.contains(id.text()))
+      state.interrupted_fetches.insert(std::move(id));
     static_cast<void>(state.processes->signal(key, kill_mode::kill));
   }
 }
@@ -193,6 +196,33 @@ void stray_event(self_ptr self, const process_event& event) {
     return;
   state.processes->forget(key);
   state.strays.erase(key);
+}
+
+/// Fails the container with the fetcher's last line, which says why.
+void fetch_failed(self_ptr self, const container_id& id,
+                  const exit_status& how) {
+  constexpr int64_t tail_bytes = 2048;
+  auto& state = self->state;
+  auto give_up = [self, id, how](std::string_view output) {
+    auto why = trim_blanks(output);
+    why.remove_prefix(why.rfind('\n') + 1);
+    if (self->state.containers.contains(id))
+      fail_container(
+        self, id,
+        "cannot fetch its files: "
+          + (why.empty() ? "the fetcher " + to_string(how) : valid_utf8(why)));
+  };
+  self
+    ->request(state.keepers.maker, state.options.file_timeout,
+              sandbox_read{state.containers.at(id).what.sandbox, "stderr",
+                           -tail_bytes, tail_bytes})
+    .then(
+      [give_up](const session::FileChunk& tail) {
+        give_up(tail.data());
+      },
+      [give_up](const caf::error&) {
+        give_up({});
+      });
 }
 
 /// @returns whether the event was about the unpacking of a container.
@@ -208,15 +238,12 @@ bool unpack_event(self_ptr self, const process_event& event) {
   if (which.cancelled) {
     fail_container(self, id, "killed before it was started");
   } else if (auto failed = std::get_if<process_start_failed>(&event)) {
-    fail_container(self, id, "cannot unpack its files: " + failed->text);
+    fail_container(self, id, "cannot fetch its files: " + failed->text);
   } else if (auto exited = std::get_if<process_exited>(&event)) {
     if (exited->status.success())
       launch(self, id);
     else
-      fail_container(self, id,
-                     "cannot unpack its files: the unpacker "
-                       + to_string(exited->status)
-                       + "; see the sandbox's stderr");
+      fetch_failed(self, id, exited->status);
   }
   return true;
 }
@@ -227,10 +254,11 @@ void start_failed(self_ptr self, const container_id& id,
                   const process_start_failed& how) {
   auto& which = self->state.containers.at(id);
   std::error_code ignored;
-  auto has_run
-    = which.reattached
-      && (which.started
-          || std::filesystem::exists(which.what.sandbox / "stdout", ignored));
+  auto has_run = which.reattached
+                 && (which.started
+                     || (self->state.interrupted_fetches.erase(id) == 0
+                         && std::filesystem::exists(
+                           which.what.sandbox / "stdout", ignored)));
   // With an errno, the record is there and says why nothing ran.
   if (has_run && how.error_number == 0)
     tell(self, which,

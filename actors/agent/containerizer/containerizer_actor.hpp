@@ -23,7 +23,8 @@ namespace agora {
 struct containerizer_options {
   std::filesystem::path work_dir;
   sandbox_gc_settings gc;
-  /// For a command's files to be in place.
+  fetcher_settings fetcher;
+  /// For a command's local files to be copied.
   std::chrono::milliseconds prepare_timeout{600'000};
   /// For a look at all sandboxes, and for a part of a file.
   std::chrono::milliseconds file_timeout{60'000};
@@ -63,6 +64,8 @@ struct containerizer_state {
   std::unordered_map<container_id, container> containers;
   /// Found running after a restart, and not wanted.
   std::unordered_map<std::string, bool> strays;
+  /// Recovered containers that were still fetching: they have not run.
+  std::set<container_id> interrupted_fetches;
   /// By owner, for the next flush; the order within one owner counts.
   std::map<caf::actor_addr, container_events> news;
   bool flush_sent = false;

@@ -3,6 +3,9 @@
 #include "actors/agent/containerizer/process_spec.hpp"
 
 #include "actors/agent/containerizer/process_limits.hpp"
+#include "actors/agent/sandbox/sandbox_layout.hpp"
+
+#include <utility>
 
 namespace agora {
 
@@ -47,15 +50,20 @@ result<launch_spec> process_spec(const container_start& what,
   return spec;
 }
 
-launch_spec unpack_spec(const container_start& what,
-                        const std::vector<std::string>& commands,
-                        const std::filesystem::path& run_directory,
-                        const std::string& own_user) {
-  auto spec
-    = spec_for(what, unpack_key(what.container), run_directory, own_user);
-  for (auto& command : commands)
-    spec.command += (spec.command.empty() ? "" : " && ") + command;
-  spec.environment.emplace_back("PATH", default_path);
+launch_spec fetcher_spec(const container_start& what,
+                         std::vector<fetch_step> steps,
+                         const fetcher_settings& fetcher,
+                         const std::filesystem::path& work_dir,
+                         const std::string& own_user) {
+  auto spec = spec_for(what, unpack_key(what.container),
+                       run_directory(work_dir), own_user);
+  spec.shell = false;
+  spec.command = fetcher.program;
+  spec.environment
+    = fetch_plan_variables({std::move(steps), std::exchange(spec.user, {}),
+                            fetch_cache_root(work_dir), fetcher.cache_bytes});
+  spec.environment.insert(spec.environment.end(), fetcher.environment.begin(),
+                          fetcher.environment.end());
   return spec;
 }
 

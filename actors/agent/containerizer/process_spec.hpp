@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/agent/agent_messages.hpp"
+#include "actors/agent/agent_options.hpp"
 #include "runtime/process/launcher.hpp"
 
 #include <filesystem>
@@ -23,11 +24,14 @@ result<launch_spec> process_spec(const container_start& what,
                                  const std::filesystem::path& run_directory,
                                  const std::string& own_user);
 
-/// The process that unpacks a container's archives first, as the same user.
-launch_spec unpack_spec(const container_start& what,
-                        const std::vector<std::string>& commands,
-                        const std::filesystem::path& run_directory,
-                        const std::string& own_user);
+/// The process that fetches a container's files first. It starts as the agent's
+/// user, which can execute it wherever it is installed, and then takes the
+/// rights of the container's.
+launch_spec fetcher_spec(const container_start& what,
+                         std::vector<fetch_step> steps,
+                         const fetcher_settings& fetcher,
+                         const std::filesystem::path& work_dir,
+                         const std::string& own_user);
 
 /// The launcher's key of that process.
 std::string unpack_key(const container_id& container);

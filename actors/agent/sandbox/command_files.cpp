@@ -4,22 +4,13 @@
 
 #include "actors/agent/sandbox/sandbox_files.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
+#include "runtime/base/text_file.hpp"
 
 #include <string_view>
 
 namespace agora {
 
 namespace {
-
-std::string quoted(const std::string& text) {
-  std::string out = "'";
-  for (auto c : text)
-    if (c == '\'')
-      out += "'\\''";
-    else
-      out += c;
-  return out + "'";
-}
 
 bool ends_with_any(std::string_view name,
                    std::initializer_list<std::string_view> endings) {
@@ -29,17 +20,24 @@ bool ends_with_any(std::string_view name,
   return false;
 }
 
-/// How to unpack `name`; empty if it is no archive.
-std::string unpack_command(const std::string& name) {
-  auto file = quoted("./" + name);
+archive_kind archive_kind_of(const std::string& name) {
   if (ends_with_any(name, {".tar", ".tar.gz", ".tgz", ".tar.bz2", ".tbz2",
-                           ".tar.xz", ".txz"}))
-    return "tar --extract --no-same-owner --file=" + file;
-  if (ends_with_any(name, {".gz"}))
-    return "gzip --decompress --keep --force " + file;
-  if (ends_with_any(name, {".zip"}))
-    return "unzip -o -q " + file;
-  return {};
+                           ".tar.xz", ".txz", ".zip"}))
+    return archive_kind::files;
+  return ends_with_any(name, {".gz"}) ? archive_kind::gzip : archive_kind::none;
+}
+
+bool is_download(std::string_view uri) {
+  auto start = ascii_lower(uri.substr(0, 8));
+  return start.starts_with("http://") || start.starts_with("https://");
+}
+
+/// The last segment of the URL's path; empty if it has none.
+std::string file_name_in(const std::string& url) {
+  auto shown = redacted_url(url);
+  if (shown.rfind('/') == shown.find("://") + 2)
+    return {};
+  return shown.substr(shown.rfind('/') + 1);
 }
 
 result<std::filesystem::path> local_path(const std::string& uri) {
@@ -47,9 +45,10 @@ result<std::filesystem::path> local_path(const std::string& uri) {
   if (path.starts_with("file://"))
     path.remove_prefix(7);
   if (path.find("://") != std::string_view::npos)
-    return fail(errc::invalid_argument,
-                "file '" + uri + "' is not on this machine: only paths and "
-                  + "file:// URIs can be fetched");
+    return fail(
+      errc::invalid_argument,
+      "file '" + redacted_url(uri)
+        + "' cannot be fetched: use a path, or a file, http or https URI");
   if (!path.starts_with('/'))
     return fail(errc::invalid_argument,
                 "file '" + uri + "' is no absolute path");
@@ -65,24 +64,40 @@ result<file_plan> plan_command_files(const v1::CommandInfo& command) {
                                    + " files, and may have "
                                    + std::to_string(copied_files_limit));
   file_plan plan;
+  auto after_download = false;
   for (auto& uri : command.uris()) {
-    auto from = local_path(uri.value());
+    auto download = is_download(uri.value());
+    auto named = "file '" + redacted_url(uri.value()) + "'";
+    auto from = download
+                  ? result<std::filesystem::path>{file_name_in(uri.value())}
+                  : local_path(uri.value());
     if (!from)
       return from.error();
     std::filesystem::path to = from->filename();
     if (!uri.output_file().empty())
       to = std::filesystem::path{uri.output_file()}.lexically_normal();
+    if (download && to.empty())
+      return fail(errc::invalid_argument,
+                  named + " has no name: set output_file");
     if (!is_inside(to) || to == "." || !to.has_filename())
       return fail(errc::invalid_argument,
-                  "file '" + uri.value() + "' cannot be put at '" + to.string()
+                  named + " cannot be put at '" + to.string()
                     + "': the path must stay in the sandbox");
     if (to == "stdout" || to == "stderr")
       return fail(errc::invalid_argument,
-                  "file '" + uri.value() + "' cannot be named '" + to.string()
+                  named + " cannot be named '" + to.string()
                     + "': the task's output goes there");
-    if (uri.extract() && !uri.executable())
-      if (auto unpack = unpack_command(to.string()); !unpack.empty())
-        plan.unpack_commands.push_back(std::move(unpack));
+    auto extract = uri.extract() && !uri.executable() ? archive_kind_of(to)
+                                                      : archive_kind::none;
+    // After a download, the fetcher also copies, so that the order holds.
+    after_download = after_download || download;
+    if (after_download) {
+      plan.steps.push_back({download ? uri.value() : from->string(), to,
+                            extract, uri.executable(), uri.cache()});
+      continue;
+    }
+    if (extract != archive_kind::none)
+      plan.steps.push_back({{}, to, extract});
     plan.copies.push_back({std::move(*from), std::move(to), uri.executable()});
   }
   return plan;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "runtime/base/result.hpp"
+#include "runtime/process/fetch_protocol.hpp"
 
 #include "agora/v1/commands.pb.h"
 
@@ -24,13 +25,12 @@ struct file_copy {
 /// How a command's files get into its sandbox.
 struct file_plan {
   std::vector<file_copy> copies;
-  /// For /bin/sh in the sandbox, after the copies.
-  std::vector<std::string> unpack_commands;
+  /// For the fetcher, after the copies.
+  std::vector<fetch_step> steps;
 };
 
-/// Plans what `command.uris` ask for: paths and file: URIs, whose archives
-/// (.tar, .tar.gz, .tgz, .tar.bz2, .tbz2, .tar.xz, .txz, .gz, .zip) are
-/// unpacked unless `extract` is false or `executable` is true.
+/// Plans what `command.uris` ask for: paths, and file, http and https URIs.
+/// Archives are extracted unless `extract` is false or `executable` is true.
 /// @returns errc::invalid_argument naming the URI, errc::too_large.
 result<file_plan> plan_command_files(const v1::CommandInfo& command);
 

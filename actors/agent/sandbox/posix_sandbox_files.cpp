@@ -147,7 +147,7 @@ public:
         if (auto err = copy_file(what.sandbox, copy))
           return err;
     }
-    return sandbox_prepared{std::move(plan->unpack_commands)};
+    return sandbox_prepared{std::move(plan->steps)};
   }
 
   result<session::FileChunk> read(const sandbox_read& what) override {

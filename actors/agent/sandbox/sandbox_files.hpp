@@ -25,7 +25,7 @@ public:
   /// Makes the sandbox, owned by its user, and copies the command's files into
   /// it, read with the rights of that user.
   /// @returns errc::not_found (user, file), errc::permission_denied,
-  ///          errc::invalid_argument (not a local file, a bad output_file),
+  ///          errc::invalid_argument (an unknown scheme, a bad output_file),
   ///          errc::too_large, errc::io_failed; each names the file.
   virtual result<sandbox_prepared> prepare(const sandbox_prepare& what) = 0;
 

@@ -42,6 +42,10 @@ std::filesystem::path relocated_sandbox(const std::filesystem::path& work_dir,
          / stored.lexically_relative(root_of_sandbox(stored));
 }
 
+std::filesystem::path fetch_cache_root(const std::filesystem::path& work_dir) {
+  return work_dir / "fetched";
+}
+
 std::filesystem::path run_directory(const std::filesystem::path& work_dir) {
   return work_dir / "run";
 }

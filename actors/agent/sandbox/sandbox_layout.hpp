@@ -9,6 +9,7 @@
 
 // Where an agent's files are:
 //   <work>/sandboxes/<agent>/<framework>/<task or executor>/<container>/
+//   <work>/fetched/<uid>/   each user's download cache
 //   <work>/run/          the shims' records
 
 namespace agora {
@@ -32,6 +33,8 @@ std::filesystem::path root_of_sandbox(std::filesystem::path sandbox);
 /// or spelled differently since. An empty path stays empty.
 std::filesystem::path relocated_sandbox(const std::filesystem::path& work_dir,
                                         const std::filesystem::path& stored);
+
+std::filesystem::path fetch_cache_root(const std::filesystem::path& work_dir);
 
 std::filesystem::path run_directory(const std::filesystem::path& work_dir);
 

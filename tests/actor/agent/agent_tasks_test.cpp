@@ -414,7 +414,7 @@ TEST_F(AgentTasksTest, BrokenArchiveFailsTheTask) {
   EXPECT_EQ(statuses.back().state(), v1::TASK_FAILED);
   EXPECT_EQ(statuses.back().reason(),
             v1::TaskStatus::REASON_CONTAINER_LAUNCH_FAILED);
-  EXPECT_NE(statuses.back().message().find("cannot unpack its files"),
+  EXPECT_NE(statuses.back().message().find("cannot fetch its files"),
             std::string::npos);
   EXPECT_EQ(launcher_->launches.size(), 1u) << "the command must not run";
 }

@@ -259,7 +259,7 @@ TEST_F(ContainerizerTest, UnpackerThatFailsFailsTheContainer) {
   launcher_->start(unpacker);
   launcher_->exit(unpacker, exit_status::make_exited(9));
   auto failed = last<container_failed>();
-  EXPECT_NE(failed.text.find("cannot unpack its files: the unpacker"),
+  EXPECT_NE(failed.text.find("cannot fetch its files: the fetcher"),
             std::string::npos);
   EXPECT_FALSE(failed.cancelled);
   EXPECT_EQ(launcher_->launches.size(), 1u);

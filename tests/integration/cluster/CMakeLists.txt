@@ -11,11 +11,11 @@ agora_test(cluster_integration_test INTEGRATION
   TIMEOUT 300
   SOURCES ../faults/own_namespaces.cpp admin_tool_test.cpp bad_host_test.cpp
           bad_input_test.cpp custom_executor_test.cpp durable_batch_test.cpp
-          failure_test.cpp framework_failover_test.cpp gone_agent_test.cpp
-          log_admin_test.cpp lone_founder_test.cpp masters_test.cpp
-          orphan_test.cpp restore_test.cpp sandbox_collection_test.cpp
-          task_processes_test.cpp
-  DEPENDS agora::runtime_messaging)
+          failure_test.cpp fetcher_test.cpp framework_failover_test.cpp
+          gone_agent_test.cpp log_admin_test.cpp lone_founder_test.cpp
+          masters_test.cpp orphan_test.cpp restore_test.cpp
+          sandbox_collection_test.cpp task_processes_test.cpp
+  DEPENDS agora::runtime_messaging agora::runtime_process)
 target_compile_definitions(cluster_integration_test PRIVATE
   AGORA_GATED_EXECUTOR="$<TARGET_FILE:gated-executor>"
   AGORA_LASTING_FRAMEWORK="$<TARGET_FILE:lasting-framework>")

@@ -77,13 +77,37 @@ TEST(CommandFilesTest, PlansCopiesAndArchives) {
   EXPECT_EQ(plan->copies[0].to, "a.tar.gz");
   EXPECT_TRUE(plan->copies[1].executable);
   EXPECT_EQ(plan->copies[2].to, "deep/it's.zip");
-  EXPECT_EQ(plan->unpack_commands,
-            std::vector<std::string>{
-              "tar --extract --no-same-owner --file='./a.tar.gz'"});
+  EXPECT_EQ(plan->steps,
+            (std::vector<fetch_step>{{"", "a.tar.gz", archive_kind::files}}));
+}
+
+TEST(CommandFilesTest, DownloadsAreNamedAfterTheirPath) {
+  const std::string signed_url = "HTTPS://me:pw@host/a/my%20app.tgz?key=x/y#z";
+  auto command = command_with(signed_url);
+  command.mutable_uris(0)->set_cache(true);
+  command.add_uris()->set_value("http://host/..%2Frun.tgz");
+  command.mutable_uris(1)->set_executable(true);
+  command.add_uris()->set_value("http://host/");
+  command.mutable_uris(2)->set_output_file("deep/data.gz");
+  command.add_uris()->set_value("file:///etc/later");
+  auto plan = plan_command_files(command);
+  ASSERT_TRUE(plan) << describe(plan.error());
+  EXPECT_TRUE(plan->copies.empty());
+  EXPECT_EQ(
+    plan->steps,
+    (std::vector<fetch_step>{
+      {signed_url, "my%20app.tgz", archive_kind::files, false, true},
+      {"http://host/..%2Frun.tgz", "..%2Frun.tgz", archive_kind::none, true},
+      {"http://host/", "deep/data.gz", archive_kind::gzip},
+      {"/etc/later", "later"}}));
+  EXPECT_EQ(redacted_url(signed_url), "HTTPS://host/a/my%20app.tgz");
+  EXPECT_EQ(redacted_url("s3://key:se/cret@bucket/x"), "s3://bucket/x");
+  EXPECT_EQ(redacted_url("http://h:80/a@1?b@c"), "http://h:80/a@1");
 }
 
 TEST(CommandFilesTest, RefusesWhatIsNotHereOrLeadsElsewhere) {
-  for (auto uri : {"http://host/x", "relative", "", "/"})
+  for (auto uri : {"hdfs://host/x", "http://host", "http://host/dir/?a=b/c",
+                   "http://host/..", "relative", "", "/"})
     EXPECT_EQ(code_of(plan_command_files(command_with(uri)).error()),
               errc::invalid_argument)
       << uri;
@@ -128,121 +152,6 @@ protected:
   fs::path sandbox_ = fs::path{scratch_.path()} / "w/a/f/t/c";
   std::unique_ptr<sandbox_files> files_ = make_posix_sandbox_files();
 };
-
-/// Archives of every kind, unpacked by the very commands that a task's unpacker
-/// runs.
-class ArchiveTest : public SandboxFilesTest {
-protected:
-  /// Runs a shell command in the scratch directory. @returns its exit status.
-  int shell(const std::string& command, const fs::path& where) {
-    auto line
-      = "cd '" + where.string() + "' && { " + command + "; } >/dev/null 2>&1";
-    return std::system(line.c_str());
-  }
-
-  int shell(const std::string& command) {
-    return shell(command, scratch_.path());
-  }
-
-  /// Copies the archive into the sandbox and unpacks it.
-  /// @returns the unpacker's exit status.
-  int unpack(const std::string& archive) {
-    auto prepared
-      = files_->prepare(preparation(command_with(scratch_.file(archive))));
-    EXPECT_TRUE(prepared);
-    if (!prepared || prepared->unpack_commands.size() != 1)
-      return -1;
-    return shell(prepared->unpack_commands[0], sandbox_);
-  }
-
-  std::string content(const fs::path& file) {
-    std::ifstream in(file);
-    return {std::istreambuf_iterator<char>(in), {}};
-  }
-};
-
-class ArchiveKindTest
-  : public ArchiveTest,
-    public ::testing::WithParamInterface<std::pair<const char*, const char*>> {
-};
-
-TEST_P(ArchiveKindTest, IsUnpackedBesideItself) {
-  auto [name, pack] = GetParam();
-  fs::create_directories(scratch_.file("dir"));
-  write("dir/x", "content");
-  if (shell(pack) != 0)
-    GTEST_SKIP() << "this machine cannot make " << name;
-  EXPECT_EQ(unpack(name), 0);
-  EXPECT_EQ(content(sandbox_ / "dir/x"), "content");
-  EXPECT_TRUE(fs::exists(sandbox_ / name)) << "the archive itself stays";
-}
-
-INSTANTIATE_TEST_SUITE_P(
-  All, ArchiveKindTest,
-  ::testing::Values(std::pair{"a.tar", "tar cf a.tar dir"},
-                    std::pair{"a.tar.gz", "tar czf a.tar.gz dir"},
-                    std::pair{"a.tgz", "tar czf a.tgz dir"},
-                    std::pair{"a.tar.bz2", "tar cjf a.tar.bz2 dir"},
-                    std::pair{"a.tbz2", "tar cjf a.tbz2 dir"},
-                    std::pair{"a.tar.xz", "tar cJf a.tar.xz dir"},
-                    std::pair{"a.txz", "tar cJf a.txz dir"},
-                    std::pair{"it's a.zip", "zip -qr \"it's a.zip\" dir"}));
-
-TEST_F(ArchiveTest, GzippedFileIsUnpacked) {
-  write("x", "content");
-  ASSERT_EQ(shell("gzip x"), 0);
-  EXPECT_EQ(unpack("x.gz"), 0);
-  EXPECT_EQ(content(sandbox_ / "x"), "content");
-}
-
-TEST_F(ArchiveTest, BrokenOneIsAnError) {
-  for (auto name :
-       {"a.tar", "a.tar.gz", "a.tar.bz2", "a.tar.xz", "a.gz", "a.zip"}) {
-    write(name, "this is no archive");
-    EXPECT_NE(unpack(name), 0) << name;
-    fs::remove_all(sandbox_);
-  }
-}
-
-TEST_F(ArchiveTest, NothingIsUnpackedOutside) {
-  write("evil", "x");
-  fs::create_directories(scratch_.file("in"));
-  auto up = sandbox_.parent_path() / "evil";
-  ASSERT_EQ(shell("tar -P -cf ../up.tar ../evil", scratch_.file("in")), 0);
-  EXPECT_NE(unpack("up.tar"), 0) << "a name that leads out is an error";
-  EXPECT_FALSE(fs::exists(up));
-  // A link that leads out, and then a file through it.
-  fs::create_directories(scratch_.file("outside"));
-  ASSERT_EQ(shell("mkdir a && ln -s '" + scratch_.file("outside")
-                  + "' a/l && tar cf l.tar a/l && rm a/l && mkdir a/l "
-                    "&& cp evil a/l/evil && tar rf l.tar a/l/evil"),
-            0);
-  EXPECT_NE(unpack("l.tar"), 0);
-  EXPECT_FALSE(fs::exists(scratch_.file("outside/evil")));
-}
-
-TEST_F(ArchiveTest, ExecutableOneIsLeftAlone) {
-  write("run.tgz", "x");
-  auto command = command_with(scratch_.file("run.tgz"));
-  command.mutable_uris(0)->set_executable(true);
-  command.mutable_uris(0)->set_cache(true);
-  auto prepared = files_->prepare(preparation(command));
-  ASSERT_TRUE(prepared);
-  EXPECT_TRUE(prepared->unpack_commands.empty());
-  EXPECT_EQ(::access((sandbox_ / "run.tgz").c_str(), X_OK), 0);
-}
-
-TEST_F(ArchiveTest, NameInTheSandboxSaysWhatItIs) {
-  write("plain", "content");
-  ASSERT_EQ(shell("tar cf data plain"), 0);
-  auto command = command_with(scratch_.file("data"));
-  command.mutable_uris(0)->set_output_file("deep/data.tar");
-  auto prepared = files_->prepare(preparation(command));
-  ASSERT_TRUE(prepared);
-  ASSERT_EQ(prepared->unpack_commands.size(), 1u);
-  EXPECT_EQ(shell(prepared->unpack_commands[0], sandbox_), 0);
-  EXPECT_EQ(content(sandbox_ / "plain"), "content");
-}
 
 v1::RLimitInfo limits_with(v1::RLimitInfo::RLimit::Type type,
                            std::optional<uint64_t> soft,

@@ -1,0 +1,60 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+// What an agent tells agora-fetch. It travels in the environment: a URL may
+// hold credentials, and every user can read a command line.
+
+namespace agora {
+
+enum class archive_kind : uint8_t {
+  none,
+  /// tar with any compression, or zip.
+  files,
+  /// One gzipped file.
+  gzip,
+};
+
+/// One file that the fetcher downloads, extracts, or both.
+struct fetch_step {
+  /// Or an absolute path. Empty if the file is already in the sandbox.
+  std::string url;
+  /// Relative to the sandbox.
+  std::string file;
+  archive_kind extract = archive_kind::none;
+  bool executable = false;
+  bool cache = false;
+
+  friend bool operator==(const fetch_step&, const fetch_step&) = default;
+};
+
+struct fetch_plan {
+  std::vector<fetch_step> steps;
+  /// Whose rights the fetcher takes; empty: it keeps the agent's.
+  std::string user;
+  /// Holds one cache directory for each user.
+  std::string cache_root;
+  /// Of each user's cache; 0 turns caching off.
+  uint64_t cache_bytes = 0;
+
+  friend bool operator==(const fetch_plan&, const fetch_plan&) = default;
+};
+
+std::vector<std::pair<std::string, std::string>>
+fetch_plan_variables(const fetch_plan& plan);
+
+/// @param variable The value of a variable; empty if it is not set.
+fetch_plan
+read_fetch_plan(const std::function<std::string(const std::string&)>& variable);
+
+/// `url` without its user, password, query and fragment, for messages.
+std::string redacted_url(const std::string& url);
+
+} // namespace agora

@@ -1,0 +1,168 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+// agora-fetch downloads a task's URIs and extracts its archives. An agent runs
+// it in the sandbox before the task; runtime/process/fetch_protocol.hpp has its
+// input. As a process of its own it can be killed, runs beside other fetchers,
+// and handles untrusted data with the rights of the task only.
+
+#include "runtime/base/directories.hpp"
+#include "runtime/base/utf8.hpp"
+#include "runtime/process/fetch_protocol.hpp"
+#include "runtime/process/unique_fd.hpp"
+#include "runtime/process/user_lookup.hpp"
+#include "tools/agora-fetch/download.hpp"
+#include "tools/agora-fetch/download_cache.hpp"
+#include "tools/agora-fetch/extraction.hpp"
+
+#include <sys/prctl.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <clocale>
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <fcntl.h>
+#include <grp.h>
+#include <optional>
+#include <unistd.h>
+
+namespace agora {
+namespace {
+
+status system_failure(const std::string& what) {
+  return fail(errc::io_failed,
+              what + ": " + std::generic_category().message(errno));
+}
+
+/// Empty if the plan uses no cache, or its directory cannot be made.
+std::optional<download_cache> make_cache(const fetch_plan& plan, uid_t owner) {
+  auto directory
+    = std::filesystem::path{plan.cache_root} / std::to_string(owner);
+  auto wanted
+    = std::any_of(plan.steps.begin(), plan.steps.end(), [](auto& step) {
+        return step.cache;
+      });
+  if (!wanted || plan.cache_bytes == 0
+      || make_directories(plan.cache_root, 0755)
+      || make_directories(directory, 0700)
+      || ::chown(directory.c_str(), owner, static_cast<gid_t>(-1)) != 0)
+    return std::nullopt;
+  return download_cache{directory, plan.cache_bytes};
+}
+
+status become(const user_ids& user) {
+  if (::setgroups(user.groups.size(), user.groups.data()) != 0
+      || ::setgid(user.gid) != 0 || ::setuid(user.uid) != 0)
+    return system_failure("cannot switch to user " + user.name);
+  // A change of user has cleared the shim's setting.
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  // The shim created these as root, and the task must be able to append.
+  for (const auto& [name, stream] :
+       {std::pair{"stdout", 1}, std::pair{"stderr", 2}}) {
+    ::unlink(name);
+    const unique_fd file{
+      ::open(name, O_WRONLY | O_CREAT | O_EXCL | O_APPEND, 0644)};
+    if (!file || ::dup2(file.get(), stream) < 0)
+      return system_failure(std::string{"cannot create "} + name);
+  }
+  return {};
+}
+
+/// Creates a file in the sandbox, with its directories. An earlier archive may
+/// have left symbolic links on the way; none is followed.
+result<unique_fd> create_in_sandbox(const std::filesystem::path& file,
+                                    mode_t mode) {
+  constexpr int how = O_NOFOLLOW | O_CLOEXEC;
+  unique_fd directory{::open(".", O_DIRECTORY | how)};
+  for (const auto& name : file.parent_path()) {
+    ::mkdirat(directory.get(), name.c_str(), 0755);
+    unique_fd below{::openat(directory.get(), name.c_str(), O_DIRECTORY | how)};
+    if (!below)
+      return system_failure("cannot enter '" + name.string() + "'");
+    directory = std::move(below);
+  }
+  // As in Mesos, a later URI replaces an earlier file.
+  ::unlinkat(directory.get(), file.filename().c_str(), 0);
+  unique_fd created{::openat(directory.get(), file.filename().c_str(),
+                             O_RDWR | O_CREAT | O_EXCL | how, mode)};
+  if (!created)
+    return system_failure("cannot create '" + file.string() + "'");
+  return created;
+}
+
+status copy_step(const fetch_step& step) {
+  const unique_fd from{
+    ::open(step.url.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC)};
+  struct stat info {};
+  if (!from || ::fstat(from.get(), &info) != 0)
+    return system_failure("cannot read it");
+  if (!S_ISREG(info.st_mode))
+    return fail(errc::invalid_argument, "it is not a file");
+  auto file = create_in_sandbox(step.file, (info.st_mode & 0777)
+                                             | (step.executable ? 0711 : 0600));
+  if (!file)
+    return file.error();
+  return copy_whole_file(from.get(), file->get())
+           ? status{}
+           : system_failure("cannot copy it");
+}
+
+status download_step(const fetch_step& step,
+                     const std::optional<download_cache>& cache) {
+  if (step.url.starts_with('/'))
+    return copy_step(step);
+  auto file = create_in_sandbox(step.file, step.executable ? 0755 : 0644);
+  if (!file)
+    return file.error();
+  return step.cache && cache ? download_cached(*cache, step.url, file->get())
+                             : download(step.url, file->get());
+}
+
+status fetch(const fetch_plan& plan) {
+  if (plan.steps.empty())
+    return fail(errc::invalid_argument, "agora-fetch is run by agents only");
+  std::optional<user_ids> user;
+  if (!plan.user.empty()) {
+    auto found = look_up_user(plan.user);
+    if (!found)
+      return found.error();
+    if (found->uid != ::geteuid())
+      user = std::move(*found);
+  }
+  auto cache = make_cache(plan, user ? user->uid : ::geteuid());
+  if (auto err = user ? become(*user) : status{})
+    return err;
+  for (const auto& step : plan.steps) {
+    if (auto err = step.url.empty() ? status{} : download_step(step, cache))
+      return fail(code_of(err),
+                  "cannot get " + redacted_url(step.url) + ": " + text_of(err));
+    if (step.extract == archive_kind::none)
+      continue;
+    if (auto err = extract(step.file, step.extract)) {
+      if (cache && step.cache)
+        forget_cached(*cache, step.url);
+      return fail(code_of(err),
+                  "cannot extract '" + step.file + "': " + text_of(err));
+    }
+  }
+  return {};
+}
+
+} // namespace
+} // namespace agora
+
+// NOLINTBEGIN(concurrency-mt-unsafe): the fetcher has one thread.
+int main() {
+  // libarchive converts the names in an archive to the locale's encoding.
+  std::setlocale(LC_CTYPE, "C.UTF-8");
+  auto err = agora::fetch(agora::read_fetch_plan([](const std::string& name) {
+    const auto* value = std::getenv(name.c_str());
+    return std::string{value != nullptr ? value : ""};
+  }));
+  if (err)
+    std::fprintf(stderr, "%s\n", agora::printable(agora::text_of(err)).c_str());
+  return err ? 1 : 0;
+}
+// NOLINTEND(concurrency-mt-unsafe)
