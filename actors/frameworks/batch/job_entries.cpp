@@ -67,7 +67,8 @@ const char* ambiguity_of(std::string_view line) {
     return "this looks like YAML; write one shell command a line, or JSON";
   if (line.starts_with("```"))
     return "this is a Markdown fence; remove it";
-  if (line.ends_with(" \\") && before_comment(line) == line)
+  if ((line.size() - (line.find_last_not_of('\\') + 1)) % 2 == 1
+      && before_comment(line) == line)
     return "a backslash does not continue a line; write the command on one "
            "line";
   if (line.starts_with("[ \"$") && line.ends_with("\" ]")

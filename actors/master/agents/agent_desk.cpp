@@ -375,6 +375,7 @@ void agent_desk::welcome(const applied_entry& applied,
   context_.out.allocate(agent_offerable{
     agent, record->hostname, std::move(total), usage_of(*record), attachment});
   condition_changed(agent, why.request.host_condition());
+  resources_released(agent);
   if (!context_.open_sessions.contains(why.session))
     session_lost(why.session, fail(errc::session_lost, "it ended at once"), {});
 }

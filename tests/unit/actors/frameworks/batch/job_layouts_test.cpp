@@ -59,7 +59,7 @@ TEST(JobLayouts, BrokenJsonIsNeverRunAsShell) {
     {R"({"command": "a"} b)", "more text after the JSON"},
     {R"({"command": "a", "Command": "b"})", "given once only"},
     {R"({"command": "a", "cpus": "0,5"})", "a number such as 0.5"},
-    {"a \\\nb", "does not continue a line"},
+    {"a/\\\nb", "does not continue a line"},
     {"```json\n[]", "Markdown fence"},
     {R"([ "$A/run" ])", "both a shell test and a JSON array"},
     {"- command: a", "looks like YAML"},
