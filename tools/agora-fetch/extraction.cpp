@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora-fetch/extraction.hpp"
 
+#include "runtime/process/unique_fd.hpp"
+
 #include <sys/wait.h>
 
 #include <algorithm>
@@ -10,6 +12,7 @@
 #include <array>
 #include <cerrno>
 #include <cstdint>
+#include <fcntl.h>
 #include <filesystem>
 #include <memory>
 #include <spawn.h>
@@ -38,6 +41,10 @@ status archive_failure(const archive_ptr& source) {
   return fail(errc::io_failed, why);
 }
 
+status too_many_bytes() {
+  return fail(errc::io_failed, "the archive holds more than 64 GiB");
+}
+
 /// Where an entry goes. As in tar, an absolute name is taken as relative. Links
 /// that stay in the working directory are resolved; libarchive refuses the
 /// other links, and "..".
@@ -57,20 +64,42 @@ fs::path target_of(const char* name) {
            : resolved;
 }
 
-/// libarchive does not verify gzip's checksum, so zlib reads the file first.
-status check_gzip(const std::string& file) {
+/// Decompresses `file` into `output`, or only verifies it if that is -1:
+/// libarchive does not check gzip's checksum.
+status read_gzip(const std::string& file, int output) {
   const std::unique_ptr<gzFile_s, int (*)(gzFile)> stream{
     gzopen(file.c_str(), "rbe"), gzclose};
+  if (stream == nullptr || gzdirect(stream.get()) != 0)
+    return fail(errc::io_failed, "not a readable gzip file");
   std::array<char, archive_block_bytes> buffer{};
   uint64_t bytes = 0;
-  for (int size = 1; size > 0 && bytes <= extracted_bytes_limit;
-       bytes += buffer.size())
-    size = gzread(stream.get(), buffer.data(), buffer.size());
-  int code = Z_ERRNO;
+  for (int size = 0;
+       (size = gzread(stream.get(), buffer.data(), buffer.size())) > 0;) {
+    bytes += static_cast<uint64_t>(size);
+    if (bytes > extracted_bytes_limit)
+      return too_many_bytes();
+    // A short write to a file sets no errno.
+    errno = ENOSPC;
+    if (output >= 0
+        && ::write(output, buffer.data(), static_cast<size_t>(size)) != size)
+      return fail(errc::io_failed, std::generic_category().message(errno));
+  }
+  int code = Z_OK;
   const auto* why = gzerror(stream.get(), &code);
-  return code == Z_OK
-           ? status{}
-           : fail(errc::io_failed, why != nullptr ? why : "cannot read it");
+  return code == Z_OK ? status{} : fail(errc::io_failed, why);
+}
+
+status extract_gzip(const std::string& file) {
+  auto target = fs::path{file}.replace_extension();
+  std::error_code ignored;
+  auto mode = fs::status(file, ignored).permissions() & fs::perms::all;
+  ::unlink(target.c_str());
+  const unique_fd output{::open(target.c_str(),
+                                O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
+                                static_cast<mode_t>(mode))};
+  if (!output)
+    return fail(errc::io_failed, std::generic_category().message(errno));
+  return read_gzip(file, output.get());
 }
 
 /// libarchive lacks Deflate64, which Windows uses for large files. unzip has
@@ -111,7 +140,7 @@ status copy_entry(const archive_ptr& from, const archive_ptr& to,
       return archive_failure(from);
     bytes += size;
     if (bytes > extracted_bytes_limit)
-      return fail(errc::io_failed, "the archive holds more than 64 GiB");
+      return too_many_bytes();
     if (size > 0
         && archive_write_data_block(to.get(), data, size, offset) < ARCHIVE_OK)
       return archive_failure(to);
@@ -121,15 +150,10 @@ status copy_entry(const archive_ptr& from, const archive_ptr& to,
            : status{};
 }
 
-archive_ptr make_reader(archive_kind kind) {
+archive_ptr make_reader() {
   archive_ptr reader{archive_read_new(), archive_read_free};
-  archive_read_support_filter_gzip(reader.get());
-  if (kind == archive_kind::gzip) {
-    archive_read_support_format_raw(reader.get());
-    archive_read_support_format_empty(reader.get());
-    return reader;
-  }
   // The content decides: servers and users misname archives.
+  archive_read_support_filter_gzip(reader.get());
   archive_read_support_filter_bzip2(reader.get());
   archive_read_support_filter_xz(reader.get());
   archive_read_support_filter_zstd(reader.get());
@@ -138,8 +162,7 @@ archive_ptr make_reader(archive_kind kind) {
   return reader;
 }
 
-status extract_entries(const std::string& file, archive_kind kind,
-                       const archive_ptr& reader) {
+status extract_entries(const archive_ptr& reader) {
   const archive_ptr writer{archive_write_disk_new(), archive_write_free};
   // As in tar, only root gets modes beyond its umask.
   archive_write_disk_set_options(
@@ -157,11 +180,6 @@ status extract_entries(const std::string& file, archive_kind kind,
     if (code != ARCHIVE_OK && code != ARCHIVE_WARN)
       return archive_failure(reader);
     auto name = target_of(archive_entry_pathname(entry));
-    if (kind == archive_kind::gzip) {
-      name = fs::path{file}.replace_extension();
-      archive_entry_set_perm(
-        entry, static_cast<mode_t>(fs::status(file).permissions()));
-    }
     const auto* link = archive_entry_hardlink(entry);
     // The sandbox keeps its mode. tar stores a repeated file as a link to
     // itself.
@@ -180,18 +198,17 @@ status extract_entries(const std::string& file, archive_kind kind,
 } // namespace
 
 status extract(const std::string& file, archive_kind kind) {
-  auto reader = make_reader(kind);
+  if (kind == archive_kind::gzip)
+    return extract_gzip(file);
+  auto reader = make_reader();
   if (archive_read_open_filename(reader.get(), file.c_str(),
                                  archive_block_bytes)
       != ARCHIVE_OK)
     return archive_failure(reader);
-  if (archive_filter_code(reader.get(), 0) == ARCHIVE_FILTER_GZIP) {
-    if (auto err = check_gzip(file))
+  if (archive_filter_code(reader.get(), 0) == ARCHIVE_FILTER_GZIP)
+    if (auto err = read_gzip(file, -1))
       return err;
-  } else if (kind == archive_kind::gzip) {
-    return fail(errc::io_failed, "not in gzip format");
-  }
-  auto err = extract_entries(file, kind, reader);
+  auto err = extract_entries(reader);
   if (err
       && text_of(err).find("Unsupported ZIP compression") != std::string::npos)
     return extract_with_unzip(file, std::move(err));

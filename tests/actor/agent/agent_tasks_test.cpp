@@ -407,7 +407,7 @@ TEST_F(AgentTasksTest, BrokenArchiveFailsTheTask) {
   from_master(run_tasks({task}));
   run();
   ASSERT_EQ(launcher_->launches.size(), 1u);
-  EXPECT_NE(launcher_->launches[0].command.find("tar "), std::string::npos);
+  EXPECT_EQ(launcher_->launches[0].command, "agora-fetch");
   launcher_->start(key());
   launcher_->exit(key(), exit_status::make_exited(2));
   auto statuses = take_statuses();

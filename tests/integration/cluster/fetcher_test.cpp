@@ -156,7 +156,8 @@ TEST_F(FetcherTest, ExtractsWhatTarAndUnzipAccept) {
         "l/f",
         // A short Deflate stream is a Deflate64 stream too.
         "mkdir d && yes hi | head -n 20 > d/f && zip -qD - d/f > z"
-        " && perl -0777 -pe 's/(PK\\3\\4....|PK\\1\\2......)\\10/$1\\11/gs' z "
+        " && perl -0777 -pe "
+        "'s/(PK\\x03\\x04....|PK\\x01\\x02......)\\x08/$1\\x09/gs' z "
         "> out && ! cmp -s z out"}) {
     EXPECT_EQ(fetch({{serve_made(make), "a.zip", archive_kind::files}}), "")
       << make;
