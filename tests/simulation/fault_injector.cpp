@@ -300,7 +300,29 @@ void fault_injector::clone() {
   if (cluster_.agents().size() >= agents_limit || agent.is_clone)
     return;
   cluster_.log().agents_may_forget();
-  cluster_.clone(agent);
+  auto& copy = cluster_.clone(agent);
+  if (random_.chance(0.5))
+    return;
+  // An old image. A copy is refused as a duplicate while the original is
+  // attached, so this one waits until the original is ahead, and down.
+  sim_.stop(copy.process);
+  auto at = std::chrono::nanoseconds{0};
+  auto then = [&](std::function<void()> step) {
+    sim_.after(at += std::chrono::seconds{1}, [this, step = std::move(step)] {
+      if (!over_)
+        step();
+    });
+  };
+  for (int start = 1; start <= 3; ++start) {
+    then([this, &agent, &copy, start] {
+      cluster_.crash_agent(agent);
+      if (start == 3)
+        sim_.proceed(copy.process);
+    });
+    then([this, &agent] {
+      cluster_.start_agent(agent);
+    });
+  }
 }
 
 void fault_injector::wipe() {
