@@ -81,14 +81,18 @@ TEST_F(SandboxCollectionTest, KeepsARunningTaskWhenTheWorkDirIsSpelledAnew) {
   fs::create_directory_symlink(file("a1"), file("link"));
   start_master();
   start_agent("link");
-  auto run = start_gated_task(0);
+  // The task itself looks: once it has ended, its sandbox may go at any time.
+  auto run
+    = start_agora({"run", "--", "sh", "-c",
+                   "(" + gated_script(0) + "); cp stdout " + file("kept")});
+  await_gated_task();
   kill_agent("link");
   fs::remove(file("link"));
   start_collecting_agent();
   run_and_collect("true");
   open_gate();
-  EXPECT_EQ(run->wait(), 0) << run->err();
-  EXPECT_EQ(run->out(), "begun\nthrough\n");
+  ASSERT_NE(run->wait(), -1);
+  EXPECT_EQ(contents(file("kept")), "begun\nthrough\n");
 }
 
 TEST_F(SandboxCollectionTest, KeepsARunningTaskThatRenamedItsSandbox) {
