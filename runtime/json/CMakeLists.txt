@@ -1,5 +1,5 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 agora_library(runtime/json
-  SOURCES base64.cpp json_reader.cpp json_writer.cpp
+  SOURCES base64.cpp json_reader.cpp json_value.cpp json_writer.cpp
   DEPENDS agora::runtime_base protobuf::libprotobuf)

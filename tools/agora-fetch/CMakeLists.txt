@@ -1,11 +1,10 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
-find_package(CURL REQUIRED)
 find_package(LibArchive REQUIRED)
 find_package(ZLIB REQUIRED)
 
 agora_program(agora-fetch
-  SOURCES download.cpp download_cache.cpp extraction.cpp main.cpp
-  DEPENDS agora::runtime_process CURL::libcurl LibArchive::LibArchive
-          ZLIB::ZLIB)
+  SOURCES download_cache.cpp extraction.cpp main.cpp
+  DEPENDS agora::runtime_http_client agora::runtime_process
+          LibArchive::LibArchive ZLIB::ZLIB)
 target_compile_options(agora-fetch PRIVATE ${AGORA_COLD_CODE})

@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora-fetch/download_cache.hpp"
 
+#include "runtime/http/download.hpp"
 #include "runtime/process/unique_fd.hpp"
-#include "tools/agora-fetch/download.hpp"
 
 #include <sys/stat.h>
 

@@ -7,10 +7,10 @@
 
 #include "runtime/base/directories.hpp"
 #include "runtime/base/utf8.hpp"
+#include "runtime/http/download.hpp"
 #include "runtime/process/fetch_protocol.hpp"
 #include "runtime/process/unique_fd.hpp"
 #include "runtime/process/user_lookup.hpp"
-#include "tools/agora-fetch/download.hpp"
 #include "tools/agora-fetch/download_cache.hpp"
 #include "tools/agora-fetch/extraction.hpp"
 

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "tools/agora-fetch/download.hpp"
+#include "runtime/http/download.hpp"
 
 #include <curl/curl.h>
 #include <sys/sendfile.h>

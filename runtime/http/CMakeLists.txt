@@ -1,0 +1,19 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+find_package(Boost 1.81 REQUIRED)
+find_package(CURL REQUIRED)
+find_package(ZLIB REQUIRED)
+
+agora_library(runtime/http_client
+  SOURCES download.cpp http_client.cpp http_message.cpp
+  DEPENDS agora::runtime_base CURL::libcurl Threads::Threads)
+
+agora_library(runtime/http_server
+  SOURCES http_connection.cpp http_server.cpp request_guard.cpp
+          response_compression.cpp route_pattern.cpp
+  DEPENDS agora::runtime_http_client Boost::headers spdlog::spdlog
+          ZLIB::ZLIB)
+
+foreach(cold agora_runtime_http_client agora_runtime_http_server)
+  target_compile_options(${cold} PRIVATE ${AGORA_COLD_CODE})
+endforeach()

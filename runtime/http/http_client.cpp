@@ -1,0 +1,247 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/http/http_client.hpp"
+
+#include <curl/curl.h>
+
+#include <algorithm>
+#include <atomic>
+#include <map>
+#include <mutex>
+#include <thread>
+
+namespace agora {
+
+/// One request with its libcurl handle, which points into it.
+class curl_transfer {
+public:
+  curl_transfer(http_request request, http_client_options options)
+    : request_(std::move(request)), options_(std::move(options)) {
+    for (const auto& [name, value] : request_.headers)
+      add_header(std::string{name}.append(": ").append(value));
+    add_header("Expect:");
+    set(CURLOPT_URL, request_.target.c_str());
+    set(CURLOPT_PROTOCOLS_STR, "http,https");
+    set(CURLOPT_PROXY, "");
+    set(CURLOPT_PATH_AS_IS, 1L);
+    set(CURLOPT_NOSIGNAL, 1L);
+    // A timeout does not wait for a slow name lookup, and stall other requests.
+    set(CURLOPT_QUICK_EXIT, 1L);
+    set(CURLOPT_USERAGENT, "agora");
+    set(CURLOPT_HTTPHEADER, headers_.get());
+    set(CURLOPT_WRITEFUNCTION, on_body);
+    set(CURLOPT_WRITEDATA, this);
+    set_method();
+    set_limits();
+  }
+
+  curl_transfer(const curl_transfer&) = delete;
+  curl_transfer& operator=(const curl_transfer&) = delete;
+
+  CURL* handle() const {
+    return curl_.get();
+  }
+
+  result<http_response> finish(CURLcode code) {
+    if (too_large_)
+      return fail(errc::too_large, "the response is too large");
+    if (code != CURLE_OK && !satisfied_)
+      return fail(error_of(code), curl_easy_strerror(code));
+    response_.status = status_code();
+    for (curl_header* header = nullptr;
+         (header = curl_easy_nextheader(handle(), CURLH_HEADER, -1, header))
+         != nullptr;)
+      response_.headers.emplace_back(header->name, header->value);
+    return std::move(response_);
+  }
+
+private:
+  template <class Value>
+  void set(CURLoption option, Value value) {
+    curl_easy_setopt(handle(), option, value);
+  }
+
+  void add_header(const std::string& line) {
+    headers_.reset(curl_slist_append(headers_.release(), line.c_str()));
+  }
+
+  void set_method() {
+    if (request_.method == "HEAD") {
+      set(CURLOPT_NOBODY, 1L);
+    } else if (request_.method != "GET") {
+      set(CURLOPT_CUSTOMREQUEST, request_.method.c_str());
+      set(CURLOPT_POSTFIELDSIZE_LARGE,
+          static_cast<curl_off_t>(request_.body.size()));
+      set(CURLOPT_POSTFIELDS, request_.body.data());
+      // libcurl would repeat the request if a reused connection broke.
+      set(CURLOPT_FRESH_CONNECT, 1L);
+      set(CURLOPT_FORBID_REUSE, 1L);
+    }
+  }
+
+  void set_limits() {
+    const long timeout = options_.timeout.count();
+    if (options_.on_data) {
+      set(CURLOPT_CONNECTTIMEOUT_MS, timeout);
+      set(CURLOPT_XFERINFOFUNCTION, on_progress);
+      set(CURLOPT_XFERINFODATA, this);
+      set(CURLOPT_NOPROGRESS, 0L);
+    } else {
+      set(CURLOPT_TIMEOUT_MS, timeout);
+    }
+    if (!options_.verify_certificate) {
+      set(CURLOPT_SSL_VERIFYPEER, 0L);
+      set(CURLOPT_SSL_VERIFYHOST, 0L);
+    }
+    if (options_.until == http_progress::connected)
+      set(CURLOPT_CONNECT_ONLY, 1L);
+    // A probe must find out whether the server still accepts connections.
+    if (options_.until != http_progress::body)
+      set(CURLOPT_FORBID_REUSE, 1L);
+  }
+
+  int status_code() const {
+    long code = 0;
+    curl_easy_getinfo(handle(), CURLINFO_RESPONSE_CODE, &code);
+    return static_cast<int>(code);
+  }
+
+  static errc error_of(CURLcode code) {
+    if (code == CURLE_COULDNT_CONNECT || code == CURLE_COULDNT_RESOLVE_HOST)
+      return errc::unreachable;
+    return code == CURLE_OPERATION_TIMEDOUT || code == CURLE_ABORTED_BY_CALLBACK
+             ? errc::timeout
+             : errc::io_failed;
+  }
+
+  static size_t on_body(char* data, size_t, size_t size, void* context) {
+    auto& self = *static_cast<curl_transfer*>(context);
+    self.heard_ = std::chrono::steady_clock::now();
+    if (self.options_.until == http_progress::header)
+      self.satisfied_ = true;
+    else if (self.options_.on_data && self.status_code() == 200)
+      self.satisfied_ = !self.options_.on_data({data, size});
+    else
+      self.response_.body.append(data, size);
+    self.too_large_ = self.response_.body.size() > self.options_.body_bytes;
+    return self.satisfied_ || self.too_large_ ? 0 : size;
+  }
+
+  static int on_progress(void* context, curl_off_t, curl_off_t, curl_off_t,
+                         curl_off_t) {
+    const auto& self = *static_cast<curl_transfer*>(context);
+    return std::chrono::steady_clock::now() - self.heard_
+               > self.options_.timeout
+             ? 1
+             : 0;
+  }
+
+  http_request request_;
+  http_client_options options_;
+  std::unique_ptr<curl_slist, void (*)(curl_slist*)> headers_{
+    nullptr, curl_slist_free_all};
+  std::unique_ptr<CURL, void (*)(CURL*)> curl_{curl_easy_init(),
+                                               curl_easy_cleanup};
+  http_response response_;
+  std::chrono::steady_clock::time_point heard_
+    = std::chrono::steady_clock::now();
+  bool satisfied_ = false;
+  bool too_large_ = false;
+};
+
+namespace {
+
+void initialize_curl() {
+  static std::once_flag once;
+  std::call_once(once, [] {
+    curl_global_init(CURL_GLOBAL_DEFAULT);
+  });
+}
+
+} // namespace
+
+result<http_response> http_exchange(http_request request,
+                                    const http_client_options& options) {
+  initialize_curl();
+  curl_transfer one{std::move(request), options};
+  return one.finish(curl_easy_perform(one.handle()));
+}
+
+struct http_client::engine {
+  struct job {
+    std::unique_ptr<curl_transfer> what;
+    callback done;
+  };
+
+  void run() {
+    constexpr int idle_ms = 10'000;
+    while (!stopping) {
+      take_queued();
+      int count = 0;
+      curl_multi_perform(multi, &count);
+      while (auto* message = curl_multi_info_read(multi, &count))
+        finish(message->easy_handle, message->data.result);
+      curl_multi_poll(multi, nullptr, 0, idle_ms, nullptr);
+    }
+    for (auto& entry : running)
+      curl_multi_remove_handle(multi, entry.first);
+  }
+
+  void take_queued() {
+    const std::lock_guard guard{mutex};
+    for (auto& next : std::exchange(queued, {})) {
+      auto* handle = next.what->handle();
+      curl_multi_add_handle(multi, handle);
+      running.emplace(handle, std::move(next));
+    }
+  }
+
+  void finish(CURL* handle, CURLcode code) {
+    auto ended = std::move(running.extract(handle).mapped());
+    auto answer = ended.what->finish(code);
+    curl_multi_remove_handle(multi, handle);
+    --open;
+    ended.done(std::move(answer));
+  }
+
+  std::mutex mutex;
+  std::vector<job> queued;
+  CURLM* multi = nullptr;
+  std::thread thread;
+  std::map<CURL*, job> running;
+  std::atomic<size_t> open{0};
+  std::atomic<bool> stopping{false};
+};
+
+http_client::http_client() : engine_(std::make_unique<engine>()) {
+  // nop
+}
+
+http_client::~http_client() {
+  if (engine_->multi == nullptr)
+    return;
+  engine_->stopping = true;
+  curl_multi_wakeup(engine_->multi);
+  engine_->thread.join();
+  engine_->running.clear();
+  curl_multi_cleanup(engine_->multi);
+}
+
+void http_client::send(http_request request, http_client_options options,
+                       callback done) {
+  if (engine_->open >= requests_limit)
+    return done(fail(errc::limit_reached, "too many requests are in flight"));
+  ++engine_->open;
+  initialize_curl();
+  auto what
+    = std::make_unique<curl_transfer>(std::move(request), std::move(options));
+  const std::lock_guard guard{engine_->mutex};
+  engine_->queued.push_back({std::move(what), std::move(done)});
+  if (engine_->multi == nullptr) {
+    engine_->multi = curl_multi_init();
+    engine_->thread = std::thread{&engine::run, engine_.get()};
+  }
+  curl_multi_wakeup(engine_->multi);
+}
+
+} // namespace agora

@@ -1,0 +1,58 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/base/result.hpp"
+#include "runtime/http/http_message.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+
+// HTTP and HTTPS requests, by libcurl. They follow no redirect and use no
+// proxy. All fail with errc::unreachable if no connection was made, so that the
+// server has seen nothing; else with errc::timeout, errc::too_large or
+// errc::io_failed.
+
+namespace agora {
+
+enum class http_progress : uint8_t { connected, header, body };
+
+struct http_client_options {
+  /// For the whole exchange; with `on_data`, for each silence.
+  std::chrono::milliseconds timeout{30'000};
+  size_t body_bytes = size_t{256} << 20;
+  bool verify_certificate = true;
+  /// Where the exchange ends. With `connected`, the status is 0.
+  http_progress until = http_progress::body;
+  /// Receives the body of a 200 in parts. False ends the exchange.
+  std::function<bool(std::string_view)> on_data;
+};
+
+/// Blocks until the exchange is over.
+result<http_response> http_exchange(http_request request,
+                                    const http_client_options& options);
+
+/// Runs many requests on one thread, which starts with the first.
+class http_client {
+public:
+  using callback = std::function<void(result<http_response>)>;
+
+  /// Further requests fail with errc::limit_reached.
+  static constexpr size_t requests_limit = 16'384;
+
+  http_client();
+  /// Drops open requests without calling back.
+  ~http_client();
+
+  /// From any thread. `done` runs on the client's thread, or at once for a
+  /// refusal; it may send, but must not destroy the client.
+  void send(http_request request, http_client_options options, callback done);
+
+private:
+  struct engine;
+  std::unique_ptr<engine> engine_;
+};
+
+} // namespace agora

@@ -1,0 +1,319 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/http/http_connection.hpp"
+
+#include "runtime/base/text_file.hpp"
+#include "runtime/http/request_guard.hpp"
+#include "runtime/http/response_compression.hpp"
+
+#include <boost/asio/write.hpp>
+
+#include <algorithm>
+#include <sstream>
+
+namespace agora::beast_server {
+
+namespace {
+
+/// @param message Needs no escaping.
+http_response server_error(int status, const std::string& message) {
+  return {status,
+          {{"Content-Type", "application/json"}},
+          R"({"message":")" + message + "\"}"};
+}
+
+class posted_reply : public http_reply {
+public:
+  posted_reply(std::weak_ptr<http_connection> target, uint64_t number,
+               std::shared_ptr<server_mailbox> mailbox,
+               std::shared_ptr<std::atomic<bool>> open)
+    : target_(std::move(target)),
+      number_(number),
+      mailbox_(std::move(mailbox)),
+      open_(std::move(open)) {
+    // nop
+  }
+
+  ~posted_reply() override {
+    post([](http_connection& to) {
+      to.reply_dropped();
+    });
+  }
+
+  void send(http_response response) override {
+    post([response = std::move(response)](http_connection& to) mutable {
+      to.respond(std::move(response));
+    });
+  }
+
+  void begin_stream(http_fields headers) override {
+    post([headers = std::move(headers)](http_connection& to) {
+      to.begin_stream(headers);
+    });
+  }
+
+  void write(shared_text part) override {
+    post([part = std::move(part)](http_connection& to) {
+      to.write_part(part);
+    });
+  }
+
+  bool is_open() const override {
+    return *open_;
+  }
+
+private:
+  void post(std::function<void(http_connection&)> work) {
+    mailbox_->post(
+      [target = target_, number = number_, work = std::move(work)] {
+        if (auto to = target.lock(); to && to->awaits(number))
+          work(*to);
+      });
+  }
+
+  std::weak_ptr<http_connection> target_;
+  uint64_t number_;
+  std::shared_ptr<server_mailbox> mailbox_;
+  std::shared_ptr<std::atomic<bool>> open_;
+};
+
+} // namespace
+
+// -- reading ------------------------------------------------------------------
+
+void http_connection::read_request() {
+  complete_ = is_head_ = false;
+  reserve_body(0);
+  parser_.emplace();
+  parser_->header_limit(static_cast<uint32_t>(server_.options.header_bytes));
+  parser_->body_limit(server_.options.body_bytes);
+  expire_after(server_.options.read_timeout);
+  http::async_read_header(socket_, input_, *parser_,
+                          then(&http_connection::on_header));
+}
+
+void http_connection::read_failed(error_code error) {
+  auto is_syntax
+    = error.category() == error_code{http::error::bad_method}.category()
+      && error != http::error::end_of_stream;
+  if (error == http::error::body_limit)
+    refuse(413, "The body is larger than "
+                  + std::to_string(server_.options.body_bytes) + " bytes");
+  else if (error == http::error::header_limit
+           || error == http::error::buffer_overflow)
+    refuse(431, "The header is too large");
+  else if (is_syntax)
+    refuse(400, "Malformed HTTP request");
+  else
+    close();
+}
+
+bool http_connection::reserve_body(size_t bytes) {
+  // Small bodies always pass: the number of connections bounds them.
+  constexpr size_t small_body = size_t{64} << 10;
+  server_.body_bytes -= std::exchange(reserved_, 0);
+  if (bytes > small_body
+      && server_.body_bytes + bytes > server_.options.total_body_bytes)
+    return false;
+  reserved_ = bytes;
+  server_.body_bytes += bytes;
+  return true;
+}
+
+void http_connection::on_header(error_code error) {
+  if (error)
+    return read_failed(error);
+  const auto& head = parser_->get();
+  auto encoding = ascii_lower(head[http::field::content_encoding]);
+  if (!encoding.empty() && encoding != "identity")
+    return refuse(415, "Compressed request bodies are not supported");
+  expire_after(server_.options.read_timeout);
+  if (ascii_lower(head[http::field::expect]) == "100-continue") {
+    queue("HTTP/1.1 100 Continue\r\n\r\n");
+    flush();
+  }
+  on_body({});
+}
+
+void http_connection::on_body(error_code error) {
+  if (error)
+    return read_failed(error);
+  if (!reserve_body(parser_->get().body().size()))
+    return refuse(503, "Too many request bodies are in flight");
+  if (!parser_->is_done()) {
+    parser_->eager(true);
+    return http::async_read_some(socket_, input_, *parser_,
+                                 then(&http_connection::on_body));
+  }
+  auto message = parser_->release();
+  version_ = message.version();
+  keep_alive_ = message.keep_alive();
+  is_head_ = message.method() == http::verb::head;
+  accept_encoding_ = message[http::field::accept_encoding];
+  http_request request{message.method_string(),
+                       message.target(),
+                       {},
+                       std::move(message.body()),
+                       socket_.remote_endpoint(error).address().to_string()};
+  for (const auto& field : message)
+    request.headers.emplace_back(field.name_string(), field.value());
+  if (auto foreign = check_request_origin(request, server_.options))
+    return refuse(403, text_of(foreign));
+  awaited_ = ++requests_;
+  expire_after(server_.options.reply_timeout);
+  server_.handle(std::move(request),
+                 std::make_shared<posted_reply>(weak_from_this(), awaited_,
+                                                mailbox_, open_));
+}
+
+/// Closing with unread input would reset the connection and lose the response.
+/// On a stream, the read notices that the client has left.
+void http_connection::discard_input(error_code error) {
+  if (error)
+    return close();
+  socket_.async_read_some(asio::buffer(discarded_),
+                          then(&http_connection::discard_input));
+}
+
+// -- writing ------------------------------------------------------------------
+
+void http_connection::queue_head(int status, const http_fields& headers,
+                                 std::optional<size_t> length) {
+  constexpr size_t value_bytes = 4096;
+  http::response<http::empty_body> head;
+  head.version(version_);
+  head.result(static_cast<unsigned>(status));
+  for (auto [name, value] : headers) {
+    value.resize(std::min(value.size(), value_bytes));
+    std::ranges::replace_if(
+      value,
+      [](unsigned char c) {
+        return c < ' ' || c > '~';
+      },
+      '?');
+    head.insert(name, value);
+  }
+  head.set("X-Content-Type-Options", "nosniff");
+  head.keep_alive(keep_alive_);
+  if (!length)
+    head.chunked(version_ == 11);
+  else if (status != 204)
+    head.content_length(*length);
+  std::ostringstream text;
+  text << head.base();
+  queue(text.str());
+}
+
+void http_connection::refuse(int status, const std::string& message) {
+  keep_alive_ = false;
+  respond(server_error(status, message));
+}
+
+void http_connection::respond(http_response response) {
+  awaited_ = 0;
+  compress_response(response, accept_encoding_);
+  if (!reserve_body(response.body.size()))
+    response = server_error(503, "Too many large responses are in flight");
+  queue_head(response.status, response.headers, response.body.size());
+  if (!is_head_ && !response.body.empty())
+    queue(std::move(response.body));
+  complete_ = true;
+  expire_after(server_.options.write_timeout);
+  flush();
+}
+
+void http_connection::begin_stream(const http_fields& headers) {
+  streaming_ = true;
+  keep_alive_ = false;
+  reserve_body(0);
+  queue_head(200, headers, std::nullopt);
+  flush();
+  discard_input({});
+}
+
+void http_connection::write_part(shared_text part) {
+  if (queued_bytes_ > server_.options.stream_bytes)
+    return close();
+  if (part->empty() || is_head_)
+    return;
+  queued_bytes_ += part->size();
+  if (version_ == 11)
+    queue((std::ostringstream{} << std::hex << part->size() << "\r\n").str());
+  output_.push_back(std::move(part));
+  if (version_ == 11)
+    queue("\r\n");
+  flush();
+}
+
+void http_connection::reply_dropped() {
+  if (!streaming_)
+    return respond(server_error(503, "The server cannot answer now; a change "
+                                     "may or may not have been applied"));
+  awaited_ = 0;
+  complete_ = true;
+  if (version_ != 11)
+    return close();
+  queue("0\r\n\r\n");
+  flush();
+}
+
+void http_connection::queue(std::string text) {
+  queued_bytes_ += text.size();
+  output_.push_back(std::make_shared<const std::string>(std::move(text)));
+}
+
+void http_connection::flush() {
+  constexpr size_t write_bytes = size_t{64} << 10;
+  if (!writing_.empty())
+    return;
+  for (; !output_.empty() && writing_.size() < write_bytes; output_.pop_front())
+    writing_ += *output_.front();
+  if (streaming_)
+    expire_after(server_.options.write_timeout);
+  asio::async_write(socket_, asio::buffer(writing_),
+                    then(&http_connection::on_written));
+}
+
+void http_connection::on_written(error_code error) {
+  constexpr std::chrono::seconds linger{2};
+  if (error || !*open_)
+    return close();
+  queued_bytes_ -= std::exchange(writing_, {}).size();
+  if (!output_.empty())
+    return flush();
+  if (streaming_) {
+    if (complete_)
+      close();
+    else
+      timer_.expires_at(asio::steady_timer::time_point::max());
+  } else if (complete_ && keep_alive_) {
+    read_request();
+  } else if (complete_) {
+    socket_.shutdown(tcp::socket::shutdown_send, error);
+    expire_after(linger);
+    discard_input({});
+  }
+}
+
+void http_connection::expire_after(std::chrono::milliseconds timeout) {
+  timer_.expires_after(timeout);
+  timer_.async_wait([self = shared_from_this()](error_code error) {
+    // The deadline may have moved after this handler was queued.
+    if (error || self->timer_.expiry() > std::chrono::steady_clock::now())
+      return;
+    if (self->awaited_ != 0 && !self->streaming_)
+      self->reply_dropped();
+    else
+      self->close();
+  });
+}
+
+void http_connection::close() {
+  *open_ = false;
+  output_.clear();
+  error_code ignored;
+  socket_.close(ignored);
+  timer_.cancel();
+}
+
+} // namespace agora::beast_server

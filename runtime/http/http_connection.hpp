@@ -1,0 +1,137 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/http/http_server.hpp"
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/beast/core/flat_buffer.hpp>
+#include <boost/beast/http.hpp>
+
+#include <array>
+#include <atomic>
+#include <deque>
+#include <mutex>
+
+// For http_server.cpp only: Boost.Beast is slow to compile.
+
+namespace agora::beast_server {
+
+namespace asio = boost::asio;
+namespace http = boost::beast::http;
+using boost::system::error_code;
+using tcp = asio::ip::tcp;
+using shared_text = std::shared_ptr<const std::string>;
+
+/// What connections share. Used on the server's thread only.
+struct server_state {
+  http_server_options options;
+  http_server::handler handle;
+  size_t connections = 0;
+  size_t body_bytes = 0;
+};
+
+/// Lets other threads reach the server's for as long as it runs.
+struct server_mailbox {
+  void post(std::function<void()> work) {
+    const std::lock_guard guard{mutex};
+    if (context != nullptr)
+      asio::post(*context, std::move(work));
+  }
+
+  std::mutex mutex;
+  asio::io_context* context = nullptr;
+};
+
+/// One client. Its pending reads, writes and timer keep it alive.
+class http_connection : public std::enable_shared_from_this<http_connection> {
+public:
+  http_connection(tcp::socket socket, server_state& server,
+                  std::shared_ptr<server_mailbox> mailbox)
+    : socket_(std::move(socket)),
+      timer_(socket_.get_executor()),
+      server_(server),
+      mailbox_(std::move(mailbox)),
+      input_(server.options.header_bytes) {
+    ++server_.connections;
+  }
+
+  http_connection(const http_connection&) = delete;
+  http_connection& operator=(const http_connection&) = delete;
+
+  ~http_connection() {
+    --server_.connections;
+    reserve_body(0);
+    *open_ = false;
+  }
+
+  void read_request();
+
+  /// Answers without reading the rest of the request, and closes.
+  void refuse(int status, const std::string& message);
+
+  /// Whether the handler of request `number` may still answer.
+  bool awaits(uint64_t number) const {
+    return number == awaited_ && *open_;
+  }
+
+  void respond(http_response response);
+  void begin_stream(const http_fields& headers);
+  void write_part(shared_text part);
+  void reply_dropped();
+
+private:
+  using completion = std::function<void(error_code, size_t)>;
+
+  /// One type for all handlers keeps Beast's instantiations few.
+  completion then(void (http_connection::*next)(error_code)) {
+    return [self = shared_from_this(), next](error_code error, size_t) {
+      ((*self).*next)(error);
+    };
+  }
+
+  void on_header(error_code error);
+  void on_body(error_code error);
+  void on_written(error_code error);
+  void discard_input(error_code error);
+  void read_failed(error_code error);
+  bool reserve_body(size_t bytes);
+  void queue_head(int status, const http_fields& headers,
+                  std::optional<size_t> length);
+  void queue(std::string text);
+  void flush();
+  void expire_after(std::chrono::milliseconds timeout);
+  void close();
+
+  tcp::socket socket_;
+  asio::steady_timer timer_;
+  server_state& server_;
+  std::shared_ptr<server_mailbox> mailbox_;
+  std::shared_ptr<std::atomic<bool>> open_
+    = std::make_shared<std::atomic<bool>>(true);
+
+  /// Its size also bounds chunk headers and trailers.
+  boost::beast::flat_buffer input_;
+  std::optional<http::request_parser<http::string_body>> parser_;
+  size_t reserved_ = 0;
+  uint64_t requests_ = 0;
+  /// The request that is with the handler; 0 for none.
+  uint64_t awaited_ = 0;
+  unsigned version_ = 11;
+  bool keep_alive_ = false;
+  bool is_head_ = false;
+  std::string accept_encoding_;
+
+  std::deque<shared_text> output_;
+  std::string writing_;
+  size_t queued_bytes_ = 0;
+  bool streaming_ = false;
+  /// The end of the response is queued.
+  bool complete_ = false;
+  std::array<char, 4096> discarded_{};
+};
+
+} // namespace agora::beast_server

@@ -1,0 +1,108 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/http/http_server.hpp"
+
+#include "runtime/http/http_connection.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include <fcntl.h>
+#include <thread>
+
+namespace agora {
+
+namespace {
+
+using namespace beast_server;
+
+class threaded_server : public http_server {
+public:
+  threaded_server(http_server_options options, handler handle)
+    : state_{std::move(options), std::move(handle)} {
+    mailbox_->context = &context_;
+  }
+
+  ~threaded_server() override {
+    {
+      const std::lock_guard guard{mailbox_->mutex};
+      mailbox_->context = nullptr;
+    }
+    context_.stop();
+    if (thread_.joinable())
+      thread_.join();
+  }
+
+  error_code serve(int listener) {
+    sockaddr_storage address{};
+    socklen_t size = sizeof address;
+    ::getsockname(listener, reinterpret_cast<sockaddr*>(&address), &size);
+    error_code error;
+    acceptor_.assign(address.ss_family == AF_INET6 ? tcp::v6() : tcp::v4(),
+                     listener, error);
+    if (error)
+      return error;
+    accept();
+    thread_ = std::thread{[this] {
+      while (!context_.stopped()) {
+        // A connection whose handler throws has nothing pending, and times out.
+        try {
+          context_.run();
+        } catch (const std::exception& thrown) {
+          spdlog::error("http connection failed reason=\"{}\"", thrown.what());
+        }
+      }
+    }};
+    return {};
+  }
+
+private:
+  void accept() {
+    acceptor_.async_accept([this](error_code error, tcp::socket socket) {
+      if (error)
+        return accept_later();
+      // Tasks and other children must not inherit the connection.
+      ::fcntl(socket.native_handle(), F_SETFD, FD_CLOEXEC);
+      socket.set_option(tcp::no_delay{true}, error);
+      auto client = std::make_shared<http_connection>(std::move(socket), state_,
+                                                      mailbox_);
+      if (state_.connections <= state_.options.connections)
+        client->read_request();
+      else if (state_.connections <= 2 * state_.options.connections)
+        client->refuse(503, "Too many connections");
+      accept();
+    });
+  }
+
+  /// Out of descriptors, most likely.
+  void accept_later() {
+    pause_.expires_after(std::chrono::milliseconds{100});
+    pause_.async_wait([this](error_code) {
+      accept();
+    });
+  }
+
+  server_state state_;
+  std::shared_ptr<server_mailbox> mailbox_ = std::make_shared<server_mailbox>();
+  asio::io_context context_{1};
+  tcp::acceptor acceptor_{context_};
+  asio::steady_timer pause_{context_};
+  std::thread thread_;
+};
+
+} // namespace
+
+result<std::unique_ptr<http_server>>
+http_server::start(int listener, http_server_options options, handler handle) {
+  try {
+    auto server = std::make_unique<threaded_server>(std::move(options),
+                                                    std::move(handle));
+    if (auto error = server->serve(listener))
+      return fail(errc::io_failed, "cannot serve HTTP: " + error.message());
+    return std::unique_ptr<http_server>{std::move(server)};
+  } catch (const std::exception& thrown) {
+    return fail(errc::io_failed,
+                std::string{"cannot serve HTTP: "} + thrown.what());
+  }
+}
+
+} // namespace agora

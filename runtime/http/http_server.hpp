@@ -1,0 +1,73 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/base/result.hpp"
+#include "runtime/http/http_message.hpp"
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace agora {
+
+/// The answer to one request: one call of `send`, or `begin_stream` and any
+/// number of `write`. Callable from any thread; never blocks. Dropping the last
+/// reference answers 503 or ends the stream.
+class http_reply {
+public:
+  virtual ~http_reply() = default;
+
+  virtual void send(http_response response) = 0;
+
+  virtual void begin_stream(http_fields headers) = 0;
+
+  /// Queues a part of the stream. A client that is further behind than
+  /// `stream_bytes` is disconnected.
+  virtual void write(std::shared_ptr<const std::string> part) = 0;
+
+  /// False once the client is gone.
+  virtual bool is_open() const = 0;
+};
+
+using http_reply_ptr = std::shared_ptr<http_reply>;
+
+struct http_server_options {
+  size_t connections = 1024;
+  size_t header_bytes = size_t{32} << 10;
+  size_t body_bytes = size_t{8} << 20;
+  /// The bodies of all requests and responses that are in flight.
+  size_t total_body_bytes = size_t{256} << 20;
+  /// Queued for one stream.
+  size_t stream_bytes = size_t{8} << 20;
+  /// For the next request's header, and then for its body.
+  std::chrono::milliseconds read_timeout{30'000};
+  /// For the handler; the client then gets 503.
+  std::chrono::milliseconds reply_timeout{30'000};
+  /// For a response, or a part of a stream.
+  std::chrono::milliseconds write_timeout{60'000};
+  /// Accept any Host header. Otherwise only addresses, "localhost" and
+  /// `host_names` pass, which defeats DNS rebinding.
+  bool any_host = false;
+  std::vector<std::string> host_names;
+};
+
+/// An HTTP/1.1 server on a thread of its own. Errors of its own are JSON
+/// objects with a "message".
+class http_server {
+public:
+  /// Runs on the server's thread, and must not block.
+  using handler = std::function<void(http_request, http_reply_ptr)>;
+
+  /// Takes over `listener`, a listening TCP socket.
+  /// @returns errc::io_failed.
+  static result<std::unique_ptr<http_server>>
+  start(int listener, http_server_options options, handler handle);
+
+  /// Closes all connections. Replies that are still held do nothing.
+  virtual ~http_server() = default;
+};
+
+} // namespace agora

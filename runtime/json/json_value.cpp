@@ -1,0 +1,256 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/json/json_value.hpp"
+
+#include "runtime/base/utf8.hpp"
+
+#include <rapidjson/error/en.h>
+#include <rapidjson/memorystream.h>
+#include <rapidjson/prettywriter.h>
+#include <rapidjson/reader.h>
+#include <rapidjson/stringbuffer.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cmath>
+
+namespace agora {
+
+namespace {
+
+template <class T, class Variant>
+const T& held_or_empty(const Variant& value) {
+  static const T empty{};
+  const auto* held = std::get_if<T>(&value);
+  return held != nullptr ? *held : empty;
+}
+
+// NOLINTBEGIN(readability-identifier-naming): RapidJSON names the handlers.
+/// Builds values on a stack: a container takes its parts from the top.
+struct value_builder
+  : rapidjson::BaseReaderHandler<rapidjson::UTF8<>, value_builder> {
+  bool Null() {
+    return push({});
+  }
+
+  bool Bool(bool value) {
+    return push(value);
+  }
+
+  bool RawNumber(const char* text, rapidjson::SizeType size, bool) {
+    double value = 0;
+    if (std::from_chars(text, text + size, value).ec == std::errc{})
+      return push(value);
+    problem = "The number is out of range.";
+    return false;
+  }
+
+  bool String(const char* text, rapidjson::SizeType size, bool) {
+    return push(std::string{text, size});
+  }
+
+  bool StartObject() {
+    return ++depth <= limits.depth;
+  }
+
+  bool StartArray() {
+    return ++depth <= limits.depth;
+  }
+
+  bool EndObject(rapidjson::SizeType count) {
+    --depth;
+    auto first = stack.end() - 2 * static_cast<ptrdiff_t>(count);
+    json_object members;
+    members.reserve(count);
+    for (auto at = first; at != stack.end(); at += 2)
+      members.emplace_back(at->text(), std::move(at[1]));
+    stack.erase(first, stack.end());
+    return push(std::move(members));
+  }
+
+  bool EndArray(rapidjson::SizeType count) {
+    --depth;
+    auto first = stack.end() - count;
+    json_array items(std::make_move_iterator(first),
+                     std::make_move_iterator(stack.end()));
+    stack.erase(first, stack.end());
+    return push(std::move(items));
+  }
+
+  bool push(json_value value) {
+    if (++values > limits.values) {
+      problem = "Too many values.";
+      return false;
+    }
+    stack.push_back(std::move(value));
+    return true;
+  }
+
+  json_value_limits limits;
+  size_t values = 0;
+  size_t depth = 0;
+  json_array stack;
+  const char* problem = "Nested too deeply.";
+};
+// NOLINTEND(readability-identifier-naming)
+
+template <class Writer>
+void write_text(Writer& out, const std::string& text) {
+  if (is_utf8(text))
+    out.String(text.data(), static_cast<rapidjson::SizeType>(text.size()));
+  else
+    write_text(out, valid_utf8(text));
+}
+
+template <class Writer>
+void write_json(Writer& out, const json_value& value) {
+  if (value.is<bool>()) {
+    out.Bool(value.is_true());
+  } else if (value.is<double>() && std::isfinite(value.number())) {
+    auto number = value.number();
+    if (std::abs(number) < 1e15 && number == std::trunc(number))
+      out.Int64(static_cast<int64_t>(number));
+    else
+      out.Double(number);
+  } else if (value.is<std::string>()) {
+    write_text(out, value.text());
+  } else if (value.is<json_array>()) {
+    out.StartArray();
+    for (const auto& item : value.items())
+      write_json(out, item);
+    out.EndArray();
+  } else if (value.is<json_object>()) {
+    out.StartObject();
+    for (const auto& [key, member] : value.members()) {
+      write_text(out, key);
+      write_json(out, member);
+    }
+    out.EndObject();
+  } else {
+    out.Null();
+  }
+}
+
+} // namespace
+
+json_value::json_value() = default;
+json_value::json_value(const json_value& other) = default;
+json_value::json_value(json_value&& other) noexcept = default;
+json_value& json_value::operator=(const json_value& other) = default;
+json_value& json_value::operator=(json_value&& other) noexcept = default;
+json_value::~json_value() = default;
+
+json_value::json_value(bool value) : value_(value) {
+}
+
+json_value::json_value(double value) : value_(value) {
+}
+
+json_value::json_value(const char* value) : value_(std::string{value}) {
+}
+
+json_value::json_value(std::string value) : value_(std::move(value)) {
+}
+
+json_value::json_value(json_array value) : value_(std::move(value)) {
+}
+
+json_value::json_value(json_object value) : value_(std::move(value)) {
+}
+
+bool json_value::is_true() const {
+  return held_or_empty<bool>(value_);
+}
+
+double json_value::number() const {
+  return held_or_empty<double>(value_);
+}
+
+const std::string& json_value::text() const {
+  return held_or_empty<std::string>(value_);
+}
+
+const json_array& json_value::items() const {
+  return held_or_empty<json_array>(value_);
+}
+
+const json_object& json_value::members() const {
+  return held_or_empty<json_object>(value_);
+}
+
+json_array* json_value::mutable_items() {
+  return std::get_if<json_array>(&value_);
+}
+
+const json_value& json_value::operator[](std::string_view key) const {
+  static const json_value none;
+  for (auto at = members().rbegin(); at != members().rend(); ++at)
+    if (at->first == key)
+      return at->second;
+  return none;
+}
+
+json_value& json_value::set(std::string_view key, json_value value) {
+  auto* object = std::get_if<json_object>(&value_);
+  if (object == nullptr)
+    return *this;
+  auto found
+    = std::find_if(object->rbegin(), object->rend(), [&](auto& member) {
+        return member.first == key;
+      });
+  if (found != object->rend())
+    found->second = std::move(value);
+  else
+    object->emplace_back(key, std::move(value));
+  return *this;
+}
+
+json_value json_value::take(std::string_view key) {
+  json_value taken;
+  if (auto* object = std::get_if<json_object>(&value_)) {
+    for (auto& member : *object)
+      if (member.first == key)
+        taken = std::move(member.second);
+    std::erase_if(*object, [&](auto& member) {
+      return member.first == key;
+    });
+  }
+  return taken;
+}
+
+result<json_value> parse_json(std::string_view text, json_value_limits limits) {
+  constexpr auto flags = rapidjson::kParseValidateEncodingFlag
+                         | rapidjson::kParseNumbersAsStringsFlag;
+  value_builder builder;
+  builder.limits = limits;
+  rapidjson::MemoryStream input{text.data(), text.size()};
+  auto parsed = rapidjson::Reader{}.Parse<flags>(input, builder);
+  // RapidJSON takes a zero byte for the end.
+  if (!parsed.IsError() && input.Tell() < text.size())
+    parsed.Set(rapidjson::kParseErrorDocumentRootNotSingular, input.Tell());
+  if (!parsed.IsError())
+    return std::move(builder.stack.back());
+  auto before = text.substr(0, parsed.Offset());
+  return fail(errc::malformed_message,
+              "line " + std::to_string(std::ranges::count(before, '\n') + 1)
+                + ", column "
+                + std::to_string(before.size() - before.rfind('\n')) + ": "
+                + (parsed.Code() == rapidjson::kParseErrorTermination
+                     ? builder.problem
+                     : rapidjson::GetParseError_En(parsed.Code())));
+}
+
+std::string to_json(const json_value& value, json_layout layout) {
+  rapidjson::StringBuffer buffer;
+  if (layout == json_layout::compact) {
+    rapidjson::Writer<rapidjson::StringBuffer> out{buffer};
+    write_json(out, value);
+  } else {
+    rapidjson::PrettyWriter<rapidjson::StringBuffer> out{buffer};
+    write_json(out, value);
+  }
+  return {buffer.GetString(), buffer.GetSize()};
+}
+
+} // namespace agora
