@@ -16,6 +16,7 @@
 #include "agora/v1/executor/executor.pb.h"
 #include "agora/v1/scheduler/scheduler.pb.h"
 
+#include <caf/actor_cast.hpp>
 #include <caf/typed_actor.hpp>
 
 #include <string>
@@ -225,6 +226,15 @@ using host_monitor_actor = caf::typed_actor<
   // INTERNAL: time for the next check.
   caf::reacts_to<caf::tick_atom>>;
 
+/// HEALTH CHECKER: runs the checks of all tasks of one agent.
+using health_checker_actor = container_owner_actor::extend<
+  // From the agent, which gets a check_report for each transition.
+  caf::reacts_to<checks_start>, caf::reacts_to<checks_stop>,
+  // From the prober's thread.
+  caf::reacts_to<probe_done>,
+  // INTERNAL: a check or its timeout is due.
+  caf::reacts_to<caf::tick_atom>>;
+
 /// STATUS STREAM: the status updates of one framework's tasks on one agent,
 /// durable and sent again until acknowledged.
 using status_stream_actor = caf::typed_actor<
@@ -250,6 +260,8 @@ using agent_actor = caf::typed_actor<
   caf::reacts_to<stream_report>,
   // From the host monitor.
   caf::reacts_to<host_report>,
+  // From the health checker.
+  caf::reacts_to<check_report>,
   // From whoever stops the process.
   caf::reacts_to<agent_stop>,
   // From tests and people.
@@ -338,5 +350,21 @@ using framework_driver_actor = framework_state_actor::extend<
   caf::reacts_to<dial_failed>,
   // INTERNAL: time to reconcile.
   caf::reacts_to<caf::tick_atom>>;
+
+/// TRANSACTIONS on a framework's state, in order with its other requests. A
+/// handle of its own: framework_driver_actor is public and implemented by tests
+/// of frameworks, so it cannot gain a message.
+using state_transaction_actor = caf::typed_actor<
+  // Replies with the version of all its changes. Fails as store_state does.
+  caf::replies_to<transact_state>::with<uint64_t>>;
+
+/// All that the real driver implements.
+using complete_driver_actor
+  = framework_driver_actor::extend_with<state_transaction_actor>;
+
+inline state_transaction_actor
+transactions_of(const framework_driver_actor& driver) {
+  return caf::actor_cast<state_transaction_actor>(driver);
+}
 
 } // namespace agora

@@ -9,7 +9,8 @@ add_subdirectory(status_stream)
 agora_library(actors/agent_decisions ACTORS
   SOURCES core/agent_books.cpp core/recovery.cpp core/resource_fit.cpp
           executors/executor_contract.cpp executors/executor_lifecycle.cpp
-          executors/executor_table.cpp registration/attachment.cpp
+          executors/executor_table.cpp health/check_machine.cpp
+          health/task_checks.cpp registration/attachment.cpp
           tasks/kill_tasks.cpp tasks/launch_validator.cpp
           tasks/postponed_launches.cpp tasks/run_tasks.cpp tasks/start_tasks.cpp
           tasks/task_statuses.cpp tasks/task_table.cpp
@@ -17,8 +18,9 @@ agora_library(actors/agent_decisions ACTORS
           agora::runtime_validation)
 
 agora_library(actors/agent ACTORS
-  SOURCES agent_actor.cpp agent_performer.cpp host/host_check.cpp
+  SOURCES agent_actor.cpp agent_performer.cpp health/health_checker_actor.cpp
+          health/network_probe.cpp host/host_check.cpp
           host/host_monitor_actor.cpp operator/tool_requests.cpp
           registration/agent_masters.cpp spawn_agent.cpp
   DEPENDS agora::actors_agent_decisions agora::actors_agent_status_stream
-          agora::actors_executor)
+          agora::actors_executor agora::runtime_http_client)

@@ -5,6 +5,7 @@
 #include "actors/agent/containerizer/containerizer_actor.hpp"
 #include "actors/agent/core/recovery.hpp"
 #include "actors/agent/executors/executor_lifecycle.hpp"
+#include "actors/agent/health/task_checks.hpp"
 #include "actors/agent/registration/agent_masters.hpp"
 #include "actors/agent/registration/attachment.hpp"
 #include "actors/agent/sandbox/sandbox_keeper_actor.hpp"
@@ -211,6 +212,8 @@ void handle_master(agent_ptr self, session::MasterMessage& what) {
         break;
     }
   });
+  if (code == message::kResendStatuses)
+    resend_statuses(self, id_of<framework_id>(what.resend_statuses()));
   if (code == message::kFrameworkMessage)
     message_for_executor(self, *what.mutable_framework_message());
 }
@@ -422,6 +425,11 @@ agent_actor::behavior_type agent(agent_ptr self, agent_options options,
     },
     [self](const host_report& report) {
       host_changed(self, report);
+    },
+    [self](const check_report& report) {
+      decide(self, [&](agent_books& books, moment now, agent_effects& out) {
+        take_check_report(books, report, now, out);
+      });
     },
     [self](stream_report& news) {
       if (self->state.disowned)

@@ -18,6 +18,7 @@
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <utility>
 #include <variant>
@@ -46,6 +47,8 @@ struct container_start {
   std::vector<std::pair<std::string, std::string>> environment;
   /// The kernel's limits on it.
   v1::RLimitInfo limits;
+  /// It runs in the sandbox of another container, as a check does.
+  bool shares_sandbox = false;
 };
 
 /// Takes a container of an earlier agent process over: the same answers as
@@ -186,6 +189,46 @@ struct task_place {
   std::chrono::nanoseconds ran_for{0};
 };
 
+// -- checks -------------------------------------------------------------------
+
+/// To the health checker: the task runs.
+struct checks_start {
+  task_key task;
+  std::vector<v1::HealthCheck> health_checks;
+  std::optional<v1::CheckInfo> check;
+  /// Sandbox, user and environment of command checks, and the stem of their
+  /// containers' ids.
+  container_start context;
+  /// After a restart of the agent: how long the task has run, and what was
+  /// last reported.
+  std::chrono::nanoseconds ran_for{0};
+  std::optional<bool> healthy;
+  v1::CheckStatusInfo check_status;
+};
+
+struct checks_stop {
+  task_key task;
+};
+
+/// The end of one attempt of a check.
+struct probe_done {
+  uint64_t attempt = 0;
+  /// The HTTP status or the exit code; 0 for a TCP connection. Unset if there
+  /// was no answer.
+  std::optional<int> code;
+  std::string error;
+};
+
+/// From the health checker: a transition. One of the two results is set.
+struct check_report {
+  task_key task;
+  std::optional<bool> healthy;
+  std::optional<v1::CheckStatusInfo> check_status;
+  std::string message;
+  /// A health check has failed too often in a row.
+  bool kill = false;
+};
+
 // -- status streams -----------------------------------------------------------
 
 /// To a status stream: the tasks' new states, complete with uuid and
@@ -287,6 +330,10 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::sandboxes_idle)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::process_event)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::container_events)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::task_place)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::checks_start)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::checks_stop)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::probe_done)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::check_report)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::stream_record)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::stream_acknowledge)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::stream_attached)

@@ -3,6 +3,7 @@
 #include "actors/agent/agent_state.hpp"
 #include "actors/agent/checkpoint/checkpoint_failure.hpp"
 #include "actors/agent/executors/executor_contract.hpp"
+#include "actors/agent/health/health_checker_actor.hpp"
 #include "actors/agent/registration/attachment.hpp"
 #include "actors/agent/status_stream/status_stream_actor.hpp"
 #include "actors/agent/tasks/run_tasks.hpp"
@@ -131,6 +132,17 @@ struct performer {
 
   void operator()(know_containers& what) {
     self->send(state.containers, std::move(what.what));
+  }
+
+  void operator()(checks_start& what) {
+    if (!state.checker)
+      state.checker = self->spawn<caf::linked>(
+        health_checker, agent_actor{self}, state.containers, state.seams.probe);
+    self->send(state.checker, std::move(what));
+  }
+
+  void operator()(checks_stop& what) {
+    self->send(state.checker, std::move(what));
   }
 
   void operator()(close_session& what) {
@@ -288,6 +300,14 @@ void attach_streams(agent_ptr self) {
     unstarted.push_back(framework);
   for (auto& framework : unstarted)
     stream_of(self, framework);
+}
+
+void resend_statuses(agent_ptr self, const framework_id& framework) {
+  auto& state = self->state;
+  if (auto stream = state.streams.find(framework);
+      stream != state.streams.end())
+    self->send(stream->second,
+               stream_attached{true, orphans_of(*state.books)[framework]});
 }
 
 void close_peer(agent_ptr self, session_number number, status reason) {

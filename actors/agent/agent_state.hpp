@@ -31,6 +31,8 @@ struct agent_state {
 
   // -- the actors under it ----------------------------------------------------
   containerizer_actor containers;
+  /// Null until a task has checks.
+  health_checker_actor checker;
   /// Null if the seams have no check.
   host_monitor_actor host;
   /// Why the machine cannot start tasks; empty if it can.
@@ -108,6 +110,9 @@ void schedule_agent_tick(agent_ptr self);
 /// Tells all status streams whether somebody takes what they have to say: a
 /// master that is attached, or, of a disowned agent, the agent itself.
 void attach_streams(agent_ptr self);
+
+/// Sends a framework's unacknowledged updates without waiting for their retry.
+void resend_statuses(agent_ptr self, const framework_id& framework);
 
 /// Ends a session of an executor or a tool.
 void close_peer(agent_ptr self, session_number number, status reason);

@@ -94,6 +94,7 @@ result<agent_seams> make_agent_seams(caf::actor_system& system,
                       program = *shim](const agent_id& agent) {
     return check_launch_paths(*files, work_dir, agent, program);
   };
+  seams.probe = make_network_prober(options.info.hostname());
   posix_launcher_options with;
   with.shim_program = std::move(*shim);
   seams.make_launcher = [with](launcher::listener listener) {

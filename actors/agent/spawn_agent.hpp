@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/agent/agent_options.hpp"
+#include "actors/agent/health/network_probe.hpp"
 #include "actors/agent/host/host_monitor_actor.hpp"
 #include "actors/agent/sandbox/sandbox_files.hpp"
 #include "actors/interfaces.hpp"
@@ -51,6 +52,9 @@ struct agent_seams {
 
   /// Empty for agents without a machine: they are never checked.
   host_checker check_host;
+
+  /// Empty for agents without a machine: network checks pass.
+  network_prober probe;
 
   /// The user that this process runs as: tasks of this user need no switch.
   std::string own_user;

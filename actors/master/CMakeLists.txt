@@ -7,13 +7,15 @@ agora_library(actors/master_decisions
           agents/attachment_sorter.cpp agents/identity_claims.cpp
           core/master_machine.cpp core/master_outbox.cpp
           framework_state/framework_state_desk.cpp
-          framework_state/state_listing.cpp framework_state_settings.cpp
-          frameworks/call_validator.cpp frameworks/framework_book.cpp
-          frameworks/framework_desk.cpp frameworks/status_backlog.cpp
+          framework_state/pending_writes.cpp framework_state/state_listing.cpp
+          framework_state_settings.cpp frameworks/call_validator.cpp
+          frameworks/framework_book.cpp frameworks/framework_desk.cpp
+          frameworks/standby_handler.cpp frameworks/status_backlog.cpp
           leadership/digest_points.cpp leadership/master_standing.cpp
           leadership/waiting_reads.cpp offers/accept_planner.cpp
-          offers/launch_overlay.cpp offers/offer_book.cpp offers/offer_desk.cpp
-          offers/task_validator.cpp operator/own_view.cpp operator/tool_desk.cpp
+          offers/check_validator.cpp offers/launch_overlay.cpp
+          offers/offer_book.cpp offers/offer_desk.cpp offers/task_validator.cpp
+          operator/own_view.cpp operator/tool_desk.cpp
           operator/tool_listings.cpp tasks/task_desk.cpp tasks/task_statuses.cpp
   DEPENDS agora::proto agora::runtime_base agora::runtime_messaging
           agora::runtime_resources agora::runtime_validation

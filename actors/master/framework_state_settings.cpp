@@ -21,6 +21,12 @@ status check_settings(const framework_state_settings& settings,
   if (auto bad
       = check("framework-state-keys", settings.keys, limits.state_keys))
     return bad;
+  if (auto bad = check("keyed-framework-state-keys", settings.keyed_keys,
+                       limits.keyed_state_keys))
+    return bad;
+  if (auto bad = check("keyed-framework-state-limit (bytes)",
+                       settings.keyed_total_bytes, limits.state_bytes))
+    return bad;
   return check("framework-state-limit (bytes)", settings.total_bytes,
                limits.state_bytes);
 }

@@ -25,6 +25,9 @@ struct framework_state_settings {
   /// than the log remembers outcomes of.
   size_t requests = 128;
   size_t request_bytes = size_t{8} << 20;
+  /// In place of `keys` and `total_bytes`, for a framework with a key.
+  size_t keyed_keys = 1'000'000;
+  size_t keyed_total_bytes = size_t{512} << 20;
 };
 
 /// Whether what a master is told is at least one key, and within what the log

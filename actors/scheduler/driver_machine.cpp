@@ -83,6 +83,10 @@ void driver_machine::session_down(time_point) {
   phase_ = phase::detached;
   subscribe_deadline_.reset();
   close_.reset();
+  granted_ = scheduler_role::kind::disconnected;
+  new_role_.emplace();
+  next_heartbeat_.reset();
+  heartbeat_due_ = false;
   watch_.stop();
   void_offers();
   // What the session did not take any more.
@@ -123,6 +127,7 @@ std::optional<driver_machine::time_point> driver_machine::give_up_at() const {
 void driver_machine::receive(Event event, time_point now) {
   if (ended_)
     return;
+  master_heard_ = now;
   if (event.type() == Event::ERROR)
     return on_error(event);
   if (event.type() == Event::SUBSCRIBED) {
@@ -160,6 +165,9 @@ void driver_machine::on_subscribed(const Event& event, time_point now) {
     return end(fail(errc::conflict, "the master subscribed framework \""
                                       + id.text() + "\" instead of \""
                                       + id_.text() + "\""));
+  if (!options_.key.empty() && !begin_keyed(id, now))
+    return;
+  new_role_ = {scheduler_role::kind::active};
   id_ = id;
   phase_ = phase::subscribed;
   was_subscribed_ = true;
@@ -233,7 +241,8 @@ status driver_machine::call(Call call, time_point now) {
 }
 
 status driver_machine::teardown(time_point now) {
-  if (id_.empty() && phase_ == phase::detached) {
+  if ((id_.empty() && phase_ == phase::detached)
+      || granted_ == scheduler_role::kind::standby) {
     end({});
     return {};
   }
@@ -418,6 +427,7 @@ void driver_machine::tick(time_point now) {
     subscribe_deadline_.reset();
     close_ = fail(errc::timeout, "the master did not answer SUBSCRIBE");
   }
+  beat(now);
   if (phase_ == phase::subscribed && !teardown_deadline_)
     for (auto& call : watch_.take_calls(now))
       send(std::move(call));
@@ -445,6 +455,7 @@ std::optional<driver_machine::time_point> driver_machine::next_wakeup() const {
     return next;
   consider(teardown_deadline_);
   consider(subscribe_deadline_);
+  consider(next_heartbeat_);
   if (leaderless_)
     consider(give_up_at());
   if (!teardown_deadline_)

@@ -19,6 +19,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace agora {
@@ -57,6 +58,9 @@ public:
   /// subscription puts it right.
   void receive(v1::scheduler::Event event, time_point now);
 
+  /// The master's answer to a subscription with a key.
+  void role_given(const session::KeyRole& role);
+
   /// The master did nothing of a call: what an UPDATE_FRAMEWORK had changed is
   /// as before, or the next subscription would fail for it.
   void refused(const session::CallRefused& call);
@@ -92,7 +96,20 @@ public:
   acknowledgement_of(const v1::scheduler::Event& event) const;
 
   bool has_calls() const {
-    return !calls_.empty();
+    return !calls_.empty() || heartbeat_due_;
+  }
+
+  bool take_heartbeat() {
+    return std::exchange(heartbeat_due_, false);
+  }
+
+  /// The role, if it has changed since the last call.
+  std::optional<scheduler_role> take_role() {
+    return std::exchange(new_role_, std::nullopt);
+  }
+
+  const std::string& key() const {
+    return options_.key;
   }
 
   /// For the master, in order; takes them out.
@@ -170,6 +187,9 @@ private:
   void subscribe(time_point now);
   void on_subscribed(const v1::scheduler::Event& event, time_point now);
   void on_error(const v1::scheduler::Event& event);
+  /// @returns false if the master has ignored the key.
+  bool begin_keyed(const framework_id& id, time_point now);
+  void beat(time_point now);
   void void_offers();
   /// Sends what waited for the subscription.
   void send_waiting();
@@ -227,6 +247,13 @@ private:
   bool leaderless_ = false;
   std::optional<time_point> subscribe_deadline_;
   std::optional<time_point> teardown_deadline_;
+
+  /// With a key: the master's last answer in this session.
+  scheduler_role::kind granted_ = scheduler_role::kind::disconnected;
+  std::optional<scheduler_role> new_role_;
+  std::optional<time_point> next_heartbeat_;
+  time_point master_heard_;
+  bool heartbeat_due_ = false;
 };
 
 } // namespace agora

@@ -7,7 +7,7 @@
 namespace agora {
 
 using framework_driver_ptr
-  = framework_driver_actor::stateful_pointer<framework_driver_state>;
+  = complete_driver_actor::stateful_pointer<framework_driver_state>;
 
 // A driver and its masters: it has a session with each, and works with the one
 // that leads. After each of these the driver has to go on with what its machine

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/interfaces.hpp"
 #include "runtime/base/ids.hpp"
 #include "runtime/base/result.hpp"
 
@@ -11,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <string>
 
 namespace agora {
 
@@ -87,6 +89,21 @@ struct driver_limits {
 
   /// Until a watch that the master refused, or did not answer, begins anew.
   std::chrono::milliseconds state_watch_retry{1'000};
+
+  /// Between the heartbeats of an active driver with a key, and how long it
+  /// waits for the master's before it gives the session up.
+  std::chrono::milliseconds heartbeat_interval{1'000};
+  std::chrono::milliseconds heartbeat_timeout{4'000};
+};
+
+/// Where a scheduler stands with the master.
+struct scheduler_role {
+  enum class kind : uint8_t { disconnected, standby, active };
+
+  kind what = kind::disconnected;
+  /// For a standby: how the active scheduler subscribed. It has no id while
+  /// there is none.
+  v1::FrameworkInfo holder = {};
 };
 
 /// What a driver is told when it starts.
@@ -118,6 +135,15 @@ struct driver_options {
   uint64_t state_client = 0;
 
   driver_limits limits;
+
+  /// Names the framework in place of its id. Of all schedulers with one key,
+  /// one gets SUBSCRIBED; the others stand by until it is lost.
+  std::string key = {};
+
+  /// Called on the driver's thread when the role changes, before the scheduler
+  /// gets the events that follow from it.
+  std::function<void(const scheduler_actor&, const scheduler_role&)> on_role
+    = {};
 };
 
 } // namespace agora

@@ -53,6 +53,8 @@ void flush(self_ptr self) {
     if (call.type() == v1::scheduler::Call::SUBSCRIBE) {
       body.set_driver(state.desk->client());
       body.set_returns(state.machine->was_subscribed());
+      if (!state.machine->key().empty())
+        body.set_key(state.machine->key());
     }
     *body.add_calls() = std::move(call);
   }
@@ -60,7 +62,9 @@ void flush(self_ptr self) {
     make_room(request.ByteSizeLong());
     *body.add_state_requests() = std::move(request);
   }
-  if (bytes != 0)
+  if (state.machine->take_heartbeat())
+    body.set_heartbeat(true);
+  if (bytes != 0 || body.heartbeat())
     send(body);
 }
 
@@ -171,6 +175,9 @@ void quit(self_ptr self) {
 /// Does what the machine wants done after each input.
 void proceed(self_ptr self) {
   auto& state = self->state;
+  if (auto role = state.machine->take_role();
+      role && state.on_role && state.scheduler)
+    state.on_role(state.scheduler, *role);
   take_events(self, nullptr);
   hand_over_waiting(self);
   if (auto reason = state.machine->take_close(); reason && state.session)
@@ -231,6 +238,8 @@ caf::result<void> receive(self_ptr self, session::MasterToScheduler& events) {
   auto& state = self->state;
   auto body = std::make_shared<open_body>();
   auto now = self->clock().now();
+  for (auto& role : events.roles())
+    state.machine->role_given(role);
   for (auto& event : *events.mutable_events())
     state.machine->receive(std::move(event), now);
   for (auto& refused : events.refused()) {
@@ -273,6 +282,7 @@ void begin(self_ptr self, driver_options options,
   auto& state = self->state;
   state.limits = options.limits;
   state.keep_id = std::move(options.keep_id);
+  state.on_role = std::move(options.on_role);
   state.kept_id = id_of<framework_id>(options.info.id());
   auto client = options.state_client;
   for (std::random_device entropy; client == 0;)
@@ -340,7 +350,7 @@ void tick(self_ptr self) {
 
 } // namespace
 
-framework_driver_actor::behavior_type
+complete_driver_actor::behavior_type
 framework_driver(self_ptr self, driver_options options,
                  scheduler_factory factory, connect_function connect) {
   begin(self, std::move(options), factory);
@@ -358,6 +368,9 @@ framework_driver(self_ptr self, driver_options options,
     },
     [self](erase_state& what) {
       return then_proceed(self, self->state.desk->erase(self, what));
+    },
+    [self](transact_state& what) {
+      return then_proceed(self, self->state.desk->transact(self, what));
     },
     [self](list_state& what) {
       return then_proceed(self, self->state.desk->list(self, what));

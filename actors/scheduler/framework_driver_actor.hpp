@@ -57,6 +57,7 @@ struct framework_driver_state {
   std::function<status(const framework_id& id)> keep_id;
   /// What keep_id was told last, or the id that the driver began with.
   framework_id kept_id;
+  decltype(driver_options::on_role) on_role;
   scheduler_actor scheduler;
   connect_function connect;
   known_masters known;
@@ -98,8 +99,8 @@ struct framework_driver_state {
 /// an exit message.
 ///
 /// Ends normally, or with the error that the master or the scheduler gave.
-framework_driver_actor::behavior_type framework_driver(
-  framework_driver_actor::stateful_pointer<framework_driver_state> self,
+complete_driver_actor::behavior_type framework_driver(
+  complete_driver_actor::stateful_pointer<framework_driver_state> self,
   driver_options options, scheduler_factory factory, connect_function connect);
 
 } // namespace agora

@@ -126,12 +126,18 @@ void add_framework_options(command& cmd, framework_options& options) {
              "file to append the log to, instead of standard error");
 }
 
+framework_driver_actor spawn_framework(caf::actor_system& system,
+                                       framework_options options,
+                                       scheduler_factory scheduler) {
+  if (options.driver.info.user().empty())
+    options.driver.info.set_user(current_user());
+  return system.spawn(framework_driver, std::move(options.driver),
+                      std::move(scheduler), connect_to(options.masters));
+}
+
 int run_framework(framework_options options, scheduler_factory scheduler) {
-  auto& info = options.driver.info;
-  if (info.user().empty())
-    info.set_user(current_user());
   node_settings settings;
-  settings.program = info.name();
+  settings.program = options.driver.info.name();
   settings.log = options.log;
   settings.worker_threads = framework_threads;
   return run_node(
@@ -139,7 +145,9 @@ int run_framework(framework_options options, scheduler_factory scheduler) {
     [&](caf::actor_system& system,
         node_control& control) -> result<running_node> {
       auto running = std::make_shared<running_framework>(
-        options.on_interrupt, options.first_interrupt);
+        options.driver.key.empty() ? options.on_interrupt
+                                   : interrupt_policy::leave,
+        options.first_interrupt);
       auto weak = std::weak_ptr{running};
       // Called by the driver when it starts, on a thread of CAF's.
       auto factory = [weak, scheduler](caf::actor_system& where,
@@ -149,9 +157,7 @@ int run_framework(framework_options options, scheduler_factory scheduler) {
           held->scheduler_is(spawned);
         return spawned;
       };
-      auto driver
-        = system.spawn(framework_driver, options.driver,
-                       scheduler_factory{factory}, connect_to(options.masters));
+      auto driver = spawn_framework(system, options, factory);
       running->driver_is(driver);
       driver->attach_functor([weak, &control](const caf::error& why) {
         auto held = weak.lock();

@@ -32,6 +32,7 @@ struct framework_options {
   /// works with the one that leads.
   std::vector<node_address> masters{{"127.0.0.1", 7050}};
 
+  /// With driver.key always `leave`: a standby goes on with the tasks.
   interrupt_policy on_interrupt = interrupt_policy::teardown;
 
   /// Called for the first interrupt instead of the policy, from a plain
@@ -55,6 +56,12 @@ void add_framework_options(command& cmd, framework_options& options);
 /// @returns errc::io_failed or errc::store_corrupt, with the file's name.
 status keep_framework_id(framework_options& options,
                          const std::filesystem::path& file);
+
+/// Starts a driver and its scheduler in a program that has its own main loop.
+/// Uses `driver` and `masters` of the options.
+framework_driver_actor spawn_framework(caf::actor_system& system,
+                                       framework_options options,
+                                       scheduler_factory scheduler);
 
 /// Runs a framework in this process until its scheduler has quit. Call it from
 /// main(), before any thread was started: it blocks SIGINT and SIGTERM for all

@@ -58,6 +58,25 @@ struct erase_state {
   std::chrono::milliseconds timeout = default_state_timeout;
 };
 
+/// One part of a transaction.
+struct state_operation {
+  enum class kind : uint8_t { store, erase, check };
+
+  kind what = kind::store;
+  std::string key;
+  /// Only for `store`.
+  std::string value = {};
+  /// As in store_state; the whole transaction depends on it.
+  std::optional<uint64_t> expected_version = {};
+};
+
+/// To transactions_of(driver): apply all operations, with one version, or none.
+/// Each key may appear once.
+struct transact_state {
+  std::vector<state_operation> operations;
+  std::chrono::milliseconds timeout = default_state_timeout;
+};
+
 /// To the driver: list keys, in their order, a page at a time.
 struct list_state {
   /// Only those that start with this.
@@ -126,6 +145,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::fetch_state)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::state_value)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::store_state)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::erase_state)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::transact_state)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::list_state)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::state_list)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::watch_state)

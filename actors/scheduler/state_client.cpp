@@ -11,7 +11,7 @@ namespace agora {
 namespace {
 
 bool is_change(const session::StateRequest& request) {
-  return request.has_store() || request.has_erase();
+  return request.has_store() || request.has_erase() || request.has_transact();
 }
 
 /// For people: "store of \"jobs/1\"".
@@ -22,6 +22,8 @@ std::string name_of(const session::StateRequest& request) {
     return "store of \"" + request.store().key() + "\"";
   if (request.has_erase())
     return "erasure of \"" + request.erase().key() + "\"";
+  if (request.has_transact())
+    return "transaction";
   if (request.has_list())
     return "list of \"" + request.list().prefix() + "\"";
   if (request.has_watch())

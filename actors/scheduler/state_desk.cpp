@@ -107,6 +107,26 @@ caf::result<uint64_t> state_desk::erase(self_pointer self, erase_state& what) {
                           answer_kind::version, {});
 }
 
+caf::result<uint64_t> state_desk::transact(self_pointer self,
+                                           transact_state& what) {
+  session::StateRequest request;
+  auto& all = *request.mutable_transact();
+  for (auto& wanted : what.operations) {
+    if (auto bad = check_key(wanted.key))
+      return bad;
+    auto& operation = *all.add_operations();
+    operation.set_key(std::move(wanted.key));
+    if (wanted.what == state_operation::kind::store)
+      operation.set_value(std::move(wanted.value));
+    else if (wanted.what == state_operation::kind::erase)
+      operation.set_erase(true);
+    if (wanted.expected_version)
+      operation.set_expected_version(*wanted.expected_version);
+  }
+  return submit<uint64_t>(self, std::move(request), what.timeout,
+                          answer_kind::version, {});
+}
+
 caf::result<state_list> state_desk::list(self_pointer self, list_state& what) {
   if (auto bad = check_prefix(what.prefix))
     return bad;

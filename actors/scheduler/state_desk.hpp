@@ -23,7 +23,7 @@ namespace agora {
 /// asked. Lives in the driver's actor, which brings its messages and its time.
 class state_desk {
 public:
-  using self_pointer = framework_driver_actor::pointer;
+  using self_pointer = caf::scheduled_actor*;
   using time_point = state_client::time_point;
 
   /// A longer timeout becomes this one.
@@ -42,6 +42,7 @@ public:
   caf::result<state_value> fetch(self_pointer self, fetch_state& what);
   caf::result<uint64_t> store(self_pointer self, store_state& what);
   caf::result<uint64_t> erase(self_pointer self, erase_state& what);
+  caf::result<uint64_t> transact(self_pointer self, transact_state& what);
   caf::result<state_list> list(self_pointer self, list_state& what);
   caf::result<uint64_t> watch(self_pointer self, watch_state& what,
                               const state_watcher_actor& watcher);

@@ -60,7 +60,8 @@ void state_watch::changed(session::StateChange what) {
     change.value = std::move(*what.mutable_value());
   if (phase_ == phase::opening || phase_ == phase::listing)
     return hold_back(std::move(change));
-  if (phase_ != phase::live || change.version <= told_)
+  // The changes of a transaction share a version.
+  if (phase_ != phase::live || change.version < told_)
     return;
   told_ = change.version;
   tell(std::move(change));

@@ -100,6 +100,12 @@ test_cluster::core::behavior_of(const launch_spec& what,
     usual.lasts = std::chrono::milliseconds{0};
     return usual;
   }
+  // A command check, which passes.
+  if (what.task_key.find(".check") != std::string::npos) {
+    usual.task = what.task_key;
+    usual.lasts = std::chrono::milliseconds{0};
+    return usual;
+  }
   auto made = script ? script(launched_task{framework_id{owner}, task_id{task},
                                             machine, what})
                      : usual;

@@ -103,6 +103,7 @@ struct test_cluster_options {
 /// anything left to do at that time.
 ///
 /// It is not for executors: tasks of a custom executor fail when they start.
+/// Health checks and checks always pass.
 /// Schedulers must take time from their clock (self->clock()), and do nothing
 /// in threads of their own.
 ///

@@ -34,6 +34,8 @@ inline constexpr std::array known_variables = std::to_array<std::string_view>({
   "AGORA_FRAMEWORK_STATE_LIMIT",
   "AGORA_FRAMEWORK_STATE_VALUE_LIMIT",
   "AGORA_ID",
+  "AGORA_KEYED_FRAMEWORK_STATE_KEYS",
+  "AGORA_KEYED_FRAMEWORK_STATE_LIMIT",
   "AGORA_MAX_CONNECTIONS",
   "AGORA_MAX_SESSIONS",
   "AGORA_OFFER_TIMEOUT",
@@ -52,12 +54,17 @@ inline constexpr std::array known_variables = std::to_array<std::string_view>({
   "AGORA_RESOURCES",
   "AGORA_SANDBOX_AGE",
   "AGORA_SANDBOX_DISK_HEADROOM",
+  // agorad services
+  "AGORA_ANY_PORT_IF_TAKEN",
+  "AGORA_NAME",
   // agorad local
   "AGORA_AGENTS",
   "AGORA_MASTERS",
+  "AGORA_SERVICES_LISTEN",
   // agora
   "AGORA_COLOR",
   "AGORA_OUTPUT",
+  "AGORA_SERVICES",
   "AGORA_TIMEOUT",
   // what an agent tells the tasks and executors that it starts
   "AGORA_AGENT",

@@ -139,7 +139,8 @@ struct framework_state_change {
   framework_id framework;
   /// What is answered, and kept for who asks again.
   cluster::FrameworkStateOutcome outcome;
-  /// The key was stored, or was there and is erased.
+  /// The key was stored, or was there and is erased. False for a transaction,
+  /// whose keys are in the entry.
   bool changed = false;
   std::string key;
   /// What the key holds now; null if it is erased. It is the state's own, and

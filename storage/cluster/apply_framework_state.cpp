@@ -46,13 +46,14 @@ void remember_outcome(cluster::FrameworkClientRecord& record,
 } // namespace
 
 bool cluster_applier::change_value(framework_record& which,
-                                   const cluster::FrameworkStateChanged& what) {
+                                   const std::string& key,
+                                   const std::string* value) {
   auto& space = which.space;
-  auto found = space.values.find(what.key());
+  auto found = space.values.find(key);
   if (found != space.values.end())
-    space.bytes -= bytes_of(what.key(), found->second.value);
-  auto stored_key = state_keys::of_state_value(which.id, what.key());
-  if (!what.has_value()) {
+    space.bytes -= bytes_of(key, found->second.value);
+  auto stored_key = state_keys::of_state_value(which.id, key);
+  if (value == nullptr) {
     if (found == space.values.end())
       return false;
     space.values.erase(found);
@@ -60,12 +61,12 @@ bool cluster_applier::change_value(framework_record& which,
     return true;
   }
   if (found == space.values.end())
-    found = space.values.try_emplace(what.key()).first;
-  found->second.value = what.value();
+    found = space.values.try_emplace(key).first;
+  found->second.value = *value;
   found->second.version = out_.index;
-  space.bytes += bytes_of(what.key(), what.value());
+  space.bytes += bytes_of(key, *value);
   changes_.put(std::move(stored_key),
-               stable_bytes(to_stored(which.id, what.key(), found->second)));
+               stable_bytes(to_stored(which.id, key, found->second)));
   return true;
 }
 
@@ -76,9 +77,16 @@ status cluster_applier::on(const cluster::FrameworkStateChanged& what) {
   auto outcome = judge_state_change(state_, what);
   framework_state_change done;
   done.framework = which.id;
-  if (!outcome.has_code()) {
+  if (!outcome.has_code() && !what.operations().empty()) {
     outcome.set_version(out_.index);
-    done.changed = change_value(which, what);
+    for (auto& operation : what.operations())
+      if (operation.has_value() || operation.has_erase())
+        change_value(which, operation.key(),
+                     operation.has_value() ? &operation.value() : nullptr);
+  } else if (!outcome.has_code()) {
+    outcome.set_version(out_.index);
+    done.changed = change_value(which, what.key(),
+                                what.has_value() ? &what.value() : nullptr);
     done.key = what.key();
     auto* now = which.space.find(what.key());
     done.value = now != nullptr ? &now->value : nullptr;

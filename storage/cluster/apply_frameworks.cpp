@@ -51,9 +51,11 @@ framework_record& cluster_applier::create_framework() {
 }
 
 status cluster_applier::on(const cluster::FrameworkSubscribed& what) {
-  if (auto err = can_subscribe(state_, what.info()))
-    return err;
   auto info = what.info();
+  if (auto err = resolve_framework_key(state_, what.key(), info))
+    return err;
+  if (auto err = can_subscribe(state_, info))
+    return err;
   auto is_new = info.id().value().empty();
   if (!is_new)
     if (auto err = can_return(framework(info.id()), what))
@@ -71,6 +73,7 @@ status cluster_applier::on(const cluster::FrameworkSubscribed& what) {
     .updated = !is_new && stable_bytes(info) != stable_bytes(which.info),
   };
   ++which.incarnation;
+  which.key = what.key();
   which.partition_aware = is_partition_aware(info);
   which.info.Swap(&info);
   which.state = cluster::FRAMEWORK_CONNECTED;

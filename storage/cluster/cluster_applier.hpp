@@ -81,8 +81,8 @@ private:
   void remember_end(framework_record& which);
   /// Stores or erases a key of its own state.
   /// @returns whether that has changed anything.
-  bool change_value(framework_record& which,
-                    const cluster::FrameworkStateChanged& what);
+  bool change_value(framework_record& which, const std::string& key,
+                    const std::string* value);
   /// This driver has subscribed: it is the one whose requests count.
   void remember_driver(framework_record& which, uint64_t driver);
   /// The state is an older copy: which drivers have subscribed since it was

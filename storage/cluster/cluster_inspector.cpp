@@ -146,7 +146,7 @@ private:
              who, "has only keys, versions and values that may be");
     }
     demand(bytes == space.bytes, who, "counts the bytes of its own state");
-    demand(space.values.size() <= limits.state_keys
+    demand(space.values.size() <= state_keys_limit(limits, framework)
              && space.bytes <= limits.state_bytes,
            who, "stores at most what it may");
     if (space.has_client())

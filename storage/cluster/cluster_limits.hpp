@@ -13,11 +13,12 @@ namespace agora {
 /// 2: what a task is, and how it is doing, are records of their own.
 /// 3: an entry of its own raises the cluster's version.
 /// 4: a framework's state; which driver subscribes; a digest.
+/// 5: frameworks with a key, and their larger state; transactions.
 ///
 /// What a version has brought is written only once the cluster's own version
 /// (cluster_state::version) has been raised to it by an entry: until then a
 /// member that is older must be able to follow.
-inline constexpr uint32_t cluster_version = 4;
+inline constexpr uint32_t cluster_version = 5;
 
 /// The oldest format that is still understood: data of an older one is refused.
 inline constexpr uint32_t oldest_cluster_version = 2;
@@ -27,6 +28,10 @@ inline constexpr uint32_t digest_since_version = 4;
 
 /// From this version on a subscription says which driver it is of.
 inline constexpr uint32_t drivers_since_version = 4;
+
+/// From this version on frameworks may have a key, and run transactions.
+inline constexpr uint32_t keys_since_version = 5;
+inline constexpr uint32_t transactions_since_version = 5;
 
 /// How much of what the cluster's state keeps. They decide which entries are
 /// rejected and when history is forgotten, so they are a part of the fold:
@@ -78,7 +83,14 @@ struct cluster_limits {
   /// What requests of a framework's driver came to, as far as it may ask again;
   /// the oldest goes first. More than a driver may have under way.
   size_t state_outcomes = 256;
+
+  /// In place of state_keys, for a framework with a key.
+  size_t keyed_state_keys = 2'000'000;
 };
+
+/// Operations of one transaction, and the bytes of their keys and values.
+inline constexpr size_t transaction_operations = 50'000;
+inline constexpr size_t transaction_bytes = size_t{6} << 20;
 
 /// Bytes that a key of a framework's own state may have.
 inline constexpr size_t state_key_bytes = 255;
@@ -106,8 +118,8 @@ inline constexpr size_t given_status_bytes = 1'536;
 ///    ended_tasks to the history;
 ///  - TasksAccepted writes what its payload holds, once, and at most
 ///    agent_tasks records around it;
-///  - FrameworkStateChanged writes a value and state_outcomes outcomes, of
-///    made_message_bytes each;
+///  - FrameworkStateChanged writes a value, or transaction_bytes at most twice,
+///    and state_outcomes outcomes of made_message_bytes each;
 ///  - TermStarted, in a new generation, erases a small record per framework;
 ///  - all others change a few records.
 /// A store must take this as one batch, with room for a log's own keys.

@@ -213,6 +213,8 @@ struct framework_record {
   std::map<std::pair<agent_id, executor_id>, executor_record*> executors;
   /// What it has stored for itself; empty once it has ended.
   framework_space space;
+  /// What its schedulers subscribe with in place of the id; may be empty.
+  std::string key;
 
   bool has_ended() const {
     return state == cluster::FRAMEWORK_ENDED;

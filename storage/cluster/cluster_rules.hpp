@@ -123,6 +123,28 @@ status can_end_framework(const cluster_state& state, const framework_id& id,
 /// @returns errc::invalid_argument.
 status check_state_key(std::string_view key);
 
+/// How many keys the log lets this framework store.
+size_t state_keys_limit(const cluster_limits& limits,
+                        const framework_record& framework);
+
+using state_operations
+  = google::protobuf::RepeatedPtrField<session::StateOperation>;
+
+/// Checks that a transaction has operations, each on a valid key of its own.
+/// @returns errc::invalid_argument, errc::too_large, errc::version_mismatch.
+status check_transaction(const cluster_state& state,
+                         const state_operations& operations);
+
+/// The framework that has `key` and has not ended; null if there is none.
+const framework_record* find_keyed_framework(const cluster_state& state,
+                                             std::string_view key);
+
+/// Checks a subscription against the keys of frameworks, and gives `info` the
+/// id that `key` stands for. An empty key is none.
+/// @returns errc::invalid_argument, errc::conflict, errc::version_mismatch.
+status resolve_framework_key(const cluster_state& state, std::string_view key,
+                             v1::FrameworkInfo& info);
+
 /// Whether this request of the driver was judged before, or a later one was:
 /// then it has no effect any more.
 bool is_old_request(const framework_space& space, uint64_t client,

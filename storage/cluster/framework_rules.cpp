@@ -53,6 +53,40 @@ status can_subscribe(const cluster_state& state,
   return known ? check_change(**known, info) : std::move(known.error());
 }
 
+const framework_record* find_keyed_framework(const cluster_state& state,
+                                             std::string_view key) {
+  const framework_record* found = nullptr;
+  state.for_each_framework([&](const framework_record& framework) {
+    if (!framework.has_ended() && framework.key == key)
+      found = &framework;
+    return found == nullptr;
+  });
+  return found;
+}
+
+status resolve_framework_key(const cluster_state& state, std::string_view key,
+                             v1::FrameworkInfo& info) {
+  if (!key.empty()) {
+    // A cluster that is not bootstrapped yet begins with the newest version.
+    if (state.version() != 0 && state.version() < keys_since_version)
+      return fail(errc::version_mismatch,
+                  "a framework key needs every master to be upgraded");
+    if (auto err = check_object_id("the framework's key", key))
+      return err;
+  }
+  if (!info.id().value().empty()) {
+    auto* named = state.find_framework(id_of<framework_id>(info.id()));
+    if (named != nullptr && named->key != key)
+      return fail(errc::conflict, "framework " + named->id.text()
+                                    + " has the key \"" + named->key
+                                    + "\", not \"" + std::string{key} + "\"");
+  } else if (!key.empty()) {
+    if (auto* keyed = find_keyed_framework(state, key))
+      info.mutable_id()->set_value(keyed->id.text());
+  }
+  return {};
+}
+
 status can_update(const cluster_state& state, const v1::FrameworkInfo& info) {
   auto known = living(state, id_of<framework_id>(info.id()));
   if (!known)

@@ -5,6 +5,7 @@
 #include "storage/cluster/record_codec.hpp"
 
 #include <algorithm>
+#include <unordered_set>
 
 namespace agora {
 
@@ -43,27 +44,91 @@ status check_version(std::string_view key, uint64_t found, uint64_t expected) {
                                 + std::to_string(expected));
 }
 
-status check_room(const framework_space& space, const cluster_limits& limits,
-                  std::string_view key, std::string_view value,
-                  const framework_value* before) {
-  auto over = [&](errc code, const char* what, size_t wanted, size_t limit) {
-    return fail(code, named(key) + " cannot be stored: " + what + " would be "
-                        + std::to_string(wanted)
-                        + ", and a cluster keeps at most "
-                        + std::to_string(limit));
-  };
-  if (value.size() > limits.state_value_bytes)
-    return over(errc::too_large, "the bytes of its value", value.size(),
-                limits.state_value_bytes);
-  auto keys = space.values.size() + (before == nullptr ? 1 : 0);
-  if (keys > limits.state_keys)
-    return over(errc::limit_reached, "the framework's keys", keys,
-                limits.state_keys);
-  auto bytes = space.bytes + bytes_of(key, value)
-               - (before == nullptr ? 0 : bytes_of(key, before->value));
-  if (bytes > limits.state_bytes)
-    return over(errc::limit_reached, "the bytes of the framework's state",
-                bytes, limits.state_bytes);
+/// The size that a framework's state would have after some changes.
+class state_forecast {
+public:
+  state_forecast(const framework_record& framework,
+                 const cluster_limits& limits)
+    : space_(framework.space),
+      limits_(limits),
+      keys_limit_(state_keys_limit(limits, framework)),
+      keys_(space_.values.size()),
+      bytes_(space_.bytes) {
+    // nop
+  }
+
+  void erase(std::string_view key) {
+    if (auto* before = space_.find(key)) {
+      --keys_;
+      bytes_ -= bytes_of(key, before->value);
+    }
+  }
+
+  /// @pre erase() was called for the key.
+  status store(std::string_view key, std::string_view value) {
+    auto over = [&](errc code, const char* what, size_t wanted, size_t limit) {
+      return fail(code, named(key) + " cannot be stored: " + what + " would be "
+                          + std::to_string(wanted)
+                          + ", and a cluster keeps at most "
+                          + std::to_string(limit));
+    };
+    if (value.size() > limits_.state_value_bytes)
+      return over(errc::too_large, "the bytes of its value", value.size(),
+                  limits_.state_value_bytes);
+    if (++keys_ > keys_limit_)
+      return over(errc::limit_reached, "the framework's keys", keys_,
+                  keys_limit_);
+    bytes_ += bytes_of(key, value);
+    if (bytes_ > limits_.state_bytes)
+      return over(errc::limit_reached, "the bytes of the framework's state",
+                  bytes_, limits_.state_bytes);
+    return {};
+  }
+
+private:
+  const framework_space& space_;
+  const cluster_limits& limits_;
+  size_t keys_limit_;
+  size_t keys_;
+  size_t bytes_;
+};
+
+/// A single change or an operation of a transaction.
+template <class Change>
+status check_expectation(const framework_space& space, const Change& change,
+                         cluster::FrameworkStateOutcome& outcome) {
+  if (!change.has_expected_version())
+    return {};
+  auto* before = space.find(change.key());
+  auto found = before != nullptr ? before->version : 0;
+  auto bad = check_version(change.key(), found, change.expected_version());
+  if (bad)
+    outcome.set_found_version(found);
+  return bad;
+}
+
+status check_outcome(const framework_record& framework,
+                     const cluster_limits& limits,
+                     const cluster::FrameworkStateChanged& change,
+                     cluster::FrameworkStateOutcome& outcome) {
+  state_forecast after{framework, limits};
+  if (change.operations().empty()) {
+    if (auto bad = check_expectation(framework.space, change, outcome))
+      return bad;
+    after.erase(change.key());
+    return change.has_value() ? after.store(change.key(), change.value())
+                              : status{};
+  }
+  for (auto& operation : change.operations()) {
+    if (auto bad = check_expectation(framework.space, operation, outcome))
+      return bad;
+    if (operation.has_value() || operation.has_erase())
+      after.erase(operation.key());
+  }
+  for (auto& operation : change.operations())
+    if (operation.has_value())
+      if (auto bad = after.store(operation.key(), operation.value()))
+        return bad;
   return {};
 }
 
@@ -88,6 +153,38 @@ status check_state_key(std::string_view key) {
     return wrong(quoted
                  + "begins or ends with '/', or has two of them in a row");
   return {};
+}
+
+size_t state_keys_limit(const cluster_limits& limits,
+                        const framework_record& framework) {
+  return framework.key.empty() ? limits.state_keys : limits.keyed_state_keys;
+}
+
+status check_transaction(const cluster_state& state,
+                         const state_operations& operations) {
+  if (state.version() < transactions_since_version)
+    return fail(errc::version_mismatch,
+                "transactions need every master to be upgraded");
+  if (operations.empty())
+    return fail(errc::invalid_argument, "the transaction has no operation");
+  std::unordered_set<std::string_view> keys;
+  size_t bytes = 0;
+  for (auto& operation : operations) {
+    if (auto bad = check_state_key(operation.key()))
+      return bad;
+    if (!keys.insert(operation.key()).second)
+      return fail(errc::invalid_argument,
+                  named(operation.key()) + " is in the transaction twice");
+    bytes += bytes_of(operation.key(), operation.value());
+  }
+  if (keys.size() <= transaction_operations && bytes <= transaction_bytes)
+    return {};
+  return fail(errc::too_large, "the transaction has "
+                                 + std::to_string(keys.size())
+                                 + " operations with " + std::to_string(bytes)
+                                 + " bytes; the limits are "
+                                 + std::to_string(transaction_operations)
+                                 + " and " + std::to_string(transaction_bytes));
 }
 
 bool is_old_request(const framework_space& space, uint64_t client,
@@ -128,7 +225,9 @@ status can_change_state(const cluster_state& state,
   auto id = id_of<framework_id>(change.framework_id());
   if (auto err = holds_framework(state, id, change.incarnation()))
     return err;
-  if (auto err = check_state_key(change.key()))
+  if (auto err = change.operations().empty()
+                   ? check_state_key(change.key())
+                   : check_transaction(state, change.operations()))
     return err;
   if (change.client() == 0)
     return fail(errc::invalid_argument, "client is missing, or 0");
@@ -145,21 +244,11 @@ status can_change_state(const cluster_state& state,
 cluster::FrameworkStateOutcome
 judge_state_change(const cluster_state& state,
                    const cluster::FrameworkStateChanged& change) {
-  auto& space
-    = state.find_framework(id_of<framework_id>(change.framework_id()))->space;
-  auto* before = space.find(change.key());
-  auto found = before != nullptr ? before->version : 0;
+  auto& framework
+    = *state.find_framework(id_of<framework_id>(change.framework_id()));
   cluster::FrameworkStateOutcome outcome;
   outcome.set_request(change.request());
-  status bad;
-  if (change.has_expected_version()) {
-    bad = check_version(change.key(), found, change.expected_version());
-    if (bad)
-      outcome.set_found_version(found);
-  }
-  if (!bad && change.has_value())
-    bad
-      = check_room(space, state.limits(), change.key(), change.value(), before);
+  auto bad = check_outcome(framework, state.limits(), change, outcome);
   if (bad) {
     outcome.set_code(to_string(code_of(bad)));
     outcome.set_text(std::string{cut_text(text_of(bad), made_message_bytes)});

@@ -45,6 +45,8 @@ cluster::FrameworkRecord to_stored(const framework_record& framework) {
   to.set_state(framework.state);
   to.set_state_since_ns(framework.state_since_ns);
   to.set_subscribed_ns(framework.subscribed_ns);
+  if (!framework.key.empty())
+    to.set_key(framework.key);
   if (framework.has_ended()) {
     to.set_end_reason(framework.end_reason);
     to.set_end_number(framework.end_number);
@@ -217,6 +219,7 @@ result<framework_record> framework_from_stored(cluster::FrameworkRecord from) {
   to.subscribed_ns = from.subscribed_ns();
   to.end_reason = std::move(*from.mutable_end_reason());
   to.end_number = from.end_number();
+  to.key = from.key();
   to.partition_aware = is_partition_aware(to.info);
   return to;
 }

@@ -173,6 +173,11 @@ public:
     settle();
   }
 
+  void from_scheduler(session_number number, session::SchedulerToMaster body) {
+    machine_->from_scheduler(number, body);
+    settle();
+  }
+
   /// Asks about the framework's own state.
   void ask_state(session_number number, session::StateRequest request) {
     session::SchedulerToMaster body;

@@ -129,6 +129,7 @@ private:
     seams->files = make_no_sandbox_files();
     seams->file_threads = false;
     seams->check_host = nullptr;
+    seams->probe = nullptr;
     seams->make_launcher = [this](launcher::listener listener) {
       return result<std::unique_ptr<launcher>>{
         processes_.make_launcher(std::move(listener))};

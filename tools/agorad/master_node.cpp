@@ -98,6 +98,7 @@ state_settings_of(const master_node_settings& settings) {
   auto limits = settings.master.framework_state;
   limits.value_bytes = settings.state_value_limit.bytes;
   limits.total_bytes = settings.state_limit.bytes;
+  limits.keyed_total_bytes = settings.keyed_state_limit.bytes;
   if (auto bad = check_settings(limits, cluster_limits{}))
     return bad;
   return limits;
@@ -210,6 +211,10 @@ void add_master_options(command& cmd, master_node_settings& settings) {
              "what one key of a framework's own state may hold, up to 1MiB");
   cmd.option("--framework-state-keys", master.framework_state.keys,
              "keys of a framework's own state, up to 100000");
+  cmd.option("--keyed-framework-state-keys", master.framework_state.keyed_keys,
+             "keys in the state of a framework that has a key");
+  cmd.option("--keyed-framework-state-limit", settings.keyed_state_limit,
+             "size of the state of a framework that has a key");
   cmd.option("--framework-state-limit", settings.state_limit,
              "keys and values of a framework's own state, up to 1GiB");
   cmd.option("--max-sessions", settings.max_sessions,

@@ -40,6 +40,7 @@ struct master_node_settings {
   byte_size write_buffer{size_t{16} << 20};
   byte_size state_value_limit{framework_state_settings{}.value_bytes};
   byte_size state_limit{framework_state_settings{}.total_bytes};
+  byte_size keyed_state_limit{framework_state_settings{}.keyed_total_bytes};
   master_settings master;
 };
 

@@ -40,8 +40,9 @@ void fail_container(self_ptr self, const container_id& id, std::string text,
   auto& which = found->second;
   container_failed event{id, std::move(text), which.cancelled, never_started};
   tell(self, which, std::move(event));
-  self->send(state.keepers.janitor,
-             sandboxes_idle{{which.what.sandbox}, state.options.clock()});
+  if (!which.what.shares_sandbox)
+    self->send(state.keepers.janitor,
+               sandboxes_idle{{which.what.sandbox}, state.options.clock()});
   state.processes->forget(id.text());
   state.containers.erase(found);
 }
@@ -89,6 +90,11 @@ void start(self_ptr self, container_start what, caf::actor_addr owner) {
   if (!is_new) {
     spdlog::error("container started twice container={}", id.text());
     return;
+  }
+  if (what.shares_sandbox) {
+    place->second.owner = std::move(owner);
+    place->second.what = std::move(what);
+    return launch(self, id);
   }
   auto user = what.user == state.options.own_user ? "" : what.user;
   auto& keepers = state.keepers;
@@ -150,7 +156,7 @@ void forget(self_ptr self, const containers_forget& what) {
     auto found = state.containers.find(id);
     if (found == state.containers.end())
       continue;
-    if (what.sandboxes.empty())
+    if (what.sandboxes.empty() && !found->second.what.shares_sandbox)
       idle.sandboxes.push_back(std::move(found->second.what.sandbox));
     state.containers.erase(found);
   }

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/core/agent_books.hpp"
 
+#include "actors/agent/health/task_checks.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "runtime/base/check.hpp"
 
@@ -80,6 +81,7 @@ void agent_books::complete(const held_task& task, v1::TaskStatus& news,
 void agent_books::record(held_task& task, v1::TaskStatus news,
                          agent_effects& out) {
   AGORA_CHECK(task.phase != task_phase::storing && !task.ended());
+  follow_checks(*this, task, news, out);
   task.latest = news;
   out.now.push_back(record_status{task.key.framework, std::move(news)});
 }

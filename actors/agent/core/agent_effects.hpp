@@ -109,7 +109,7 @@ using agent_effect
                  tell_executor, place_task, spawn_executor, stop_executor,
                  start_process, reattach_process, signal_process,
                  forget_containers, know_containers, close_session, start_tasks,
-                 drop_framework, dial_masters>;
+                 drop_framework, dial_masters, checks_start, checks_stop>;
 
 /// Collects what decisions want.
 struct agent_effects {

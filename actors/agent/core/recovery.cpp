@@ -3,6 +3,7 @@
 #include "actors/agent/core/recovery.hpp"
 
 #include "actors/agent/executors/executor_lifecycle.hpp"
+#include "actors/agent/health/task_checks.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/tasks/kill_tasks.hpp"
 #include "actors/agent/tasks/task_statuses.hpp"
@@ -92,11 +93,13 @@ held_executor& built_in_for(agent_books& books, const held_task& task,
 
 /// For how long a task has been in its state, as the wall clock has it: the
 /// only clock that a restart, and the disk, let through.
-std::chrono::nanoseconds time_since(const v1::TaskStatus& latest, moment now) {
-  if (!latest.has_timestamp() || !(latest.timestamp() > 0))
+std::chrono::nanoseconds time_since(const held_task& task, moment now) {
+  auto since = task.running_since_ns != 0
+                 ? static_cast<double>(task.running_since_ns) / 1e9
+                 : task.latest.timestamp();
+  if (!(since > 0))
     return {};
-  auto seconds
-    = static_cast<double>(to_nanoseconds(now.wall)) / 1e9 - latest.timestamp();
+  auto seconds = static_cast<double>(to_nanoseconds(now.wall)) / 1e9 - since;
   // Within what a count of nanoseconds holds.
   constexpr double longest = 1e9;
   return std::chrono::nanoseconds{
@@ -112,10 +115,10 @@ void resume_in_built_in(agent_books& books, held_task& task,
                         agent_effects& out) {
   auto& executor = built_in_for(books, task, out);
   task.phase = task_phase::launched;
-  out.now.push_back(place_task{executor.key,
-                               {task.key.task, task.container, task.sandbox,
-                                true, task.latest.state(), task.group,
-                                time_since(task.latest, now)}});
+  out.now.push_back(
+    place_task{executor.key,
+               {task.key.task, task.container, task.sandbox, true,
+                task.latest.state(), task.group, time_since(task, now)}});
   if (task.group != 0) {
     auto& event = groups[{executor.key, task.group}];
     event.set_type(v1::executor::Event::LAUNCH_GROUP);
@@ -159,6 +162,7 @@ void recover_task(agent_books& books, held_task& task, bool rebooted,
               "the agent was restarted before it could start the task");
   else if (!custom)
     resume_in_built_in(books, task, groups, now, out);
+  resume_checks(books, task, now, out);
 }
 
 } // namespace

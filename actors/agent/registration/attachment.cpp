@@ -95,6 +95,7 @@ session::AttachAgent make_attach(const agent_books& books) {
     attach.mutable_info()->mutable_id()->set_value(identity.agent_id());
   *attach.mutable_epoch() = identity.epoch();
   attach.set_software(books.options.software);
+  attach.set_runs_checks(true);
   attach.set_boot_id(identity.boot_id());
   attach.set_process(books.process_token());
   add_held_tasks(books, attach);

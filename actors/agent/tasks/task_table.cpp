@@ -74,6 +74,8 @@ checkpoint::TaskChange held_task::to_change() const {
   change.set_sandbox(sandbox.string());
   change.set_kill_requested_ns(kill_requested_ns);
   change.set_kill_grace_ns(kill_grace_ns);
+  if (running_since_ns != 0)
+    change.set_running_since_ns(running_since_ns);
   return change;
 }
 
@@ -82,6 +84,7 @@ void held_task::take(const checkpoint::TaskChange& change) {
   sandbox = change.sandbox();
   kill_requested_ns = change.kill_requested_ns();
   kill_grace_ns = change.kill_grace_ns();
+  running_since_ns = change.running_since_ns();
 }
 
 held_task* task_table::find(const task_key& key) {

@@ -79,6 +79,10 @@ struct held_task {
   /// Its end is acknowledged, and what is stored of it is about to go: for the
   /// log there is no such task any more, and its id is free.
   bool settling = false;
+  /// Its checks are running.
+  bool is_checked = false;
+  /// When it began to run, if it has checks; or 0.
+  int64_t running_since_ns = 0;
 
   bool refused() const {
     return refusal.has_state();

@@ -51,6 +51,17 @@ public:
   /// @pre The agent is attached.
   void set_problem(const agent_id& agent, std::string problem);
 
+  /// Whether the attached agent's version runs health checks.
+  bool runs_checks(const agent_id& agent) const {
+    auto found = attached_.find(agent);
+    return found != attached_.end() && found->second.runs_checks;
+  }
+
+  /// @pre The agent is attached.
+  void set_runs_checks(const agent_id& agent, bool runs) {
+    attached_.at(agent).runs_checks = runs;
+  }
+
   bool attached(const agent_id& agent) const {
     return session_of(agent).has_value();
   }
@@ -91,6 +102,7 @@ private:
     uint64_t number = 0;
     std::string process;
     std::string problem;
+    bool runs_checks = false;
   };
 
   uint64_t last_attachment_ = 0;

@@ -352,6 +352,7 @@ void agent_desk::welcome(const applied_entry& applied,
   }
   auto attachment = context_.agents.attach(
     agent, why.session, applied.attached->incarnation, why.request.process());
+  context_.agents.set_runs_checks(agent, why.request.runs_checks());
   // The answer comes before anything else that the agent is told.
   auto at = context_.out.agents[why.session].size();
   context_.out.to_agent(why.session).mutable_attached();

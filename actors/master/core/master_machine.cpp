@@ -123,7 +123,10 @@ void master_machine::from_scheduler(session_number session,
     return; // Nobody is left who would hear of it.
   auto& number = calls_of_[session];
   for (auto& call : *body.mutable_calls())
-    handle({session, ++number, body.driver(), body.returns()}, call);
+    handle({session, ++number, body.driver(), body.returns(), body.key()},
+           call);
+  if (body.heartbeat())
+    frameworks_.heartbeat(session);
   for (auto& request : *body.mutable_state_requests())
     states_.handle(session, request);
 }
@@ -354,7 +357,8 @@ void master_machine::spread(const applied_entry& applied,
   if (applied.ended)
     frameworks_.end_applied(*applied.ended);
   if (applied.state_changed)
-    states_.change_applied(*applied.state_changed);
+    states_.change_applied(*applied.state_changed,
+                           entry.framework_state_changed().operations());
   if (entry.has_task_adopted())
     agents_.adoption_applied(entry.task_adopted());
 }
@@ -365,6 +369,7 @@ void master_machine::tick() {
   offers_.rescind_expired();
   agents_.give_up_overdue();
   frameworks_.end_overdue();
+  frameworks_.promote_standbys();
   tasks_.go_on_reconciling();
 }
 
@@ -373,7 +378,7 @@ master_machine::next_deadline() const {
   std::optional<time_point> earliest;
   for (auto next :
        {context_.offers.next_deadline(), context_.agents.awaited.next(),
-        context_.frameworks.awaited.next()})
+        context_.frameworks.awaited.next(), frameworks_.next_promotion()})
     if (next && (!earliest || *next < *earliest))
       earliest = next;
   if (tasks_.is_reconciling())

@@ -49,7 +49,7 @@ bool master_outbox::empty() const {
   return agents.empty() && schedulers.empty() && refused_calls.empty()
          && state_changes.empty() && state_answers.empty() && tools.empty()
          && proposals.empty() && allocations.empty() && queries.empty()
-         && state_reads.empty() && closes.empty();
+         && state_reads.empty() && closes.empty() && key_roles.empty();
 }
 
 } // namespace agora

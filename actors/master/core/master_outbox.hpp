@@ -61,6 +61,8 @@ struct call_origin {
   /// session::SchedulerToMaster.
   uint64_t driver = 0;
   bool returns = false;
+  /// The key that it subscribes with, if any.
+  std::string key = {};
 };
 
 struct proposed_update {
@@ -146,6 +148,8 @@ public:
   // What has gathered; whoever sends it takes it out.
   std::map<session_number, std::vector<session::MasterMessage>> agents;
   std::map<session_number, std::vector<v1::scheduler::Event>> schedulers;
+  /// Sent before the events.
+  std::map<session_number, std::vector<session::KeyRole>> key_roles;
   std::map<session_number, std::vector<session::CallRefused>> refused_calls;
   /// Sent before the answers.
   std::map<session_number, std::vector<session::StateChange>> state_changes;

@@ -12,19 +12,6 @@ namespace agora {
 
 namespace {
 
-/// Keys and bytes that a framework's state has, or would have.
-struct space_size {
-  size_t keys = 0;
-  size_t bytes = 0;
-};
-
-status over_limit(errc code, std::string_view key, const std::string& what,
-                  size_t limit, const char* setting) {
-  return fail(code, "key \"" + std::string{key} + "\" cannot be stored: " + what
-                      + "; the limit is " + std::to_string(limit) + ", by the "
-                      + "masters' setting " + setting);
-}
-
 status no_framework() {
   return fail(errc::stale_incarnation,
               "this session holds no framework: its scheduler has not "
@@ -59,6 +46,7 @@ void framework_state_desk::handle(session_number session,
   switch (request.request_case()) {
     case wire::kStore:
     case wire::kErase:
+    case wire::kTransact:
       return change(session, *framework, request);
     case wire::kWatch:
     case wire::kUnwatch:
@@ -151,7 +139,10 @@ void framework_state_desk::change(session_number session,
                                   session::StateRequest& request) {
   auto& store = request.store();
   auto& key = request.has_store() ? store.key() : request.erase().key();
-  auto bad = check_state_key(key);
+  auto bad
+    = request.has_transact()
+        ? check_transaction(context_.state, request.transact().operations())
+        : check_state_key(key);
   if (!bad && (request.client() == 0 || request.id() == 0))
     bad = fail(errc::invalid_argument, "the request has no client, or no id");
   if (!bad
@@ -169,13 +160,16 @@ void framework_state_desk::change(session_number session,
   if (open != sessions_.end()
       && open->second.proposed.contains({request.client(), request.id()}))
     return; // It is answered once, when it is applied.
-  if (request.has_store())
-    bad = check_limits(framework, key, store.value());
+  static const pending_writes none;
+  auto pending = pending_.find(framework.id);
+  auto writes = writes_of(request);
+  bad = (pending != pending_.end() ? pending->second.all : none)
+          .check_room(framework, writes, context_.settings.framework_state);
   if (!bad)
     bad = check_window(session, request.ByteSizeLong());
   if (bad)
     return refuse(session, request.id(), bad);
-  propose(session, framework, request);
+  propose(session, framework, request, std::move(writes));
 }
 
 status framework_state_desk::check_window(session_number session,
@@ -196,62 +190,10 @@ status framework_state_desk::check_window(session_number session,
                 + std::to_string(limits.request_bytes) + " bytes may");
 }
 
-status framework_state_desk::check_limits(const framework_record& framework,
-                                          std::string_view key,
-                                          std::string_view value) const {
-  auto& limits = context_.settings.framework_state;
-  if (value.size() > limits.value_bytes)
-    return over_limit(errc::too_large, key,
-                      "its value has " + std::to_string(value.size())
-                        + " bytes",
-                      limits.value_bytes, "framework-state-value-limit");
-  auto& space = framework.space;
-  auto found = pending_.find(framework.id);
-  static const pending_changes none;
-  auto& pending = found != pending_.end() ? found->second : none;
-  // Most often there is room whatever becomes of what is under way.
-  if (space.values.size() + pending.stores + 1 <= limits.keys
-      && space.bytes + pending.bytes + bytes_of(key, value)
-           <= limits.total_bytes)
-    return {};
-  // What the newest change of each key makes of the applied state.
-  std::map<std::string_view, std::optional<size_t>> newest;
-  for (auto& change : pending.all)
-    newest[change.key] = change.value_bytes;
-  auto size = [&] {
-    space_size sum{space.values.size(), space.bytes};
-    for (auto& [changed, value_bytes] : newest) {
-      if (auto* before = space.find(changed)) {
-        --sum.keys;
-        sum.bytes -= bytes_of(changed, before->value);
-      }
-      if (value_bytes) {
-        ++sum.keys;
-        sum.bytes += changed.size() + *value_bytes;
-      }
-    }
-    return sum;
-  };
-  auto before = size();
-  newest[key] = value.size();
-  auto after = size();
-  if (after.keys > limits.keys && after.keys > before.keys)
-    return over_limit(errc::limit_reached, key,
-                      "the framework would have " + std::to_string(after.keys)
-                        + " keys",
-                      limits.keys, "framework-state-keys");
-  if (after.bytes > limits.total_bytes && after.bytes > before.bytes)
-    return over_limit(errc::limit_reached, key,
-                      "its value has " + std::to_string(value.size())
-                        + " bytes, and the framework's state would have "
-                        + std::to_string(after.bytes),
-                      limits.total_bytes, "framework-state-limit");
-  return {};
-}
-
 void framework_state_desk::propose(session_number session,
                                    const framework_record& framework,
-                                   session::StateRequest& request) {
+                                   session::StateRequest& request,
+                                   std::vector<key_write> writes) {
   proposed_state_change why{session, framework.id, request.client(),
                             request.id(), request.ByteSizeLong()};
   cluster::Entry entry;
@@ -266,19 +208,16 @@ void framework_state_desk::propose(session_number session,
     if (wanted.has_expected_version())
       what.set_expected_version(wanted.expected_version());
   };
-  auto& pending = pending_[framework.id];
-  pending_change made;
   if (request.has_store()) {
     take(*request.mutable_store());
     what.mutable_value()->swap(*request.mutable_store()->mutable_value());
-    made.value_bytes = what.value().size();
-    ++pending.stores;
-    pending.bytes += bytes_of(what.key(), what.value());
-  } else {
+  } else if (request.has_erase()) {
     take(*request.mutable_erase());
+  } else {
+    what.mutable_operations()->Swap(
+      request.mutable_transact()->mutable_operations());
   }
-  made.key = what.key();
-  pending.all.push_back(std::move(made));
+  pending_[framework.id].all.push(std::move(writes));
   begin(session, why.bytes);
   sessions_[session].proposed.insert({why.client, why.id});
   context_.out.propose(std::move(entry), std::move(why));
@@ -291,18 +230,13 @@ void framework_state_desk::request_applied(const applied_entry& applied,
   auto pending = pending_.find(why.framework);
   AGORA_CHECK(pending != pending_.end());
   auto& all = pending->second.all;
-  auto& done = all.front();
-  if (done.value_bytes) {
-    --pending->second.stores;
-    pending->second.bytes -= done.key.size() + *done.value_bytes;
-  }
-  all.pop_front();
+  all.pop();
   ++pending->second.applied;
   for (auto& reads = pending->second.reads;
        !reads.empty() && reads.front().first <= pending->second.applied;
        reads.pop_front())
     context_.out.state_reads.push_back(std::move(reads.front().second));
-  if (all.empty())
+  if (all.size() == 0)
     pending_.erase(pending);
   auto open = sessions_.find(why.session);
   if (open == sessions_.end())
@@ -317,24 +251,32 @@ void framework_state_desk::request_applied(const applied_entry& applied,
   refuse(why.session, why.id, applied.rejected);
 }
 
-void framework_state_desk::change_applied(
-  const framework_state_change& change) {
+void framework_state_desk::change_applied(const framework_state_change& change,
+                                          const state_operations& operations) {
   auto session = context_.frameworks.session_of(change.framework);
-  if (!change.changed || !session)
+  if (change.outcome.has_code() || !session)
     return;
   auto found = sessions_.find(*session);
   if (found == sessions_.end())
     return;
   auto& watches = found->second.watches;
-  if (std::none_of(watches.begin(), watches.end(), [&](auto& prefix) {
-        return change.key.starts_with(prefix);
-      }))
-    return;
-  auto& news = context_.out.state_changes[*session].emplace_back();
-  news.set_key(change.key);
-  news.set_version(change.outcome.version());
-  if (change.value != nullptr)
-    news.set_value(*change.value);
+  auto tell_watcher = [&](const std::string& key, const std::string* value) {
+    if (std::none_of(watches.begin(), watches.end(), [&](auto& prefix) {
+          return key.starts_with(prefix);
+        }))
+      return;
+    auto& news = context_.out.state_changes[*session].emplace_back();
+    news.set_key(key);
+    news.set_version(change.outcome.version());
+    if (value != nullptr)
+      news.set_value(*value);
+  };
+  if (change.changed)
+    tell_watcher(change.key, change.value);
+  for (auto& operation : operations)
+    if (operation.has_value() || operation.has_erase())
+      tell_watcher(operation.key(),
+                   operation.has_value() ? &operation.value() : nullptr);
 }
 
 void framework_state_desk::session_lost(session_number session) {

@@ -3,6 +3,8 @@
 #pragma once
 
 #include "actors/master/core/master_context.hpp"
+#include "actors/master/framework_state/pending_writes.hpp"
+#include "storage/cluster/cluster_rules.hpp"
 
 #include "agora/session/scheduler.pb.h"
 
@@ -45,25 +47,15 @@ public:
                        const proposed_state_change& why);
 
   /// Tells whoever watches.
-  void change_applied(const framework_state_change& change);
+  void change_applied(const framework_state_change& change,
+                      const state_operations& operations);
 
   /// Its watches end, and what it has asked has nobody left to answer.
   void session_lost(session_number session);
 
 private:
-  /// Of a key, proposed and not applied yet.
-  struct pending_change {
-    std::string key;
-    /// Of the value; unset to erase.
-    std::optional<size_t> value_bytes;
-  };
-
   struct pending_changes {
-    /// In the order in which they are applied.
-    std::deque<pending_change> all;
-    /// How many of them store something, and the bytes of those.
-    size_t stores = 0;
-    size_t bytes = 0;
+    pending_writes all;
     /// How many were applied since there was none.
     uint64_t applied = 0;
     /// Each waits until so many are: whoever has stored something, also one who
@@ -87,12 +79,8 @@ private:
   /// Whether the session may have one more request under way.
   status check_window(session_number session, size_t bytes) const;
 
-  /// Whether the framework may store this, with all that is under way done.
-  status check_limits(const framework_record& framework, std::string_view key,
-                      std::string_view value) const;
-
   void propose(session_number session, const framework_record& framework,
-               session::StateRequest& request);
+               session::StateRequest& request, std::vector<key_write> writes);
 
   void begin(session_number session, size_t bytes);
   void end(session_number session, size_t bytes);

@@ -66,15 +66,21 @@ void framework_desk::subscribe(const call_origin& from,
   auto session = from.session;
   // A retry, whose answer is on its way: a second one would be another
   // framework.
-  if (subscribing_.contains(session))
+  if (subscribing_.contains(session) || standbys_.has(session))
     return;
+  // The driver dials again: the version is raised once all masters allow it.
+  auto version = context_.state.version();
+  if (!from.key.empty() && version != 0 && version < keys_since_version)
+    return context_.out.close(
+      session, fail(errc::conflict,
+                    "a framework key needs every master to be upgraded"));
   auto& info = *call.mutable_framework_info();
   // An empty id means the same as none.
   if (info.has_id() && info.id().value().empty())
     info.clear_id();
   // Its first subscription was logged, or will be, and the answer was lost with
   // a session or a leader.
-  if (!info.has_id() && from.driver != 0) {
+  if (!info.has_id() && from.driver != 0 && from.key.empty()) {
     for (auto& [other, driver] : subscribing_)
       if (driver == from.driver)
         return context_.out.close(
@@ -83,13 +89,33 @@ void framework_desk::subscribe(const call_origin& from,
       info.mutable_id()->set_value(known->id.text());
   }
   auto bad = validate_framework(info, context_.settings.roles_per_framework);
+  auto resolved = info;
   if (!bad)
-    bad = can_subscribe(context_.state, info);
+    bad = resolve_framework_key(context_.state, from.key, resolved);
+  if (!bad)
+    bad = can_subscribe(context_.state, resolved);
   if (bad)
     return refuse(session, text_of(bad));
+  if (from.key.empty())
+    return propose_subscription(from, call);
+  if (auto refused = standbys_.add(from, std::move(call)))
+    return refuse(session, text_of(refused), code_of(refused));
+  promote_standbys();
+}
+
+void framework_desk::promote_standbys() {
+  for (auto& promoted : standbys_.take_promoted())
+    propose_subscription(promoted.from, promoted.call);
+}
+
+void framework_desk::propose_subscription(
+  const call_origin& from, const v1::scheduler::Call::Subscribe& call) {
+  auto session = from.session;
   cluster::Entry entry;
   auto& what = *entry.mutable_framework_subscribed();
-  *what.mutable_info() = info;
+  *what.mutable_info() = call.framework_info();
+  if (!from.key.empty())
+    what.set_key(from.key);
   // A cluster that is not founded yet begins with the newest version.
   auto version = context_.state.version();
   if (from.driver != 0 && (version == 0 || version >= drivers_since_version)) {
@@ -156,6 +182,7 @@ void framework_desk::suppress(const framework_id& framework,
 
 void framework_desk::session_lost(session_number session,
                                   const status& reason) {
+  standbys_.session_lost(session);
   auto framework = context_.frameworks.framework_of(session);
   if (!framework)
     return;
@@ -246,6 +273,7 @@ void framework_desk::acknowledged(const task_key& task) {
 void framework_desk::subscription_applied(const applied_entry& applied,
                                           const proposed_subscription& why) {
   subscribing_.erase(why.session);
+  standbys_.subscription_decided(why.session, !applied.rejected);
   if (applied.rejected)
     return refuse(why.session, text_of(applied.rejected),
                   code_of(applied.rejected));
@@ -260,6 +288,8 @@ void framework_desk::subscription_applied(const applied_entry& applied,
   offers_.return_framework(framework);
   send_subscribed(why.session, *record);
   send_updates(why.session, context_.backlog.begin(*record));
+  if (!record->key.empty())
+    standbys_.request_statuses(*record);
   context_.out.allocate(framework_active{framework, roles_of(record->info),
                                          why.suppressed_roles, false});
   if (!context_.open_sessions.contains(why.session))
@@ -285,8 +315,12 @@ void framework_desk::end_applied(const framework_end& end) {
   offers_.return_framework(end.framework);
   auto holder = context_.frameworks.session_of(end.framework);
   context_.frameworks.forget(end.framework);
+  auto* record = context_.state.find_framework(end.framework);
+  auto schedulers = standbys_.dismiss(record != nullptr ? record->key : "");
   if (holder)
-    refuse(*holder,
+    schedulers.push_back(*holder);
+  for (auto session : schedulers)
+    refuse(session,
            "framework " + end.framework.text() + " has ended: " + end.reason,
            errc::conflict);
   context_.out.allocate(framework_removed{end.framework});

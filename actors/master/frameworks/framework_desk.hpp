@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/master/core/master_context.hpp"
+#include "actors/master/frameworks/standby_handler.hpp"
 #include "actors/master/offers/offer_desk.hpp"
 
 #include <map>
@@ -44,6 +45,17 @@ public:
   ///               time to come back whatever its failover timeout.
   void session_lost(session_number session, const status& reason);
 
+  void heartbeat(session_number session) {
+    standbys_.heartbeat(session);
+  }
+
+  /// Subscribes the standbys whose turn has come.
+  void promote_standbys();
+
+  std::optional<offer_book::time_point> next_promotion() const {
+    return standbys_.next_deadline();
+  }
+
   /// Ends the frameworks that stayed away for too long.
   void end_overdue();
 
@@ -76,6 +88,9 @@ private:
   /// null if there is none.
   const framework_record* subscribed_by(uint64_t driver) const;
 
+  void propose_subscription(const call_origin& from,
+                            const v1::scheduler::Call::Subscribe& call);
+
   void send_subscribed(session_number session, const framework_record& record);
 
   void send_updates(session_number session,
@@ -83,6 +98,7 @@ private:
 
   master_context& context_;
   offer_desk& offers_;
+  standby_handler standbys_{context_};
   /// Sessions whose subscription is proposed and not yet applied, and whose
   /// driver it is; 0 if it does not say.
   std::map<session_number, uint64_t> subscribing_;

@@ -118,6 +118,9 @@ void send_outbox(master_ptr self, master_outbox& out) {
   send_all<session::MasterToAgent>(self, out.agents, [](auto& body) {
     return body.mutable_messages();
   });
+  send_all<session::MasterToScheduler>(self, out.key_roles, [](auto& body) {
+    return body.mutable_roles();
+  });
   send_all<session::MasterToScheduler>(self, out.schedulers, [](auto& body) {
     return body.mutable_events();
   });

@@ -48,8 +48,18 @@ private:
     }
   }
 
+  status check_agent_version(const v1::TaskInfo& task) const {
+    if (request_.agent_runs_checks
+        || (!task.has_health_check() && !task.has_check()))
+      return {};
+    return fail(errc::version_mismatch, "agent " + request_.agent.text()
+                                          + " must be upgraded to run checks");
+  }
+
   void launch_task(v1::TaskInfo& task) {
     auto bad = validate_task(task, request_.framework, request_.agent);
+    if (!bad)
+      bad = check_agent_version(task);
     if (bad)
       return refuse(task, v1::TaskStatus::REASON_TASK_INVALID, text_of(bad));
     cluster::AcceptedLaunch launch;
@@ -72,6 +82,9 @@ private:
     auto& executor = operation.executor();
     auto bad
       = validate_group(executor, group, request_.framework, request_.agent);
+    for (auto& task : group.tasks())
+      if (!bad)
+        bad = check_agent_version(task);
     cluster::AcceptedLaunch launch;
     if (!bad) {
       *launch.mutable_group_executor() = executor;

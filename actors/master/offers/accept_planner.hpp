@@ -27,6 +27,7 @@ struct accept_request {
   std::vector<v1::Offer::Operation> operations;
   /// Bytes that the tasks' TaskInfos may have together.
   size_t task_infos_room = SIZE_MAX;
+  bool agent_runs_checks = true;
 };
 
 /// What becomes of an ACCEPT call.

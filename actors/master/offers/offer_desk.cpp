@@ -181,6 +181,7 @@ void offer_desk::accept(const framework_id& framework,
   request.incarnation = context_.frameworks.incarnation_of(framework);
   request.agent = first.agent;
   request.role = first.role;
+  request.agent_runs_checks = context_.agents.runs_checks(first.agent);
   for (auto& offer : taken.offers)
     request.offered += offer.amount;
   request.operations.assign(

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/offers/task_validator.hpp"
 
+#include "actors/master/offers/check_validator.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/validation/required_fields.hpp"
 #include "storage/cluster/cluster_rules.hpp"
@@ -120,9 +121,8 @@ status check_common(const v1::TaskInfo& task, const agent_id& agent) {
   if (task.has_container())
     if (auto bad = check_container("container", task.container()))
       return bad;
-  if (task.has_health_check() || task.has_check())
-    return fail(errc::invalid_argument,
-                "health_check and check are not supported yet");
+  if (auto bad = validate_checks(task, check_command))
+    return bad;
   if (task.has_kill_policy() && task.kill_policy().has_grace_period())
     if (auto bad = check_duration("kill_policy.grace_period",
                                   task.kill_policy().grace_period()))

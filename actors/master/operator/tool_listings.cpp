@@ -267,6 +267,8 @@ void tool_listings::frameworks(const session::GetFrameworks& query,
     one.set_state_since_ns(framework.state_since_ns);
     one.set_subscribed_ns(framework.subscribed_ns);
     one.set_incarnation(framework.incarnation);
+    if (!framework.key.empty())
+      one.set_key(framework.key);
     one.set_tasks(static_cast<uint32_t>(framework.counts.live()));
     if (leading_ != nullptr) {
       auto& offers = leading_->offers;

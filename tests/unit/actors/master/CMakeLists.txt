@@ -7,6 +7,6 @@ agora_test(actors_master_test
           framework_state_test.cpp frameworks_test.cpp gone_agents_test.cpp
           launches_test.cpp lists_test.cpp master_standing_test.cpp
           offers_test.cpp own_view_test.cpp refused_calls_test.cpp
-          task_validator_test.cpp tasks_test.cpp tool_reads_test.cpp
-          waiting_reads_test.cpp
+          standby_test.cpp task_checks_test.cpp task_validator_test.cpp
+          tasks_test.cpp tool_reads_test.cpp waiting_reads_test.cpp
   DEPENDS agora::actors_master_decisions agora::actors_allocator)

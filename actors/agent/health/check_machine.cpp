@@ -1,0 +1,279 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/agent/health/check_machine.hpp"
+
+#include <algorithm>
+
+namespace agora {
+
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr milliseconds shortest_interval{10};
+constexpr milliseconds longest_attempt = std::chrono::hours{1};
+/// A starting task is probed sooner than its interval says, so that a
+/// deployment does not wait a whole interval for a port that opens at once.
+constexpr milliseconds first_early_retry{100};
+constexpr uint32_t early_retry_doublings = 4;
+
+milliseconds check_seconds(double seconds) {
+  return milliseconds{static_cast<int64_t>(std::min(seconds, 1e9) * 1000)};
+}
+
+milliseconds attempt_timeout(const v1::HealthCheck& check) {
+  return check.timeout_seconds() == 0
+           ? longest_attempt
+           : std::clamp(check_seconds(check.timeout_seconds()), milliseconds{1},
+                        longest_attempt);
+}
+
+v1::HealthCheck as_health_check(const v1::CheckInfo& check) {
+  v1::HealthCheck same;
+  same.set_delay_seconds(check.delay_seconds());
+  same.set_interval_seconds(check.interval_seconds());
+  same.set_timeout_seconds(check.timeout_seconds());
+  same.set_grace_period_seconds(0);
+  if (check.type() == v1::CheckInfo::COMMAND) {
+    same.set_type(v1::HealthCheck::COMMAND);
+    *same.mutable_command() = check.command().command();
+  } else if (check.type() == v1::CheckInfo::HTTP) {
+    same.set_type(v1::HealthCheck::HTTP);
+    same.mutable_http()->set_port(check.http().port());
+    same.mutable_http()->set_path(check.http().path());
+    same.mutable_http()->set_scheme(check.http().scheme());
+  } else {
+    same.set_type(v1::HealthCheck::TCP);
+    same.mutable_tcp()->set_port(check.tcp().port());
+  }
+  return same;
+}
+
+network_probe probe_of(const v1::HealthCheck& check, uint64_t attempt) {
+  auto timeout = attempt_timeout(check);
+  if (check.type() == v1::HealthCheck::TCP)
+    return {attempt,
+            "tcp",
+            check.tcp().port(),
+            {},
+            check.tcp().protocol() == v1::NetworkInfo::IPv6,
+            timeout};
+  const auto& http = check.http();
+  return {
+    attempt,     http.scheme().empty() ? "http" : http.scheme(), http.port(),
+    http.path(), http.protocol() == v1::NetworkInfo::IPv6,       timeout};
+}
+
+container_id check_container(const container_start& context, uint64_t attempt) {
+  return container_id{context.container.text() + ".check"
+                      + std::to_string(attempt)};
+}
+
+/// Sends the command's output to a file that each attempt replaces, so that it
+/// neither mixes with the task's nor grows.
+v1::CommandInfo with_own_output(v1::CommandInfo command, size_t index) {
+  auto redirect = "command exec >check-" + std::to_string(index)
+                  + ".log 2>&1 || exec >/dev/null 2>&1\n";
+  if (command.shell()) {
+    command.set_value(redirect + command.value());
+    return command;
+  }
+  std::vector<std::string> words{"sh", "-c", redirect + R"(exec "$0" "$@")",
+                                 command.value()};
+  for (int i = 1; i < command.arguments_size(); ++i)
+    words.push_back(command.arguments(i));
+  command.set_value("/bin/sh");
+  command.mutable_arguments()->Assign(words.begin(), words.end());
+  return command;
+}
+
+/// Empty if the check has passed.
+std::string failure_of(const v1::HealthCheck& check, const probe_done& result) {
+  if (!result.code)
+    return result.error.empty() ? "no answer" : result.error;
+  auto code = *result.code;
+  if (check.type() == v1::HealthCheck::COMMAND && code != 0)
+    return "command exited with status " + std::to_string(code);
+  if (check.type() != v1::HealthCheck::HTTP)
+    return {};
+  const auto& wanted = check.http().statuses();
+  auto passed = wanted.empty() ? code >= 200 && code < 400
+                               : std::count(wanted.begin(), wanted.end(),
+                                            static_cast<uint32_t>(code))
+                                   > 0;
+  return passed ? "" : "HTTP status " + std::to_string(code);
+}
+
+} // namespace
+
+void check_machine::start(checks_start what, time_point now) {
+  stop(what.task);
+  auto& task = tasks_[what.task];
+  task.context = std::move(what.context);
+  task.healthy = what.healthy;
+  task.check_status = std::move(what.check_status);
+  auto started = now - what.ran_for;
+  auto add = [&](v1::HealthCheck definition, bool decides_health) {
+    due_.set({what.task, task.checks.size()},
+             started + check_seconds(definition.delay_seconds()));
+    // Health is reported only once the grace period is over.
+    auto grace = what.healthy
+                   ? milliseconds{0}
+                   : check_seconds(definition.grace_period_seconds());
+    task.checks.push_back(
+      {std::move(definition), decides_health, started + grace});
+  };
+  for (auto& definition : what.health_checks)
+    add(std::move(definition), true);
+  if (what.check)
+    add(as_health_check(*what.check), false);
+}
+
+void check_machine::stop(const task_key& task) {
+  auto found = tasks_.find(task);
+  if (found == tasks_.end())
+    return;
+  for (size_t i = 0; i < found->second.checks.size(); ++i) {
+    abandon_attempt(found->second, found->second.checks[i]);
+    due_.erase({task, i});
+  }
+  tasks_.erase(found);
+}
+
+void check_machine::abandon_attempt(const checked_task& task, check& which) {
+  auto container = check_container(task.context, which.attempt);
+  if (commands_.contains(container))
+    outputs_.emplace_back(container_signal{container, kill_mode::kill});
+  attempts_.erase(std::exchange(which.attempt, 0));
+}
+
+void check_machine::tick(time_point now) {
+  for (const auto& key : due_.take_due(now)) {
+    auto task = tasks_.find(key.first);
+    if (task == tasks_.end())
+      continue;
+    auto& which = task->second.checks[key.second];
+    if (which.attempt == 0)
+      begin_attempt(key, now);
+    else
+      finish_attempt(key, {which.attempt, std::nullopt, "timed out"}, now);
+  }
+}
+
+void check_machine::begin_attempt(const check_key& key, time_point now) {
+  auto& task = tasks_.at(key.first);
+  auto& which = task.checks[key.second];
+  which.attempt = ++last_attempt_;
+  attempts_.emplace(which.attempt, key);
+  due_.set(key, now + attempt_timeout(which.definition));
+  if (which.definition.type() != v1::HealthCheck::COMMAND) {
+    outputs_.emplace_back(probe_of(which.definition, which.attempt));
+    return;
+  }
+  auto command = task.context;
+  command.container = check_container(task.context, which.attempt);
+  command.command = with_own_output(which.definition.command(), key.second);
+  command.shares_sandbox = true;
+  commands_.emplace(command.container, which.attempt);
+  outputs_.emplace_back(std::move(command));
+}
+
+void check_machine::container_changed(const container_event& event,
+                                      time_point now) {
+  probe_done result;
+  container_id container;
+  if (const auto* failed = std::get_if<container_failed>(&event)) {
+    container = failed->container;
+    result.error = failed->text;
+  } else if (const auto* exited = std::get_if<container_exited>(&event)) {
+    container = exited->container;
+    if (exited->status.how == exit_status::kind::exited)
+      result.code = exited->status.code;
+    else
+      result.error = "command " + to_string(exited->status);
+  }
+  auto command = commands_.extract(container);
+  if (command.empty())
+    return;
+  outputs_.emplace_back(containers_forget{{container}, {}});
+  result.attempt = command.mapped();
+  attempt_ended(result, now);
+}
+
+void check_machine::attempt_ended(const probe_done& result, time_point now) {
+  if (auto found = attempts_.find(result.attempt); found != attempts_.end())
+    finish_attempt(check_key{found->second}, result, now);
+}
+
+void check_machine::finish_attempt(const check_key& key,
+                                   const probe_done& result, time_point now) {
+  auto& task = tasks_.at(key.first);
+  auto& which = task.checks[key.second];
+  abandon_attempt(task, which);
+  auto wait = std::max(check_seconds(which.definition.interval_seconds()),
+                       shortest_interval);
+  auto is_starting = which.decides_health
+                       ? now < which.grace_end
+                       : which.early_retries < early_retry_doublings;
+  if (is_starting && !result.code
+      && which.definition.type() != v1::HealthCheck::COMMAND)
+    wait = std::min(
+      wait, first_early_retry
+              * (1 << std::min(which.early_retries++, early_retry_doublings)));
+  due_.set(key, now + wait);
+  if (which.decides_health)
+    judge_health(key.first, task, which, result, now);
+  else
+    judge_check(key.first, task, which, result);
+}
+
+void check_machine::judge_health(const task_key& key, checked_task& task,
+                                 check& which, const probe_done& result,
+                                 time_point now) {
+  auto failure = failure_of(which.definition, result);
+  if (!failure.empty() && now < which.grace_end)
+    return;
+  which.grace_end = now;
+  which.passing = failure.empty();
+  which.failures = failure.empty() ? 0 : which.failures + 1;
+  if (failure.empty()) {
+    auto all_pass = std::ranges::all_of(task.checks, [](const check& one) {
+      return !one.decides_health || one.passing == true;
+    });
+    if (all_pass && std::exchange(task.healthy, true) != true)
+      outputs_.emplace_back(check_report{key, true, {}, {}});
+    return;
+  }
+  auto limit = which.definition.consecutive_failures();
+  auto kill = limit != 0 && which.failures >= limit;
+  if (std::exchange(task.healthy, false) != false || kill)
+    outputs_.emplace_back(
+      check_report{key, false, {}, "health check failed: " + failure, kill});
+  if (kill)
+    stop(key);
+}
+
+void check_machine::judge_check(const task_key& key, checked_task& task,
+                                const check& which, const probe_done& result) {
+  v1::CheckStatusInfo answer;
+  if (which.definition.type() == v1::HealthCheck::COMMAND) {
+    answer.set_type(v1::CheckInfo::COMMAND);
+    auto& command = *answer.mutable_command();
+    if (result.code)
+      command.set_exit_code(*result.code);
+  } else if (which.definition.type() == v1::HealthCheck::HTTP) {
+    answer.set_type(v1::CheckInfo::HTTP);
+    auto& http = *answer.mutable_http();
+    if (result.code)
+      http.set_status_code(static_cast<uint32_t>(*result.code));
+  } else {
+    answer.set_type(v1::CheckInfo::TCP);
+    answer.mutable_tcp()->set_succeeded(result.code.has_value());
+  }
+  if (answer.SerializeAsString() == task.check_status.SerializeAsString())
+    return;
+  task.check_status = answer;
+  outputs_.emplace_back(check_report{key, {}, std::move(answer), result.error});
+}
+
+} // namespace agora

@@ -1,0 +1,85 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/agent/health/network_probe.hpp"
+#include "runtime/base/deadline_queue.hpp"
+
+#include <map>
+#include <optional>
+#include <utility>
+#include <variant>
+#include <vector>
+
+namespace agora {
+
+using check_output
+  = std::variant<network_probe, container_start, container_signal,
+                 containers_forget, check_report>;
+
+/// Schedules the checks of one agent's tasks and turns their results into
+/// transitions. No clock and no I/O.
+///
+///     unknown --all checks pass--> healthy <--> unhealthy --limit--> killed
+///        +--a check fails after its grace period----^
+class check_machine {
+public:
+  using time_point = std::chrono::steady_clock::time_point;
+
+  void start(checks_start what, time_point now);
+  void stop(const task_key& task);
+
+  /// Ignored for an attempt that has timed out or whose task has stopped.
+  void attempt_ended(const probe_done& result, time_point now);
+  void container_changed(const container_event& event, time_point now);
+  void tick(time_point now);
+
+  std::optional<time_point> next_deadline() const {
+    return due_.next();
+  }
+
+  std::vector<check_output> take_outputs() {
+    return std::exchange(outputs_, {});
+  }
+
+private:
+  struct check {
+    /// A CheckInfo is held in this form, too.
+    v1::HealthCheck definition;
+    bool decides_health = true;
+    time_point grace_end;
+    std::optional<bool> passing = {};
+    uint32_t failures = 0;
+    uint32_t early_retries = 0;
+    /// In flight; 0 for none.
+    uint64_t attempt = 0;
+  };
+
+  struct checked_task {
+    std::vector<check> checks;
+    container_start context;
+    std::optional<bool> healthy;
+    v1::CheckStatusInfo check_status;
+  };
+
+  using check_key = std::pair<task_key, size_t>;
+
+  void begin_attempt(const check_key& key, time_point now);
+  void abandon_attempt(const checked_task& task, check& which);
+  void finish_attempt(const check_key& key, const probe_done& result,
+                      time_point now);
+  void judge_health(const task_key& key, checked_task& task, check& which,
+                    const probe_done& result, time_point now);
+  void judge_check(const task_key& key, checked_task& task, const check& which,
+                   const probe_done& result);
+
+  std::map<task_key, checked_task> tasks_;
+  std::map<uint64_t, check_key> attempts_;
+  std::map<container_id, uint64_t> commands_;
+  /// The next attempt, or the timeout of the one in flight.
+  deadline_queue<check_key> due_;
+  uint64_t last_attempt_ = 0;
+  std::vector<check_output> outputs_;
+};
+
+} // namespace agora

@@ -1,0 +1,144 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/agent/health/task_checks.hpp"
+
+#include "actors/agent/tasks/kill_tasks.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace agora {
+
+namespace {
+
+bool has_checks(const v1::TaskInfo& info) {
+  return info.has_health_check() || info.has_check();
+}
+
+container_start check_context(agent_books& books, const held_task& task) {
+  const auto* executor = books.executors.find(task.executor);
+  auto is_custom = executor != nullptr && !executor->built_in();
+  const auto& command
+    = is_custom ? executor->info.command() : task.info.command();
+  container_start context;
+  context.container = books.next_container();
+  context.sandbox = is_custom ? executor->sandbox : task.sandbox;
+  context.user = command.has_user()
+                   ? command.user()
+                   : books.frameworks[task.key.framework].user();
+  context.environment = {{"AGORA_FRAMEWORK_ID", task.key.framework.text()},
+                         {"AGORA_TASK_ID", task.key.task.text()},
+                         {"MESOS_SANDBOX", context.sandbox.string()},
+                         {"MESOS_TASK_ID", task.key.task.text()}};
+  for (const auto& variable : command.environment().variables())
+    context.environment.emplace_back(variable.name(), variable.value());
+  return context;
+}
+
+void start_checks(agent_books& books, held_task& task,
+                  const v1::TaskStatus& latest,
+                  std::chrono::nanoseconds ran_for, agent_effects& out) {
+  task.is_checked = true;
+  checks_start start;
+  start.task = task.key;
+  if (task.info.has_health_check())
+    start.health_checks.push_back(task.info.health_check());
+  for (const auto& check : task.info.more_health_checks())
+    start.health_checks.push_back(check);
+  if (task.info.has_check())
+    start.check = task.info.check();
+  start.context = check_context(books, task);
+  start.ran_for = ran_for;
+  if (latest.has_healthy())
+    start.healthy = latest.healthy();
+  start.check_status = latest.check_status();
+  out.now.emplace_back(std::move(start));
+}
+
+v1::CheckStatusInfo empty_check_status(v1::CheckInfo::Type type) {
+  v1::CheckStatusInfo empty;
+  empty.set_type(type);
+  if (type == v1::CheckInfo::COMMAND)
+    empty.mutable_command();
+  else if (type == v1::CheckInfo::HTTP)
+    empty.mutable_http();
+  else
+    empty.mutable_tcp();
+  return empty;
+}
+
+} // namespace
+
+void follow_checks(agent_books& books, held_task& task, v1::TaskStatus& update,
+                   agent_effects& out) {
+  if (!has_checks(task.info))
+    return;
+  if (!update.has_healthy() && task.latest.has_healthy())
+    update.set_healthy(task.latest.healthy());
+  if (!update.has_check_status() && task.info.has_check())
+    *update.mutable_check_status()
+      = task.latest.has_check_status()
+          ? task.latest.check_status()
+          : empty_check_status(task.info.check().type());
+  if (update.state() == v1::TASK_RUNNING && !task.is_checked) {
+    task.running_since_ns
+      = static_cast<int64_t>(std::clamp(update.timestamp(), 0.0, 9e9) * 1e9);
+    books.store_change(task, out);
+    start_checks(books, task, update, {}, out);
+  } else if (update.state() != v1::TASK_RUNNING
+             && std::exchange(task.is_checked, false)) {
+    out.now.emplace_back(checks_stop{task.key});
+  }
+}
+
+void resume_checks(agent_books& books, held_task& task, moment now,
+                   agent_effects& out) {
+  if (!has_checks(task.info) || task.latest.state() != v1::TASK_RUNNING)
+    return;
+  auto ran_for = task.running_since_ns == 0
+                   ? 0
+                   : to_nanoseconds(now.wall) - task.running_since_ns;
+  start_checks(books, task, task.latest,
+               std::chrono::nanoseconds{std::max<int64_t>(ran_for, 0)}, out);
+}
+
+void take_check_report(agent_books& books, const check_report& report,
+                       moment now, agent_effects& out) {
+  auto* task = books.tasks.find(report.task);
+  if (task == nullptr || !task->is_checked || task->kill_requested_ns != 0
+      || task->phase != task_phase::launched)
+    return;
+  v1::TaskStatus update;
+  update.set_state(v1::TASK_RUNNING);
+  update.set_message(report.message);
+  if (report.healthy) {
+    update.set_reason(v1::TaskStatus::REASON_TASK_HEALTH_CHECK_STATUS_UPDATED);
+    update.set_healthy(*report.healthy);
+  } else if (report.check_status) {
+    update.set_reason(v1::TaskStatus::REASON_TASK_CHECK_STATUS_UPDATED);
+    *update.mutable_check_status() = *report.check_status;
+  }
+  // A later timestamp would make the executor's next update look outdated.
+  if (const auto* executor = books.executors.find(task->executor);
+      executor != nullptr && !executor->built_in()) {
+    update.set_timestamp(task->latest.timestamp());
+    if (task->latest.has_data())
+      update.set_data(task->latest.data());
+    if (task->latest.has_labels())
+      *update.mutable_labels() = task->latest.labels();
+  }
+  auto is_known = report.healthy && task->latest.has_healthy()
+                  && task->latest.healthy() == *report.healthy;
+  if (!is_known) {
+    books.complete(*task, update, now);
+    books.record(*task, std::move(update), out);
+  }
+  if (report.kill) {
+    session::KillTask request;
+    request.mutable_framework_id()->set_value(report.task.framework.text());
+    request.mutable_task_id()->set_value(report.task.task.text());
+    kill_task(books, request, now, out);
+  }
+}
+
+} // namespace agora

@@ -1,0 +1,50 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/scheduler/driver_machine.hpp"
+#include "actors/scheduler/scheduler_calls.hpp"
+
+// What the driver machine does for a framework with a key.
+
+namespace agora {
+
+void driver_machine::role_given(const session::KeyRole& role) {
+  if (ended_ || phase_ != phase::subscribing)
+    return;
+  if (role.active()) {
+    granted_ = scheduler_role::kind::active;
+    return;
+  }
+  granted_ = scheduler_role::kind::standby;
+  new_role_ = {granted_, role.holder()};
+  subscribe_deadline_.reset();
+  if (teardown_deadline_)
+    end({});
+}
+
+bool driver_machine::begin_keyed(const framework_id& id, time_point now) {
+  if (granted_ == scheduler_role::kind::active) {
+    next_heartbeat_ = now + options_.limits.heartbeat_interval;
+    return true;
+  }
+  // An older master has made an ordinary framework, which nothing would fence.
+  if (id_.empty()) {
+    calls_.push_back(calls::teardown());
+    calls_.back().mutable_framework_id()->set_value(id.text());
+  }
+  end(fail(errc::version_mismatch,
+           "the leading master does not know framework keys; upgrade it"));
+  return false;
+}
+
+void driver_machine::beat(time_point now) {
+  if (!next_heartbeat_ || now < *next_heartbeat_)
+    return;
+  next_heartbeat_ = now + options_.limits.heartbeat_interval;
+  heartbeat_due_ = true;
+  if (now - master_heard_ < options_.limits.heartbeat_timeout)
+    return;
+  close_ = fail(errc::timeout, "the master does not answer heartbeats");
+  new_role_.emplace();
+}
+
+} // namespace agora

@@ -1,0 +1,120 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/agent/health/check_machine.hpp"
+
+#include <gmock/gmock.h>
+
+namespace agora {
+namespace {
+
+using namespace std::chrono_literals;
+
+class CheckMachineTest : public testing::Test {
+protected:
+  static v1::HealthCheck http_check(uint32_t port, uint32_t failures = 3) {
+    v1::HealthCheck check;
+    check.set_type(v1::HealthCheck::HTTP);
+    check.mutable_http()->set_port(port);
+    check.set_delay_seconds(0);
+    check.set_interval_seconds(1);
+    check.set_timeout_seconds(2);
+    check.set_grace_period_seconds(5);
+    check.set_consecutive_failures(failures);
+    return check;
+  }
+
+  /// Lets seconds pass. Each port answers with its entry of `statuses`, or
+  /// never.
+  /// @returns the reports: 'H' healthy, 'U' unhealthy, 'K' kill, 'C' a check.
+  std::string run(int seconds, const std::map<uint32_t, int>& statuses) {
+    std::string reports;
+    for (; seconds > 0; --seconds, now += 1s) {
+      machine.tick(now);
+      for (auto all = machine.take_outputs(); !all.empty();
+           all = machine.take_outputs()) {
+        for (auto& output : all) {
+          if (auto* probe = std::get_if<network_probe>(&output);
+              probe && statuses.contains(probe->port))
+            machine.attempt_ended(
+              {probe->attempt, statuses.at(probe->port), {}}, now);
+          else if (auto* report = std::get_if<check_report>(&output))
+            reports += report->kill       ? 'K'
+                       : !report->healthy ? 'C'
+                       : *report->healthy ? 'H'
+                                          : 'U';
+        }
+      }
+    }
+    return reports;
+  }
+
+  checks_start what;
+  check_machine machine;
+  check_machine::time_point now;
+};
+
+TEST_F(CheckMachineTest, ReportsTransitionsOnlyAndKillsAtTheLimit) {
+  what.health_checks = {http_check(1)};
+  machine.start(what, now);
+  EXPECT_EQ(run(2, {{1, 500}}), "");
+  EXPECT_EQ(run(2, {{1, 302}}), "H");
+  EXPECT_EQ(run(2, {{1, 500}}), "U");
+  EXPECT_EQ(run(1, {{1, 200}}), "H");
+  EXPECT_EQ(run(9, {{1, 500}}), "UK");
+  EXPECT_FALSE(machine.next_deadline());
+}
+
+TEST_F(CheckMachineTest, ZeroFailuresNeverKillsAndKeepsChecking) {
+  what.health_checks = {http_check(1, 0)};
+  machine.start(what, now);
+  EXPECT_EQ(run(100, {}), "U");
+  EXPECT_EQ(run(5, {{1, 200}}), "H");
+}
+
+TEST_F(CheckMachineTest, TaskIsHealthyOnlyIfAllChecksPass) {
+  what.health_checks = {http_check(1), http_check(2)};
+  machine.start(what, now);
+  EXPECT_EQ(run(3, {{1, 200}, {2, 500}}), "");
+  EXPECT_EQ(run(1, {{1, 200}, {2, 200}}), "H");
+}
+
+TEST_F(CheckMachineTest, RestartRepeatsNoReportAndGrantsNoNewGracePeriod) {
+  what.health_checks = {http_check(1)};
+  what.healthy = true;
+  machine.start(what, now);
+  EXPECT_EQ(run(3, {{1, 200}}), "");
+  machine.start(what, now);
+  EXPECT_EQ(run(1, {{1, 500}}), "U");
+}
+
+TEST_F(CheckMachineTest, PlainCheckReportsEachNewAnswerAndNeverKills) {
+  auto& check = what.check.emplace();
+  check.set_type(v1::CheckInfo::HTTP);
+  check.mutable_http()->set_port(1);
+  check.set_interval_seconds(1);
+  machine.start(what, now);
+  EXPECT_EQ(run(15, {{1, 500}}), "");
+  EXPECT_EQ(run(9, {{1, 500}}), "C");
+  EXPECT_EQ(run(9, {{1, 503}}), "C");
+}
+
+TEST_F(CheckMachineTest, CommandIsKilledAtItsTimeoutAndThenForgotten) {
+  auto check = http_check(1);
+  check.set_type(v1::HealthCheck::COMMAND);
+  what.health_checks = {check};
+  machine.start(what, now);
+  machine.tick(now);
+  auto container
+    = std::get<container_start>(machine.take_outputs().at(0)).container;
+  machine.tick(now + 2s);
+  EXPECT_EQ(std::get<container_signal>(machine.take_outputs().at(0)).container,
+            container);
+  machine.container_changed(
+    container_exited{container, exit_status::make_exited(0)}, now + 2s);
+  EXPECT_THAT(
+    machine.take_outputs(),
+    testing::ElementsAre(testing::VariantWith<containers_forget>(testing::_)));
+}
+
+} // namespace
+} // namespace agora
