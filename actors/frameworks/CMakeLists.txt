@@ -2,4 +2,5 @@
 # SPDX-License-Identifier: Apache-2.0
 # Each folder below is one target.
 add_subdirectory(batch)
+add_subdirectory(service)
 add_subdirectory(word_count)

@@ -49,6 +49,21 @@ protected:
     EXPECT_EQ(batch.code, 0) << batch.err;
     EXPECT_EQ(batch.out, "hello again\n");
     EXPECT_THAT(batch.err, HasSubstr("2 of 2 jobs finished"));
+    if (GetParam() != "cluster-4.tar.xz")
+      expect_services();
+  }
+
+  /// The upgrade is still running, and can be rolled back.
+  void expect_services() {
+    const child_process services{{program("agorad"), "services", "--master",
+                                  master_address(), "--listen", "127.0.0.1:0"}};
+    EXPECT_THAT(agora({"deployments"}).out,
+                HasSubstr("RestartApplication  /shop/db"));
+    EXPECT_THAT(agora({"app", "list"}).out, HasSubstr("/shop/pod (pod)"));
+    auto rollback = agora({"app", "rollback", "/shop/db", "--wait"});
+    EXPECT_EQ(rollback.code, 0) << rollback.err;
+    EXPECT_THAT(agora({"app", "show", "/shop/db"}).out, HasSubstr(" healthy "));
+    EXPECT_EQ(agora({"app", "destroy", "--group", "/shop", "--wait"}).code, 0);
   }
 };
 

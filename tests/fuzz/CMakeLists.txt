@@ -15,6 +15,8 @@ agora_fuzz_target(master_messages_fuzz
   DEPENDS agora::actors_allocator agora::actors_master_decisions GTest::gtest)
 agora_fuzz_target(resources_fuzz
   DEPENDS agora::runtime_resources)
+agora_fuzz_target(service_api_fuzz
+  DEPENDS agora::actors_frameworks_service_api)
 agora_fuzz_target(session_frames_fuzz
   DEPENDS agora::actors_session agora::runtime_validation)
 agora_fuzz_target(stored_records_fuzz

@@ -2,14 +2,23 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # Whole clusters on virtual time: see README.md.
-agora_program(cluster_simulation ACTORS
+agora_library(tests/simulation ACTORS
   SOURCES fault_injector.cpp framework_ledger.cpp
-          leader_checker.cpp log_checker.cpp main.cpp
+          leader_checker.cpp log_checker.cpp
           master_operator.cpp profile.cpp seed_run.cpp settling.cpp
           simulated_scheduler.cpp stale_leader.cpp tested_cluster.cpp
           ../seeds/seed_processes.cpp ../seeds/seed_program.cpp
   DEPENDS agora::actors_testing agora::runtime_node)
-target_compile_options(cluster_simulation PRIVATE ${AGORA_COLD_CODE})
+agora_program(cluster_simulation ACTORS
+  SOURCES main.cpp
+  DEPENDS agora::tests_simulation)
+agora_program(service_simulation ACTORS
+  SOURCES services/main.cpp services/service_checker.cpp
+          services/service_user.cpp
+  DEPENDS agora::actors_frameworks_service agora::tests_simulation)
+foreach(cold agora_tests_simulation cluster_simulation service_simulation)
+  target_compile_options(${cold} PRIVATE ${AGORA_COLD_CODE})
+endforeach()
 
 # Where everything is many times slower, fewer seeds do: what sanitizers look
 # for does not depend on the order of events.
@@ -19,7 +28,9 @@ if(AGORA_TEST_PATIENCE GREATER 1)
 endif()
 add_test(NAME cluster_simulation
   COMMAND cluster_simulation --seeds ${seeds})
-set_tests_properties(cluster_simulation PROPERTIES
+add_test(NAME service_simulation
+  COMMAND service_simulation --seeds ${seeds})
+set_tests_properties(cluster_simulation service_simulation PROPERTIES
   TIMEOUT 300 LABELS simulation)
 
 # One master, three masters, and faults of all kinds. Sanitizers have nothing to

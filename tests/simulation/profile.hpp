@@ -5,6 +5,7 @@
 #include "actors/testing/network.hpp"
 #include "actors/testing/random_source.hpp"
 #include "actors/testing/simulated_disk.hpp"
+#include "actors/testing/simulated_host.hpp"
 #include "tests/simulation/framework_ledger.hpp"
 
 #include <chrono>
@@ -76,6 +77,8 @@ struct plan {
   uint64_t retained_entries = 10'000;
   size_t agents = 5;
   std::vector<framework_character> frameworks;
+  /// What tasks do, in place of behavior_of.
+  behavior_source behavior;
 
   /// Bodies under way in one direction of a session.
   uint64_t window_messages = 256;

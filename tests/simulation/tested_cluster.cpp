@@ -54,7 +54,7 @@ cluster_settings settings_of(const plan& how, std::filesystem::path work_dir) {
   made.dialing.open_timeout = milliseconds{2'000};
   made.dialing.backoff.last = milliseconds{2'000};
   made.dialing.settled_after = milliseconds{2'000};
-  made.behavior = behavior_of;
+  made.behavior = how.behavior ? how.behavior : behavior_of;
   made.work_dir = std::move(work_dir);
   return made;
 }
@@ -69,16 +69,19 @@ tested_cluster::tested_cluster(world& sim, const plan& how,
     log_(sim, *this) {
   for (size_t i = 0; i < plan_.agents; ++i)
     add_agent("agent" + std::to_string(i), resources_of(i));
-  for (auto& character : plan_.frameworks) {
-    auto& made
-      = *frameworks_.emplace_back(std::make_unique<tested_framework>());
-    made.name = character.name;
-    made.machine = net().add_machine(character.name);
-    made.ledger = std::make_unique<framework_ledger>(sim, log_, character);
-    made.on_end = [this, &made](const caf::error&) {
-      framework_ended(made);
-    };
-  }
+  for (auto& character : plan_.frameworks)
+    add_framework(character.name).ledger
+      = std::make_unique<framework_ledger>(sim, log_, character);
+}
+
+tested_framework& tested_cluster::add_framework(const std::string& name) {
+  auto& made = *frameworks_.emplace_back(std::make_unique<tested_framework>());
+  made.name = name;
+  made.machine = net().add_machine(name);
+  made.on_end = [this, &made](const caf::error&) {
+    framework_ended(made);
+  };
+  return made;
 }
 
 void tested_cluster::start() {
@@ -90,6 +93,8 @@ void tested_cluster::start() {
 }
 
 void tested_cluster::start_framework(tested_framework& which) {
+  if (which.start)
+    return which.start(which);
   auto& ledger = *which.ledger;
   if (!ledger.id().empty() && log_.has_ended(ledger.id()))
     ledger.ended();
@@ -117,11 +122,13 @@ void tested_cluster::start_framework(tested_framework& which) {
 
 void tested_cluster::crash_framework(tested_framework& which) {
   simulated_cluster::crash_framework(which);
-  which.ledger->set_hungry(false);
+  if (which.ledger)
+    which.ledger->set_hungry(false);
 }
 
 void tested_cluster::framework_ended(tested_framework& which) {
-  which.ledger->set_hungry(false);
+  if (which.ledger)
+    which.ledger->set_hungry(false);
   // The one that took its place is there; without one, the next is started.
   if (which.lives.empty())
     sim_.after(restart_pause, [this, &which] {

@@ -16,6 +16,8 @@ namespace agora::simulation {
 /// A framework with its ledger.
 struct tested_framework : simulated_framework {
   std::unique_ptr<framework_ledger> ledger;
+  /// In place of a ledger: starts a process of a real framework.
+  std::function<void(tested_framework&)> start;
 };
 
 /// A simulated cluster as a plan has it: with the plan's frameworks, whose
@@ -23,6 +25,9 @@ struct tested_framework : simulated_framework {
 class tested_cluster : public simulated_cluster {
 public:
   tested_cluster(world& sim, const plan& how, std::filesystem::path work_dir);
+
+  /// Adds a machine for a framework that is not the plan's.
+  tested_framework& add_framework(const std::string& name);
 
   /// Starts all parts.
   void start();

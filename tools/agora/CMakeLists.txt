@@ -4,9 +4,9 @@
 # What the tool makes of answers: plain C++.
 agora_library(tools/agora_views
   SOURCES client/digest_agreement.cpp client/list_pages.cpp output/human.cpp
-          output/log_views.cpp output/short_id.cpp output/table.cpp
-          output/views.cpp
-  DEPENDS agora::proto agora::runtime_base)
+          output/log_views.cpp output/service_views.cpp output/short_id.cpp
+          output/table.cpp output/views.cpp
+  DEPENDS agora::proto agora::runtime_base agora::runtime_json)
 
 agora_library(tools/agora_client ACTORS
   SOURCES client/cluster_client.cpp
@@ -15,18 +15,25 @@ agora_library(tools/agora_client ACTORS
 
 agora_library(tools/agora_commands
   SOURCES client/log_masters.cpp client/lookup.cpp client/observer.cpp
+          client/services_client.cpp commands/app_change_commands.cpp
+          commands/app_commands.cpp commands/app_inspect_commands.cpp
           commands/backup_command.cpp commands/change_commands.cpp
-          commands/inspect_commands.cpp commands/log_commands.cpp
-          commands/master_commands.cpp commands/run_commands.cpp
-          commands/state_commands.cpp commands/stored_log_commands.cpp
-          commands/tool_commands.cpp output/console.cpp commands/entry_printer.cpp
-  DEPENDS agora::actors_frameworks_batch agora::runtime_json
+          commands/entry_printer.cpp commands/inspect_commands.cpp
+          commands/log_commands.cpp commands/master_commands.cpp
+          commands/run_commands.cpp commands/state_commands.cpp
+          commands/stored_log_commands.cpp commands/tool_commands.cpp
+          output/console.cpp
+  DEPENDS agora::actors_frameworks_batch agora::runtime_http_client
+          agora::runtime_json agora::runtime_yaml
           agora::runtime_node agora::storage_inspection agora::storage_log
           agora::tools_agora_client agora::tools_agora_views)
 target_compile_definitions(agora_tools_agora_commands PUBLIC
   AGORA_VERSION="${PROJECT_VERSION}")
 
 agora_program(agora SOURCES main.cpp DEPENDS agora::tools_agora_commands)
+
+set_target_properties(agora_tools_agora_commands PROPERTIES
+                      UNITY_BUILD_BATCH_SIZE 20)
 
 foreach(cold agora agora_tools_agora_client agora_tools_agora_commands
              agora_tools_agora_views)

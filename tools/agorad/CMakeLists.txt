@@ -10,7 +10,9 @@ agora_library(tools/agorad_supervisor
 
 agora_program(agorad ACTORS
   SOURCES agent_node.cpp cluster_node.cpp main.cpp master_node.cpp restore.cpp
-  DEPENDS agora::actors_agent agora::actors_gateway agora::actors_master
+          services_node.cpp
+  DEPENDS agora::actors_agent agora::actors_frameworks_service
+          agora::actors_gateway agora::actors_master
           agora::runtime_resources agora::storage_inspection
           agora::storage_store
           agora::tools_agorad_supervisor agora_allocator)

@@ -35,8 +35,11 @@ supervised_part part_of(const std::string& name,
                         const std::filesystem::path& work_dir,
                         std::vector<std::string> arguments,
                         const local_settings& settings) {
-  for (auto more : {std::string{"--work-dir"}, (work_dir / name).string(),
-                    std::string{"--log-level"}, settings.log_level,
+  // The service framework keeps its state in the masters' log.
+  if (arguments.front() != "services")
+    arguments.insert(arguments.end(),
+                     {"--work-dir", (work_dir / name).string()});
+  for (auto more : {std::string{"--log-level"}, settings.log_level,
                     std::string{"--end-with-parent"}, std::to_string(getpid())})
     arguments.push_back(std::move(more));
   if (settings.insecure_listen)
@@ -64,6 +67,9 @@ void add_local_options(command& cmd, local_settings& settings) {
     "--listen", settings.listen,
     "address of the master, or of the first one; port 0: the one of the "
     "last time, or any");
+  cmd.option("--services-listen", settings.services_listen,
+             "address of the service framework's API; by default "
+             "127.0.0.1:8080, or any port if that one is taken");
   cmd.flag("--insecure-listen", settings.insecure_listen,
            "allow an address that other machines reach");
   cmd.option("--resources", settings.resources,
@@ -141,6 +147,15 @@ reserve_master_ports(const local_settings& settings,
   return ports;
 }
 
+result<bound_socket> take_services_port(const local_settings& settings,
+                                        const node_address& wanted) {
+  if (auto err = check_listen_host(wanted.host, settings.insecure_listen))
+    return err;
+  auto port = tcp_reserve(wanted.host, wanted.port);
+  return port || settings.services_listen ? std::move(port)
+                                          : tcp_reserve(wanted.host, 0);
+}
+
 /// Where the number of masters is noted.
 std::filesystem::path masters_note(const std::filesystem::path& work_dir) {
   return work_dir / "masters";
@@ -196,6 +211,12 @@ int run_local_cluster(local_settings settings) {
   std::vector<node_address> masters;
   for (auto& reserved : *ports)
     masters.push_back({settings.listen.host, reserved.port});
+  node_address api
+    = settings.services_listen.value_or(listen_address{{"127.0.0.1", 8080}});
+  auto api_port = take_services_port(settings, api);
+  if (!api_port)
+    return refuse(api_port.error());
+  api.port = api_port->port;
   std::ofstream{masters_note(*work_dir)} << settings.masters << '\n';
   if (settings.end_with_parent != 0
       && !end_with_parent(settings.end_with_parent))
@@ -211,7 +232,17 @@ int run_local_cluster(local_settings settings) {
                  ? "a master"
                  : (std::to_string(masters.size()) + " masters").c_str(),
                where.c_str(), settings.agents, work_dir->c_str());
-  return supervisor{local_parts(settings, *work_dir, masters)}.run();
+  std::fprintf(stderr, "agorad local: services on http://%s\n",
+               to_string(api).c_str());
+  auto parts = local_parts(settings, *work_dir, masters);
+  parts.push_back(part_of(
+    "services", *work_dir,
+    {"services", "--master", where, "--listen", to_string(api)}, settings));
+  parts.back().optional = true;
+  // A reservation does not keep another program from listening on the port.
+  if (!settings.services_listen)
+    parts.back().arguments.emplace_back("--any-port-if-taken");
+  return supervisor{std::move(parts)}.run();
 }
 
 } // namespace agora

@@ -5,6 +5,7 @@
 #include "tools/agorad/local_cluster.hpp"
 #include "tools/agorad/master_node.hpp"
 #include "tools/agorad/restore.hpp"
+#include "tools/agorad/services_node.hpp"
 #include "tools/agorad/software.hpp"
 
 #include <cstdio>
@@ -29,6 +30,15 @@ int main(int argc, char** argv) {
   add_agent_options(agent_command, agent);
   agent_command.on_run([&] {
     return run_agent_node(agent);
+  });
+
+  services_node_settings services;
+  auto& services_command
+    = line.subcommand("services", "Runs the service framework: it keeps apps "
+                                  "running, and serves Marathon's API.");
+  add_services_options(services_command, services);
+  services_command.on_run([&] {
+    return run_services_node(services);
   });
 
   local_settings local;

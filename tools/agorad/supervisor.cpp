@@ -138,10 +138,14 @@ void supervisor::part_ended(running_part& part, int how) {
        + render_duration(*delay));
 }
 
-void supervisor::give_up(const running_part& part, const std::string& why,
-                         int code) {
+void supervisor::give_up(running_part& part, const std::string& why, int code) {
   tell(part.what.name + " " + why
        + "; the last line of its log: " + last_line(part.what.log_file));
+  if (part.what.optional) {
+    tell("going on without " + part.what.name);
+    part.start_at = clock::time_point::max();
+    return;
+  }
   exit_code_ = code;
   ending_ = true;
 }

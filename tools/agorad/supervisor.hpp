@@ -20,6 +20,8 @@ struct supervised_part {
   std::string name;
   std::vector<std::string> arguments;
   std::string log_file;
+  /// If it is given up, the others go on.
+  bool optional = false;
 };
 
 /// Keeps processes of this program running, starts them again with backoff when
@@ -58,7 +60,7 @@ private:
   int wait_for_signal() const;
   void reap();
   void part_ended(running_part& part, int how);
-  void give_up(const running_part& part, const std::string& why, int code);
+  void give_up(running_part& part, const std::string& why, int code);
   void end_all();
   bool any_alive() const;
 

@@ -1,7 +1,8 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 agora_test(tools_integration_test INTEGRATION
-  SOURCES command_lines_test.cpp local_cluster_test.cpp node_end_test.cpp
+  SOURCES command_lines_test.cpp local_cluster_test.cpp local_services_test.cpp
+          node_end_test.cpp
   DEPENDS agora::runtime_base agora::runtime_node
   TIMEOUT 120)
 add_dependencies(tools_integration_test agora agora-shim agorad)

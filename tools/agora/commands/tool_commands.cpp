@@ -106,6 +106,7 @@ void tool_commands::add_inspection() {
   act(framework, [this] {
     return explain_offers(settings, id);
   });
+  add_app_commands(line, explain, settings, app);
 }
 
 void tool_commands::add_state() {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "runtime/node/command_line.hpp"
+#include "tools/agora/commands/app_commands.hpp"
 #include "tools/agora/commands/backup_command.hpp"
 #include "tools/agora/commands/inspect_commands.hpp"
 #include "tools/agora/commands/log_commands.hpp"
@@ -23,6 +24,7 @@ struct tool_commands {
   task_filter tasks;
   work_settings work;
   batch_settings batch;
+  app_settings app;
   log_query log;
   backup_query backup;
   std::vector<std::string> words;

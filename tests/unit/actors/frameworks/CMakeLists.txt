@@ -7,3 +7,8 @@ agora_test(actors_frameworks_test
           batch/progress_line_test.cpp word_count/chunk_table_test.cpp
           word_count/file_chunks_test.cpp word_count/word_counts_test.cpp
   DEPENDS agora::actors_frameworks_batch agora::actors_frameworks_word_count)
+
+agora_test(actors_service_test
+  SOURCES service/api_test.cpp service/deployment_test.cpp
+          service/placement_test.cpp
+  DEPENDS agora::actors_frameworks_service_api)

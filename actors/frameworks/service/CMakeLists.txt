@@ -1,0 +1,37 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+agora_library(actors/frameworks/service_model ACTORS
+  SOURCES model/app_codec.cpp model/app_validator.cpp model/definition_codec.cpp
+          model/instance.cpp model/pod_codec.cpp model/service_id.cpp
+  DEPENDS agora::proto agora::runtime_json agora::runtime_pattern CAF::core
+          spdlog::spdlog)
+
+# The decisions, apart from the API and the actor.
+agora_library(actors/frameworks/service_decisions ACTORS
+  SOURCES deployment/change_limits.cpp deployment/deployment_handler.cpp
+          deployment/instance_tracker.cpp deployment/rollout_planner.cpp
+          deployment/service_change.cpp deployment/step_planner.cpp
+          placement/constraint_matcher.cpp placement/launch_queue.cpp
+          placement/offer_balance.cpp placement/task_builder.cpp
+          service_machine.cpp state/commit_queue.cpp state/service_context.cpp
+          state/service_table.cpp
+  DEPENDS agora::actors_frameworks_service_model agora::actors_scheduler)
+
+agora_library(actors/frameworks/service_api ACTORS
+  SOURCES api/api_call.cpp api/api_frontend.cpp api/app_filter.cpp
+          api/app_routes.cpp api/app_views.cpp api/callback_sender.cpp
+          api/deployment_routes.cpp api/event_hub.cpp api/explain_route.cpp
+          api/group_reader.cpp api/group_routes.cpp api/node_routes.cpp
+          api/pod_routes.cpp api/pod_views.cpp api/route_table.cpp
+          api/task_routes.cpp
+  DEPENDS agora::actors_frameworks_service_decisions agora::runtime_http_server
+          agora::runtime_metrics)
+
+agora_library(actors/frameworks/service ACTORS
+  SOURCES service_actor.cpp
+  DEPENDS agora::actors_frameworks_service_api)
+
+# Its time goes into Protobuf and the log; -O2 would only slow the build.
+foreach(part service service_api service_decisions service_model)
+  target_compile_options(agora_actors_frameworks_${part} PRIVATE ${AGORA_COLD_CODE})
+endforeach()

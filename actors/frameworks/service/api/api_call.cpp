@@ -1,0 +1,117 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/api/api_call.hpp"
+
+#include "runtime/base/text_file.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+namespace agora::service {
+
+std::string api_call::parameter(std::string_view name) const {
+  return std::string{field_value(query, name)};
+}
+
+bool api_call::flag(std::string_view name, bool by_default) const {
+  auto value = ascii_lower(field_value(query, name));
+  return value.empty() ? by_default : value == "true";
+}
+
+bool api_call::embeds(std::string_view part) const {
+  return std::ranges::any_of(query, [&](const auto& field) {
+    return field.first == "embed"
+           && field.second.ends_with("." + std::string{part});
+  });
+}
+
+bool api_call::wants_text() const {
+  auto accepted = field_value(request.headers, "Accept");
+  return accepted.find("text/plain") < accepted.find("application/json");
+}
+
+http_response api_call::deploy(
+  service_change change,
+  const std::function<http_response(const change_outcome&)>& accepted) {
+  change.force = flag("force");
+  auto dry_run = change.dry_run = flag("dryRun");
+  if (auto text = parameter("rollbackAfter"); !text.empty()) {
+    double seconds = 0;
+    const auto* end = text.data() + text.size();
+    if (std::from_chars(text.data(), end, seconds).ptr != end
+        || !(seconds >= 0.001 && seconds <= 1e9))
+      return message_response(
+        400, "rollbackAfter must be a positive number of seconds");
+    change.rollback_after = milliseconds_of(seconds);
+  }
+  auto outcome = machine.deployments.submit(std::move(change), found);
+  if (!found.errors.empty())
+    return invalid();
+  if (dry_run)
+    return json_response(json_object{{"steps", write_steps(outcome.steps)}});
+  if (!outcome.locked_by.empty())
+    return json_response(
+      json_object{
+        {"message", "App is locked by one or more deployments. Override "
+                    "with the option '?force=true'. View details at "
+                    "'/v2/deployments/<DEPLOYMENT_ID>'."},
+        {"deployments", to_json_array(outcome.locked_by,
+                                      [](const auto& id) {
+                                        return json_object{{"id", id}};
+                                      })}},
+      409);
+  auto response = accepted ? accepted(outcome) : deployment_response(outcome);
+  response.headers.emplace_back("Marathon-Deployment-Id",
+                                outcome.deployment_id);
+  return response;
+}
+
+http_response api_call::invalid() const {
+  std::map<std::string, json_array> by_path;
+  for (const auto& error : found.errors)
+    by_path[error.path].emplace_back(error.text);
+  return json_response(
+    json_object{
+      {"message", "Object is not valid"},
+      {"details",
+       to_json_array(
+         by_path,
+         [](const auto& entry) {
+           return json_object{{"path", entry.first}, {"errors", entry.second}};
+         })}},
+    422);
+}
+
+http_response json_response(const json_value& body, int status) {
+  return {status, {{"Content-Type", "application/json"}}, to_json(body)};
+}
+
+http_response text_response(std::string body) {
+  return {
+    200, {{"Content-Type", "text/plain; charset=utf-8"}}, std::move(body)};
+}
+
+http_response message_response(int status, const std::string& message) {
+  return json_response(json_object{{"message", message}}, status);
+}
+
+http_response not_found(const std::string& kind, const std::string& id) {
+  return message_response(404, kind + " '" + id + "' does not exist");
+}
+
+http_response deployment_response(const change_outcome& outcome) {
+  return json_response(json_object{{"version", format_time(outcome.version)},
+                                   {"deploymentId", outcome.deployment_id}});
+}
+
+void list_response::add(const json_value& item) {
+  body_.append(body_.ends_with('[') ? "" : ",").append(to_json(item));
+}
+
+http_response list_response::finish() {
+  auto response = json_response({});
+  response.body = std::move(body_.append("]}"));
+  return response;
+}
+
+} // namespace agora::service

@@ -1,0 +1,245 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/api/app_views.hpp"
+
+#include "actors/frameworks/service/model/app_codec.hpp"
+
+#include <algorithm>
+#include <numeric>
+
+namespace agora::service {
+
+namespace {
+
+struct task_counts {
+  size_t staged = 0;
+  size_t running = 0;
+  size_t healthy = 0;
+  size_t unhealthy = 0;
+  std::vector<double> lifetimes;
+
+  void add(const instance& which, timestamp now) {
+    auto state = shown_state(which, which.record.tasks(0));
+    staged += state == v1::TASK_STAGING || state == v1::TASK_STARTING ? 1 : 0;
+    if (state != v1::TASK_RUNNING)
+      return;
+    ++running;
+    healthy += which.healthy() == true ? 1 : 0;
+    unhealthy += which.healthy() == false ? 1 : 0;
+    lifetimes.push_back(static_cast<double>(now - which.record.started_at())
+                        / 1000);
+  }
+};
+
+json_value statistics_view(task_counts counts) {
+  json_object stats{{"counts", json_object{{"staged", counts.staged},
+                                           {"running", counts.running},
+                                           {"healthy", counts.healthy},
+                                           {"unhealthy", counts.unhealthy}}}};
+  if (auto& times = counts.lifetimes; !times.empty()) {
+    std::ranges::sort(times);
+    stats.emplace_back(
+      "lifeTime", json_object{{"averageSeconds",
+                               std::accumulate(times.begin(), times.end(), 0.0)
+                                 / static_cast<double>(times.size())},
+                              {"medianSeconds", times[times.size() / 2]}});
+  }
+  return json_object{{"stats", std::move(stats)}};
+}
+
+json_value task_statistics(const service_entry& service, timestamp now) {
+  const auto& spec = *service.target();
+  std::map<std::string, task_counts> classes;
+  for (const auto& [id, which] : service.instances) {
+    classes["totalSummary"].add(which, now);
+    classes[which.record.config() == spec.config() ? "withLatestConfig"
+                                                   : "withOutdatedConfig"]
+      .add(which, now);
+    if (which.record.staged_at() >= spec.scaled_at())
+      classes["startedAfterLastScaling"].add(which, now);
+  }
+  json_object all;
+  for (auto& [name, counts] : classes)
+    all.emplace_back(name, statistics_view(std::move(counts)));
+  return all;
+}
+
+json_value failure_view(const service_entry& service) {
+  const auto& failure = service.failure;
+  return json_object{{"appId", service.id},
+                     {"host", failure.host()},
+                     {"message", failure.message()},
+                     {"slaveId", failure.agent_id()},
+                     {"state", v1::TaskState_Name(failure.state())},
+                     {"taskId", failure.task_id()},
+                     {"timestamp", format_time(failure.at())},
+                     {"version", format_time(failure.version())}};
+}
+
+json_value time_or_null(timestamp time) {
+  return time != 0 ? json_value{format_time(time)} : json_value{};
+}
+
+/// The agent reports one result for all checks; clients expect one for each.
+json_array health_results(const service_entry& service, const std::string& id,
+                          const InstanceRecord& record) {
+  const auto& task = record.tasks(0);
+  const auto* spec = service.find_version(record.version());
+  if (!task.has_healthy())
+    return {};
+  return json_array(
+    spec != nullptr ? spec->app().health_checks_size() : 1,
+    json_object{{"alive", task.healthy()},
+                {"consecutiveFailures", task.healthy() ? 0 : 1},
+                {"firstSuccess", time_or_null(task.first_success())},
+                {"lastSuccess", time_or_null(task.last_success())},
+                {"lastFailure", time_or_null(task.last_failure())},
+                {"lastFailureCause", task.has_failure_cause()
+                                       ? task.failure_cause()
+                                       : json_value{}},
+                {"instanceId", id},
+                {"taskId", task_id_of(id, task)}});
+}
+
+json_value check_result(const Check& check, int result) {
+  if (check.has_http())
+    return json_object{{"http", json_object{{"statusCode", result}}}};
+  if (check.has_tcp())
+    return json_object{{"tcp", json_object{{"succeeded", result != 0}}}};
+  return json_object{{"command", json_object{{"exitCode", result}}}};
+}
+
+} // namespace
+
+app_embeds embeds_of(const api_call& call, app_embeds always) {
+  auto failures = call.embeds("failures");
+  always.counts |= call.embeds("counts");
+  always.tasks |= failures || call.embeds("tasks");
+  always.deployments |= always.tasks || call.embeds("deployments");
+  always.failure |= failures || call.embeds("lastTaskFailure");
+  always.statistics |= call.embeds("taskStats");
+  always.readiness |= call.embeds("readiness");
+  return always;
+}
+
+service_entry* find_app(const api_call& call, const std::string& id) {
+  auto* service = call.table().find(id);
+  return service != nullptr && service->target() != nullptr
+             && !service->is_pod()
+           ? service
+           : nullptr;
+}
+
+v1::TaskState shown_state(const instance& which,
+                          const InstanceRecord::Task& task) {
+  return which.record.stopping() && task.state() == v1::TASK_RUNNING
+           ? v1::TASK_KILLING
+           : task.state();
+}
+
+json_value task_view(const service_entry& service,
+                     const std::string& instance_id, const instance& which) {
+  const auto& record = which.record;
+  const auto& task = record.tasks(0);
+  json_value view = json_object{
+    {"appId", service.id},
+    {"id", task_id_of(instance_id, task)},
+    {"host", record.host()},
+    {"slaveId", record.agent_id()},
+    {"ipAddresses", json_array{}},
+    {"ports", to_json_array(record.ports())},
+    {"servicePorts",
+     to_json_array(service.record.target().app().port_definitions(),
+                   std::mem_fn(&PortDefinition::port))},
+    {"state", v1::TaskState_Name(shown_state(which, task))},
+    {"stagedAt", format_time(record.staged_at())},
+    {"version", format_time(record.version())},
+    {"healthCheckResults", health_results(service, instance_id, record)}};
+  if (record.has_started_at())
+    view.set("startedAt", format_time(record.started_at()));
+  const auto* spec = service.find_version(record.version());
+  if (spec != nullptr && spec->app().has_check() && task.has_check_result())
+    view.set("checkResult",
+             check_result(spec->app().check(), task.check_result()));
+  return view;
+}
+
+json_array readiness_view(const service_entry& service) {
+  json_array results;
+  const auto& spec = service.record.target();
+  for (const auto& check : spec.app().readiness_checks()) {
+    for (const auto& [id, which] : service.instances) {
+      const auto& task = which.record.tasks(0);
+      if (which.record.config() != spec.config())
+        continue;
+      auto& result = results.emplace_back(
+        json_object{{"name", check.name()},
+                    {"taskId", task_id_of(id, task)},
+                    {"ready", which.record.ready_statuses().empty()}});
+      if (check.preserve_last_response() && task.has_check_result())
+        result.set("lastResponse", json_object{{"status", task.check_result()},
+                                               {"contentType", ""},
+                                               {"body", ""}});
+    }
+  }
+  return results;
+}
+
+json_value app_view(const service_table& table, const service_entry& service,
+                    const app_embeds& embeds, timestamp now) {
+  auto view = write_app(*service.target());
+  const auto* lock = table.lock_of(service);
+  if (embeds.counts) {
+    task_counts counts;
+    for (const auto& entry : service.instances)
+      counts.add(entry.second, now);
+    view.set("tasksStaged", counts.staged).set("tasksRunning", counts.running);
+    view.set("tasksHealthy", counts.healthy)
+      .set("tasksUnhealthy", counts.unhealthy);
+  }
+  if (embeds.deployments)
+    view.set("deployments", lock != nullptr
+                              ? json_array(1, json_object{{"id", lock->id}})
+                              : json_array{});
+  if (embeds.tasks)
+    view.set("tasks", to_json_array(service.instances, [&](const auto& entry) {
+               return task_view(service, entry.first, entry.second);
+             }));
+  if (embeds.failure && service.failure.has_task_id())
+    view.set("lastTaskFailure", failure_view(service));
+  if (embeds.statistics)
+    view.set("taskStats", task_statistics(service, now));
+  if (embeds.readiness)
+    view.set("readinessCheckResults",
+             lock != nullptr ? readiness_view(service) : json_array{});
+  return view;
+}
+
+std::string endpoint_lines(const service_entry& service) {
+  const auto& ports = service.target()->app().port_definitions();
+  auto name = service.id.substr(1);
+  std::ranges::replace(name, '/', '_');
+  std::string lines;
+  for (int i = 0; i < std::max(ports.size(), 1); ++i) {
+    lines += name + "\t"
+             + (ports.empty() ? " " : std::to_string(ports[i].port())) + "\t";
+    for (const auto& [id, which] : service.instances) {
+      if (which.is_available() && ports.empty())
+        lines += which.record.host() + "\t";
+      else if (which.is_available() && i < which.record.ports_size())
+        lines += which.record.host() + ":"
+                 + std::to_string(which.record.ports(i)) + "\t";
+    }
+    lines += "\n";
+  }
+  return lines;
+}
+
+json_array versions_view(const service_entry& service) {
+  json_array versions{format_time(service.record.target().version())};
+  for (auto at = service.history.rbegin(); at != service.history.rend(); ++at)
+    versions.emplace_back(format_time(at->first));
+  return versions;
+}
+
+} // namespace agora::service

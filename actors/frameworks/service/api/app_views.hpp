@@ -1,0 +1,45 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/api/api_call.hpp"
+
+namespace agora::service {
+
+/// What is added to an app's definition.
+struct app_embeds {
+  bool counts = false;
+  bool deployments = false;
+  bool tasks = false;
+  bool failure = false;
+  bool statistics = false;
+  bool readiness = false;
+};
+
+/// `always`, and what the request's `embed=` asks for.
+app_embeds embeds_of(const api_call& call, app_embeds always = {});
+
+/// The app `id`; null if there is none, or it is a pod.
+service_entry* find_app(const api_call& call, const std::string& id);
+
+json_value app_view(const service_table& table, const service_entry& service,
+                    const app_embeds& embeds, timestamp now);
+
+/// An app's instance, as Marathon's task.
+json_value task_view(const service_entry& service,
+                     const std::string& instance_id, const instance& which);
+
+/// The state that clients see: a task that is about to be killed is KILLING.
+v1::TaskState shown_state(const instance& which,
+                          const InstanceRecord::Task& task);
+
+json_array readiness_view(const service_entry& service);
+
+/// A line for each service port: the app, the port, and HOST:PORT of each
+/// available instance, separated by tabs.
+std::string endpoint_lines(const service_entry& service);
+
+/// The kept versions, newest first.
+json_array versions_view(const service_entry& service);
+
+} // namespace agora::service

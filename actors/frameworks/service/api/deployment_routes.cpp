@@ -1,0 +1,183 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/api/app_views.hpp"
+#include "actors/frameworks/service/api/route_handlers.hpp"
+#include "actors/frameworks/service/model/app_codec.hpp"
+#include "actors/frameworks/service/model/pod_codec.hpp"
+
+namespace agora::service {
+
+namespace {
+
+json_value deployment_view(const api_call& call, const deployment& which) {
+  auto steps = write_steps(call.machine.deployments.steps_of(which));
+  json_array apps;
+  json_array pods;
+  for (const auto& step : which.steps)
+    for (const auto& id : step)
+      (call.table().find(id)->is_pod() ? pods : apps).emplace_back(id);
+  auto actions = steps.empty()
+                   ? json_array{}
+                   : steps.at(which.record.step())["actions"].items();
+  for (auto& action : actions)
+    if (const auto* app = call.table().find(action["app"].text()))
+      action.set("readinessCheckResults", readiness_view(*app));
+  return json_object{{"id", which.id},
+                     {"version", format_time(which.record.version())},
+                     {"affectedApps", std::move(apps)},
+                     {"affectedPods", std::move(pods)},
+                     {"currentActions", std::move(actions)},
+                     {"currentStep", which.record.step() + 1},
+                     {"totalSteps", steps.size()},
+                     {"steps", steps}};
+}
+
+json_value unused_offer_view(const unused_offer& unused) {
+  json_array reasons;
+  json_array resources;
+  for (size_t i = 0; i < shortage_names.size(); ++i)
+    if (unused.reasons[i])
+      reasons.emplace_back(shortage_names.at(i));
+  for (size_t i = 0; i < scalar_names.size(); ++i)
+    resources.emplace_back(json_object{
+      {"name", scalar_names.at(i)},
+      {"role", "*"},
+      {"scalar", static_cast<double>(unused.offered.at(i)) / 1000}});
+  return json_object{{"offer", json_object{{"id", unused.offer_id},
+                                           {"agentId", unused.agent_id},
+                                           {"hostname", unused.host},
+                                           {"resources", std::move(resources)},
+                                           {"attributes", json_array{}}}},
+                     {"reason", std::move(reasons)},
+                     {"timestamp", format_time(unused.at)}};
+}
+
+json_value offer_statistics(const launch_demand& demand) {
+  json_array last;
+  json_array all;
+  // Marathon's funnel: each reason counts the offers that passed those before.
+  auto left = demand.last_unused.size();
+  for (size_t i = 0; i < shortage_names.size(); ++i) {
+    size_t declined = 0;
+    for (const auto& unused : demand.last_unused)
+      declined += unused.reasons[i]
+                      && (unused.reasons.to_ulong() & ((1U << i) - 1)) == 0
+                    ? 1
+                    : 0;
+    last.emplace_back(json_object{{"reason", shortage_names.at(i)},
+                                  {"declined", declined},
+                                  {"processed", left}});
+    all.emplace_back(json_object{{"reason", shortage_names.at(i)},
+                                 {"declined", demand.declined.at(i)},
+                                 {"processed", demand.processed_offers}});
+    left -= declined;
+  }
+  json_value view
+    = json_object{{"processedOffersCount", demand.processed_offers},
+                  {"unusedOffersCount", demand.unused_offers},
+                  {"rejectSummaryLastOffers", std::move(last)},
+                  {"rejectSummaryLaunchAttempt", std::move(all)}};
+  if (!demand.last_unused.empty())
+    view.set("lastUnusedOfferAt", format_time(demand.last_unused.back().at));
+  if (demand.last_used_at != 0)
+    view.set("lastUsedOfferAt", format_time(demand.last_used_at));
+  return view;
+}
+
+} // namespace
+
+http_response list_deployments(api_call& call) {
+  return json_response(
+    to_json_array(call.table().deployments, [&](const auto& entry) {
+      return deployment_view(call, entry.second);
+    }));
+}
+
+http_response cancel_deployment(api_call& call) {
+  const auto& id = call.captures.at(0);
+  if (!call.table().deployments.contains(id))
+    return message_response(404, "DeploymentPlan " + id + " does not exist");
+  if (call.flag("dryRun"))
+    return message_response(400, "dryRun is not supported here");
+  if (call.flag("force")) {
+    call.machine.deployments.cancel(id, "cancelled");
+    return {202};
+  }
+  auto outcome
+    = call.machine.deployments.roll_back(id, "rolled back", call.found);
+  return call.found.errors.empty() ? deployment_response(outcome)
+                                   : call.invalid();
+}
+
+http_response get_deployment(api_call& call) {
+  const auto& id = call.captures.at(0);
+  const auto& table = call.table();
+  if (auto ended = table.ended_deployments.find(id);
+      ended != table.ended_deployments.end())
+    return json_response(json_object{
+      {"id", id},
+      {"state", DeploymentRecord::Outcome_Name(ended->second.outcome())},
+      {"reason", ended->second.reason()}});
+  auto running = table.deployments.find(id);
+  if (running == table.deployments.end())
+    return not_found("Deployment", id);
+  const auto& which = running->second;
+  size_t wanted = 0;
+  size_t available = 0;
+  size_t outdated = 0;
+  for (const auto& step : which.steps) {
+    for (const auto& member : step) {
+      const auto& service = *table.find(member);
+      auto plan = plan_rollout(service.target(), service.instances, true,
+                               call.machine.context.now);
+      wanted += service.target() != nullptr
+                  ? service.target()->app().instances()
+                  : 0;
+      available += plan.available;
+      outdated += plan.outdated;
+    }
+  }
+  return json_response(json_object{{"id", id},
+                                   {"state", "RUNNING"},
+                                   {"currentStep", which.record.step() + 1},
+                                   {"totalSteps", which.steps.size()},
+                                   {"wanted", wanted},
+                                   {"available", available},
+                                   {"outdated", outdated},
+                                   {"waitingFor", which.pending.empty()
+                                                    ? json_value{}
+                                                    : *which.pending.begin()}});
+}
+
+http_response list_queue(api_call& call) {
+  list_response list{"queue"};
+  for (const auto& [id, demand] : call.machine.launches.demands()) {
+    const auto& service = *call.table().find(id);
+    const auto& spec = *call.table().effective_spec(service);
+    auto left = std::max<timestamp>(
+      call.machine.delayed_until(service) - call.machine.context.now, 0);
+    json_value item = json_object{
+      {"count", demand.count},
+      {"delay", json_object{{"timeLeftSeconds", (left + 999) / 1000},
+                            {"overdue", left == 0}}},
+      {"since", format_time(demand.since)},
+      {"processedOffersSummary", offer_statistics(demand)},
+      {spec.has_pod() ? "pod" : "app",
+       spec.has_pod() ? write_pod(spec) : write_app(spec)}};
+    if (call.parameter("embed") == "lastUnusedOffers")
+      item.set("lastUnusedOffers",
+               to_json_array(demand.last_unused, unused_offer_view));
+    list.add(item);
+  }
+  return list.finish();
+}
+
+http_response reset_delay(api_call& call) {
+  if (call.table().target_of(call.id()) == nullptr)
+    return message_response(404, "Application " + call.id()
+                                   + " not found in tasks queue.");
+  call.machine.reset_delay(*call.table().find(call.id()));
+  return {204};
+}
+
+} // namespace agora::service

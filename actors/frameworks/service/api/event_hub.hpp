@@ -1,0 +1,81 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/state/commit_queue.hpp"
+#include "runtime/http/http_server.hpp"
+
+#include <deque>
+#include <set>
+
+namespace agora::service {
+
+/// Fans events out to server-sent event streams, and keeps the newest so that a
+/// client can resume. An event's id is "EPOCH-NUMBER"; each period in which a
+/// scheduler is active has its own epoch.
+class event_hub {
+public:
+  static constexpr size_t streams_limit = 512;
+  /// Less than a stream may have queued, so that a replay always fits.
+  static constexpr size_t replay_bytes = size_t{4} << 20;
+
+  explicit event_hub(std::string epoch) : epoch_(std::move(epoch)) {
+    // nop
+  }
+
+  /// Starts a stream of `types`, or of all events, after the event `last_id`,
+  /// or from now. Its header Agora-Resumed says whether none was missed.
+  /// @returns false if there are too many streams.
+  bool subscribe(const http_reply_ptr& reply, std::set<std::string> types,
+                 std::string_view last_id, std::string peer);
+
+  void publish(const std::vector<service_event>& events);
+
+  /// The kept events of `types`, or of all types, as a stream has them.
+  std::string recent(const std::set<std::string>& types) const {
+    return *newest(kept_.size(), types);
+  }
+
+  /// Keeps idle streams open through proxies.
+  void keep_alive();
+
+  /// Forgets the streams whose clients are gone, and returns their addresses.
+  std::vector<std::string> take_detached();
+
+  /// Ends all streams, so that their clients look for the active scheduler.
+  void close_all() {
+    streams_.clear();
+  }
+
+  size_t streams() const {
+    return streams_.size();
+  }
+
+  uint64_t published() const {
+    return published_;
+  }
+
+private:
+  struct stream {
+    http_reply_ptr reply;
+    std::set<std::string> types;
+    std::string peer;
+  };
+
+  struct frame {
+    std::string type;
+    std::string text;
+  };
+
+  /// The newest `count` frames, as far as they are of `types`.
+  std::shared_ptr<const std::string>
+  newest(size_t count, const std::set<std::string>& types) const;
+
+  std::string epoch_;
+  uint64_t published_ = 0;
+  std::deque<frame> kept_;
+  size_t kept_bytes_ = 0;
+  std::vector<stream> streams_;
+};
+
+} // namespace agora::service

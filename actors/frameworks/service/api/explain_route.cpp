@@ -1,0 +1,140 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/api/route_handlers.hpp"
+#include "actors/frameworks/service/placement/constraint_matcher.hpp"
+
+#include <algorithm>
+
+namespace agora::service {
+
+namespace {
+
+std::string counted(size_t count, const std::string& thing) {
+  return std::to_string(count) + " " + thing + (count == 1 ? "" : "s");
+}
+
+std::string amount_text(int64_t thousandths) {
+  return to_json(static_cast<double>(thousandths) / 1000);
+}
+
+json_array offer_reasons(const Spec& spec, const unused_offer& unused) {
+  const auto& app = spec.app();
+  json_array reasons;
+  if (unused.constraint >= 0)
+    reasons.emplace_back(
+      "constraint " + describe_constraint(app.constraints(unused.constraint)));
+  auto needed = scalars_of(spec);
+  for (size_t i = 0; i < needed.size(); ++i)
+    if (unused.offered.at(i) < needed.at(i))
+      reasons.emplace_back(std::string{scalar_names.at(i)} + ": needs "
+                           + amount_text(needed.at(i)) + ", offered "
+                           + amount_text(unused.offered.at(i)));
+  if (unused.reasons[static_cast<size_t>(shortage::ports)])
+    reasons.emplace_back(app.require_ports()
+                           ? "ports: a required port is not on offer"
+                           : "ports: too few are on offer");
+  return reasons;
+}
+
+/// Empty for an instance that is available.
+std::string waiting_reason(const instance& which) {
+  if (which.record.stopping())
+    return "stopping";
+  if (which.is_unreachable())
+    return "on an unreachable agent";
+  if (!which.confirmed)
+    return "not confirmed by the master since the failover";
+  if (!which.is_running())
+    return "starting";
+  for (const auto& task : which.record.tasks())
+    if (task.has_healthy() && !task.healthy())
+      return "unhealthy (" + task.failure_cause() + ")";
+  if (!which.record.ready_statuses().empty())
+    return "not ready";
+  return which.is_available() ? "" : "not yet passing a health check";
+}
+
+void explain_deployment(const service_entry& service, const deployment& lock,
+                        json_array& lines) {
+  auto text = "Deployment " + lock.id + " is at step "
+              + std::to_string(lock.record.step() + 1) + " of "
+              + std::to_string(lock.steps.size());
+  if (!lock.pending.empty() && !lock.pending.contains(service.id))
+    text += ", and waits for " + *lock.pending.begin()
+            + (lock.pending.size() > 1
+                 ? " and " + std::to_string(lock.pending.size() - 1) + " more"
+                 : "");
+  lines.emplace_back(text + ".");
+  if (lock.record.has_deadline())
+    lines.emplace_back("It is rolled back at "
+                       + format_time(lock.record.deadline()) + ".");
+}
+
+void explain_launches(const api_call& call, const service_entry& service,
+                      const launch_demand& demand, json_array& lines) {
+  auto left = call.machine.delayed_until(service) - call.machine.context.now;
+  auto text = "Waiting to launch " + counted(demand.count, "instance") + ": ";
+  if (left > 0)
+    lines.emplace_back(text + "backing off for "
+                       + std::to_string((left + 999) / 1000)
+                       + " s more after a failure.");
+  else if (demand.last_unused.empty())
+    lines.emplace_back(text
+                       + "no agent has been on offer; `agora explain framework "
+                       + call.node.name + "` says why.");
+  else
+    lines.emplace_back(text + counted(demand.unused_offers, "offer")
+                       + " did not fit.");
+}
+
+} // namespace
+
+http_response explain_service(api_call& call) {
+  const auto* service = call.table().find(call.id());
+  if (service == nullptr)
+    return not_found("App", call.id());
+  const auto* spec = call.table().effective_spec(*service);
+  auto plan = call.machine.plan_of(*service);
+  json_array lines;
+  json_array agents;
+  if (const auto* lock = call.table().lock_of(*service))
+    explain_deployment(*service, *lock, lines);
+  std::map<std::string, size_t> waiting;
+  for (const auto& entry : service->instances)
+    if (auto reason = waiting_reason(entry.second); !reason.empty())
+      ++waiting[reason];
+  for (const auto& [reason, count] : waiting)
+    lines.emplace_back(counted(count, "instance") + ": " + reason + ".");
+  if (spec != nullptr && plan.outdated > waiting["stopping"])
+    lines.emplace_back(
+      counted(plan.outdated - waiting["stopping"], "old instance")
+      + ": kept for minimumHealthCapacity until new ones are available.");
+  if (call.table().lock_of(*service) == nullptr && spec != nullptr
+      && std::ranges::any_of(service->instances, [&](const auto& entry) {
+           return entry.second.record.config() != spec->config();
+         }))
+    lines.emplace_back("A cancelled deployment has left instances of an older "
+                       "version; deploy the app again to replace them.");
+  if (auto demand = call.machine.launches.demands().find(service->id);
+      demand != call.machine.launches.demands().end()) {
+    explain_launches(call, *service, demand->second, lines);
+    for (const auto& unused : demand->second.last_unused)
+      agents.emplace_back(
+        json_object{{"agentId", unused.agent_id},
+                    {"host", unused.host},
+                    {"reasons", offer_reasons(*spec, unused)}});
+  }
+  if (const auto& failure = service->failure; failure.has_task_id())
+    lines.emplace_back("Last failure, at " + format_time(failure.at()) + " on "
+                       + failure.host() + ": " + failure.message());
+  auto summary
+    = std::to_string(plan.available) + " of "
+      + counted(service->record.target().app().instances(), "instance")
+      + " available.";
+  return json_response(json_object{{"id", service->id},
+                                   {"summary", summary},
+                                   {"reasons", std::move(lines)},
+                                   {"agents", std::move(agents)}});
+}
+
+} // namespace agora::service

@@ -1,0 +1,207 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/api/group_reader.hpp"
+
+#include "actors/frameworks/service/model/app_codec.hpp"
+#include "actors/frameworks/service/model/app_validator.hpp"
+#include "actors/frameworks/service/model/definition_codec.hpp"
+#include "actors/frameworks/service/model/pod_codec.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+namespace agora::service {
+
+namespace {
+
+class group_reader {
+public:
+  group_reader(const service_table& table, service_change& change,
+               findings& found)
+    : table_(table), change_(change), found_(found) {
+    // nop
+  }
+
+  std::string read(json_value definition, const std::string& base,
+                   const std::string& path) {
+    auto apps = definition.take("apps");
+    auto pods = definition.take("pods");
+    auto groups = definition.take("groups");
+    GroupUpdate update;
+    read_definition(definition, update, path, found_);
+    auto id = read_id(update.id(), base, path + "/id", found_);
+    if (!path.empty()
+        && !found_.require(id != base && id.starts_with(prefix_of(base)),
+                           path + "/id", "must lie below '" + base + "'"))
+      return id;
+    found_.require(named_groups_.insert(id).second, path + "/id",
+                   "is given twice");
+    found_.forbid(update.enforce_role(), path + "/enforceRole",
+                  "reserved roles");
+    auto has_content = !is_blank(apps) || !is_blank(pods) || !is_blank(groups)
+                       || !update.dependencies().empty();
+    if (update.has_scale_by()) {
+      found_.require(!has_content, path + "/scaleBy",
+                     "cannot be combined with a definition");
+      scale(id, update.scale_by(), path);
+    } else if (update.has_version() && !has_content && path.empty()) {
+      restore(id, update.version(), path);
+    } else {
+      read_dependencies(id, update, !definition["dependencies"].is_null(),
+                        path);
+      replace_groups(id, groups, path + "/groups");
+      replace_services(id, apps, false, path + "/apps");
+      replace_services(id, pods, true, path + "/pods");
+    }
+    return id;
+  }
+
+  /// Deletions come last, and spare whatever the definition names anywhere.
+  void remove_unnamed() {
+    for (const auto& [id, nothing] : removals_.services)
+      change_.services.try_emplace(id);
+    for (const auto& [id, nothing] : removals_.groups)
+      change_.groups.try_emplace(id);
+  }
+
+private:
+  void read_dependencies(const std::string& id, const GroupUpdate& update,
+                         bool given, const std::string& path) {
+    auto& dependencies = change_.groups[id].emplace();
+    auto before = table_.groups.find(id);
+    if (!given && before != table_.groups.end())
+      dependencies.assign(before->second.dependencies().begin(),
+                          before->second.dependencies().end());
+    for (const auto& dependency : update.dependencies())
+      dependencies.push_back(
+        read_id(dependency, id, path + "/dependencies", found_));
+  }
+
+  bool is_list(const json_value& list, const std::string& path) {
+    return !list.is_null()
+           && found_.require(list.is<json_array>(), path, "must be an array");
+  }
+
+  void replace_groups(const std::string& id, json_value& list,
+                      const std::string& path) {
+    if (!is_list(list, path))
+      return;
+    std::set<std::string> kept;
+    size_t index = 0;
+    for (auto& child : *list.mutable_items()) {
+      if (found_.errors.size() == findings::limit)
+        return;
+      for (auto named = read(std::move(child), id, item_path(path, index++));
+           named != "/"; named = parent_of(named))
+        kept.insert(named);
+    }
+    for (const auto& entry : entries_below(table_.groups, id))
+      if (parent_of(entry.first) == id && !kept.contains(entry.first))
+        remove_group(entry.first, table_, removals_);
+  }
+
+  void replace_services(const std::string& id, json_value& list, bool pods,
+                        const std::string& path) {
+    if (!is_list(list, path))
+      return;
+    size_t index = 0;
+    for (auto& item : *list.mutable_items()) {
+      if (found_.errors.size() == findings::limit)
+        return;
+      auto place = item_path(path, index++);
+      const auto* current
+        = table_.target_of(resolve_id(item["id"].text(), id).value_or(""));
+      auto spec
+        = pods ? read_pod(std::move(item), id, place, found_)
+               : read_app(std::move(item), id, current, false, place, found_);
+      auto service = spec.app().id();
+      found_.require(service.starts_with(prefix_of(id)), place + "/id",
+                     "must lie below '" + id + "'");
+      found_.require(change_.services.emplace(service, std::move(spec)).second,
+                     place + "/id", "is given twice");
+    }
+    for (const auto& [child, service] : entries_below(table_.services, id))
+      if (parent_of(child) == id && service.is_pod() == pods)
+        removals_.services[child].reset();
+  }
+
+  void scale(const std::string& id, double factor, const std::string& path) {
+    found_.require(table_.groups.contains(id), path + "/scaleBy",
+                   "the group does not exist");
+    for (const auto& [child, service] : entries_below(table_.services, id)) {
+      if (service.target() == nullptr)
+        continue;
+      auto spec = *service.target();
+      // 10 * 1.1 is slightly above 11.
+      auto count
+        = std::max(std::ceil(spec.app().instances() * factor - 1e-9), 0.0);
+      if (found_.require(count <= (spec.pod().scaling().has_max_instances()
+                                     ? spec.pod().scaling().max_instances()
+                                     : instances_limit),
+                         path + "/scaleBy", "gives too many instances"))
+        set_instances(spec, static_cast<uint32_t>(count));
+      change_.services[child] = std::move(spec);
+    }
+  }
+
+  void restore(const std::string& id, const std::string& text,
+               const std::string& path) {
+    auto group = table_.groups.find(id);
+    auto version = parse_time(text).value_or(0);
+    if (found_.require(group != table_.groups.end()
+                         && has_version(group->second, version),
+                       path + "/version",
+                       "is not a version of the group; those before a deletion "
+                       "or a change of dependencies are not kept"))
+      restore_services(id, version, table_, change_);
+  }
+
+  const service_table& table_;
+  service_change& change_;
+  findings& found_;
+  std::set<std::string> named_groups_;
+  service_change removals_;
+};
+
+} // namespace
+
+std::string read_group(json_value definition, const std::string& base,
+                       const service_table& table, service_change& change,
+                       findings& found) {
+  group_reader reader{table, change, found};
+  auto id = reader.read(std::move(definition), base, "");
+  reader.remove_unnamed();
+  return id;
+}
+
+void remove_group(const std::string& id, const service_table& table,
+                  service_change& change) {
+  for (const auto& entry : entries_below(table.services, id))
+    change.services[entry.first].reset();
+  for (const auto& entry : entries_below(table.groups, id))
+    change.groups[entry.first].reset();
+  if (id != "/")
+    change.groups[id].reset();
+}
+
+const Spec* spec_at(const service_entry& service, timestamp version) {
+  if (service.target() == nullptr || service.target()->version() <= version)
+    return service.target();
+  auto later = service.history.upper_bound(version);
+  return later == service.history.begin() ? nullptr : &std::prev(later)->second;
+}
+
+void restore_services(const std::string& id, timestamp version,
+                      const service_table& table, service_change& change) {
+  for (const auto& [child, service] : entries_below(table.services, id)) {
+    auto& spec = change.services[child];
+    if (const auto* then = spec_at(service, version))
+      spec = *then;
+  }
+}
+
+bool has_version(const GroupRecord& group, timestamp version) {
+  return std::ranges::count(group.versions(), version) > 0;
+}
+
+} // namespace agora::service

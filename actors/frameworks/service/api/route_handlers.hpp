@@ -1,0 +1,68 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/api/api_call.hpp"
+
+namespace agora::service {
+
+// The handlers that the route table names, by the file that defines them.
+
+// app_routes.cpp
+http_response list_apps(api_call& call);
+http_response list_app_versions(api_call& call);
+http_response get_app_version(api_call& call);
+http_response get_app(api_call& call);
+http_response create_app(api_call& call);
+http_response restart_app(api_call& call);
+http_response update_apps(api_call& call);
+http_response update_app(api_call& call);
+http_response delete_app(api_call& call);
+http_response restart_service(api_call& call);
+
+// task_routes.cpp
+http_response list_app_tasks(api_call& call);
+http_response kill_app_tasks(api_call& call);
+http_response kill_app_task(api_call& call);
+http_response list_tasks(api_call& call);
+http_response kill_tasks(api_call& call);
+http_response kill_pod_instances(api_call& call);
+
+// group_routes.cpp
+http_response list_group_versions(api_call& call);
+http_response get_group(api_call& call);
+http_response list_group_apps(api_call& call);
+http_response create_group(api_call& call);
+http_response restore_group(api_call& call);
+http_response update_group(api_call& call);
+http_response delete_group(api_call& call);
+
+// pod_routes.cpp
+http_response list_pods(api_call& call);
+http_response list_pod_statuses(api_call& call);
+http_response get_pod_status(api_call& call);
+http_response list_pod_versions(api_call& call);
+http_response get_pod(api_call& call);
+http_response create_pod(api_call& call);
+http_response update_pod(api_call& call);
+http_response delete_pod(api_call& call);
+
+// deployment_routes.cpp
+http_response list_deployments(api_call& call);
+http_response cancel_deployment(api_call& call);
+http_response list_queue(api_call& call);
+http_response reset_delay(api_call& call);
+http_response get_deployment(api_call& call);
+
+// node_routes.cpp
+http_response list_callbacks(api_call& call);
+http_response add_callback(api_call& call);
+http_response remove_callback(api_call& call);
+http_response get_info(api_call& call);
+http_response get_leader(api_call& call);
+http_response abdicate(api_call& call);
+
+// explain_route.cpp
+http_response explain_service(api_call& call);
+
+} // namespace agora::service

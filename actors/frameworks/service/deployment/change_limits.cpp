@@ -1,0 +1,138 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/deployment/change_limits.hpp"
+
+#include <algorithm>
+
+namespace agora::service {
+
+namespace {
+
+/// A record holds two specs, and must fit a value of the framework's state.
+constexpr size_t spec_bytes_limit = size_t{100} << 10;
+constexpr size_t group_change_bytes_limit = size_t{200} << 10;
+constexpr size_t change_bytes_limit = size_t{5632} << 10;
+constexpr size_t change_writes_limit = 45'000;
+constexpr size_t objects_limit = 50'000;
+constexpr size_t all_instances_limit = 250'000;
+constexpr size_t all_bytes_limit = size_t{256} << 20;
+constexpr size_t all_group_bytes_limit = size_t{32} << 20;
+
+/// An upper bound of what a change writes, and the totals after it.
+class change_estimate {
+public:
+  explicit change_estimate(const service_table& table)
+    : instances(table.total().instances),
+      objects(table.services.size() + table.groups.size()),
+      table_(table) {
+    // nop
+  }
+
+  void add_service(const std::string& id, const Spec* spec) {
+    constexpr size_t record_overhead = 100;
+    const auto* service = table_.find(id);
+    const auto* lock = service != nullptr ? table_.lock_of(*service) : nullptr;
+    auto size = spec != nullptr ? spec->ByteSizeLong() : 0;
+    size_t before = 0;
+    if (service != nullptr) {
+      before = std::max(
+        service->record.target().ByteSizeLong(),
+        lock != nullptr ? service->record.original().ByteSizeLong() : 0);
+      instances -= service->target() != nullptr
+                     ? service->target()->app().instances()
+                     : 0;
+    }
+    // Target, original and a version; the key of the oldest version.
+    bytes += size + before + std::max(size, before) + 3 * id.size()
+             + record_overhead;
+    writes += 3;
+    if (lock != nullptr && cancelled_.insert(lock).second) {
+      bytes += 2 * record_overhead;
+      writes += 2;
+    }
+    instances += spec != nullptr ? spec->app().instances() : 0;
+    objects += service == nullptr ? 1 : 0;
+    touch_group(parent_of(id));
+  }
+
+  void add_group(const std::string& id,
+                 const std::vector<std::string>& dependencies) {
+    auto before = table_.groups.find(id);
+    objects += before == table_.groups.end() ? 1 : 0;
+    group_bytes += id.size() + 10;
+    group_bytes
+      += before != table_.groups.end() ? before->second.ByteSizeLong() : 0;
+    for (const auto& dependency : dependencies)
+      group_bytes += dependency.size() + 3;
+    touch_group(id);
+  }
+
+  size_t bytes = 0;
+  size_t writes = 0;
+  /// Of the changed groups, before and after.
+  size_t group_bytes = 0;
+  size_t instances;
+  size_t objects;
+
+private:
+  /// Each change adds a version to all groups above it.
+  void touch_group(const std::string& id) {
+    if (!touched_.insert(id).second)
+      return;
+    auto group = table_.groups.find(id);
+    bytes
+      += id.size() + 20
+         + (group != table_.groups.end() ? group->second.ByteSizeLong() : 0);
+    ++writes;
+    touch_group(parent_of(id));
+  }
+
+  const service_table& table_;
+  std::set<std::string> touched_;
+  std::set<const deployment*> cancelled_;
+};
+
+size_t stored_group_bytes(const service_table& table) {
+  size_t bytes = 0;
+  for (const auto& entry : table.groups)
+    bytes += entry.second.ByteSizeLong();
+  return bytes;
+}
+
+} // namespace
+
+void check_change_limits(const service_change& change,
+                         const service_table& table, findings& found) {
+  change_estimate estimate{table};
+  auto grows = false;
+  auto adds_dependencies = false;
+  for (const auto& [id, spec] : change.services) {
+    found.require(!spec || spec->ByteSizeLong() <= spec_bytes_limit, "/",
+                  "the definition of '" + id + "' is larger than 100 KiB");
+    estimate.add_service(id, spec ? &*spec : nullptr);
+    grows = grows || spec;
+  }
+  for (const auto& [id, dependencies] : change.groups) {
+    estimate.add_group(id, dependencies.value_or(std::vector<std::string>{}));
+    grows = grows || dependencies;
+    adds_dependencies
+      = adds_dependencies || (dependencies && !dependencies->empty());
+  }
+  found.require(estimate.bytes + 2 * estimate.group_bytes <= change_bytes_limit
+                  && estimate.writes <= change_writes_limit
+                  && estimate.group_bytes <= group_change_bytes_limit,
+                "/", "the change is too large for one request; split it");
+  found.require(estimate.instances
+                  <= std::max(all_instances_limit, table.total().instances),
+                "/instances",
+                "all services together may have "
+                  + std::to_string(all_instances_limit) + " instances");
+  found.require((!grows
+                 || (estimate.objects <= objects_limit
+                     && table.total().bytes <= all_bytes_limit))
+                  && (!adds_dependencies
+                      || stored_group_bytes(table) <= all_group_bytes_limit),
+                "/", "the framework holds as many definitions as it can");
+}
+
+} // namespace agora::service

@@ -1,0 +1,15 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/deployment/service_change.hpp"
+
+namespace agora::service {
+
+/// Checks that a change, its rollback and the deletion of what it creates each
+/// fit one transaction, and that the result fits the framework's state. A write
+/// that the log refuses would end the scheduler.
+void check_change_limits(const service_change& change,
+                         const service_table& table, findings& found);
+
+} // namespace agora::service

@@ -1,0 +1,338 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/deployment/instance_tracker.hpp"
+
+#include "actors/frameworks/service/model/app_codec.hpp"
+#include "actors/scheduler/scheduler_calls.hpp"
+#include "runtime/base/utf8.hpp"
+
+#include <algorithm>
+
+namespace agora::service {
+
+namespace {
+
+/// An instance that ran this long has proven itself: its failure starts the
+/// backoff anew.
+constexpr timestamp stable_run = 300'000;
+
+bool has_ended(v1::TaskState state) {
+  return is_terminal(state) || state == v1::TASK_UNKNOWN;
+}
+
+/// Updates are repeated, and reconciliation may answer with an older state.
+bool steps_back(v1::TaskState from, v1::TaskState to) {
+  static constexpr std::array order{v1::TASK_STAGING, v1::TASK_STARTING,
+                                    v1::TASK_RUNNING, v1::TASK_KILLING};
+  const auto* before = std::ranges::find(order, from);
+  return has_ended(from)
+         || (before != order.end() && std::ranges::find(order, to) < before);
+}
+
+/// Marathon's name of an instance's condition: "Running" for TASK_RUNNING.
+std::string condition_name(v1::TaskState state) {
+  if (state == v1::TASK_LOST || state == v1::TASK_GONE_BY_OPERATOR)
+    return "Gone";
+  auto name = v1::TaskState_Name(state).substr(5);
+  std::transform(name.begin() + 1, name.end(), name.begin() + 1, ::tolower);
+  return name;
+}
+
+std::string short_message(const std::string& text) {
+  constexpr size_t message_bytes = 1024;
+  return valid_utf8(text.substr(0, message_bytes));
+}
+
+void take_check_results(InstanceRecord& record, InstanceRecord::Task& task,
+                        const v1::TaskStatus& update, timestamp now) {
+  if ((!update.has_healthy() && !update.has_check_status())
+      || update.timestamp() < task.checked_at())
+    return;
+  task.set_checked_at(update.timestamp());
+  if (update.has_healthy()
+      && (!task.has_healthy() || task.healthy() != update.healthy())) {
+    task.set_healthy(update.healthy());
+    if (!update.healthy()) {
+      task.set_last_failure(now);
+      task.set_failure_cause(short_message(update.message()));
+    } else {
+      task.set_last_success(now);
+      if (!task.has_first_success())
+        task.set_first_success(now);
+    }
+  }
+  const auto& check = update.check_status();
+  if (check.http().has_status_code())
+    task.set_check_result(static_cast<int32_t>(check.http().status_code()));
+  else if (check.command().has_exit_code())
+    task.set_check_result(check.command().exit_code());
+  else if (check.tcp().has_succeeded())
+    task.set_check_result(check.tcp().succeeded() ? 1 : 0);
+  else if (update.has_check_status())
+    task.clear_check_result();
+  if (std::ranges::count(record.ready_statuses(), check.http().status_code())
+        > 0
+      && check.http().has_status_code())
+    record.clear_ready_statuses();
+}
+
+/// Failures during a delay do not lengthen it, so that many instances that fail
+/// together count once.
+void extend_delay(FailureRecord& failure, const Spec& spec,
+                  const InstanceRecord& record, timestamp now) {
+  const auto& app = spec.app();
+  auto longest = milliseconds_of(app.max_launch_delay_seconds());
+  auto was_stable
+    = record.has_started_at()
+      && now - record.started_at() >= std::max(longest, stable_run);
+  auto continues = failure.config() == spec.config() && failure.delay() > 0;
+  if (continues && now < failure.delayed_until())
+    return;
+  auto delay = continues && !was_stable
+                 ? static_cast<double>(failure.delay()) * app.backoff_factor()
+                 : app.backoff_seconds() * 1000;
+  failure.set_config(spec.config());
+  failure.set_delay(
+    static_cast<timestamp>(std::min(delay, static_cast<double>(longest))));
+  failure.set_delayed_until(now + failure.delay());
+}
+
+} // namespace
+
+service_entry* instance_tracker::take_update(const v1::TaskStatus& update) {
+  auto name = parse_task_id(update.task_id().value());
+  auto* service = context_.table.find(name.service);
+  if (service != nullptr && service->instances.contains(name.instance)) {
+    auto& which = service->instances.at(name.instance);
+    auto& tasks = *which.record.mutable_tasks();
+    auto task
+      = std::ranges::find(tasks, name.task, &InstanceRecord::Task::name);
+    if (task != tasks.end())
+      apply(*service, name, which, *task, update);
+  } else if (!has_ended(update.state())) {
+    // The master answers a kill of a task that it does not know on an
+    // unreachable agent with that state again.
+    if (update.state() != v1::TASK_UNREACHABLE)
+      context_.commits.call(calls::kill(update.task_id()));
+  } else if (!update.uuid().empty()) {
+    context_.publish("unknown_instance_terminated_event",
+                     {{"instanceId", name.instance},
+                      {"runSpecId", name.service},
+                      {"condition", condition_name(update.state())}});
+  }
+  if (!update.uuid().empty())
+    context_.commits.call(calls::acknowledge(update));
+  return service;
+}
+
+void instance_tracker::apply(service_entry& service, const task_name& name,
+                             instance& which, InstanceRecord::Task& task,
+                             const v1::TaskStatus& update) {
+  auto& record = which.record;
+  auto before = record.SerializeAsString();
+  auto health_before = std::pair{task.has_healthy(), task.healthy()};
+  auto state = update.state();
+  auto moves = state != task.state() && !steps_back(task.state(), state);
+  take_check_results(record, task, update, context_.now);
+  if (moves) {
+    task.set_state(state);
+    if (state == v1::TASK_RUNNING && !record.has_started_at())
+      record.set_started_at(context_.now);
+    if (state != v1::TASK_UNREACHABLE)
+      record.clear_unreachable_at();
+    else if (!which.is_unreachable())
+      record.set_unreachable_at(context_.now);
+    publish_state(name, record, state, update.message());
+  }
+  if (health_before != std::pair{task.has_healthy(), task.healthy()})
+    publish_health(service, name, which, task);
+  if (moves && has_ended(state) && !record.stopping())
+    note_failure(service, name, record, task, update);
+  auto resend_kill = !std::exchange(which.confirmed, true) && record.stopping();
+  if (std::ranges::all_of(record.tasks(), has_ended,
+                          &InstanceRecord::Task::state))
+    return context_.table.erase_instance(service, name.instance);
+  if (record.stopping() && which.is_unreachable())
+    return stop(service, name.instance);
+  if (record.SerializeAsString() != before)
+    context_.table.save_instance(name.instance, which);
+  if (resend_kill)
+    kill_tasks(name.instance, record);
+}
+
+void instance_tracker::publish_state(const task_name& name,
+                                     const InstanceRecord& record,
+                                     v1::TaskState state,
+                                     const std::string& message) {
+  auto version = format_time(record.version());
+  context_.publish("status_update_event",
+                   {{"slaveId", record.agent_id()},
+                    {"taskId", name.instance + "." + name.task},
+                    {"taskStatus", v1::TaskState_Name(state)},
+                    {"message", short_message(message)},
+                    {"appId", name.service},
+                    {"host", record.host()},
+                    {"ipAddresses", json_array{}},
+                    {"ports", to_json_array(record.ports())},
+                    {"version", version}});
+  // A pod is running, or has ended, when all of its containers are or have.
+  auto is_shared = [&](const InstanceRecord::Task& task) {
+    return has_ended(state)
+             ? has_ended(task.state())
+             : task.state() == state || task.state() == v1::TASK_FINISHED;
+  };
+  if (std::ranges::all_of(record.tasks(), is_shared))
+    context_.publish("instance_changed_event",
+                     {{"instanceId", name.instance},
+                      {"condition", condition_name(state)},
+                      {"runSpecId", name.service},
+                      {"agentId", record.agent_id()},
+                      {"host", record.host()},
+                      {"runSpecVersion", version}});
+}
+
+void instance_tracker::publish_health(const service_entry& service,
+                                      const task_name& name,
+                                      const instance& which,
+                                      const InstanceRecord::Task& task) {
+  auto version = format_time(which.record.version());
+  auto task_id = task_id_of(name.instance, task);
+  const auto* spec = service.find_version(which.record.version());
+  if (!task.healthy() && spec != nullptr
+      && !spec->app().health_checks().empty())
+    context_.publish(
+      "failed_health_check_event",
+      {{"appId", name.service},
+       {"instanceId", name.instance},
+       {"taskId", task_id},
+       {"healthCheck", write_app(*spec)["healthChecks"].items().front()}});
+  context_.publish("health_status_changed_event",
+                   {{"appId", name.service},
+                    {"instanceId", name.instance},
+                    {"taskId", task_id},
+                    {"version", version},
+                    {"alive", task.healthy()}});
+  if (auto healthy = which.healthy())
+    context_.publish("instance_health_changed_event",
+                     {{"instanceId", name.instance},
+                      {"runSpecId", name.service},
+                      {"runSpecVersion", version},
+                      {"healthy", *healthy}});
+}
+
+void instance_tracker::note_failure(service_entry& service,
+                                    const task_name& name,
+                                    const InstanceRecord& record,
+                                    const InstanceRecord::Task& task,
+                                    const v1::TaskStatus& update) {
+  auto state = update.state();
+  auto task_id = task_id_of(name.instance, task);
+  auto unhealthy
+    = state == v1::TASK_KILLED && task.has_healthy() && !task.healthy();
+  auto finished = state == v1::TASK_FINISHED
+                  && std::ranges::all_of(record.tasks(), has_ended,
+                                         &InstanceRecord::Task::state);
+  if (!unhealthy && !finished && state != v1::TASK_FAILED
+      && state != v1::TASK_ERROR)
+    return;
+  if (unhealthy)
+    context_.publish("unhealthy_instance_kill_event",
+                     {{"appId", name.service},
+                      {"taskId", task_id},
+                      {"instanceId", name.instance},
+                      {"version", format_time(record.version())},
+                      {"reason", task.failure_cause()},
+                      {"host", record.host()},
+                      {"slaveId", record.agent_id()}});
+  ++failures_;
+  auto& failure = service.failure;
+  failure.set_task_id(task_id);
+  failure.set_state(state);
+  failure.set_message(unhealthy ? task.failure_cause()
+                                : short_message(update.message()));
+  failure.set_host(record.host());
+  failure.set_agent_id(record.agent_id());
+  failure.set_version(record.version());
+  failure.set_at(context_.now);
+  const auto* spec = context_.table.effective_spec(service);
+  if (spec != nullptr && spec->config() == record.config())
+    extend_delay(failure, *spec, record, context_.now);
+  context_.table.save_failure(service);
+}
+
+void instance_tracker::kill_tasks(const std::string& id,
+                                  const InstanceRecord& record) {
+  for (const auto& task : record.tasks()) {
+    if (has_ended(task.state()))
+      continue;
+    v1::TaskID task_id;
+    task_id.set_value(task_id_of(id, task));
+    context_.commits.call(calls::kill(task_id));
+  }
+}
+
+void instance_tracker::stop(service_entry& service, const std::string& id) {
+  auto& which = service.instances.at(id);
+  which.record.set_stopping(true);
+  context_.changed.insert(service.id);
+  if (!which.is_unreachable()) {
+    context_.table.save_instance(id, which);
+    return kill_tasks(id, which.record);
+  }
+  auto record = which.record;
+  auto name = parse_task_id(id);
+  context_.table.erase_instance(service, name.instance);
+  kill_tasks(name.instance, record);
+  for (auto& task : *record.mutable_tasks()) {
+    name.task = task.name();
+    task.set_state(v1::TASK_GONE);
+    publish_state(name, record, v1::TASK_GONE, "expunged while unreachable");
+  }
+}
+
+std::optional<timestamp>
+instance_tracker::expunge_overdue(service_entry& service,
+                                  const UnreachableStrategy& strategy) {
+  std::optional<timestamp> next;
+  std::vector<std::string> overdue;
+  for (const auto& [id, which] : service.instances) {
+    if (!which.is_unreachable() || strategy.disabled())
+      continue;
+    auto at = which.record.unreachable_at()
+              + milliseconds_of(which.is_active(strategy, context_.now)
+                                  ? strategy.inactive_after_seconds()
+                                  : strategy.expunge_after_seconds());
+    if (at <= context_.now)
+      overdue.push_back(id);
+    else
+      next = std::min(at, next.value_or(at));
+  }
+  for (const auto& id : overdue)
+    stop(service, id);
+  return next;
+}
+
+bool instance_tracker::reconcile() {
+  constexpr int tasks_per_call = 1000;
+  auto call = calls::reconcile();
+  auto asked = false;
+  for (const auto& [service_id, service] : context_.table.services) {
+    for (const auto& [id, which] : service.instances) {
+      if (which.confirmed)
+        continue;
+      asked = true;
+      if (call.reconcile().tasks_size() >= tasks_per_call)
+        context_.commits.call(std::exchange(call, calls::reconcile()));
+      for (const auto& task : which.record.tasks()) {
+        auto& question = *call.mutable_reconcile()->add_tasks();
+        question.mutable_task_id()->set_value(task_id_of(id, task));
+        question.mutable_agent_id()->set_value(which.record.agent_id());
+      }
+    }
+  }
+  if (asked)
+    context_.commits.call(std::move(call));
+  return asked;
+}
+
+} // namespace agora::service

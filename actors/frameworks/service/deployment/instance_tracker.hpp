@@ -1,0 +1,56 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/state/service_context.hpp"
+
+namespace agora::service {
+
+/// Follows instances through their tasks' status updates: health, readiness,
+/// failures with their backoff, kills and unreachable agents.
+class instance_tracker {
+public:
+  explicit instance_tracker(service_context& context) : context_(context) {
+    // nop
+  }
+
+  /// Takes in an update and acknowledges it once its effect is stored. A task
+  /// that belongs to no instance is killed.
+  /// @returns the service whose instance it was; null for none.
+  service_entry* take_update(const v1::TaskStatus& update);
+
+  /// Kills an instance. One that is unreachable is forgotten at once.
+  void stop(service_entry& service, const std::string& id);
+
+  /// Forgets the instances that have been unreachable for too long.
+  /// @returns when the strategy next changes anything for the service.
+  std::optional<timestamp> expunge_overdue(service_entry& service,
+                                           const UnreachableStrategy& strategy);
+
+  /// Asks the master for the instances that are not confirmed yet.
+  /// @returns whether there are any.
+  bool reconcile();
+
+  /// The number of failed tasks since this scheduler became active.
+  uint64_t failures() const {
+    return failures_;
+  }
+
+private:
+  void apply(service_entry& service, const task_name& name, instance& which,
+             InstanceRecord::Task& task, const v1::TaskStatus& update);
+  void publish_state(const task_name& name, const InstanceRecord& record,
+                     v1::TaskState state, const std::string& message);
+  void publish_health(const service_entry& service, const task_name& name,
+                      const instance& which, const InstanceRecord::Task& task);
+  void note_failure(service_entry& service, const task_name& name,
+                    const InstanceRecord& record,
+                    const InstanceRecord::Task& task,
+                    const v1::TaskStatus& update);
+  void kill_tasks(const std::string& id, const InstanceRecord& record);
+
+  service_context& context_;
+  uint64_t failures_ = 0;
+};
+
+} // namespace agora::service

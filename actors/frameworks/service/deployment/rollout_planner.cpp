@@ -1,0 +1,132 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/deployment/rollout_planner.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <tuple>
+
+namespace agora::service {
+
+namespace {
+
+struct victim {
+  const std::string* id;
+  const instance* what;
+  bool available;
+  /// How many instances that GROUP_BY counts with it would outlive it.
+  size_t crowding = 0;
+};
+
+/// Orders instances by which goes first: unavailable ones, then those in the
+/// fullest group of a GROUP_BY, then by `killSelection`.
+void sort_victims(std::vector<victim>& victims, const App& app) {
+  auto sign = app.kill_selection() == App::OLDEST_FIRST ? 1 : -1;
+  auto sort = [&] {
+    std::ranges::stable_sort(victims, {}, [sign](const victim& one) {
+      return std::tuple{one.available, one.what->is_running(), ~one.crowding,
+                        sign * one.what->record.staged_at()};
+    });
+  };
+  sort();
+  auto grouping = std::ranges::find(app.constraints(), Constraint::GROUP_BY,
+                                    &Constraint::operator_);
+  if (grouping == app.constraints().end())
+    return;
+  auto index = static_cast<int>(grouping - app.constraints().begin());
+  std::map<std::string, size_t> counts;
+  for (auto at = victims.rbegin(); at != victims.rend(); ++at)
+    if (index < at->what->record.placement_size())
+      at->crowding = counts[at->what->record.placement(index)]++;
+  sort();
+}
+
+size_t count_available(const std::vector<victim>& instances) {
+  return std::ranges::count(instances, true, &victim::available);
+}
+
+size_t excess(size_t amount, size_t limit) {
+  return amount > limit ? amount - limit : 0;
+}
+
+struct capacity {
+  size_t minimum;
+  size_t maximum;
+};
+
+capacity capacity_of(const App& app) {
+  // 100 * 0.07 is slightly above 7.
+  constexpr double rounding = 1e-9;
+  const auto& strategy = app.upgrade_strategy();
+  auto minimum = static_cast<size_t>(std::max(
+    std::ceil(app.instances() * strategy.minimum_health_capacity() - rounding),
+    0.0));
+  auto maximum = static_cast<size_t>(
+    app.instances() * (1 + strategy.maximum_over_capacity()) + rounding);
+  return {minimum, std::max(maximum, minimum + 1)};
+}
+
+} // namespace
+
+rollout_plan plan_rollout(const Spec* spec, const instance_map& instances,
+                          bool replace, timestamp now) {
+  rollout_plan plan;
+  if (spec == nullptr) {
+    for (const auto& [id, one] : instances)
+      if (!one.record.stopping())
+        plan.kill.push_back(id);
+    plan.outdated = instances.size();
+    plan.converged = instances.empty();
+    return plan;
+  }
+  const auto& app = spec->app();
+  std::vector<victim> current;
+  std::vector<victim> old;
+  size_t stopping = 0;
+  size_t old_stopping = 0;
+  auto all_confirmed = true;
+  for (const auto& [id, one] : instances) {
+    auto is_old = replace && one.record.config() != spec->config();
+    if (one.record.stopping()) {
+      ++stopping;
+      old_stopping += is_old ? 1 : 0;
+    } else if (one.is_active(app.unreachable_strategy(), now)) {
+      (is_old ? old : current).push_back({&id, &one, one.is_available()});
+      all_confirmed = all_confirmed && one.confirmed;
+    } else if (is_old || app.instances() == 0) {
+      plan.kill.push_back(id);
+    }
+  }
+  auto [minimum, maximum] = capacity_of(app);
+  if (auto surplus = excess(current.size(), app.instances()); surplus > 0) {
+    sort_victims(current, app);
+    for (size_t i = 0; i < surplus; ++i)
+      plan.kill.push_back(*current[i].id);
+    current.erase(current.begin(),
+                  current.begin() + static_cast<ptrdiff_t>(surplus));
+  }
+  plan.current = current.size();
+  plan.available = count_available(current);
+  plan.outdated = old.size() + stopping;
+  // Old instances that are unavailable may recover, so they too go only as new
+  // ones take their place.
+  auto allowed = excess(old.size() + plan.available, minimum);
+  auto spare = all_confirmed
+                 ? excess(count_available(old) + plan.available, minimum)
+                 : 0;
+  if (allowed > 0)
+    sort_victims(old, app);
+  for (size_t i = 0; i < std::min(allowed, old.size()); ++i) {
+    if (old[i].available && spare-- == 0)
+      break;
+    plan.kill.push_back(*old[i].id);
+  }
+  plan.launch
+    = std::min(excess(app.instances(), current.size()),
+               excess(maximum, current.size() + old.size() + old_stopping));
+  plan.converged = plan.kill.empty() && plan.outdated == 0 && all_confirmed
+                   && plan.available == app.instances();
+  return plan;
+}
+
+} // namespace agora::service

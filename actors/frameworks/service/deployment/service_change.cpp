@@ -1,0 +1,230 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/deployment/service_change.hpp"
+
+#include "actors/frameworks/service/deployment/change_limits.hpp"
+#include "actors/frameworks/service/deployment/rollout_planner.hpp"
+
+#include <google/protobuf/util/message_differencer.h>
+
+#include <algorithm>
+
+namespace agora::service {
+
+namespace {
+
+constexpr uint32_t first_service_port = 10'000;
+constexpr uint32_t last_service_port = 29'999;
+
+bool is_same_config(const Spec& left, const Spec& right) {
+  auto scaled = right;
+  set_instances(scaled, left.app().instances());
+  using google::protobuf::util::MessageDifferencer;
+  return MessageDifferencer::Equivalent(left.app(), scaled.app())
+         && MessageDifferencer::Equivalent(left.pod(), scaled.pod());
+}
+
+/// Gives each port 0 the service port that it had, or the lowest free one.
+class port_assigner {
+public:
+  port_assigner(const service_change& change, const service_table& table)
+    : users_(table.port_users()) {
+    for (const auto& [id, spec] : change.services)
+      if (spec && !spec->has_pod())
+        for (const auto& port : spec->app().port_definitions())
+          named_.insert(port.port());
+  }
+
+  void assign(App& app, const Spec* before, findings& found) {
+    for (int i = 0; i < app.port_definitions_size(); ++i) {
+      auto& port = *app.mutable_port_definitions(i);
+      if (port.port() != 0) {
+        if (users_.at(port.port()) > (has_port(before, port.port()) ? 1 : 0)
+            && !app.require_ports())
+          found.warn(app.id(), "service port " + std::to_string(port.port())
+                                 + " is also used by another app");
+      } else if (!app.require_ports()) {
+        port.set_port(earlier_port(before, i));
+        if (port.port() == 0)
+          port.set_port(free_port());
+        found.require(port.port() != 0, "/portDefinitions",
+                      "no service port is free");
+      }
+    }
+  }
+
+private:
+  static bool has_port(const Spec* spec, uint32_t port) {
+    return spec != nullptr
+           && std::ranges::count(spec->app().port_definitions(), port,
+                                 &PortDefinition::port)
+                > 0;
+  }
+
+  uint32_t earlier_port(const Spec* before, int index) {
+    if (before == nullptr || index >= before->app().port_definitions_size())
+      return 0;
+    auto port = before->app().port_definitions(index).port();
+    return named_.insert(port).second ? port : 0;
+  }
+
+  uint32_t free_port() {
+    for (; next_ <= last_service_port; ++next_)
+      if (users_[next_] == 0 && !named_.contains(next_))
+        return next_++;
+    return 0;
+  }
+
+  const std::vector<uint32_t>& users_;
+  std::set<uint32_t> named_;
+  uint32_t next_ = first_service_port;
+};
+
+void stamp(Spec& spec, const service_entry* service, bool restart,
+           timestamp version) {
+  const auto* before = service != nullptr ? service->target() : nullptr;
+  auto is_same = before != nullptr && is_same_config(*before, spec);
+  if (restart)
+    spec.set_config(version);
+  else if (!spec.has_config() && is_same)
+    spec.set_config(before->config());
+  else if (!spec.has_config())
+    spec.set_config(service != nullptr && service->record.has_original()
+                        && is_same_config(service->record.original(), spec)
+                      ? service->record.original().config()
+                      : version);
+  spec.set_version(version);
+  spec.set_scaled_at(version);
+  spec.set_configured_at(before != nullptr && before->config() == spec.config()
+                           ? before->configured_at()
+                           : version);
+}
+
+/// An equal definition still has something to do if its instances are not
+/// there, as after a cancelled deployment.
+bool changes_nothing(const service_table& table, const std::string& id,
+                     const std::optional<Spec>& spec, timestamp now) {
+  const auto* before = table.target_of(id);
+  if (before == nullptr || !spec)
+    return before == nullptr && !spec;
+  const auto& service = *table.find(id);
+  return is_same_target(*before, *spec) && table.lock_of(service) == nullptr
+         && plan_rollout(before, service.instances, true, now).converged;
+}
+
+bool will_exist(const service_change& change, const service_table& table,
+                const std::string& id) {
+  auto changed = change.services.find(id);
+  return changed != change.services.end() ? changed->second.has_value()
+                                          : table.target_of(id) != nullptr;
+}
+
+bool will_hold_services(const service_change& change,
+                        const service_table& table, const std::string& group) {
+  return std::ranges::any_of(entries_below(table.services, group),
+                             [&](const auto& entry) {
+                               return will_exist(change, table, entry.first);
+                             });
+}
+
+/// Adds the missing groups above `id`, none of which may be a service.
+void add_parents(service_change& change, const service_table& table,
+                 const std::string& id, findings& found) {
+  for (auto group = parent_of(id); group != "/"; group = parent_of(group)) {
+    found.require(!will_exist(change, table, group), "/id",
+                  "'" + id + "' cannot lie below the service '" + group + "'");
+    auto named = change.groups.find(group);
+    if (named == change.groups.end() && !table.groups.contains(group))
+      change.groups[group].emplace();
+    else if (named != change.groups.end() && !named->second)
+      change.groups.erase(named);
+  }
+}
+
+void check_tree(service_change& change, const service_table& table,
+                findings& found) {
+  // A rollback removes the groups that it created, unless others use them.
+  std::erase_if(change.groups, [&](const auto& entry) {
+    return !entry.second
+           && (will_hold_services(change, table, entry.first)
+               || std::ranges::any_of(entries_below(table.groups, entry.first),
+                                      [&](const auto& below) {
+                                        return !change.groups.contains(
+                                          below.first);
+                                      }));
+  });
+  for (const auto& [id, dependencies] : std::map{change.groups}) {
+    if (!dependencies)
+      continue;
+    found.require(!will_exist(change, table, id), "/id",
+                  "'" + id + "' is a service");
+    add_parents(change, table, id, found);
+  }
+  for (const auto& [id, spec] : change.services) {
+    if (!spec)
+      continue;
+    const auto* before = table.target_of(id);
+    found.require(before == nullptr || before->has_pod() == spec->has_pod(),
+                  "/id",
+                  "'" + id + "' is " + (spec->has_pod() ? "an app" : "a pod"));
+    add_parents(change, table, id, found);
+    // An empty group gives way.
+    if (table.groups.contains(id)
+        && found.require(!will_hold_services(change, table, id), "/id",
+                         "'" + id + "' is a group that is not empty")) {
+      found.warn(id, "replaces the empty group with this id");
+      change.groups[id].reset();
+      for (const auto& entry : entries_below(table.groups, id))
+        change.groups[entry.first].reset();
+    }
+  }
+}
+
+} // namespace
+
+std::string action_name(const Spec* original, const Spec* target) {
+  const auto* known = target != nullptr ? target : original;
+  const std::string kind
+    = known != nullptr && known->has_pod() ? "Pod" : "Application";
+  if (target == nullptr)
+    return "Stop" + kind;
+  if (original == nullptr)
+    return "Start" + kind;
+  return (original->config() == target->config() ? "Scale" : "Restart") + kind;
+}
+
+bool is_same_target(const Spec& left, const Spec& right) {
+  return left.config() == right.config()
+         && left.app().instances() == right.app().instances();
+}
+
+void set_instances(Spec& spec, uint32_t instances) {
+  spec.mutable_app()->set_instances(instances);
+  if (spec.has_pod())
+    spec.mutable_pod()->mutable_scaling()->set_instances(instances);
+}
+
+void prepare_change(service_change& change, const service_table& table,
+                    timestamp version, findings& found) {
+  port_assigner ports{change, table};
+  for (auto& [id, spec] : change.services) {
+    if (!spec)
+      continue;
+    if (!spec->has_pod())
+      ports.assign(*spec->mutable_app(), table.target_of(id), found);
+    stamp(*spec, table.find(id), change.restart, version);
+  }
+  std::erase_if(change.services, [&](const auto& entry) {
+    return changes_nothing(table, entry.first, entry.second, version);
+  });
+  check_tree(change, table, found);
+  std::erase_if(change.groups, [&](const auto& entry) {
+    auto before = table.groups.find(entry.first);
+    if (before == table.groups.end() || !entry.second)
+      return before == table.groups.end() && !entry.second;
+    return std::ranges::equal(before->second.dependencies(), *entry.second);
+  });
+  check_change_limits(change, table, found);
+}
+
+} // namespace agora::service

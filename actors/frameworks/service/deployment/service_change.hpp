@@ -1,0 +1,53 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/model/findings.hpp"
+#include "actors/frameworks/service/state/service_table.hpp"
+
+namespace agora::service {
+
+/// What one request does to definitions. It is applied whole or not at all.
+struct service_change {
+  /// By id; nothing deletes the service. A spec without a version gets one. One
+  /// with a `config` keeps it, which returns to that configuration's instances.
+  std::map<std::string, std::optional<Spec>> services;
+  /// By id: its dependencies; nothing deletes the group, but not what it holds.
+  std::map<std::string, std::optional<std::vector<std::string>>> groups;
+  /// Replaces the instances even where the configuration is the same.
+  bool restart = false;
+  /// Cancels the deployments that lock its services.
+  bool force = false;
+  /// Only plans it.
+  bool dry_run = false;
+  /// After so many milliseconds it is rolled back; 0 for never.
+  timestamp rollback_after = 0;
+};
+
+struct planned_action {
+  /// Marathon's name: StartApplication, ScalePod, ...
+  std::string action;
+  std::string service;
+};
+
+using deployment_steps = std::vector<std::vector<planned_action>>;
+
+/// What going from `original` to `target` is called; either may be null.
+std::string action_name(const Spec* original, const Spec* target);
+
+/// Whether two specs with configurations ask for the same instances.
+bool is_same_target(const Spec& left, const Spec& right);
+
+void set_instances(Spec& spec, uint32_t instances);
+
+/// Completes a change against the present state: assigns service ports and
+/// configurations, drops what changes nothing, and checks ids and limits.
+void prepare_change(service_change& change, const service_table& table,
+                    timestamp version, findings& found);
+
+/// Orders the changed services so that each comes after all that it depends on,
+/// directly or through groups. Deletions come first. A cycle is an error.
+deployment_steps plan_steps(const service_change& change,
+                            const service_table& table, findings& found);
+
+} // namespace agora::service

@@ -1,0 +1,14 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string_view>
+
+namespace agora::service {
+
+/// A service framework's key is this and its name.
+inline constexpr std::string_view framework_key_prefix = "services:";
+
+inline constexpr std::string_view default_framework_name = "services";
+
+} // namespace agora::service

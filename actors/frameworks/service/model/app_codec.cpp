@@ -1,0 +1,279 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/model/app_codec.hpp"
+
+#include "actors/frameworks/service/model/app_validator.hpp"
+#include "actors/frameworks/service/model/definition_codec.hpp"
+#include "actors/frameworks/service/model/service_id.hpp"
+#include "runtime/base/text_file.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace agora::service {
+
+namespace {
+
+/// What GET adds to a definition, and what older versions stored unused.
+constexpr std::array output_keys{
+  "deployments",    "lastTaskFailure", "readinessCheckResults",
+  "taskRateLimit",  "taskStats",       "tasks",
+  "tasksHealthy",   "tasksRunning",    "tasksStaged",
+  "tasksUnhealthy", "version",         "versionInfo"};
+
+void remove_unsupported(json_value& app, const std::string& path,
+                        findings& found) {
+  auto forbid = [&](json_value& holder, const std::string& place,
+                    const char* key, const char* feature) {
+    found.forbid(!is_blank(holder.take(key)), place + "/" + key, feature);
+  };
+  if (app["executor"].text() == "//cmd")
+    app.take("executor");
+  forbid(app, path, "executor", "custom executors");
+  forbid(app, path, "executorResources", "custom executors");
+  forbid(app, path, "ipAddress", "container networks");
+  forbid(app, path, "residency", "persistent volumes");
+  forbid(app, path, "resourceLimits", "resource limits");
+  forbid(app, path, "secrets", "secrets");
+  forbid(app, path, "storeUrls", "the artifact store");
+  forbid(app, path, "tty", "terminals");
+  auto container = app.take("container");
+  auto place = path + "/container";
+  if (!found.require(container.is_null() || container.is<json_object>(), place,
+                     "must be an object"))
+    return;
+  auto type = ascii_lower(container.take("type").text());
+  found.require(type.empty() || type == "mesos" || type == "docker",
+                place + "/type", "must be one of MESOS, DOCKER");
+  found.forbid(type == "docker" && is_blank(container["docker"]),
+               place + "/type", "container images");
+  for (const auto* key : {"docker", "appc", "image"})
+    forbid(container, place, key, "container images");
+  forbid(container, place, "portMappings", "container networks");
+  forbid(container, place, "linuxInfo", "container isolation");
+  auto volumes = container.take("volumes");
+  found.require(volumes.is_null() || volumes.is<json_array>(),
+                place + "/volumes", "must be an array");
+  for (size_t i = 0; i < volumes.items().size(); ++i) {
+    const auto& volume = volumes.items()[i];
+    found.forbid(true, item_path(place + "/volumes", i),
+                 is_blank(volume["hostPath"]) ? "persistent volumes"
+                                              : "host volumes");
+  }
+  for (const auto& member : container.members())
+    found.warn(place + "/" + member.first, "unknown key, ignored");
+}
+
+/// A list that older versions wrote as plain values.
+struct legacy_list {
+  const char* old_key;
+  const char* new_key;
+  /// The member of an item of the new list that holds the plain value.
+  const char* member;
+};
+
+json_array plain_values(const json_value& list, const legacy_list& names) {
+  return to_json_array(list.items(), [&](const json_value& item) {
+    return item[names.member];
+  });
+}
+
+/// A GET result has both forms. If they differ, the one that was edited counts.
+void upgrade_list(json_value& app, const json_value& before,
+                  const legacy_list& names, const std::string& path,
+                  findings& found) {
+  auto old_form = app.take(names.old_key);
+  auto place = path + "/" + names.old_key;
+  if (old_form.is_null()
+      || !found.require(old_form.is<json_array>(), place, "must be an array"))
+    return;
+  auto is_old_form = [&](const json_value& list) {
+    auto text = to_json(plain_values(list, names));
+    auto given = to_json(old_form);
+    std::erase(text, '"');
+    std::erase(given, '"');
+    return text == given;
+  };
+  const auto& new_form = app[names.new_key];
+  const auto& current = before[names.new_key];
+  auto is_unedited = !current.is_null() && is_old_form(current);
+  if (new_form.is_null() && is_unedited) {
+    app.set(names.new_key, current);
+    return;
+  }
+  if (!new_form.is_null() && (is_unedited || is_old_form(new_form)))
+    return;
+  // Some clients send an empty list for the form that they do not use.
+  if (!is_blank(new_form)
+      && (is_blank(old_form) || to_json(new_form) != to_json(current))) {
+    if (is_blank(old_form) && !current.is_null())
+      found.warn(place, std::string{"is empty and ignored; "} + names.new_key
+                          + " counts");
+    found.require(is_blank(old_form), place,
+                  std::string{"contradicts "} + names.new_key);
+    return;
+  }
+  app.set(names.new_key,
+          to_json_array(old_form.items(), [&](const json_value& value) {
+            return json_object{{names.member, value}};
+          }));
+}
+
+void normalize_constraints(json_value& app, const std::string& path,
+                           findings& found) {
+  auto constraints = app.take("constraints");
+  if (auto* list = constraints.mutable_items()) {
+    for (size_t i = 0; i < list->size(); ++i) {
+      auto parts = (*list)[i].items();
+      found.require(parts.size() == 2 || parts.size() == 3,
+                    item_path(path + "/constraints", i),
+                    "must be [field, operator] or [field, operator, value]");
+      parts.resize(3);
+      (*list)[i] = json_object{
+        {"fieldName", parts[0]}, {"operator", parts[1]}, {"value", parts[2]}};
+    }
+  }
+  app.set("constraints", std::move(constraints));
+}
+
+void normalize_check_commands(json_value& app) {
+  auto checks = app.take("healthChecks");
+  if (auto* list = checks.mutable_items())
+    for (auto& check : *list)
+      if (check["command"].is<std::string>())
+        check.set("command", json_object{{"value", check["command"]}});
+  app.set("healthChecks", std::move(checks));
+}
+
+json_value overlay(json_value before, const json_value& update) {
+  before.take("ports");
+  before.take("uris");
+  if (!is_blank(update["cmd"]) || !is_blank(update["args"])) {
+    before.take("cmd");
+    before.take("args");
+  }
+  auto members = update.members();
+  std::erase_if(members, [](const auto& member) {
+    return member.second.is_null();
+  });
+  for (const auto& member : before.members())
+    if (update[member.first].is_null())
+      members.push_back(member);
+  return members;
+}
+
+void complete_app(App& app) {
+  if (app.cmd().empty())
+    app.clear_cmd();
+  if (app.user().empty())
+    app.clear_user();
+  for (auto& check : *app.mutable_health_checks()) {
+    if (check.protocol() != HealthCheck::COMMAND && !check.has_port())
+      check.set_port_index(check.port_index());
+    if (is_http(check) && check.path().empty())
+      check.set_path("/");
+  }
+  for (auto& check : *app.mutable_readiness_checks())
+    if (check.http_status_codes_for_ready().empty())
+      check.add_http_status_codes_for_ready(200);
+  set_defaults(*app.mutable_upgrade_strategy());
+  set_defaults(*app.mutable_unreachable_strategy());
+  if (app.networks().empty())
+    app.add_networks()->set_mode("host");
+}
+
+void resolve_ids(App& app, const std::string& group, const std::string& path,
+                 findings& found) {
+  app.set_id(read_service_id(app.id(), group, path + "/id", found));
+  for (auto& dependency : *app.mutable_dependencies())
+    dependency
+      = read_id(dependency, parent_of(app.id()), path + "/dependencies", found);
+}
+
+} // namespace
+
+void normalize_unreachable_strategy(json_value& holder) {
+  const auto& strategy = holder["unreachableStrategy"];
+  if (ascii_lower(strategy.text()) == "disabled")
+    holder.set("unreachableStrategy", json_object{{"disabled", true}});
+  else if (strategy.is<json_object>()
+           && strategy["expungeAfterSeconds"].is_null())
+    holder.set("unreachableStrategy",
+               json_value{strategy}.set("expungeAfterSeconds",
+                                        strategy["inactiveAfterSeconds"]));
+}
+
+json_value write_unreachable_strategy(const UnreachableStrategy& strategy) {
+  return strategy.disabled() ? "disabled" : write_definition(strategy);
+}
+
+Spec read_app(json_value definition, const std::string& group,
+              const Spec* current, bool partial, const std::string& path,
+              findings& found) {
+  Spec spec;
+  if (!found.require(definition.is<json_object>(), path, "must be an object"))
+    return spec;
+  auto errors = found.errors.size();
+  auto before = current != nullptr ? write_app(*current) : json_value{};
+  upgrade_list(definition, before, {"ports", "portDefinitions", "port"}, path,
+               found);
+  upgrade_list(definition, before, {"uris", "fetch", "uri"}, path, found);
+  if (partial && current != nullptr)
+    definition = overlay(std::move(before), definition);
+  for (const auto* key : output_keys)
+    definition.take(key);
+  remove_unsupported(definition, path, found);
+  // With an image, a missing command or port is no second mistake.
+  auto is_supported = found.errors.size() == errors;
+  normalize_constraints(definition, path, found);
+  normalize_check_commands(definition);
+  normalize_unreachable_strategy(definition);
+  if (definition["portDefinitions"].is_null())
+    definition.set("portDefinitions",
+                   json_array(1, json_object{{"name", "default"}}));
+  auto& app = *spec.mutable_app();
+  read_definition(definition, app, path, found);
+  complete_app(app);
+  resolve_ids(app, group, path, found);
+  validate_scheduling(app, path, found);
+  if (is_supported)
+    validate_process(app, path, found);
+  return spec;
+}
+
+json_value write_app(const Spec& spec) {
+  const auto& app = spec.app();
+  auto json = write_definition(app);
+  for (const auto* key : {"args", "acceptedResourceRoles"})
+    if (is_blank(json[key]))
+      json.take(key);
+  json.set("constraints",
+           to_json_array(app.constraints(), [](const Constraint& one) {
+             json_array parts{one.field_name(),
+                              Constraint::Operator_Name(one.operator_())};
+             if (one.has_value())
+               parts.emplace_back(one.value());
+             return parts;
+           }));
+  json.set(
+    "healthChecks",
+    to_json_array(app.health_checks(), [](const HealthCheck& one) {
+      auto check = write_definition(one);
+      if (one.command().has_value())
+        check.set("command", json_object{{"value", one.command().value()}});
+      return check;
+    }));
+  json.set("ports", plain_values(json["portDefinitions"], {"", "", "port"}));
+  json.set("uris", plain_values(json["fetch"], {"", "", "uri"}));
+  json.set("executor", "");
+  json.set("unreachableStrategy",
+           write_unreachable_strategy(app.unreachable_strategy()));
+  json.set("version", format_time(spec.version()));
+  json.set(
+    "versionInfo",
+    json_object{{"lastScalingAt", format_time(spec.scaled_at())},
+                {"lastConfigChangeAt", format_time(spec.configured_at())}});
+  return json;
+}
+
+} // namespace agora::service

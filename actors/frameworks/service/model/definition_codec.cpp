@@ -1,0 +1,235 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/model/definition_codec.hpp"
+
+#include "runtime/base/text_file.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+#include <optional>
+#include <set>
+
+namespace agora::service {
+
+namespace {
+
+namespace pb = google::protobuf;
+using field_type = pb::FieldDescriptor;
+
+/// Larger numbers mean nothing in a definition, and would overflow as times.
+constexpr double largest_number = 2e9;
+
+std::optional<double> number_in(const json_value& value) {
+  auto number = value.number();
+  const auto& text = value.text();
+  const auto* end = text.data() + text.size();
+  auto parsed = std::from_chars(text.data(), end, number);
+  if (value.is<double>() || (parsed.ec == std::errc{} && parsed.ptr == end))
+    return number;
+  return std::nullopt;
+}
+
+/// Reads one value of a field: sets it, or appends it to a list.
+struct field_reader {
+  pb::Message& message;
+  const field_type* field;
+  const std::string& path;
+  findings& found;
+  const pb::Reflection& access = *message.GetReflection();
+
+  void read(const json_value& value) const {
+    switch (field->cpp_type()) {
+      case field_type::CPPTYPE_MESSAGE:
+        return read_definition(value,
+                               field->is_repeated()
+                                 ? *access.AddMessage(&message, field)
+                                 : *access.MutableMessage(&message, field),
+                               path, found);
+      case field_type::CPPTYPE_STRING:
+        return read_text(value);
+      case field_type::CPPTYPE_BOOL:
+        return read_flag(value);
+      case field_type::CPPTYPE_ENUM:
+        return read_enumerator(value);
+      default:
+        return read_number(value);
+    }
+  }
+
+  void read_text(const json_value& value) const {
+    auto is_scalar = value.is<double>() || value.is<bool>();
+    auto text = is_scalar ? to_json(value) : value.text();
+    found.forbid(!value["secret"].is_null(), path, "secrets");
+    found.require(is_scalar || value.is<std::string>()
+                    || !value["secret"].is_null(),
+                  path, "must be a string");
+    found.require(text.find('\0') == std::string::npos, path,
+                  "must not contain a zero byte");
+    if (field->is_repeated())
+      access.AddString(&message, field, std::move(text));
+    else
+      access.SetString(&message, field, std::move(text));
+  }
+
+  void read_flag(const json_value& value) const {
+    auto text = ascii_lower(value.text());
+    if (found.require(value.is<bool>() || text == "true" || text == "false",
+                      path, "must be true or false"))
+      access.SetBool(&message, field, value.is_true() || text == "true");
+  }
+
+  void read_enumerator(const json_value& value) const {
+    std::string names;
+    for (int i = 0; i < field->enum_type()->value_count(); ++i) {
+      const auto* option = field->enum_type()->value(i);
+      if (ascii_lower(option->name()) == ascii_lower(value.text()))
+        return access.SetEnum(&message, field, option);
+      names += (i == 0 ? "" : ", ") + option->name();
+    }
+    found.require(false, path, "must be one of " + names);
+  }
+
+  void read_number(const json_value& value) const {
+    auto number = number_in(value).value_or(-1);
+    if (!found.require(number >= 0 && number <= largest_number, path,
+                       "must be a number from 0 to 2000000000"))
+      return;
+    if (field->cpp_type() == field_type::CPPTYPE_DOUBLE)
+      return access.SetDouble(&message, field, number);
+    found.require(number == std::trunc(number), path, "must be a whole number");
+    if (field->is_repeated())
+      access.AddUInt32(&message, field, static_cast<uint32_t>(number));
+    else
+      access.SetUInt32(&message, field, static_cast<uint32_t>(number));
+  }
+};
+
+/// The members that count: not null, and the last of each name.
+std::vector<const json_object::value_type*>
+effective_members(const json_value& object, const std::string& path,
+                  findings& found) {
+  std::vector<const json_object::value_type*> members;
+  std::set<std::string_view> seen;
+  found.require(object.is<json_object>(), path, "must be an object");
+  for (auto at = object.members().rbegin(); at != object.members().rend();
+       ++at) {
+    if (!seen.insert(at->first).second)
+      found.warn(path + "/" + at->first, "given twice; the last value is used");
+    else if (!at->second.is_null())
+      members.push_back(&*at);
+  }
+  std::ranges::reverse(members);
+  return members;
+}
+
+void read_field(const json_value& value, pb::Message& message,
+                const field_type* field, const std::string& path,
+                findings& found) {
+  constexpr size_t items_limit = 10'000;
+  if (!found.require(value.items().size() + value.members().size()
+                       <= items_limit,
+                     path, "has too many items"))
+    return;
+  if (field->is_map()) {
+    for (const auto* member : effective_members(value, path, found)) {
+      auto& entry = *message.GetReflection()->AddMessage(&message, field);
+      auto place = path + "/" + member->first;
+      field_reader{entry, field->message_type()->map_key(), place, found}.read(
+        member->first);
+      field_reader{entry, field->message_type()->map_value(), place, found}
+        .read(member->second);
+    }
+  } else if (!field->is_repeated()) {
+    field_reader{message, field, path, found}.read(value);
+  } else if (found.require(value.is<json_array>(), path, "must be an array")) {
+    for (size_t i = 0; i < value.items().size(); ++i)
+      field_reader{message, field, item_path(path, i), found}.read(
+        value.items()[i]);
+  }
+}
+
+/// @param index Of the item; -1 for a field that is no list.
+json_value write_field_value(const pb::Message& message,
+                             const field_type* field, int index) {
+  const auto& access = *message.GetReflection();
+  switch (field->cpp_type()) {
+    case field_type::CPPTYPE_MESSAGE:
+      return write_definition(
+        index < 0 ? access.GetMessage(message, field)
+                  : access.GetRepeatedMessage(message, field, index));
+    case field_type::CPPTYPE_STRING:
+      return index < 0 ? access.GetString(message, field)
+                       : access.GetRepeatedString(message, field, index);
+    case field_type::CPPTYPE_BOOL:
+      return access.GetBool(message, field);
+    case field_type::CPPTYPE_ENUM:
+      return access.GetEnum(message, field)->name();
+    case field_type::CPPTYPE_DOUBLE:
+      return access.GetDouble(message, field);
+    default:
+      return index < 0 ? access.GetUInt32(message, field)
+                       : access.GetRepeatedUInt32(message, field, index);
+  }
+}
+
+json_value write_list(const pb::Message& message, const field_type* field) {
+  json_array items;
+  for (int i = 0; i < message.GetReflection()->FieldSize(message, field); ++i)
+    items.push_back(write_field_value(message, field, i));
+  if (!field->is_map())
+    return items;
+  json_object members;
+  for (const auto& entry : items)
+    members.emplace_back(entry["key"].text(), entry["value"].text());
+  std::ranges::sort(members, {}, &json_object::value_type::first);
+  return members;
+}
+
+} // namespace
+
+void read_definition(const json_value& from, pb::Message& to,
+                     const std::string& path, findings& found) {
+  for (const auto* member : effective_members(from, path, found)) {
+    auto place = path + "/" + member->first;
+    const auto* field
+      = to.GetDescriptor()->FindFieldByCamelcaseName(member->first);
+    if (field == nullptr)
+      found.warn(place, "unknown key, ignored");
+    else
+      read_field(member->second, to, field, place, found);
+  }
+  set_defaults(to);
+}
+
+void set_defaults(pb::Message& message) {
+  const auto& access = *message.GetReflection();
+  findings none;
+  for (int i = 0; i < message.GetDescriptor()->field_count(); ++i) {
+    const auto* field = message.GetDescriptor()->field(i);
+    if (field->has_default_value() && !access.HasField(message, field))
+      field_reader{message, field, field->name(), none}.read(
+        write_field_value(message, field, -1));
+  }
+}
+
+json_value write_definition(const pb::Message& message) {
+  json_object members;
+  for (int i = 0; i < message.GetDescriptor()->field_count(); ++i) {
+    const auto* field = message.GetDescriptor()->field(i);
+    if (field->is_repeated())
+      members.emplace_back(field->camelcase_name(), write_list(message, field));
+    else if (message.GetReflection()->HasField(message, field))
+      members.emplace_back(field->camelcase_name(),
+                           write_field_value(message, field, -1));
+  }
+  return members;
+}
+
+bool is_blank(const json_value& value) {
+  return !value.is_true() && !value.is<double>() && value.items().empty()
+         && value.members().empty()
+         && (value.text().empty() || value.text() == "false");
+}
+
+} // namespace agora::service

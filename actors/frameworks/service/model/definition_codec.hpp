@@ -1,0 +1,28 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/model/findings.hpp"
+#include "runtime/json/json_value.hpp"
+
+#include <google/protobuf/message.h>
+
+namespace agora::service {
+
+/// Reads Marathon's JSON into a message of definitions.proto, as leniently as
+/// any version of Marathon did: null is absent, numbers and booleans may be
+/// strings, enumerators have any case. An unknown key is a warning. Fields with
+/// a default are set.
+void read_definition(const json_value& from, google::protobuf::Message& to,
+                     const std::string& path, findings& found);
+
+/// Sets the unset fields of `message` that have a default.
+void set_defaults(google::protobuf::Message& message);
+
+/// The fields that are set, and all lists and maps.
+json_value write_definition(const google::protobuf::Message& message);
+
+/// Whether `value` asks for nothing: null, false, "", [] or {}.
+bool is_blank(const json_value& value);
+
+} // namespace agora::service

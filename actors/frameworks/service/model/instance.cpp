@@ -1,0 +1,47 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/model/instance.hpp"
+
+#include <algorithm>
+
+namespace agora::service {
+
+bool instance::is_running() const {
+  return std::ranges::all_of(record.tasks(), [](const auto& task) {
+    return task.state() == v1::TASK_RUNNING
+           || task.state() == v1::TASK_FINISHED;
+  });
+}
+
+std::optional<bool> instance::healthy() const {
+  std::optional<bool> all;
+  auto complete = true;
+  for (const auto& task : record.tasks()) {
+    if (!task.has_health_check() || task.state() == v1::TASK_FINISHED)
+      continue;
+    if (task.has_healthy() && !task.healthy())
+      return false;
+    complete = complete && task.has_healthy();
+    all = true;
+  }
+  return complete ? all : std::nullopt;
+}
+
+bool instance::is_available() const {
+  return !record.stopping() && record.ready_statuses().empty()
+         && std::ranges::all_of(record.tasks(), [](const auto& task) {
+              return task.state() == v1::TASK_FINISHED
+                     || (task.state() == v1::TASK_RUNNING
+                         && (!task.has_health_check() || task.healthy()));
+            });
+}
+
+bool instance::is_active(const UnreachableStrategy& strategy,
+                         timestamp now) const {
+  return !record.stopping()
+         && (!is_unreachable() || strategy.disabled()
+             || now < record.unreachable_at()
+                        + milliseconds_of(strategy.inactive_after_seconds()));
+}
+
+} // namespace agora::service

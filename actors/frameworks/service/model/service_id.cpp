@@ -1,0 +1,110 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/model/service_id.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <ctime>
+
+namespace agora::service {
+
+namespace {
+
+constexpr std::string_view instance_mark = ".instance-";
+constexpr size_t uuid_bytes = 36;
+
+bool is_host_name(std::string_view name) {
+  auto is_inner = [](char c) {
+    return c == '-' || c == '.';
+  };
+  return name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-.")
+           == std::string_view::npos
+         && !is_inner(name.front()) && !is_inner(name.back())
+         && std::ranges::none_of(std::array{"..", ".-", "-."}, [&](auto pair) {
+              return name.find(pair) != std::string_view::npos;
+            });
+}
+
+} // namespace
+
+std::string format_time(timestamp time) {
+  const time_t seconds = time / 1000;
+  tm parts{};
+  ::gmtime_r(&seconds, &parts);
+  std::array<char, 32> text{};
+  std::strftime(text.data(), text.size(), "%FT%T.", &parts);
+  return text.data() + std::to_string(1000 + time % 1000).substr(1) + "Z";
+}
+
+std::optional<timestamp> parse_time(const std::string& text) {
+  tm parts{};
+  const auto* rest = ::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S", &parts);
+  if (rest == nullptr)
+    return std::nullopt;
+  std::string_view zone = rest;
+  timestamp time = ::timegm(&parts) * 1000;
+  if (zone.starts_with('.')) {
+    zone.remove_prefix(1);
+    for (timestamp unit = 100;
+         !zone.empty() && zone[0] >= '0' && zone[0] <= '9';
+         unit /= 10, zone.remove_prefix(1))
+      time += (zone[0] - '0') * unit;
+  }
+  if (zone != "Z" && zone != "+00:00")
+    return std::nullopt;
+  return time;
+}
+
+std::optional<std::string> resolve_id(std::string_view id,
+                                      std::string_view base) {
+  std::string path{id.starts_with('/') ? "/" : base};
+  while (!id.empty() && path.size() <= service_id_bytes) {
+    auto segment = id.substr(0, id.find('/'));
+    id.remove_prefix(std::min(segment.size() + 1, id.size()));
+    if (segment.empty() || segment == ".")
+      continue;
+    if (segment == ".." && path != "/")
+      path = parent_of(path);
+    else if (is_host_name(segment))
+      path = prefix_of(path).append(segment);
+    else
+      return std::nullopt;
+  }
+  if (path.size() > service_id_bytes)
+    return std::nullopt;
+  return path;
+}
+
+std::string parent_of(std::string_view id) {
+  return std::string{id.substr(0, std::max<size_t>(id.rfind('/'), 1))};
+}
+
+std::string prefix_of(std::string_view group) {
+  return group == "/" ? "/" : std::string{group} + "/";
+}
+
+std::string make_instance_id(std::string_view service, std::string_view uuid) {
+  std::string id{service.substr(1)};
+  std::ranges::replace(id, '/', '_');
+  return id.append(instance_mark).append(uuid);
+}
+
+task_name parse_task_id(std::string_view id) {
+  // A service's id may contain the mark, and a container's name begin with it.
+  for (auto at = id.rfind(instance_mark);
+       at != std::string_view::npos && at > 0;
+       at = id.rfind(instance_mark, at - 1)) {
+    auto end = at + instance_mark.size() + uuid_bytes;
+    if (end > id.size() || (end < id.size() && id[end] != '.'))
+      continue;
+    task_name name{"/" + std::string{id.substr(0, at)},
+                   std::string{id.substr(0, end)},
+                   std::string{id.substr(std::min(end + 1, id.size()))}};
+    std::ranges::replace(name.service, '_', '/');
+    return name;
+  }
+  return {};
+}
+
+} // namespace agora::service

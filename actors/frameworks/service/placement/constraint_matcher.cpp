@@ -1,0 +1,121 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/placement/constraint_matcher.hpp"
+
+#include "runtime/resources/attributes.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+
+namespace agora::service {
+
+namespace {
+
+std::optional<std::string> field_of(const v1::Offer& offer,
+                                    const std::string& field) {
+  if (field == "hostname" || field == "@hostname")
+    return offer.hostname();
+  for (const auto& attribute : offer.attributes()) {
+    if (attribute.name() != field)
+      continue;
+    if (attribute.has_text())
+      return attribute.text().value();
+    wire_attributes one;
+    *one.Add() = attribute;
+    return to_string(one).substr(field.size() + 1);
+  }
+  return std::nullopt;
+}
+
+/// Numbers are equal to three decimals, as scalars are.
+bool is_same_value(const std::string& left, const std::string& right) {
+  auto number = [](const std::string& text) {
+    double value = NAN;
+    const auto* end = text.data() + text.size();
+    return std::from_chars(text.data(), end, value).ptr == end ? value : NAN;
+  };
+  return left == right || std::abs(number(left) - number(right)) < 0.0005;
+}
+
+} // namespace
+
+constraint_matcher::constraint_matcher(const Spec& spec,
+                                       const instance_map& instances,
+                                       timestamp now) {
+  for (const auto& constraint : spec.app().constraints()) {
+    auto& added = rules_.emplace_back(rule{&constraint});
+    const auto& value = constraint.value();
+    std::from_chars(value.data(), value.data() + value.size(), added.number);
+    if (constraint.operator_() == Constraint::LIKE
+        || constraint.operator_() == Constraint::UNLIKE)
+      if (auto pattern = compile_pattern(value))
+        added.pattern = std::move(*pattern);
+  }
+  if (rules_.empty())
+    return;
+  for (const auto& [id, one] : instances)
+    if (one.record.config() == spec.config()
+        && one.is_active(spec.app().unreachable_strategy(), now))
+      count(one.record);
+}
+
+bool constraint_matcher::rule::allows(const std::string& value) const {
+  auto found = counts.find(value);
+  auto here = found != counts.end() ? found->second : 0;
+  switch (constraint->operator_()) {
+    case Constraint::UNIQUE:
+      return here == 0;
+    case Constraint::CLUSTER:
+      return constraint->value().empty()
+               ? counts.empty() || here > 0
+               : is_same_value(value, constraint->value());
+    case Constraint::GROUP_BY:
+      return here == 0
+             || (counts.size() >= number
+                 && std::ranges::none_of(counts, [here](const auto& group) {
+                      return group.second < here;
+                    }));
+    case Constraint::LIKE:
+      return pattern && pattern(value);
+    case Constraint::UNLIKE:
+      return pattern && !pattern(value);
+    case Constraint::MAX_PER:
+      return here < number;
+    case Constraint::IS:
+      return is_same_value(value, constraint->value());
+  }
+  return false;
+}
+
+int constraint_matcher::first_violated(const v1::Offer& offer) const {
+  for (size_t i = 0; i < rules_.size(); ++i) {
+    const auto& constraint = *rules_[i].constraint;
+    auto value = field_of(offer, constraint.field_name());
+    if (value ? !rules_[i].allows(*value)
+              : constraint.operator_() != Constraint::UNLIKE)
+      return static_cast<int>(i);
+  }
+  return -1;
+}
+
+void constraint_matcher::place(const v1::Offer& offer, InstanceRecord& record) {
+  for (const auto& one : rules_)
+    record.add_placement(
+      field_of(offer, one.constraint->field_name()).value_or(""));
+  count(record);
+}
+
+void constraint_matcher::count(const InstanceRecord& record) {
+  auto known = std::min<size_t>(rules_.size(), record.placement_size());
+  for (size_t i = 0; i < known; ++i)
+    ++rules_[i].counts[record.placement(static_cast<int>(i))];
+}
+
+std::string describe_constraint(const Constraint& constraint) {
+  return constraint.field_name() + ":"
+         + Constraint::Operator_Name(constraint.operator_())
+         + (constraint.value().empty() ? "" : ":" + constraint.value());
+}
+
+} // namespace agora::service

@@ -1,0 +1,48 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/model/instance.hpp"
+#include "runtime/pattern/text_pattern.hpp"
+
+#include "agora/v1/offers.pb.h"
+
+#include <map>
+#include <vector>
+
+namespace agora::service {
+
+/// Judges offers by a spec's constraints. As in Marathon, only instances of the
+/// same configuration count, so that an upgrade can start beside the old one.
+class constraint_matcher {
+public:
+  constraint_matcher(const Spec& spec, const instance_map& instances,
+                     timestamp now);
+
+  /// The index of the first constraint that the offer's agent violates; -1 if
+  /// there is none.
+  int first_violated(const v1::Offer& offer) const;
+
+  /// Counts an instance on the offer's agent, and notes its place in `record`.
+  void place(const v1::Offer& offer, InstanceRecord& record);
+
+private:
+  struct rule {
+    const Constraint* constraint = nullptr;
+    text_pattern pattern = {};
+    size_t number = 0;
+    /// Instances by the field's value.
+    std::map<std::string, size_t> counts = {};
+
+    bool allows(const std::string& value) const;
+  };
+
+  void count(const InstanceRecord& record);
+
+  std::vector<rule> rules_;
+};
+
+/// "hostname:UNIQUE", "rack:LIKE:r[12]".
+std::string describe_constraint(const Constraint& constraint);
+
+} // namespace agora::service

@@ -1,0 +1,76 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/placement/offer_balance.hpp"
+#include "actors/frameworks/service/state/service_context.hpp"
+
+#include <deque>
+
+namespace agora::service {
+
+/// Why an agent's last offer was of no use to a service.
+struct unused_offer {
+  std::string offer_id;
+  std::string agent_id;
+  std::string host;
+  shortages reasons;
+  /// The index of the violated constraint; -1 for none.
+  int constraint = -1;
+  scalar_amounts offered{};
+  timestamp at = 0;
+};
+
+/// The instances of one service that wait for an offer.
+struct launch_demand {
+  size_t count = 0;
+  timestamp config = 0;
+  timestamp since = 0;
+  size_t processed_offers = 0;
+  size_t unused_offers = 0;
+  std::array<size_t, shortage_names.size()> declined{};
+  timestamp last_used_at = 0;
+  /// Of the agents that were rejected last.
+  std::deque<unused_offer> last_unused;
+};
+
+/// Places waiting instances on offers, and asks for offers only while some
+/// wait. Services take turns, and each spreads over the agents on offer.
+class launch_queue {
+public:
+  explicit launch_queue(service_context& context) : context_(context) {
+    // nop
+  }
+
+  /// Says how many instances of `spec` a service lacks.
+  /// @param delayed Its backoff forbids launching them now.
+  void set_demand(const std::string& id, const Spec* spec, size_t count,
+                  bool delayed);
+
+  /// Accepts or declines each offer. Instances are stored before they launch.
+  void take_offers(const v1::scheduler::Event::Offers& offers);
+
+  /// The DECLINE, SUPPRESS and REVIVE calls, which wait for no commit.
+  std::vector<v1::scheduler::Call> take_calls();
+
+  /// The master may have forgotten or ignored what was asked for.
+  void resubscribed();
+
+  const std::map<std::string, launch_demand>& demands() const {
+    return demands_;
+  }
+
+private:
+  service_context& context_;
+  std::map<std::string, launch_demand> demands_;
+  /// The demands that are not delayed.
+  std::set<std::string> ready_;
+  /// Where the next round begins, among services and among offers.
+  std::string last_served_;
+  size_t next_offer_ = 0;
+  bool revive_ = false;
+  bool suppressed_ = false;
+  std::vector<v1::scheduler::Call> calls_;
+};
+
+} // namespace agora::service

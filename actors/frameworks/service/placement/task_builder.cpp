@@ -1,0 +1,326 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/placement/task_builder.hpp"
+
+#include "actors/frameworks/service/model/app_validator.hpp"
+#include "actors/frameworks/service/model/pod_codec.hpp"
+#include "actors/scheduler/scheduler_calls.hpp"
+#include "runtime/json/json_value.hpp"
+
+#include <algorithm>
+#include <cctype>
+
+namespace agora::service {
+
+namespace {
+
+using environment = std::map<std::string, std::string>;
+using text_map = google::protobuf::Map<std::string, std::string>;
+
+std::string variable_name(std::string text) {
+  for (auto& c : text)
+    c = std::isalnum(static_cast<unsigned char>(c)) != 0
+          ? static_cast<char>(std::toupper(c))
+          : '_';
+  return text;
+}
+
+/// As Java prints a double: "1.0", "0.25".
+std::string decimal_text(double value) {
+  auto text = to_json(value);
+  return text.find('.') == std::string::npos ? text + ".0" : text;
+}
+
+void add_resource_variables(environment& env, const std::string& prefix,
+                            const App& app) {
+  env[prefix + "CPUS"] = decimal_text(app.cpus());
+  env[prefix + "MEM"] = decimal_text(app.mem());
+  env[prefix + "DISK"] = decimal_text(app.disk());
+  env[prefix + "GPUS"] = std::to_string(app.gpus());
+}
+
+void add_port_variables(environment& env, const Spec& spec,
+                        const InstanceRecord& record) {
+  for (int i = 0; i < record.ports_size(); ++i) {
+    const auto& definition = spec.app().port_definitions(i);
+    auto port = std::to_string(record.ports(i));
+    auto name = variable_name(definition.name());
+    if (spec.has_pod()) {
+      env["ENDPOINT_" + name] = env["EP_HOST_" + name] = port;
+      continue;
+    }
+    env.emplace("PORT", port);
+    env["PORTS"] += (i == 0 ? "" : ",") + port;
+    env["PORT" + std::to_string(i)] = port;
+    if (definition.port() != 0)
+      env["PORT_" + std::to_string(definition.port())] = port;
+    if (!name.empty())
+      env["PORT_" + name] = port;
+  }
+}
+
+environment instance_environment(const Spec& spec,
+                                 const InstanceRecord& record) {
+  // Longer labels are left out, as in Marathon.
+  constexpr size_t label_bytes = 512;
+  const auto& app = spec.app();
+  environment env{{"HOST", record.host()},
+                  {"MARATHON_APP_ID", app.id()},
+                  {"MARATHON_APP_VERSION", format_time(spec.version())}};
+  add_resource_variables(env, "MARATHON_APP_RESOURCE_", app);
+  add_port_variables(env, spec, record);
+  auto& names = env["MARATHON_APP_LABELS"];
+  for (const auto& [key, value] :
+       environment(app.labels().begin(), app.labels().end())) {
+    if (key.size() > label_bytes || value.size() > label_bytes)
+      continue;
+    names += (names.empty() ? "" : " ") + variable_name(key);
+    env["MARATHON_APP_LABEL_" + variable_name(key)] = value;
+  }
+  return env;
+}
+
+/// `Words` is a list of strings.
+template <class Words>
+v1::CommandInfo command_info(const std::string& shell, const Words& words) {
+  v1::CommandInfo command;
+  command.set_shell(words.empty());
+  command.set_value(words.empty() ? shell : words[0]);
+  *command.mutable_arguments() = words;
+  return command;
+}
+
+v1::CommandInfo task_command(const App& app, environment env) {
+  auto command = command_info(app.cmd(), app.args());
+  if (!app.user().empty())
+    command.set_user(app.user());
+  for (const auto& variable : app.env())
+    env[variable.first] = variable.second;
+  for (auto& [name, value] : env) {
+    auto& variable = *command.mutable_environment()->add_variables();
+    variable.set_name(name);
+    variable.set_value(std::move(value));
+  }
+  for (const auto& artifact : app.fetch()) {
+    auto& uri = *command.add_uris();
+    uri.set_value(artifact.uri());
+    uri.set_extract(artifact.extract());
+    uri.set_executable(artifact.executable());
+    uri.set_cache(artifact.cache());
+    if (!artifact.dest_path().empty())
+      uri.set_output_file(artifact.dest_path());
+  }
+  return command;
+}
+
+std::string absolute_path(const std::string& path) {
+  return path.starts_with('/') ? path : "/" + path;
+}
+
+/// `Target` has a port or the index of one.
+template <class Target>
+uint32_t port_to_check(const Target& target, const InstanceRecord& record) {
+  return target.has_port()
+           ? target.port()
+           : record.ports(static_cast<int>(target.port_index()));
+}
+
+v1::HealthCheck task_health_check(const HealthCheck& from,
+                                  const InstanceRecord& record) {
+  auto protocol = from.protocol();
+  // Marathon runs its own kinds itself, without the delay.
+  auto is_delayed = protocol != HealthCheck::HTTP
+                    && protocol != HealthCheck::HTTPS
+                    && protocol != HealthCheck::TCP;
+  auto family = from.ip_protocol() == HealthCheck::IPv6 ? v1::NetworkInfo::IPv6
+                                                        : v1::NetworkInfo::IPv4;
+  v1::HealthCheck check;
+  check.set_delay_seconds(is_delayed ? from.delay_seconds() : 0);
+  check.set_grace_period_seconds(from.grace_period_seconds());
+  check.set_interval_seconds(from.interval_seconds());
+  check.set_timeout_seconds(from.timeout_seconds());
+  check.set_consecutive_failures(from.max_consecutive_failures());
+  if (protocol == HealthCheck::COMMAND) {
+    check.set_type(v1::HealthCheck::COMMAND);
+    *check.mutable_command()
+      = command_info(from.command().value(), from.command().argv());
+  } else if (is_http(from)) {
+    check.set_type(v1::HealthCheck::HTTP);
+    auto& http = *check.mutable_http();
+    http.set_protocol(family);
+    http.set_port(port_to_check(from, record));
+    http.set_path(absolute_path(from.path()));
+    if (protocol == HealthCheck::HTTPS || protocol == HealthCheck::MESOS_HTTPS)
+      http.set_scheme("https");
+  } else {
+    check.set_type(v1::HealthCheck::TCP);
+    check.mutable_tcp()->set_protocol(family);
+    check.mutable_tcp()->set_port(port_to_check(from, record));
+  }
+  return check;
+}
+
+Check readiness_as_check(const App& app, const ReadinessCheck& from) {
+  Check check;
+  check.set_delay_seconds(0);
+  check.set_interval_seconds(from.interval_seconds());
+  check.set_timeout_seconds(from.timeout_seconds());
+  check.mutable_http()->set_port_index(find_port(app, from.port_name()));
+  check.mutable_http()->set_path(from.path());
+  check.mutable_http()->set_scheme(from.protocol());
+  return check;
+}
+
+v1::CheckInfo task_check(const Check& from, const InstanceRecord& record) {
+  v1::CheckInfo check;
+  check.set_delay_seconds(from.delay_seconds());
+  check.set_interval_seconds(from.interval_seconds());
+  check.set_timeout_seconds(from.timeout_seconds());
+  if (from.has_http()) {
+    check.set_type(v1::CheckInfo::HTTP);
+    check.mutable_http()->set_port(port_to_check(from.http(), record));
+    check.mutable_http()->set_path(absolute_path(from.http().path()));
+    if (from.http().scheme() == ReadinessCheck::HTTPS)
+      check.mutable_http()->set_scheme("https");
+  } else if (from.has_tcp()) {
+    check.set_type(v1::CheckInfo::TCP);
+    check.mutable_tcp()->set_port(port_to_check(from.tcp(), record));
+  } else {
+    check.set_type(v1::CheckInfo::COMMAND);
+    const auto& command = from.exec().command();
+    *check.mutable_command()->mutable_command()
+      = command_info(command.shell(), command.argv());
+  }
+  return check;
+}
+
+void add_checks(v1::TaskInfo& task, const App& app, InstanceRecord& record) {
+  for (const auto& check : app.health_checks())
+    *(task.has_health_check() ? task.add_more_health_checks()
+                              : task.mutable_health_check())
+      = task_health_check(check, record);
+  if (app.has_check())
+    *task.mutable_check() = task_check(app.check(), record);
+  for (const auto& check : app.readiness_checks()) {
+    *task.mutable_check() = task_check(readiness_as_check(app, check), record);
+    *record.mutable_ready_statuses() = check.http_status_codes_for_ready();
+  }
+}
+
+v1::Labels labels_of(const text_map& from) {
+  v1::Labels labels;
+  for (const auto& [key, value] : environment(from.begin(), from.end())) {
+    auto& label = *labels.add_labels();
+    label.set_key(key);
+    label.set_value(value);
+  }
+  return labels;
+}
+
+/// `Holder` is a task or an executor.
+template <class Holder>
+void add_scalar(Holder& holder, const char* name, double amount) {
+  if (amount > 0)
+    *holder.add_resources() = calls::scalar(name, amount);
+}
+
+/// Gives the task the instance's ports from `first` on, `count` of them.
+void add_ports(v1::TaskInfo& task, const App& app, const InstanceRecord& record,
+               int first, int count) {
+  if (count == 0)
+    return;
+  auto& resource = *task.add_resources();
+  resource.set_name("ports");
+  resource.set_type(v1::Value::RANGES);
+  auto& discovery = *task.mutable_discovery();
+  discovery.set_visibility(v1::DiscoveryInfo::FRAMEWORK);
+  discovery.set_name(task.name());
+  for (int i = first; i < first + count; ++i) {
+    auto& range = *resource.mutable_ranges()->add_range();
+    range.set_begin(record.ports(i));
+    range.set_end(record.ports(i));
+    const auto& definition = app.port_definitions(i);
+    auto& port = *discovery.mutable_ports()->add_ports();
+    port.set_number(record.ports(i));
+    port.set_protocol(definition.protocol());
+    if (definition.has_name())
+      port.set_name(definition.name());
+    if (!definition.labels().empty())
+      *port.mutable_labels() = labels_of(definition.labels());
+  }
+}
+
+v1::TaskInfo build_task(const App& app, const std::string& instance_id,
+                        const std::string& name, environment env,
+                        InstanceRecord& record) {
+  auto& entry = *record.add_tasks();
+  entry.set_name(name);
+  entry.set_has_health_check(!app.health_checks().empty());
+  v1::TaskInfo task;
+  task.set_name(name);
+  task.mutable_task_id()->set_value(task_id_of(instance_id, entry));
+  task.mutable_agent_id()->set_value(record.agent_id());
+  *task.mutable_command() = task_command(app, std::move(env));
+  add_scalar(task, "cpus", app.cpus());
+  add_scalar(task, "mem", app.mem());
+  add_scalar(task, "disk", app.disk());
+  add_scalar(task, "gpus", app.gpus());
+  add_checks(task, app, record);
+  if (!app.labels().empty())
+    *task.mutable_labels() = labels_of(app.labels());
+  if (app.has_task_kill_grace_period_seconds())
+    task.mutable_kill_policy()->mutable_grace_period()->set_nanoseconds(
+      milliseconds_of(app.task_kill_grace_period_seconds()) * 1'000'000);
+  return task;
+}
+
+/// "web.shop" for "/shop/web", as DNS would have it.
+std::string reversed_name(const std::string& id) {
+  auto name = id.substr(id.rfind('/') + 1);
+  return parent_of(id) == "/" ? name
+                              : name + "." + reversed_name(parent_of(id));
+}
+
+v1::Offer::Operation build_pod_launch(const Spec& spec,
+                                      const std::string& instance_id,
+                                      InstanceRecord& record) {
+  std::vector<v1::TaskInfo> tasks;
+  int first_port = 0;
+  for (const auto& container : spec.pod().containers()) {
+    auto app = container_app(spec, container);
+    auto env = instance_environment(spec, record);
+    env["MARATHON_CONTAINER_ID"] = container.name();
+    add_resource_variables(env, "MARATHON_CONTAINER_RESOURCE_", app);
+    tasks.push_back(
+      build_task(app, instance_id, container.name(), std::move(env), record));
+    add_ports(tasks.back(), app, record, first_port,
+              container.endpoints_size());
+    first_port += container.endpoints_size();
+  }
+  const auto& resources = spec.pod().executor_resources();
+  v1::ExecutorInfo executor;
+  executor.set_type(v1::ExecutorInfo::DEFAULT);
+  executor.mutable_executor_id()->set_value(instance_id);
+  add_scalar(executor, "cpus", resources.cpus());
+  add_scalar(executor, "mem", resources.mem());
+  add_scalar(executor, "disk", resources.disk());
+  return calls::launch_group(std::move(executor), std::move(tasks));
+}
+
+} // namespace
+
+v1::Offer::Operation build_launch(const Spec& spec,
+                                  const std::string& instance_id,
+                                  InstanceRecord& record) {
+  if (spec.has_pod())
+    return build_pod_launch(spec, instance_id, record);
+  std::vector<v1::TaskInfo> tasks;
+  auto& task = tasks.emplace_back(build_task(spec.app(), instance_id, "_app.1",
+                                             instance_environment(spec, record),
+                                             record));
+  task.set_name(reversed_name(spec.app().id()));
+  add_ports(task, spec.app(), record, 0, record.ports_size());
+  return calls::launch(std::move(tasks));
+}
+
+} // namespace agora::service

@@ -1,0 +1,133 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/service_machine.hpp"
+
+#include "actors/scheduler/scheduler_calls.hpp"
+
+#include <algorithm>
+#include <bit>
+
+namespace agora::service {
+
+namespace {
+
+constexpr timestamp first_reconcile_pause = 1'000;
+constexpr timestamp longest_reconcile_pause = 15'000;
+
+} // namespace
+
+void service_machine::begin() {
+  context.table.finish_loading();
+  for (const auto& entry : context.table.services)
+    context.changed.insert(entry.first);
+  deployments.resume();
+  subscribed();
+}
+
+void service_machine::subscribed() {
+  launches.resubscribed();
+  // Finds tasks whose instance was forgotten before their kill was sent.
+  context.commits.call(calls::reconcile());
+  // The driver repeats kills only for tasks that it has seen.
+  for (auto& [id, service] : context.table.services)
+    for (auto& entry : service.instances)
+      entry.second.confirmed &= !entry.second.record.stopping();
+  reconcile_pause_ = first_reconcile_pause;
+  reconcile_at_ = context.now + reconcile_pause_;
+}
+
+/// The master does not answer for a task until its agent has attached.
+void service_machine::reconcile() {
+  reconcile_pause_ = std::min(2 * reconcile_pause_, longest_reconcile_pause);
+  reconcile_at_.reset();
+  if (instances.reconcile())
+    reconcile_at_ = context.now + reconcile_pause_;
+}
+
+void service_machine::handle(const v1::scheduler::Event& event) {
+  if (event.type() == v1::scheduler::Event::UPDATE) {
+    // Planning walks all of a service's instances, so a large one is planned
+    // once for the updates of some milliseconds.
+    constexpr size_t instances_per_millisecond = 250;
+    if (const auto* service = instances.take_update(event.update().status())) {
+      auto grid = static_cast<timestamp>(
+        std::bit_ceil(service->instances.size() / instances_per_millisecond));
+      wakeups_.emplace((context.now + grid - 1) / grid * grid, service->id);
+    }
+  } else if (event.type() == v1::scheduler::Event::OFFERS) {
+    settle();
+    launches.take_offers(event.offers());
+  }
+}
+
+void service_machine::settle() {
+  while (!wakeups_.empty() && wakeups_.begin()->first <= context.now)
+    context.changed.insert(wakeups_.extract(wakeups_.begin()).value().second);
+  if (reconcile_at_ && *reconcile_at_ <= context.now)
+    reconcile();
+  do {
+    while (!context.changed.empty()) {
+      auto id = context.changed.extract(context.changed.begin());
+      if (auto* service = context.table.find(id.value()))
+        converge(*service);
+    }
+    deployments.advance();
+  } while (!context.changed.empty());
+}
+
+rollout_plan service_machine::plan_of(const service_entry& service) const {
+  const auto* lock = context.table.lock_of(service);
+  auto has_turn
+    = lock != nullptr && lock->record.step() >= service.record.step();
+  return plan_rollout(context.table.effective_spec(service), service.instances,
+                      has_turn, context.now);
+}
+
+timestamp service_machine::delayed_until(const service_entry& service) const {
+  const auto* spec = context.table.effective_spec(service);
+  return spec != nullptr && spec->config() == service.failure.config()
+           ? service.failure.delayed_until()
+           : 0;
+}
+
+void service_machine::reset_delay(service_entry& service) {
+  service.failure.clear_delay();
+  service.failure.clear_delayed_until();
+  context.table.save_failure(service);
+  context.changed.insert(service.id);
+}
+
+void service_machine::converge(service_entry& service) {
+  const auto* spec = context.table.effective_spec(service);
+  if (spec != nullptr)
+    if (auto next = instances.expunge_overdue(
+          service, spec->app().unreachable_strategy()))
+      wakeups_.emplace(*next, service.id);
+  auto plan = plan_of(service);
+  for (const auto& id : plan.kill)
+    instances.stop(service, id);
+  auto until = delayed_until(service);
+  if (until > context.now)
+    wakeups_.emplace(until, service.id);
+  launches.set_demand(service.id, spec, plan.launch, until > context.now);
+  deployments.report(service, plan.converged);
+  // A running deployment needs the original for its rollback.
+  if (service.target() == nullptr && service.instances.empty()
+      && context.table.lock_of(service) == nullptr) {
+    auto id = service.id;
+    context.table.erase_service(id);
+    context.publish("app_terminated_event", {{"appId", id}});
+  }
+}
+
+std::optional<timestamp> service_machine::next_deadline() const {
+  auto next = deployments.next_deadline();
+  for (auto other : {reconcile_at_, wakeups_.empty()
+                                      ? std::nullopt
+                                      : std::optional{wakeups_.begin()->first}})
+    if (other && (!next || *other < *next))
+      next = other;
+  return next;
+}
+
+} // namespace agora::service

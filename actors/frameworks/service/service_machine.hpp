@@ -1,0 +1,58 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/deployment/deployment_handler.hpp"
+#include "actors/frameworks/service/deployment/instance_tracker.hpp"
+#include "actors/frameworks/service/deployment/rollout_planner.hpp"
+#include "actors/frameworks/service/placement/launch_queue.hpp"
+
+namespace agora::service {
+
+/// All decisions of the active service scheduler: no actor, no clock, no I/O.
+/// The caller sets `context.now`, gives it an input, calls settle(), and takes
+/// commits from `context.commits` and calls from `launches`.
+class service_machine {
+public:
+  explicit service_machine(uint64_t seed) : context(seed) {
+    // nop
+  }
+
+  /// Once every key was loaded into `context.table`.
+  void begin();
+
+  /// The driver has subscribed, for the first time or again.
+  void subscribed();
+
+  void handle(const v1::scheduler::Event& event);
+
+  /// Compares the services that have changed, or are due, with their specs.
+  void settle();
+
+  /// When settle() has something to do without a new input.
+  std::optional<timestamp> next_deadline() const;
+
+  /// What would be done for a service now.
+  rollout_plan plan_of(const service_entry& service) const;
+
+  /// Until when its launches are delayed; in the past if they are not.
+  timestamp delayed_until(const service_entry& service) const;
+
+  void reset_delay(service_entry& service);
+
+  service_context context;
+  deployment_handler deployments{context};
+  instance_tracker instances{context};
+  launch_queue launches{context};
+
+private:
+  void converge(service_entry& service);
+  void reconcile();
+
+  /// Services to look at again; an entry may be outdated.
+  std::set<std::pair<timestamp, std::string>> wakeups_;
+  std::optional<timestamp> reconcile_at_;
+  timestamp reconcile_pause_ = 0;
+};
+
+} // namespace agora::service

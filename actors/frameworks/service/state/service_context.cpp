@@ -1,0 +1,30 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/state/service_context.hpp"
+
+namespace agora::service {
+
+service_context::service_context(uint64_t seed) : random(seed) {
+  // nop
+}
+
+std::string service_context::new_uuid() {
+  std::string uuid = "xxxxxxxx-xxxx-4xxx-8xxx-xxxxxxxxxxxx";
+  for (auto& digit : uuid)
+    if (digit == 'x')
+      digit = "0123456789abcdef"[random() % 16];
+  return uuid;
+}
+
+void service_context::publish(const std::string& type, json_object fields) {
+  commits.publish(make_event(type, std::move(fields), now));
+}
+
+service_event make_event(const std::string& type, json_object fields,
+                         timestamp now) {
+  fields.emplace_back("eventType", type);
+  fields.emplace_back("timestamp", format_time(now));
+  return {type, to_json(std::move(fields))};
+}
+
+} // namespace agora::service

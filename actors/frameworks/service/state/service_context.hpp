@@ -1,0 +1,35 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/state/service_table.hpp"
+#include "runtime/json/json_value.hpp"
+
+#include <random>
+
+namespace agora::service {
+
+/// What the parts of one active scheduler share.
+struct service_context {
+  explicit service_context(uint64_t seed);
+  service_context(const service_context&) = delete;
+  service_context& operator=(const service_context&) = delete;
+
+  std::string new_uuid();
+
+  /// Queues an event of Marathon's event bus, with its type and time.
+  void publish(const std::string& type, json_object fields);
+
+  commit_queue commits;
+  service_table table{commits};
+  /// Of the input that is being handled.
+  timestamp now = 0;
+  /// The services whose instances must be compared with their spec again.
+  std::set<std::string> changed;
+  std::mt19937_64 random;
+};
+
+service_event make_event(const std::string& type, json_object fields,
+                         timestamp now);
+
+} // namespace agora::service

@@ -1,0 +1,219 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/state/service_table.hpp"
+
+#include <algorithm>
+
+namespace agora::service {
+
+namespace {
+
+constexpr size_t ended_deployments_limit = 10'000;
+
+std::string version_key(const std::string& id, timestamp version) {
+  return "version" + id + "/" + std::to_string(version);
+}
+
+std::string group_key(const std::string& id) {
+  return id == "/" ? "group" : "group" + id;
+}
+
+} // namespace
+
+const Spec* service_entry::find_version(timestamp version) const {
+  if (record.has_target() && record.target().version() == version)
+    return &record.target();
+  auto found = history.find(version);
+  return found != history.end() ? &found->second : nullptr;
+}
+
+service_table::service_table(commit_queue& commits)
+  : commits_(commits), port_users_(UINT16_MAX + 1) {
+  groups.try_emplace("/");
+}
+
+status service_table::load(const std::string& key, const std::string& value) {
+  auto kind = key.substr(0, key.find('/'));
+  auto id = kind == key ? "/" : key.substr(kind.size());
+  google::protobuf::Message* record = nullptr;
+  Spec version;
+  if (kind == "service")
+    record = &services[id].record;
+  else if (kind == "version")
+    record = &version;
+  else if (kind == "failure")
+    record = &services[id].failure;
+  else if (kind == "instance")
+    record = &services[parse_task_id(id.substr(1)).service]
+                .instances[id.substr(1)]
+                .record;
+  else if (kind == "group")
+    record = &groups[id];
+  else if (kind == "deployment")
+    record = &ended_deployments[id.substr(1)];
+  else if (kind == "callbacks")
+    record = &callbacks;
+  else
+    return fail(errc::version_mismatch,
+                "key \"" + key + "\" was stored by a newer version of Agora");
+  if (!record->ParseFromString(value))
+    return fail(errc::store_corrupt, "key \"" + key + "\" cannot be parsed");
+  if (kind == "version")
+    services[parent_of(id)].history.emplace(version.version(), version);
+  return {};
+}
+
+void service_table::finish_loading() {
+  std::erase_if(ended_deployments, [&](const auto& entry) {
+    const auto& [id, record] = entry;
+    newest_version = std::max(newest_version, record.version());
+    if (record.outcome() == DeploymentRecord::RUNNING)
+      deployments[id] = {id, record, {}, {}};
+    else
+      ended_order_.emplace(record.version(), id);
+    return record.outcome() == DeploymentRecord::RUNNING;
+  });
+  for (auto& [id, service] : services) {
+    service.id = id;
+    account(service, 1);
+    for (auto& entry : service.instances)
+      entry.second.confirmed = false;
+    auto running = deployments.find(service.record.deployment());
+    if (running == deployments.end())
+      continue;
+    auto& [name, record, steps, pending] = running->second;
+    steps.resize(std::max<size_t>(steps.size(), service.record.step() + 1));
+    steps[service.record.step()].insert(id);
+    if (service.record.step() == record.step())
+      pending.insert(id);
+  }
+}
+
+service_entry* service_table::find(const std::string& id) {
+  auto found = services.find(id);
+  return found != services.end() ? &found->second : nullptr;
+}
+
+const service_entry* service_table::find(const std::string& id) const {
+  auto found = services.find(id);
+  return found != services.end() ? &found->second : nullptr;
+}
+
+const Spec* service_table::target_of(const std::string& id) const {
+  const auto* service = find(id);
+  return service != nullptr ? service->target() : nullptr;
+}
+
+const deployment* service_table::lock_of(const service_entry& service) const {
+  auto found = deployments.find(service.record.deployment());
+  return found != deployments.end() ? &found->second : nullptr;
+}
+
+const Spec* service_table::effective_spec(const service_entry& service) const {
+  const auto* lock = lock_of(service);
+  if (lock == nullptr || lock->record.step() >= service.record.step())
+    return service.target();
+  return service.record.has_original() ? &service.record.original() : nullptr;
+}
+
+void service_table::account(const service_entry& service, int sign) {
+  auto add = [sign](auto& sum, size_t amount) {
+    sum = sign > 0 ? sum + amount : sum - amount;
+  };
+  const auto& target = service.record.target();
+  add(total_.bytes, service.record.ByteSizeLong());
+  for (const auto& entry : service.history)
+    add(total_.bytes, entry.second.ByteSizeLong());
+  if (service.target() == nullptr)
+    return;
+  add(total_.instances, target.app().instances());
+  if (!target.has_pod())
+    for (const auto& port : target.app().port_definitions())
+      add(port_users_.at(port.port()), 1);
+}
+
+void service_table::retarget(const std::string& id, std::optional<Spec> target,
+                             const std::string& deployment_id, uint32_t step,
+                             bool interrupted) {
+  auto& service = services[id];
+  auto& record = service.record;
+  account(service, -1);
+  service.id = id;
+  if (record.has_target()) {
+    auto version = record.target().version();
+    service.history[version] = record.target();
+    commits_.write(version_key(id, version),
+                   record.target().SerializeAsString());
+  }
+  if (service.history.size() >= versions_limit) {
+    commits_.write(version_key(id, service.history.begin()->first),
+                   std::nullopt);
+    service.history.erase(service.history.begin());
+  }
+  if (!interrupted || !record.has_original())
+    record.set_allocated_original(record.release_target());
+  record.clear_target();
+  if (target)
+    *record.mutable_target() = std::move(*target);
+  record.set_deployment(deployment_id);
+  record.set_step(step);
+  account(service, 1);
+  commits_.write("service" + id, record.SerializeAsString());
+}
+
+void service_table::erase_service(const std::string& id) {
+  auto removed = services.extract(id);
+  account(removed.mapped(), -1);
+  for (const auto& entry : removed.mapped().history)
+    commits_.write(version_key(removed.key(), entry.first), std::nullopt);
+  commits_.write("failure" + removed.key(), std::nullopt);
+  commits_.write("service" + removed.key(), std::nullopt);
+}
+
+void service_table::save_instance(const std::string& id,
+                                  const instance& which) {
+  commits_.write("instance/" + id, which.record.SerializeAsString());
+}
+
+void service_table::erase_instance(service_entry& service,
+                                   const std::string& id) {
+  commits_.write("instance/" + id, std::nullopt);
+  service.instances.erase(service.instances.find(id));
+}
+
+void service_table::save_failure(const service_entry& service) {
+  commits_.write("failure" + service.id, service.failure.SerializeAsString());
+}
+
+void service_table::save_group(const std::string& id) {
+  commits_.write(group_key(id), groups.at(id).SerializeAsString());
+}
+
+void service_table::erase_group(const std::string& id) {
+  commits_.write(group_key(id), std::nullopt);
+  groups.erase(id);
+}
+
+void service_table::save_deployment(const deployment& which) {
+  commits_.write("deployment/" + which.id, which.record.SerializeAsString());
+}
+
+void service_table::end_deployment(const std::string& id) {
+  auto ended = std::move(deployments.extract(id).mapped());
+  ended.record.clear_original_groups();
+  ended.record.clear_created_groups();
+  save_deployment(ended);
+  if (ended_order_.size() >= ended_deployments_limit) {
+    auto oldest = ended_order_.extract(ended_order_.begin()).value().second;
+    commits_.write("deployment/" + oldest, std::nullopt);
+    ended_deployments.erase(oldest);
+  }
+  ended_order_.emplace(ended.record.version(), ended.id);
+  ended_deployments.emplace(ended.id, std::move(ended.record));
+}
+
+void service_table::save_callbacks() {
+  commits_.write("callbacks", callbacks.SerializeAsString());
+}
+
+} // namespace agora::service

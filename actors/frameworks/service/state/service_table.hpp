@@ -1,0 +1,141 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/model/instance.hpp"
+#include "actors/frameworks/service/state/commit_queue.hpp"
+#include "runtime/base/result.hpp"
+
+#include <map>
+#include <ranges>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace agora::service {
+
+/// Versions that are kept of each service and group.
+inline constexpr size_t versions_limit = 50;
+
+/// An app or a pod, with its instances.
+struct service_entry {
+  std::string id;
+  ServiceRecord record;
+  /// Superseded versions.
+  std::map<timestamp, Spec> history;
+  instance_map instances;
+  FailureRecord failure;
+
+  /// Null while it is being deleted.
+  const Spec* target() const {
+    return record.has_target() ? &record.target() : nullptr;
+  }
+
+  /// Null if that version is not kept.
+  const Spec* find_version(timestamp version) const;
+
+  bool is_pod() const {
+    return (record.has_target() ? record.target() : record.original())
+      .has_pod();
+  }
+};
+
+struct deployment {
+  std::string id;
+  DeploymentRecord record;
+  /// The ids of the services of each step.
+  std::vector<std::set<std::string>> steps;
+  /// Those of the current step that have not converged.
+  std::set<std::string> pending;
+};
+
+/// The entries of a map by id that lie below `group`, at any depth.
+template <class Map>
+auto entries_below(Map& by_id, const std::string& group) {
+  auto prefix = prefix_of(group);
+  auto first = by_id.upper_bound(prefix);
+  ++prefix.back();
+  return std::ranges::subrange(first, by_id.lower_bound(prefix));
+}
+
+/// The service framework's durable state, in memory. Callers change a record
+/// and then save it, which queues the write of its key.
+class service_table {
+public:
+  explicit service_table(commit_queue& commits);
+
+  /// Takes in one key of the framework's state.
+  /// @returns errc::store_corrupt, or errc::version_mismatch for an unknown
+  /// key.
+  status load(const std::string& key, const std::string& value);
+
+  /// Builds what is derived from the loaded records.
+  void finish_loading();
+
+  service_entry* find(const std::string& id);
+  const service_entry* find(const std::string& id) const;
+
+  /// The definition that the API shows; null if there is none.
+  const Spec* target_of(const std::string& id) const;
+
+  /// The running deployment that locks a service; null if there is none.
+  const deployment* lock_of(const service_entry& service) const;
+
+  /// What its instances should be now: the original until its step has come.
+  const Spec* effective_spec(const service_entry& service) const;
+
+  /// Makes `target`, or nothing, the service's definition. The present one
+  /// joins its history and becomes its original.
+  /// @param interrupted The present one never finished deploying, so the
+  ///        original stays what a rollback returns to.
+  void retarget(const std::string& id, std::optional<Spec> target,
+                const std::string& deployment_id, uint32_t step,
+                bool interrupted);
+
+  /// @pre It has no target and no instances.
+  void erase_service(const std::string& id);
+
+  void save_instance(const std::string& id, const instance& which);
+  void erase_instance(service_entry& service, const std::string& id);
+  void save_failure(const service_entry& service);
+  void save_group(const std::string& id);
+  void erase_group(const std::string& id);
+  void save_deployment(const deployment& which);
+
+  /// Moves a deployment with an outcome to the bounded list of ended ones.
+  void end_deployment(const std::string& id);
+  void save_callbacks();
+
+  /// How many targets have each service port.
+  const std::vector<uint32_t>& port_users() const {
+    return port_users_;
+  }
+
+  /// Sums over all targets; the bytes include their histories.
+  struct totals {
+    size_t instances = 0;
+    size_t bytes = 0;
+  };
+
+  const totals& total() const {
+    return total_;
+  }
+
+  std::map<std::string, service_entry> services;
+  std::map<std::string, GroupRecord> groups;
+  std::map<std::string, deployment> deployments;
+  std::map<std::string, DeploymentRecord> ended_deployments;
+  CallbackRecord callbacks;
+  timestamp newest_version = 0;
+
+private:
+  /// @param sign 1 adds the service to the totals, -1 takes it out.
+  void account(const service_entry& service, int sign);
+
+  commit_queue& commits_;
+  std::set<std::pair<timestamp, std::string>> ended_order_;
+  std::vector<uint32_t> port_users_;
+  totals total_;
+};
+
+} // namespace agora::service

@@ -1,0 +1,86 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+//
+// service_simulation --seeds A-B [--profile P] [--jobs N] [--verbose]
+//
+// Runs the service framework in simulated clusters; see ../README.md.
+
+#include "tests/seeds/seed_program.hpp"
+#include "tests/simulation/fault_injector.hpp"
+#include "tests/simulation/leader_checker.hpp"
+#include "tests/simulation/services/service_user.hpp"
+
+namespace agora::simulation {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+void settle(world& sim, tested_cluster& cluster, const service_checker& checker,
+            service_user& user) {
+  // Requests that were sent under the faults are over by then.
+  sim.run(sim.now() + 15s);
+  auto limit = sim.now() + cluster.how().settle_limit;
+  while (!sim.failed()) {
+    auto left
+      = user.repair() ? checker.unsettled(cluster) : "a change is refused";
+    if (left.empty())
+      return;
+    if (sim.now() >= limit)
+      sim.violated("does not settle: " + left);
+    sim.run(sim.now() + 2s);
+  }
+}
+
+seeds::seed_result run_services(const seeds::seed_order& order) {
+  random_source random{order.seed};
+  auto how = make_plan(random, parse_profile(order.profile));
+  // Never destroyed: the actors of dead processes would be woken for it.
+  auto& sim = *new world{random.next(), how.stall_chance};
+  sim.verbose(order.verbose);
+  auto& checker = *new service_checker{sim};
+  how.frameworks.clear();
+  how.behavior = [&checker](const launch_spec& process, const std::string&) {
+    return checker.behavior_of(process);
+  };
+  auto& cluster = *new tested_cluster{sim, how, order.work_dir};
+  auto& user = *new service_user{sim, cluster, checker};
+  cluster.on_committed([&](const auto&) {
+    checker.look(cluster.log().state());
+  });
+  leader_checker leader{sim, cluster};
+  fault_injector faults{sim, cluster};
+  sim.on_rest([&leader] {
+    leader.check();
+  });
+  cluster.start();
+  faults.begin();
+  for (auto end = sim.now() + how.turbulence;
+       sim.now() < end && !sim.failed();) {
+    sim.run(sim.now() + random.between(100ms, 3s));
+    user.change_something();
+  }
+  faults.heal();
+  settle(sim, cluster, checker, user);
+  sim.on_rest({});
+  return {sim.violation(),
+          "profile=" + std::string{to_string(how.how)}
+            + " hash=" + std::to_string(sim.hash()),
+          {{"faults", faults.faults()},
+           {"changes", user.acknowledged()},
+           {"checked-kills", checker.checked_kills()},
+           {"tasks", cluster.log().stories().size()}}};
+}
+
+} // namespace
+
+} // namespace agora::simulation
+
+int main(int argc, char** argv) {
+  return agora::seeds::seed_program{
+    "service_simulation",
+    "Runs the service framework on virtual time, with faults, and checks it.",
+    {"calm", "faults", "chaos"},
+    agora::simulation::run_services}
+    .main(argc, argv);
+}

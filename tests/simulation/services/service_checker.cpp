@@ -1,0 +1,143 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/simulation/services/service_checker.hpp"
+
+#include "storage/cluster/cluster_rules.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+namespace agora::simulation {
+
+using namespace std::chrono_literals;
+
+task_behavior service_checker::behavior_of(const launch_spec& process) {
+  // A task needs some time before it passes its check.
+  constexpr int checks_until_healthy = 3;
+  auto task = std::ranges::find(process.environment, "AGORA_TASK_ID",
+                                &std::pair<std::string, std::string>::first)
+                ->second;
+  if (process.command.find("\ncheck ") != std::string::npos) {
+    auto passes = process.command.ends_with("check good")
+                  && ++checks_[task] >= checks_until_healthy;
+    if (passes)
+      passed_.insert(task);
+    auto check = task_behavior::ends_after(5ms, passes ? 0 : 1);
+    check.task = process.task_key;
+    return check;
+  }
+  auto run = process.command.starts_with("crash")
+               ? task_behavior::ends_after(1s, 1)
+               : task_behavior::hangs();
+  run.task = *started_.insert(task).first;
+  return run;
+}
+
+void service_checker::look(const cluster_state& log) {
+  const auto* framework = find_keyed_framework(log, "services:sim");
+  if (framework == nullptr) {
+    if (stored_version_ != 0)
+      sim_.violated("the service framework has ended");
+    return;
+  }
+  const auto& outcomes = framework->space.client.outcomes();
+  if (outcomes.empty() || outcomes.rbegin()->version() <= stored_version_)
+    return;
+  stored_version_ = outcomes.rbegin()->version();
+  auto before = std::exchange(stored_, std::make_unique<stored_state>());
+  auto& table = stored_->table;
+  for (const auto& [key, stored] : framework->space.values)
+    if (auto bad = table.load(key, stored.value))
+      sim_.violated(describe(bad));
+  table.finish_loading();
+  for (const auto& [id, was] : before->table.services) {
+    const auto* now = table.target_of(id);
+    if (was.target() == nullptr)
+      continue;
+    // Only the rollback of its creation deletes an app.
+    if (now == nullptr && table.newest_version > before->table.newest_version)
+      continue;
+    if (now == nullptr || now->version() < was.target()->version())
+      sim_.violated("a stored change of " + id + " is lost");
+    else if (const auto* spec = table.effective_spec(*table.find(id)))
+      check_capacity(was, *table.find(id), *spec);
+  }
+}
+
+void service_checker::check_capacity(const service::service_entry& before,
+                                     const service::service_entry& after,
+                                     const service::Spec& spec) {
+  size_t left = 0;
+  size_t killed = 0;
+  for (const auto& [id, was] : before.instances) {
+    auto now = after.instances.find(id);
+    auto is_killed
+      = now != after.instances.end() && now->second.record.stopping();
+    if (was.record.stopping() || was.is_unreachable()
+        || !passed_.contains(service::task_id_of(id, was.record.tasks(0))))
+      continue;
+    // The scheduler cannot spare what it has not heard to be healthy.
+    killed += is_killed && was.is_available() ? 1 : 0;
+    left += is_killed ? 0 : 1;
+  }
+  checked_kills_ += killed;
+  auto minimum_of = [](const service::Spec& one) {
+    return std::ceil(one.app().instances()
+                     * one.app().upgrade_strategy().minimum_health_capacity());
+  };
+  // One transaction may hold a kill and the changes that followed it.
+  auto minimum = minimum_of(spec);
+  for (const auto& [version, earlier] : after.history)
+    if (version >= before.target()->version())
+      minimum = std::min(minimum, minimum_of(earlier));
+  if (killed > 0 && static_cast<double>(left) < minimum)
+    sim_.violated("a kill leaves " + std::to_string(left)
+                  + " healthy instances of " + after.id
+                  + ", below its minimum of " + std::to_string(minimum));
+}
+
+void service_checker::acknowledged(const std::string& app,
+                                   service::timestamp version,
+                                   uint32_t instances) {
+  const auto* service = stored_->table.find(app);
+  const auto* spec
+    = service != nullptr ? service->find_version(version) : nullptr;
+  // A request that changes nothing makes no version.
+  if (spec == nullptr && service != nullptr)
+    spec = service->target();
+  if (spec == nullptr || spec->app().instances() != instances)
+    sim_.violated("a change of " + app
+                  + " was acknowledged before the log had it");
+}
+
+std::string service_checker::unsettled(tested_cluster& cluster) const {
+  const auto& table = stored_->table;
+  if (!table.deployments.empty())
+    return "a deployment of "
+           + *table.deployments.begin()->second.steps.at(0).begin() + " runs";
+  std::map<std::string, uint32_t> running;
+  for (const auto& task : started_) {
+    auto runs = std::ranges::any_of(cluster.agents(), [&](const auto& agent) {
+      return agent->host->runs_task(task);
+    });
+    if (!runs)
+      continue;
+    auto name = service::parse_task_id(task);
+    const auto& service = *table.find(name.service);
+    auto known = service.instances.find(name.instance);
+    if (known == service.instances.end() || !known->second.is_available()
+        || known->second.record.config() != service.target()->config())
+      return "task " + task
+             + " runs, and is no available instance of the target";
+    ++running[name.service];
+  }
+  for (const auto& [id, service] : table.services)
+    if (running[id] != service.target()->app().instances()
+        || running[id] != service.instances.size())
+      return id + " has " + std::to_string(running[id]) + " processes and "
+             + std::to_string(service.instances.size()) + " instances, not "
+             + std::to_string(service.target()->app().instances());
+  return {};
+}
+
+} // namespace agora::simulation

@@ -1,0 +1,59 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/state/service_table.hpp"
+#include "tests/simulation/tested_cluster.hpp"
+
+#include <memory>
+
+namespace agora::simulation {
+
+/// Plays the processes of apps, and holds the service framework's state, as the
+/// log has it, against what those processes really did.
+///
+/// An app's command and its check are "good", "sick" (never passes) or "crash".
+class service_checker {
+public:
+  explicit service_checker(world& sim) : sim_(sim) {
+    // nop
+  }
+
+  task_behavior behavior_of(const launch_spec& process);
+
+  /// After each commit.
+  void look(const cluster_state& log);
+
+  /// A change was acknowledged: the log must have it already.
+  void acknowledged(const std::string& app, service::timestamp version,
+                    uint32_t instances);
+
+  /// Empty if every app runs exactly its instances, of its newest
+  /// configuration.
+  std::string unsettled(tested_cluster& cluster) const;
+
+  /// Kills of available instances that were checked against the minimum.
+  uint64_t checked_kills() const {
+    return checked_kills_;
+  }
+
+private:
+  struct stored_state {
+    service::commit_queue unused;
+    service::service_table table{unused};
+  };
+
+  void check_capacity(const service::service_entry& before,
+                      const service::service_entry& after,
+                      const service::Spec& spec);
+
+  world& sim_;
+  std::unique_ptr<stored_state> stored_ = std::make_unique<stored_state>();
+  uint64_t stored_version_ = 0;
+  std::set<std::string> started_;
+  std::map<std::string, int> checks_;
+  std::set<std::string> passed_;
+  uint64_t checked_kills_ = 0;
+};
+
+} // namespace agora::simulation

@@ -1,0 +1,148 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/simulation/services/service_user.hpp"
+
+#include <caf/send.hpp>
+
+#include <array>
+
+namespace agora::simulation {
+
+namespace {
+
+constexpr std::array app_ids{"/db", "/shop/api", "/shop/web"};
+
+class simulated_reply : public http_reply {
+public:
+  explicit simulated_reply(std::function<void(const http_response&)> done)
+    : done_(std::move(done)) {
+    // nop
+  }
+
+  void send(http_response response) override {
+    done_(response);
+  }
+
+  void begin_stream(http_fields) override {
+  }
+
+  void write(std::shared_ptr<const std::string>) override {
+  }
+
+  bool is_open() const override {
+    return true;
+  }
+
+private:
+  std::function<void(const http_response&)> done_;
+};
+
+} // namespace
+
+service_user::service_user(world& sim, tested_cluster& cluster,
+                           service_checker& checker)
+  : sim_(sim),
+    cluster_(cluster),
+    checker_(checker),
+    random_(sim.random().fork()) {
+  for (const auto* name : {"services-a", "services-b"})
+    cluster.add_framework(name).start = [this](tested_framework& machine) {
+      start_scheduler(machine);
+    };
+}
+
+void service_user::start_scheduler(tested_framework& machine) {
+  const service::service_options options{
+    {"sim", machine.name + ":1", "simulation", ""},
+    random_.next(),
+    sim_.wall()};
+  auto driver = service::service_driver_options(options.node);
+  driver.info.set_user("root");
+  // There is no HTTP here: a standby answers 503.
+  driver.info.clear_webui_url();
+  driver.limits.reconcile_last = std::chrono::seconds{8};
+  driver.limits.subscribe_timeout = std::chrono::seconds{3};
+  static_cast<simulated_cluster&>(cluster_).start_framework(
+    machine, std::move(driver),
+    [this, options](caf::actor_system& system,
+                    const framework_driver_actor& own) {
+      auto spawned = service::spawn_service_scheduler(system, own, options);
+      schedulers_[sim_.current()] = spawned;
+      return scheduler_actor{spawned};
+    });
+}
+
+void service_user::change_something() {
+  const std::string app = app_ids.at(random_.below(app_ids.size()));
+  if (random_.chance(0.3))
+    send(app, json_object{{"instances", random_.below(6)}}, false);
+  else
+    put(app,
+        random_.chance(0.7)   ? "good"
+        : random_.chance(0.5) ? "sick"
+                              : "crash",
+        false);
+}
+
+bool service_user::repair() {
+  for (const auto* app : app_ids)
+    if (!repaired_.contains(app))
+      put(app, "good", true);
+  return repaired_.size() == app_ids.size();
+}
+
+void service_user::put(const std::string& app, const std::string& kind,
+                       bool is_last) {
+  auto half_steps = [&] {
+    return static_cast<double>(random_.below(3)) / 2;
+  };
+  auto inactive = random_.below(2) * 3;
+  send(
+    app,
+    json_object{
+      {"cmd", kind + " " + std::to_string(++revision_)},
+      {"instances", 1 + random_.below(5)},
+      {"cpus", 0.1},
+      {"mem", 16},
+      {"portDefinitions", json_array{}},
+      {"maxLaunchDelaySeconds", 4},
+      {"upgradeStrategy", json_object{{"minimumHealthCapacity", half_steps()},
+                                      {"maximumOverCapacity", half_steps()}}},
+      {"unreachableStrategy",
+       json_object{{"inactiveAfterSeconds", inactive},
+                   {"expungeAfterSeconds", 3 * inactive}}},
+      {"healthChecks", json_array(1, json_object{{"protocol", "COMMAND"},
+                                                 {"command", "check " + kind},
+                                                 {"delaySeconds", 0},
+                                                 {"intervalSeconds", 0.5},
+                                                 {"gracePeriodSeconds", 5}})}},
+    is_last);
+}
+
+void service_user::send(const std::string& app, const json_value& body,
+                        bool is_last) {
+  auto instances = static_cast<uint32_t>(body["instances"].number());
+  auto done = [this, app, instances, is_last](const http_response& response) {
+    sim_.say("answer for " + app + ": " + response.body);
+    auto answer = parse_json(response.body);
+    if (response.status / 100 != 2 || !answer)
+      return;
+    ++acknowledged_;
+    checker_.acknowledged(
+      app, service::parse_time((*answer)["version"].text()).value_or(0),
+      instances);
+    if (is_last)
+      repaired_.insert(app);
+  };
+  auto query = !is_last && random_.chance(0.3) ? "?force=true&rollbackAfter=6"
+                                               : "?force=true";
+  sim_.say("request for " + app + query + ": " + to_json(body));
+  for (const auto& [process, scheduler] : schedulers_)
+    if (sim_.lives(process) && !sim_.stopped(process))
+      caf::anon_send(scheduler,
+                     service::api_request{
+                       {"PUT", "/v2/apps" + app + query, {}, to_json(body), {}},
+                       std::make_shared<simulated_reply>(done)});
+}
+
+} // namespace agora::simulation

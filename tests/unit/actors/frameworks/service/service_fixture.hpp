@@ -1,0 +1,233 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/api/route_table.hpp"
+#include "actors/scheduler/scheduler_calls.hpp"
+#include "runtime/resources/attributes.hpp"
+
+#include <gmock/gmock.h>
+
+#include <memory>
+
+namespace agora::service {
+
+/// A service machine behind its routes, with a master and agents that the test
+/// plays. Every commit is durable at once.
+class ServiceTest : public testing::Test {
+protected:
+  struct agent {
+    std::string host;
+    double cpus = 8;
+    std::string attributes = {};
+  };
+
+  struct answer {
+    int status = 0;
+    json_value body;
+    http_response raw;
+  };
+
+  ServiceTest() {
+    fail_over();
+  }
+
+  /// Single quotes in `body` stand for double ones.
+  answer request(const std::string& method, const std::string& target,
+                 std::string body = {}, const http_fields& headers = {}) {
+    std::ranges::replace(body, '\'', '"');
+    const http_request sent{method, target, headers, std::move(body), "peer"};
+    auto routed = find_route(sent);
+    auto response = routed.refusal;
+    if (routed.route != nullptr) {
+      api_call call{*machine, node_, sent, routed.query, routed.captures};
+      response = run_route(*routed.route, call);
+    }
+    commit();
+    auto parsed = parse_json(response.body);
+    return {response.status, parsed ? *parsed : json_value{}, response};
+  }
+
+  json_value get(const std::string& target) {
+    return request("GET", target).body;
+  }
+
+  /// Creates or updates the app `id`, by force.
+  /// @returns the deployment's id.
+  std::string put(const std::string& id, const std::string& fields) {
+    auto got
+      = request("PUT", "/v2/apps" + id + "?force=true", "{" + fields + "}");
+    EXPECT_EQ(got.status / 100, 2) << got.raw.body;
+    return got.body["deploymentId"].text();
+  }
+
+  /// Offers what is free on each agent, if the scheduler wants offers.
+  /// @returns the ids of the tasks that it launches.
+  std::vector<std::string> offer() {
+    v1::scheduler::Event event;
+    event.set_type(v1::scheduler::Event::OFFERS);
+    for (const auto& one : agents)
+      *event.mutable_offers()->add_offers() = offer_of(one);
+    launched_.clear();
+    if (!suppressed)
+      machine->handle(event);
+    commit();
+    return launched_;
+  }
+
+  void update(const std::string& task, v1::TaskState state,
+              const std::function<void(v1::TaskStatus&)>& more = {}) {
+    v1::scheduler::Event event;
+    event.set_type(v1::scheduler::Event::UPDATE);
+    auto& news = *event.mutable_update()->mutable_status();
+    news.mutable_task_id()->set_value(task);
+    news.set_state(state);
+    news.set_timestamp(static_cast<double>(now) / 1000);
+    if (more)
+      more(news);
+    if (is_terminal(state)) {
+      tasks.erase(task);
+      killed.erase(task);
+    }
+    machine->handle(event);
+    commit();
+  }
+
+  void report_health(const std::string& task, bool healthy) {
+    update(task, v1::TASK_RUNNING, [healthy](auto& news) {
+      news.set_healthy(healthy);
+    });
+  }
+
+  /// Starts what is launched, healthy, and ends what is killed, until nothing
+  /// more happens.
+  void converge() {
+    for (auto is_busy = true; is_busy;) {
+      auto started = offer();
+      for (const auto& task : started)
+        report_health(task, true);
+      is_busy = !started.empty() || !killed.empty();
+      while (!killed.empty())
+        update(std::string{*killed.begin()}, v1::TASK_KILLED);
+    }
+  }
+
+  void pass(timestamp milliseconds) {
+    now += milliseconds;
+    commit();
+  }
+
+  /// A new scheduler loads what was stored.
+  void fail_over() {
+    machine = std::make_unique<service_machine>(++schedulers_);
+    machine->context.now = now;
+    for (const auto& [key, value] : stored)
+      ASSERT_FALSE(machine->context.table.load(key, value)) << key;
+    machine->begin();
+    commit();
+  }
+
+  std::string outcome_of(const std::string& deployment) {
+    return get("/agora/deployments/" + deployment)["state"].text();
+  }
+
+  /// How many tasks there are of each value of `key`.
+  std::map<std::string, int>
+  count_by(std::string (*key)(const v1::TaskInfo&)) const {
+    std::map<std::string, int> counts;
+    for (const auto& entry : tasks)
+      ++counts[key(entry.second)];
+    return counts;
+  }
+
+  static std::string command_of(const v1::TaskInfo& task) {
+    return task.command().value();
+  }
+
+  static std::string host_of(const v1::TaskInfo& task) {
+    return task.agent_id().value();
+  }
+
+  static std::map<std::string, std::string>
+  environment_of(const v1::TaskInfo& task) {
+    std::map<std::string, std::string> all;
+    for (const auto& variable : task.command().environment().variables())
+      all[variable.name()] = variable.value();
+    return all;
+  }
+
+  std::vector<agent> agents{{"a"}, {"b"}, {"c"}};
+  timestamp now = 1'800'000'000'000;
+  std::unique_ptr<service_machine> machine;
+  std::map<std::string, std::string> stored;
+  /// Launched and not ended.
+  std::map<std::string, v1::TaskInfo> tasks;
+  std::set<std::string> killed;
+  std::vector<std::string> events;
+  bool suppressed = false;
+
+private:
+  v1::Offer offer_of(const agent& one) const {
+    auto cpus = one.cpus;
+    for (const auto& [id, task] : tasks)
+      cpus
+        -= host_of(task) == one.host ? task.resources(0).scalar().value() : 0;
+    v1::Offer made;
+    made.mutable_id()->set_value("offer-" + one.host);
+    made.mutable_agent_id()->set_value(one.host);
+    made.set_hostname(one.host);
+    *made.mutable_attributes() = *parse_attributes(one.attributes);
+    *made.add_resources() = calls::scalar("cpus", cpus);
+    *made.add_resources() = calls::scalar("mem", 65'536);
+    *made.add_resources() = calls::scalar("disk", 1024);
+    auto& ports = *made.add_resources();
+    ports.set_name("ports");
+    ports.mutable_ranges()->add_range()->set_begin(31'000);
+    ports.mutable_ranges()->mutable_range(0)->set_end(31'999);
+    return made;
+  }
+
+  void commit() {
+    machine->context.now = now;
+    machine->settle();
+    for (const auto& call : machine->launches.take_calls())
+      if (call.type() != v1::scheduler::Call::DECLINE)
+        suppressed = call.type() == v1::scheduler::Call::SUPPRESS;
+    while (auto next = machine->context.commits.take()) {
+      for (auto& [key, value] : next->writes) {
+        stored.erase(key);
+        if (value)
+          stored[key] = *value;
+      }
+      for (const auto& call : next->calls)
+        take_call(call);
+      for (const auto& event : next->events)
+        events.push_back(event.type);
+    }
+  }
+
+  void take_call(const v1::scheduler::Call& call) {
+    if (call.has_kill())
+      killed.insert(call.kill().task_id().value());
+    for (const auto& operation : call.accept().operations()) {
+      for (const auto& task :
+           operation.has_launch()
+             ? operation.launch().task_infos()
+             : operation.launch_group().task_group().tasks()) {
+        const auto& id = task.task_id().value();
+        EXPECT_TRUE(stored.contains("instance/" + parse_task_id(id).instance))
+          << id << " was launched before it was stored";
+        tasks[id] = task;
+        launched_.push_back(id);
+      }
+    }
+  }
+
+  node_description node_{"services", "127.0.0.1:8080", "test", "master"};
+  std::vector<std::string> launched_;
+  uint64_t schedulers_ = 0;
+};
+
+using counts = std::map<std::string, int>;
+
+} // namespace agora::service

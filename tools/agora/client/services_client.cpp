@@ -1,0 +1,148 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agora/client/services_client.hpp"
+
+#include "actors/frameworks/service/framework_key.hpp"
+#include "runtime/base/utf8.hpp"
+#include "tools/agora/client/cluster_client.hpp"
+
+#include <cstdio>
+#include <thread>
+
+namespace agora {
+
+namespace {
+
+status refusal_of(const http_response& response) {
+  auto parsed = parse_json(response.body);
+  auto body = parsed ? *parsed : json_value{};
+  auto text = body["message"].text();
+  if (text.empty())
+    text = "HTTP status " + std::to_string(response.status);
+  if (!body["deployments"].is_null())
+    text = "deployment " + body["deployments"].items().at(0)["id"].text()
+           + " is still running; wait for it, or use --force";
+  if (body["details"].is<std::string>())
+    text += ": " + body["details"].text();
+  const auto* separator = ": ";
+  for (const auto& detail : body["details"].items())
+    for (const auto& error : detail["errors"].items())
+      text += std::exchange(separator, "; ") + detail["path"].text() + ": "
+              + error.text();
+  if (response.status == 404)
+    return fail(errc::not_found, text);
+  auto did_nothing = !field_value(response.headers, "Retry-After").empty();
+  return fail(did_nothing ? errc::unreachable : errc::conflict, text);
+}
+
+} // namespace
+
+services_client::services_client(tool_settings settings, std::string which)
+  : settings_(std::move(settings)), which_(std::move(which)) {
+  // nop
+}
+
+result<std::string> services_client::locate() const {
+  if (is_http_url(which_))
+    return which_.substr(0, which_.find_last_not_of('/') + 1);
+  session::ToolRequest request;
+  request.mutable_get_frameworks();
+  auto listed
+    = cluster_client{settings_.masters, settings_.timeout}.ask(request);
+  if (!listed)
+    return listed.error();
+  std::map<std::string, std::string> urls;
+  for (const auto& framework : listed->frameworks().frameworks())
+    if (framework.key().starts_with(service::framework_key_prefix))
+      urls[framework.info().name()] = framework.info().webui_url();
+  auto name
+    = which_.empty() ? std::string{service::default_framework_name} : which_;
+  if (urls.contains(name) || (which_.empty() && urls.size() == 1))
+    return urls.contains(name) ? urls[name] : urls.begin()->second;
+  if (urls.empty())
+    return fail(errc::unreachable, "the cluster has no service framework; "
+                                   "`agorad services` starts one");
+  std::string names;
+  for (const auto& entry : urls)
+    names += " " + entry.first;
+  return fail(errc::invalid_config, "--services: choose one of" + names);
+}
+
+result<http_response>
+services_client::try_once(http_request request,
+                          const http_client_options& options) {
+  if (url_.empty()) {
+    auto located = locate();
+    if (!located)
+      return located.error();
+    url_ = *located;
+  }
+  request.target.insert(0, url_);
+  auto response = http_exchange(request, options);
+  // A standby redirects event streams.
+  if (response && response->status == 307) {
+    request.target = field_value(response->headers, "Location");
+    response = http_exchange(request, options);
+  }
+  if (!response) {
+    auto may_repeat = request.method == "GET"
+                      || code_of(response.error()) == errc::unreachable;
+    return fail(
+      may_repeat ? errc::unreachable : errc::timeout,
+      "the service framework at " + url_ + ": " + text_of(response.error())
+        + (may_repeat ? "" : "; the change may or may not have been applied"));
+  }
+  for (const auto& [name, value] : response->headers)
+    if (name == "Agora-Warning")
+      std::fprintf(stderr, "agora: warning: %s\n", printable(value).c_str());
+  if (response->status / 100 != 2)
+    return refusal_of(*response);
+  return response;
+}
+
+result<http_response> services_client::exchange(const http_request& request,
+                                                http_client_options options) {
+  constexpr std::chrono::milliseconds pause{100};
+  auto deadline = std::chrono::steady_clock::now() + settings_.timeout;
+  if (!options.on_data)
+    options.timeout = settings_.timeout;
+  for (;;) {
+    auto response = try_once(request, options);
+    if (response || code_of(response.error()) != errc::unreachable)
+      return response;
+    url_.clear();
+    // A stream that broke is resumed by the caller, who knows from where.
+    if (options.on_data || std::chrono::steady_clock::now() + pause >= deadline)
+      return response;
+    std::this_thread::sleep_for(pause);
+  }
+}
+
+result<services_client::answer> services_client::ask(const std::string& method,
+                                                     const std::string& path,
+                                                     const json_value& body) {
+  auto response = exchange({method,
+                            path,
+                            {{"Content-Type", "application/json"}},
+                            body.is_null() ? "" : to_json(body),
+                            {}});
+  if (!response)
+    return response.error();
+  auto parsed = response->body.empty()
+                  ? json_value{}
+                  : parse_json(response->body, {1024, SIZE_MAX});
+  if (!parsed)
+    return parsed.error();
+  return answer{
+    std::move(*parsed),
+    std::string{field_value(response->headers, "Marathon-Deployment-Id")}};
+}
+
+result<json_value> services_client::get(const std::string& path) {
+  auto got = ask("GET", path);
+  if (!got)
+    return got.error();
+  return std::move(got->body);
+}
+
+} // namespace agora

@@ -1,0 +1,49 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/http/http_client.hpp"
+#include "runtime/json/json_value.hpp"
+#include "tools/agora/output/console.hpp"
+
+namespace agora {
+
+/// Asks a service framework over HTTP. It finds the active scheduler through
+/// the master, and again after a failover.
+class services_client {
+public:
+  /// @param which A framework's name, or the URL of its API. Empty: the one
+  ///        with the default name, or the only one.
+  services_client(tool_settings settings, std::string which);
+
+  struct answer {
+    json_value body;
+    /// Of a change.
+    std::string deployment;
+  };
+
+  /// Prints the API's warnings on standard error. Fails: errc::not_found,
+  /// errc::unreachable, or errc::conflict with what the API refused.
+  result<answer> ask(const std::string& method, const std::string& path,
+                     const json_value& body = {});
+
+  /// GET, for the body alone.
+  result<json_value> get(const std::string& path);
+
+  /// Sends `request`, whose target is a path, until a scheduler takes it or the
+  /// tool's timeout is over. A change is never sent twice if it may have been
+  /// applied. Any status but 2xx fails as in ask().
+  result<http_response> exchange(const http_request& request,
+                                 http_client_options options = {});
+
+private:
+  result<std::string> locate() const;
+  result<http_response> try_once(http_request request,
+                                 const http_client_options& options);
+
+  tool_settings settings_;
+  std::string which_;
+  std::string url_;
+};
+
+} // namespace agora

@@ -1,0 +1,205 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/base/text_file.hpp"
+#include "runtime/base/utf8.hpp"
+#include "runtime/yaml/yaml_reader.hpp"
+#include "tools/agora/client/services_client.hpp"
+#include "tools/agora/commands/app_commands.hpp"
+#include "tools/agora/output/service_views.hpp"
+
+#include <algorithm>
+#include <cstdio>
+#include <thread>
+#include <unistd.h>
+
+namespace agora {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+result<json_value> read_definition_file(const std::string& file) {
+  constexpr size_t file_bytes = size_t{8} << 20;
+  auto text = read_text_file(file, file_bytes);
+  if (!text)
+    return fail(errc::io_failed, text_of(text.error()));
+  auto start = trim_blanks(*text);
+  auto is_json = !file.ends_with(".yaml") && !file.ends_with(".yml")
+                 && (file.ends_with(".json") || start.starts_with('{')
+                     || start.starts_with('['));
+  auto parsed = is_json ? parse_json(*text) : parse_yaml(*text);
+  if (!parsed)
+    return fail(errc::malformed_message, file + ": " + text_of(parsed.error()));
+  // The output of GET /v2/apps/ID and of `agora app show`.
+  if (parsed->members().size() == 1 && (*parsed)["app"].is<json_object>())
+    return parsed->take("app");
+  if (!parsed->is<json_array>() && (*parsed)["id"].text().empty())
+    return fail(errc::invalid_argument,
+                file + ": expected an app, a pod or a group with an \"id\"");
+  return parsed;
+}
+
+/// Shows progress on standard error: in one line on a terminal.
+class progress_printer {
+public:
+  ~progress_printer() {
+    if (on_terminal_ && !shown_.empty())
+      std::fputs("\r\x1b[K", stderr);
+  }
+
+  void show(const std::string& text) {
+    if (std::exchange(shown_, text) != text)
+      std::fprintf(stderr, on_terminal_ ? "\r%s\x1b[K" : "%s\n", text.c_str());
+  }
+
+private:
+  bool on_terminal_ = ::isatty(STDERR_FILENO) == 1;
+  std::string shown_;
+};
+
+/// The deployment as it was last seen: ended, or still running at the timeout.
+result<json_value> await_deployment(services_client& api, const std::string& id,
+                                    std::chrono::milliseconds timeout) {
+  auto deadline = std::chrono::steady_clock::now() + timeout;
+  progress_printer progress;
+  for (auto pause = 10ms;; pause = std::min(pause * 3 / 2, 200ms)) {
+    auto seen = api.get("/agora/deployments/" + id);
+    auto is_over = seen ? (*seen)["state"].text() != "RUNNING"
+                        : code_of(seen.error()) != errc::unreachable;
+    if (is_over || std::chrono::steady_clock::now() >= deadline)
+      return seen;
+    progress.show(seen ? progress_view(*seen)
+                       : "waiting for the service framework");
+    std::this_thread::sleep_for(pause);
+  }
+}
+
+tool_exit report_outcome(services_client& api, const tool_settings& tool,
+                         const json_value& deployment) {
+  auto name = "deployment " + deployment["id"].text();
+  const auto& state = deployment["state"].text();
+  if (tool.json())
+    print_json(deployment);
+  if (state == "SUCCEEDED")
+    return tool.json() ? tool_exit::ok : print_text(name + " succeeded\n");
+  if (state == "FAILED")
+    return report(
+      fail(errc::conflict, name + " failed: " + deployment["reason"].text()));
+  if (auto why = api.get("/agora/explain" + deployment["waitingFor"].text()))
+    std::fputs(explanation_view(*why, {}).c_str(), stderr);
+  return report(
+    fail(errc::timeout, name + " is still running after --wait-timeout"));
+}
+
+/// Sends a change with the command's flags, and follows it if it is to.
+/// @param path May have a query.
+tool_exit send_change(services_client& api, const tool_settings& tool,
+                      const app_settings& app, const char* method,
+                      std::string path, const json_value& body = {}) {
+  path += path.find('?') == std::string::npos ? "?" : "&";
+  path += "force=" + to_json(app.force) + "&dryRun=" + to_json(app.dry_run);
+  if (app.rollback_after)
+    path += "&rollbackAfter="
+            + to_json(static_cast<double>(app.rollback_after->count()) / 1000);
+  auto answer = api.ask(method, path, body);
+  if (!answer)
+    return report(answer.error());
+  if (app.dry_run)
+    return tool.json() ? print_json(answer->body)
+                       : print_text(plan_view(answer->body, style_of(tool)));
+  if (!app.wait)
+    return tool.json()
+             ? print_json(json_object{{"deploymentId", answer->deployment},
+                                      {"version", answer->body["version"]}})
+             : print_text("deployment " + printable(answer->deployment)
+                          + " started\n");
+  auto outcome = await_deployment(api, answer->deployment, app.wait_timeout);
+  return outcome ? report_outcome(api, tool, *outcome)
+                 : report(outcome.error());
+}
+
+bool is_pod(const json_value& found) {
+  return !found["spec"].is_null();
+}
+
+} // namespace
+
+tool_exit deploy_app(const tool_settings& tool, const app_settings& app) {
+  auto read = read_definition_file(app.file);
+  if (!read)
+    return report(read.error());
+  const auto& definition = *read;
+  auto has = [&](const char* key) {
+    return !definition[key].is_null();
+  };
+  services_client api{tool, app.services};
+  auto named = app;
+  named.id = definition["id"].text();
+  if (has("containers"))
+    return send_change(api, tool, app, "PUT", "/v2/pods" + named.path(),
+                       definition);
+  if (has("apps") || has("groups") || has("pods"))
+    return send_change(api, tool, app, "PUT", "/v2/groups", definition);
+  auto path
+    = definition.is<json_array>() ? "/v2/apps" : "/v2/apps" + named.path();
+  return send_change(api, tool, app, "PUT", path + "?partialUpdate=false",
+                     definition);
+}
+
+tool_exit scale_app(const tool_settings& tool, const app_settings& app) {
+  services_client api{tool, app.services};
+  auto found = find_app_or_pod(api, app);
+  if (!found)
+    return report(found.error());
+  if (!is_pod(*found))
+    return send_change(api, tool, app, "PATCH", "/v2/apps" + app.path(),
+                       json_object{{"instances", app.instances}});
+  auto pod = found->take("spec");
+  pod.set("scaling", pod.take("scaling").set("instances", app.instances));
+  return send_change(api, tool, app, "PUT", "/v2/pods" + app.path(), pod);
+}
+
+tool_exit restart_app(const tool_settings& tool, const app_settings& app) {
+  services_client api{tool, app.services};
+  return send_change(api, tool, app, "POST", "/agora/restart" + app.path());
+}
+
+tool_exit roll_back_app(const tool_settings& tool, const app_settings& app) {
+  services_client api{tool, app.services};
+  auto found = find_app_or_pod(api, app);
+  if (!found)
+    return report(found.error());
+  auto path = (is_pod(*found) ? "/v2/pods" : "/v2/apps") + app.path();
+  auto listed = api.get(path + (is_pod(*found) ? "::versions" : "/versions"));
+  if (!listed)
+    return report(listed.error());
+  const auto& versions
+    = (is_pod(*found) ? *listed : (*listed)["versions"]).items();
+  if (app.version.empty() && versions.size() < 2)
+    return report(fail(errc::conflict, app.id + " has no earlier version"));
+  auto version = app.version.empty() ? versions[1].text() : app.version;
+  // A deployment that is stuck is the usual reason for a rollback.
+  auto forced = app;
+  forced.force = true;
+  if (!is_pod(*found))
+    return send_change(api, tool, forced, "PUT", path,
+                       json_object{{"version", version}});
+  auto earlier = api.get(path + "::versions/" + percent_encode(version));
+  return earlier ? send_change(api, tool, forced, "PUT", path, *earlier)
+                 : report(earlier.error());
+}
+
+tool_exit destroy_app(const tool_settings& tool, const app_settings& app) {
+  services_client api{tool, app.services};
+  if (app.id.empty())
+    return report(fail(errc::invalid_config, "ID is empty"));
+  if (app.group)
+    return send_change(api, tool, app, "DELETE", "/v2/groups" + app.path());
+  auto found = find_app_or_pod(api, app);
+  if (!found)
+    return report(found.error());
+  return send_change(api, tool, app, "DELETE",
+                     (is_pod(*found) ? "/v2/pods" : "/v2/apps") + app.path());
+}
+
+} // namespace agora

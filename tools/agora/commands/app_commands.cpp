@@ -1,0 +1,83 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agora/commands/app_commands.hpp"
+
+#include "runtime/base/utf8.hpp"
+#include "runtime/http/http_message.hpp"
+#include "runtime/node/command_line.hpp"
+
+namespace agora {
+
+std::string app_settings::path() const {
+  return percent_encode(id.starts_with('/') ? id : "/" + id);
+}
+
+tool_exit print_json(const json_value& answer) {
+  return print_text(printable_json(to_json(answer, json_layout::indented))
+                    + "\n");
+}
+
+void add_app_commands(command& line, command& explain,
+                      const tool_settings& tool, app_settings& app) {
+  using action = tool_exit (*)(const tool_settings&, const app_settings&);
+  auto add = [&](command& parent, const char* name, action run,
+                 const char* help) -> command& {
+    auto& cmd = parent.subcommand(name, help);
+    cmd.flags_only();
+    cmd.on_run([&tool, &app, run] {
+      return static_cast<int>(run(tool, app));
+    });
+    return cmd;
+  };
+  auto of_app = [&](command& cmd) -> command& {
+    cmd.argument("ID", app.id, "the id of an app or a pod, such as /web");
+    return cmd;
+  };
+  auto changes = [&](command& cmd) -> command& {
+    cmd.flag("--wait", app.wait,
+             "wait for the deployment; fail unless it succeeds");
+    cmd.option("--wait-timeout", app.wait_timeout,
+               "stop waiting after this long; the deployment goes on");
+    cmd.option("--rollback-after", app.rollback_after,
+               "roll the deployment back if it still runs after this long");
+    cmd.flag("--force", app.force, "cancel a deployment that is in the way");
+    cmd.flag("--dry-run", app.dry_run, "show the plan, and change nothing");
+    return cmd;
+  };
+  line.option("--services", app.services,
+              "name or URL of the service framework, if there are several");
+  auto& apps
+    = line.subcommand("app", "Deploys and inspects long-running services.");
+  changes(add(apps, "deploy", deploy_app,
+              "Creates or replaces an app, a pod or a group."))
+    .argument("FILE", app.file,
+              "its definition in JSON or YAML; - for standard input");
+  add(apps, "list", list_apps, "Lists the apps and pods.");
+  of_app(add(apps, "show", show_app, "Shows an app and its instances."));
+  changes(
+    of_app(add(apps, "scale", scale_app, "Sets the number of instances.")))
+    .argument("INSTANCES", app.instances, "how many");
+  changes(of_app(add(apps, "restart", restart_app,
+                     "Replaces all instances, as an upgrade does.")));
+  changes(of_app(add(apps, "rollback", roll_back_app,
+                     "Returns to the version before the present one.")))
+    .option("--to", app.version, "return to this version instead");
+  changes(of_app(add(apps, "destroy", destroy_app,
+                     "Stops all instances and deletes the definition.")))
+    .flag("--group", app.group, "ID is a group: destroy all that it holds");
+  auto& logs = of_app(add(apps, "logs", show_app_logs,
+                          "Copies what the instances have written."));
+  logs.flag("-f,--follow", app.follow, "go on while they run");
+  logs.flag("--stderr", app.standard_error, "their standard error");
+  of_app(add(explain, "app", explain_app,
+             "Says what an app or its deployment waits for."));
+  add(line, "deployments", show_deployments, "Lists the running deployments.");
+  auto& events = add(line, "events", show_events,
+                     "Shows the recent events of the service framework.");
+  events.flag("-f,--follow", app.follow,
+              "show new events as they happen instead");
+  events.repeated("--type", app.event_types, "TYPE",
+                  "only events of this type");
+}
+
+} // namespace agora

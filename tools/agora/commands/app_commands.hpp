@@ -1,0 +1,67 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/json/json_value.hpp"
+#include "tools/agora/output/console.hpp"
+
+#include <chrono>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace agora {
+
+class command;
+class services_client;
+
+/// The arguments of the commands that ask the service framework.
+struct app_settings {
+  /// A name or a URL; see services_client.
+  std::string services;
+  std::string id;
+  std::string file;
+  uint32_t instances = 0;
+  std::string version;
+  bool group = false;
+
+  bool force = false;
+  bool dry_run = false;
+  bool wait = false;
+  std::chrono::milliseconds wait_timeout = std::chrono::minutes{10};
+  std::optional<std::chrono::milliseconds> rollback_after;
+
+  bool follow = false;
+  bool standard_error = false;
+  std::vector<std::string> event_types;
+
+  /// `id` as the end of a URL's path.
+  std::string path() const;
+};
+
+/// Declares `app`, `deployments`, `events`, and `app` below `explain`.
+void add_app_commands(command& line, command& explain,
+                      const tool_settings& tool, app_settings& app);
+
+// app_change_commands.cpp
+tool_exit deploy_app(const tool_settings& tool, const app_settings& app);
+tool_exit scale_app(const tool_settings& tool, const app_settings& app);
+tool_exit restart_app(const tool_settings& tool, const app_settings& app);
+tool_exit roll_back_app(const tool_settings& tool, const app_settings& app);
+tool_exit destroy_app(const tool_settings& tool, const app_settings& app);
+
+// app_inspect_commands.cpp
+tool_exit list_apps(const tool_settings& tool, const app_settings& app);
+tool_exit show_app(const tool_settings& tool, const app_settings& app);
+tool_exit show_app_logs(const tool_settings& tool, const app_settings& app);
+tool_exit explain_app(const tool_settings& tool, const app_settings& app);
+tool_exit show_deployments(const tool_settings& tool, const app_settings& app);
+tool_exit show_events(const tool_settings& tool, const app_settings& app);
+
+/// {"app": ...} for an app, or the status of a pod, which has a "spec".
+result<json_value> find_app_or_pod(services_client& api,
+                                   const app_settings& app);
+
+tool_exit print_json(const json_value& answer);
+
+} // namespace agora

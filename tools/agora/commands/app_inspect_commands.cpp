@@ -1,0 +1,208 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/base/text_file.hpp"
+#include "runtime/base/utf8.hpp"
+#include "tools/agora/client/services_client.hpp"
+#include "tools/agora/commands/app_commands.hpp"
+#include "tools/agora/commands/inspect_commands.hpp"
+#include "tools/agora/output/service_views.hpp"
+
+#include <algorithm>
+#include <cstdio>
+#include <future>
+#include <thread>
+
+namespace agora {
+
+namespace {
+
+using json_view = std::string (*)(const json_value&, const view_style&);
+
+tool_exit show_answer(const tool_settings& tool,
+                      const result<json_value>& answer, json_view view) {
+  if (!answer)
+    return report(answer.error());
+  return tool.json() ? print_json(*answer)
+                     : print_text(view(*answer, style_of(tool)));
+}
+
+/// Without a task that has started, the one that failed last.
+std::vector<std::string> tasks_with_output(const json_value& found) {
+  std::vector<std::string> ids;
+  for (const auto& task : found["app"]["tasks"].items())
+    if (!task["startedAt"].is_null())
+      ids.push_back(task["id"].text());
+  for (const auto& one : found["instances"].items())
+    for (const auto& container : one["containers"].items())
+      ids.push_back(container["containerId"].text());
+  if (const auto& failed = found["app"]["lastTaskFailure"];
+      ids.empty() && !failed.is_null())
+    ids.push_back(failed["taskId"].text());
+  return ids;
+}
+
+/// Prints the events of a stream that arrives in parts.
+class event_printer {
+public:
+  explicit event_printer(bool as_json) : as_json_(as_json) {
+    // nop
+  }
+
+  /// @returns false if standard output is closed.
+  bool take(std::string_view part) {
+    unread_ += part;
+    std::string_view rest = unread_;
+    std::string text;
+    while (rest.find('\n') != std::string_view::npos) {
+      auto line = trim_blanks(take_line(rest));
+      if (line.starts_with("id: "))
+        last_id = line.substr(4);
+      else if (auto event
+               = parse_json(line.substr(std::min<size_t>(line.size(), 6)));
+               event && line.starts_with("data: "))
+        text += as_json_ ? printable_json(to_json(*event)) + "\n"
+                         : event_view(*event);
+    }
+    unread_.erase(0, unread_.size() - rest.size());
+    is_open = print_text(text) == tool_exit::ok;
+    return is_open;
+  }
+
+  void discard_partial_line() {
+    unread_.clear();
+  }
+
+  std::string last_id;
+  bool is_open = true;
+
+private:
+  bool as_json_;
+  std::string unread_;
+};
+
+tool_exit follow_events(services_client& api, const std::string& query,
+                        event_printer& printer) {
+  constexpr std::chrono::milliseconds pause{200};
+  http_client_options options;
+  options.on_data = [&](std::string_view part) {
+    return printer.take(part);
+  };
+  for (auto was_lost = false; printer.is_open;
+       std::this_thread::sleep_for(pause)) {
+    auto before = printer.last_id;
+    printer.discard_partial_line();
+    auto ended = api.exchange(
+      {"GET",
+       "/v2/events" + query,
+       {{"Accept", "text/event-stream"}, {"Last-Event-ID", before}},
+       {},
+       {}},
+      options);
+    if (!ended && code_of(ended.error()) != errc::unreachable)
+      return report(ended.error());
+    if (printer.is_open
+        && (!std::exchange(was_lost, true) || before != printer.last_id))
+      std::fputs("agora: the event stream broke; reconnecting. Events may be "
+                 "missing after a failover\n",
+                 stderr);
+  }
+  return tool_exit::failed;
+}
+
+} // namespace
+
+result<json_value> find_app_or_pod(services_client& api,
+                                   const app_settings& app) {
+  auto found = api.get("/v2/apps" + app.path());
+  if (found && (*found)["app"].is_null())
+    return fail(errc::not_found, "'" + app.id + "' is not the id of an app");
+  if (found || code_of(found.error()) != errc::not_found)
+    return found;
+  auto pod = api.get("/v2/pods" + app.path() + "::status");
+  return pod && pod->is<json_object>() ? pod : found;
+}
+
+tool_exit list_apps(const tool_settings& tool, const app_settings& app) {
+  services_client api{tool, app.services};
+  auto all = api.get("/v2/apps");
+  auto pods = all ? api.get("/v2/pods/::status") : all;
+  if (!pods)
+    return report(pods.error());
+  all->set("pods", std::move(*pods));
+  return show_answer(tool, all,
+                     [](const json_value& listed, const view_style& style) {
+                       return apps_view(listed["apps"], listed["pods"], style);
+                     });
+}
+
+tool_exit show_app(const tool_settings& tool, const app_settings& app) {
+  services_client api{tool, app.services};
+  return show_answer(tool, find_app_or_pod(api, app),
+                     [](const json_value& found, const view_style& style) {
+                       return found["app"].is_null()
+                                ? pod_view(found, style)
+                                : app_view(found["app"], style);
+                     });
+}
+
+tool_exit show_app_logs(const tool_settings& tool, const app_settings& app) {
+  constexpr size_t followed_limit = 32;
+  services_client api{tool, app.services};
+  auto found = find_app_or_pod(api, app);
+  if (!found)
+    return report(found.error());
+  auto ids = tasks_with_output(*found);
+  if (ids.empty())
+    return report(fail(errc::not_found, app.id + " has no task"));
+  if (app.follow && ids.size() > followed_limit)
+    return report(
+      fail(errc::limit_reached,
+           "too many tasks to follow; choose one with `agora logs -f`"));
+  const std::string file = app.standard_error ? "stderr" : "stdout";
+  std::vector<std::future<tool_exit>> readers;
+  readers.reserve(ids.size());
+  for (const auto& id : ids)
+    readers.push_back(
+      std::async(app.follow ? std::launch::async : std::launch::deferred, [&] {
+        if (ids.size() > 1 && !app.follow)
+          print_text("==> " + printable(id) + " <==\n");
+        return show_log(tool, id, file, app.follow);
+      }));
+  auto worst = tool_exit::ok;
+  for (auto& reader : readers)
+    worst = std::max(worst, reader.get());
+  return worst;
+}
+
+tool_exit explain_app(const tool_settings& tool, const app_settings& app) {
+  return show_answer(
+    tool,
+    services_client{tool, app.services}.get("/agora/explain" + app.path()),
+    explanation_view);
+}
+
+tool_exit show_deployments(const tool_settings& tool, const app_settings& app) {
+  auto listed = services_client{tool, app.services}.get("/v2/deployments");
+  if (listed && tool.json())
+    return print_json(json_object{{"deployments", *listed}});
+  return show_answer(tool, listed, deployments_view);
+}
+
+tool_exit show_events(const tool_settings& tool, const app_settings& app) {
+  services_client api{tool, app.services};
+  std::string query;
+  for (const auto& type : app.event_types)
+    query += (query.empty() ? "?event_type=" : "&event_type=")
+             + percent_encode(type);
+  event_printer printer{tool.json()};
+  // With --follow, this only finds out whether there is a framework at all.
+  auto recent = api.exchange(
+    {"GET", app.follow ? "/v2/leader" : "/agora/events" + query, {}, {}, {}});
+  if (!recent)
+    return report(recent.error());
+  if (app.follow)
+    return follow_events(api, query, printer);
+  return printer.take(recent->body) ? tool_exit::ok : tool_exit::failed;
+}
+
+} // namespace agora

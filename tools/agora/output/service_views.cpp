@@ -1,0 +1,214 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agora/output/service_views.hpp"
+
+#include "runtime/base/utf8.hpp"
+#include "tools/agora/output/human.hpp"
+#include "tools/agora/output/table.hpp"
+
+#include <algorithm>
+
+namespace agora {
+
+namespace {
+
+std::string cell_text(const json_value& value) {
+  return value.is<std::string>() ? value.text() : to_json(value);
+}
+
+std::string joined_items(const json_value& list, const char* separator = ",") {
+  std::string text;
+  for (const auto& item : list.items())
+    text += (text.empty() ? "" : separator) + cell_text(item);
+  return text;
+}
+
+table_cell app_status(const json_value& app) {
+  auto wanted = app["instances"].number();
+  auto good = app[app["healthChecks"].items().empty() ? "tasksRunning"
+                                                      : "tasksHealthy"];
+  if (!app["deployments"].items().empty())
+    return {"deploying", tone::warning};
+  if (wanted == 0)
+    return {"suspended", tone::dim};
+  return good.number() >= wanted ? table_cell{"running", tone::good}
+                                 : table_cell{"degraded", tone::bad};
+}
+
+table_cell task_health(const json_value& task) {
+  const auto& results = task["healthCheckResults"].items();
+  if (results.empty())
+    return {"-", tone::dim};
+  return results.front()["alive"].is_true()
+           ? table_cell{"healthy", tone::good}
+           : table_cell{"unhealthy", tone::bad};
+}
+
+std::string field_line(const std::string& name, const std::string& value) {
+  constexpr size_t name_width = 14;
+  return value.empty() ? ""
+                       : name + std::string(name_width - name.size(), ' ')
+                           + printable(value) + "\n";
+}
+
+std::string action_target(const json_value& action) {
+  return action["app"].text() + action["pod"].text();
+}
+
+} // namespace
+
+std::string apps_view(const json_value& apps, const json_value& pods,
+                      const view_style& style) {
+  table rows{{{"ID"},
+              {"STATUS"},
+              {"RUNNING", true},
+              {"HEALTHY", true},
+              {"CPUS", true},
+              {"MEM", true},
+              {"VERSION"}}};
+  for (const auto& app : apps.items())
+    rows.add(
+      {app["id"].text(), app_status(app),
+       to_json(app["tasksRunning"]) + "/" + to_json(app["instances"]),
+       app["healthChecks"].items().empty() ? "-" : to_json(app["tasksHealthy"]),
+       human_number(app["cpus"].number()), human_mib(app["mem"].number()),
+       app["version"].text()});
+  for (const auto& pod : pods.items()) {
+    const auto& spec = pod["spec"];
+    auto stable
+      = std::ranges::count_if(pod["instances"].items(), [](const auto& one) {
+          return one["status"].text() == "STABLE";
+        });
+    double cpus = 0;
+    double mem = 0;
+    for (const auto& container : spec["containers"].items()) {
+      cpus += container["resources"]["cpus"].number();
+      mem += container["resources"]["mem"].number();
+    }
+    rows.add(
+      {pod["id"].text() + " (pod)",
+       pod["status"].text() == "STABLE" ? table_cell{"running", tone::good}
+                                        : table_cell{"degraded", tone::bad},
+       std::to_string(stable) + "/" + to_json(spec["scaling"]["instances"]),
+       "-", human_number(cpus), human_mib(mem), spec["version"].text()});
+  }
+  return rows.empty() ? "no apps\n" : rows.render(style.colour);
+}
+
+std::string app_view(const json_value& app, const view_style& style) {
+  auto text
+    = field_line("app", app["id"].text())
+      + field_line("status", app_status(app).text)
+      + field_line("version", app["version"].text())
+      + field_line("command",
+                   app["cmd"].text() + joined_items(app["args"], " "))
+      + field_line("instances", to_json(app["tasksRunning"]) + " of "
+                                  + to_json(app["instances"]) + " running")
+      + field_line("each", "cpus " + human_number(app["cpus"].number())
+                             + ", mem " + human_mib(app["mem"].number()))
+      + field_line("service ports", joined_items(app["ports"]))
+      + field_line("last failure", app["lastTaskFailure"]["message"].text());
+  table rows{
+    {{"TASK"}, {"STATE"}, {"HEALTH"}, {"HOST"}, {"PORTS"}, {"VERSION"}}};
+  for (const auto& task : app["tasks"].items())
+    rows.add({task["id"].text(), task["state"].text(), task_health(task),
+              task["host"].text(), joined_items(task["ports"]),
+              task["version"].text()});
+  return rows.empty() ? text : text + "\n" + rows.render(style.colour);
+}
+
+std::string pod_view(const json_value& pod, const view_style& style) {
+  auto text = field_line("pod", pod["id"].text())
+              + field_line("status", pod["status"].text())
+              + field_line("version", pod["spec"]["version"].text());
+  table rows{{{"TASK"}, {"STATE"}, {"HOST"}, {"ENDPOINTS"}}};
+  for (const auto& one : pod["instances"].items()) {
+    for (const auto& container : one["containers"].items()) {
+      auto endpoints = to_json_array(
+        container["endpoints"].items(), [](const auto& endpoint) {
+          return endpoint["name"].text() + ":"
+                 + to_json(endpoint["allocatedHostPort"]);
+        });
+      rows.add({container["containerId"].text(), container["status"].text(),
+                one["agentHostname"].text(), joined_items(endpoints)});
+    }
+  }
+  return rows.empty() ? text : text + "\n" + rows.render(style.colour);
+}
+
+std::string deployments_view(const json_value& deployments,
+                             const view_style& style) {
+  table rows{{{"ID"}, {"STEP"}, {"STARTED"}, {"ACTION"}, {"OF"}}};
+  for (const auto& one : deployments.items())
+    for (const auto& action : one["currentActions"].items())
+      rows.add({one["id"].text(),
+                to_json(one["currentStep"]) + "/" + to_json(one["totalSteps"]),
+                one["version"].text(), action["action"].text(),
+                action_target(action)});
+  return rows.empty() ? "no deployments\n" : rows.render(style.colour);
+}
+
+std::string plan_view(const json_value& plan, const view_style& style) {
+  table rows{{{"STEP", true}, {"ACTION"}, {"OF"}}};
+  size_t number = 0;
+  for (const auto& step : plan["steps"].items()) {
+    ++number;
+    for (const auto& action : step["actions"].items())
+      rows.add({std::to_string(number), action["action"].text(),
+                action_target(action)});
+  }
+  return rows.empty() ? "no instance would change\n"
+                      : rows.render(style.colour);
+}
+
+std::string explanation_view(const json_value& explanation,
+                             const view_style& style) {
+  auto text
+    = printable(explanation["id"].text() + ": " + explanation["summary"].text())
+      + "\n";
+  for (const auto& reason : explanation["reasons"].items())
+    text += "  " + printable(reason.text()) + "\n";
+  table rows{{{"AGENT"}, {"HOST"}, {"WHY NOT"}}};
+  for (const auto& agent : explanation["agents"].items())
+    rows.add({agent["agentId"].text(), agent["host"].text(),
+              joined_items(agent["reasons"], "; ")});
+  return rows.empty() ? text : text + "\n" + rows.render(style.colour);
+}
+
+std::string progress_view(const json_value& deployment) {
+  constexpr size_t width = 20;
+  auto wanted = deployment["wanted"].number();
+  auto available = deployment["available"].number();
+  auto outdated = deployment["outdated"].number();
+  auto filled
+    = static_cast<size_t>(width * available / std::max(wanted + outdated, 1.0));
+  auto text = "[" + std::string(filled, '#') + std::string(width - filled, '-')
+              + "] " + to_json(available) + "/" + to_json(wanted)
+              + " available";
+  if (outdated > 0)
+    text += ", " + to_json(outdated) + " to stop";
+  if (deployment["totalSteps"].number() > 1)
+    text += ", step " + to_json(deployment["currentStep"]) + " of "
+            + to_json(deployment["totalSteps"]);
+  return text;
+}
+
+std::string event_view(const json_value& event) {
+  auto line = event["timestamp"].text() + " " + event["eventType"].text();
+  for (const auto* subject :
+       {&event["taskId"], &event["instanceId"], &event["appId"],
+        &event["groupId"], &event["plan"]["id"], &event["uri"],
+        &event["callbackUrl"], &event["remoteAddress"]}) {
+    if (!subject->is_null()) {
+      line += " " + subject->text();
+      break;
+    }
+  }
+  for (const auto* key :
+       {"taskStatus", "condition", "alive", "healthy", "message", "reason"})
+    if (!event[key].is_null() && !cell_text(event[key]).empty())
+      line += std::string{" "} + key + "=" + to_json(event[key]);
+  return printable(line) + "\n";
+}
+
+} // namespace agora

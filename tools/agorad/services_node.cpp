@@ -1,0 +1,236 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agorad/services_node.hpp"
+
+#include "actors/frameworks/service/service_actor.hpp"
+#include "actors/scheduler/framework_program.hpp"
+#include "runtime/node/command_line.hpp"
+#include "tools/agorad/child.hpp"
+#include "tools/agorad/software.hpp"
+
+#include <caf/actor_system.hpp>
+#include <caf/send.hpp>
+#include <spdlog/spdlog.h>
+
+#include <condition_variable>
+#include <mutex>
+#include <random>
+#include <thread>
+
+namespace agora {
+
+namespace {
+
+/// Keeps one driver with its scheduler running. One that has lost its role
+/// knows an outdated state, so a new one takes its place and stands by.
+class scheduler_keeper {
+public:
+  scheduler_keeper(caf::actor_system& system, node_control& control,
+                   framework_options framework, service::node_description node)
+    : system_(system),
+      control_(control),
+      framework_(std::move(framework)),
+      node_(std::move(node)),
+      thread_([this] {
+        run();
+      }) {
+    // nop
+  }
+
+  ~scheduler_keeper() {
+    stop();
+  }
+
+  /// Without a scheduler, the dropped reply answers 503.
+  void deliver(http_request request, http_reply_ptr reply) {
+    const std::lock_guard guard{mutex_};
+    if (scheduler_)
+      caf::anon_send(
+        scheduler_, service::api_request{std::move(request), std::move(reply)});
+  }
+
+  /// Returns once the driver has ended.
+  void stop() {
+    {
+      const std::lock_guard guard{mutex_};
+      stopping_ = true;
+      changed_.notify_all();
+    }
+    if (thread_.joinable())
+      thread_.join();
+  }
+
+private:
+  void run() {
+    constexpr std::chrono::milliseconds restart_pause{500};
+    for (;;) {
+      auto reason = run_one();
+      std::unique_lock lock{mutex_};
+      if (stopping_)
+        return;
+      if (is_fatal(reason))
+        return control_.fail_node(reason);
+      spdlog::warn("scheduler ended, starting a new one reason=\"{}\"",
+                   reason ? describe(reason) : "it has abdicated");
+      if (changed_.wait_for(lock, restart_pause, [this] {
+            return stopping_;
+          }))
+        return;
+    }
+  }
+
+  /// A new scheduler would fail in the same way.
+  bool is_fatal(const status& reason) const {
+    return code_of(reason) == errc::version_mismatch
+           || code_of(reason) == errc::store_corrupt
+           || (code_of(reason) == errc::conflict && !had_role_);
+  }
+
+  status run_one() {
+    auto options = framework_;
+    options.driver.on_role = [this](const scheduler_actor& to,
+                                    const scheduler_role& role) {
+      had_role_ = had_role_ || role.what != scheduler_role::kind::disconnected;
+      framework_.driver.on_role(to, role);
+    };
+    auto driver = spawn_framework(system_, std::move(options),
+                                  [this](auto& system, const auto& spawned) {
+                                    return start_scheduler(system, spawned);
+                                  });
+    std::optional<status> ended;
+    driver->attach_functor([&](const caf::error& reason) {
+      const std::lock_guard guard{mutex_};
+      ended = reason;
+      scheduler_ = nullptr;
+      changed_.notify_all();
+    });
+    std::unique_lock lock{mutex_};
+    changed_.wait(lock, [&] {
+      return ended || stopping_;
+    });
+    lock.unlock();
+    caf::anon_send_exit(driver, caf::exit_reason::user_shutdown);
+    lock.lock();
+    changed_.wait(lock, [&] {
+      return ended.has_value();
+    });
+    return ended.value_or(status{});
+  }
+
+  scheduler_actor start_scheduler(caf::actor_system& system,
+                                  const framework_driver_actor& driver) {
+    std::random_device entropy;
+    auto spawned = service::spawn_service_scheduler(
+      system, driver, {node_, uint64_t{entropy()} << 32 | entropy()});
+    const std::lock_guard guard{mutex_};
+    scheduler_ = spawned;
+    return spawned;
+  }
+
+  caf::actor_system& system_;
+  node_control& control_;
+  framework_options framework_;
+  service::node_description node_;
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  service::service_actor scheduler_;
+  /// The master has accepted this process before, so its settings are right.
+  std::atomic<bool> had_role_{false};
+  bool stopping_ = false;
+  std::thread thread_;
+};
+
+status check_services_settings(const services_node_settings& settings) {
+  constexpr size_t name_bytes = 200;
+  const auto& name = settings.name;
+  if (name.empty() || name.size() > name_bytes
+      || name.find_first_not_of("abcdefghijklmnopqrstuvwxyz"
+                                "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-")
+           != std::string::npos)
+    return fail(errc::invalid_config,
+                "--name: use up to 200 letters, digits, '.', '_' and '-'");
+  const auto& common = settings.common;
+  if (common.end_with_parent != 0 && !end_with_parent(common.end_with_parent))
+    return fail(errc::shutting_down, "the parent has ended already");
+  return check_listen_host(common.listens_at().host, common.insecure_listen);
+}
+
+result<running_node> start_services(const services_node_settings& settings,
+                                    caf::actor_system& system,
+                                    node_control& control) {
+  if (auto bad = check_services_settings(settings))
+    return bad;
+  const auto& listen = settings.common.listens_at();
+  auto listener = tcp_listen(listen.host, listen.port);
+  if (!listener && settings.any_port_if_taken)
+    listener = tcp_listen(listen.host, 0);
+  if (!listener)
+    return listener.error();
+  auto advertised = settings.common.advertised_at(listener->port);
+  service::node_description node{
+    settings.name, to_string(advertised), software_name("agorad"), {}};
+  for (const auto& master : settings.masters)
+    node.masters += (node.masters.empty() ? "" : ",") + to_string(master);
+  framework_options framework;
+  framework.masters = settings.masters;
+  framework.driver = service::service_driver_options(node);
+  auto keeper
+    = std::make_shared<scheduler_keeper>(system, control, framework, node);
+  http_server_options options;
+  options.any_host = !is_loopback(listen.host);
+  options.host_names = {advertised.host};
+  auto started = http_server::start(
+    listener->socket.take(), options,
+    [keeper](http_request request, http_reply_ptr reply) {
+      keeper->deliver(std::move(request), std::move(reply));
+    });
+  if (!started)
+    return started.error();
+  spdlog::info("services up listen={} name={}",
+               to_string(node_address{listen.host, listener->port}),
+               settings.name);
+  running_node running;
+  running.shut_down
+    = [keeper, server = std::make_shared<std::unique_ptr<http_server>>(
+                 std::move(*started))] {
+        keeper->stop();
+        server->reset();
+      };
+  return running;
+}
+
+} // namespace
+
+void add_services_options(command& cmd, services_node_settings& settings) {
+  auto& common = settings.common;
+  cmd.option("--master", settings.masters,
+             "masters of the cluster, HOST:PORT[,HOST:PORT...]");
+  cmd.option("--name", settings.name,
+             "name of the framework; of the processes with one name, one is "
+             "active and the others stand by");
+  cmd.option("--listen", common.listen,
+             "address of the HTTP API; by default "
+               + to_string(common.listen_by_default) + "; port 0: any");
+  cmd.flag("--any-port-if-taken", settings.any_port_if_taken,
+           "listen on a free port if that of --listen is taken");
+  cmd.option("--advertise", common.advertise,
+             "address under which others reach the API, if it differs");
+  cmd.flag("--insecure-listen", common.insecure_listen,
+           "allow an address that other machines reach");
+  cmd.option("--end-with-parent", common.end_with_parent,
+             "the process that started this one, by its id: end when it ends");
+  add_node_options(cmd, common.node);
+  cmd.accept_config_file();
+}
+
+int run_services_node(services_node_settings settings) {
+  auto& node = settings.common.node;
+  node.program = "agorad services";
+  node.reopens_log = true;
+  node.connections = static_cast<uint32_t>(http_server_options{}.connections);
+  return run_node(node, [&](caf::actor_system& system, node_control& control) {
+    return start_services(settings, system, control);
+  });
+}
+
+} // namespace agora
