@@ -21,7 +21,9 @@ agora_program(agora-load
           load_cluster.cpp log/log_catch_up_run.cpp log/log_cluster.cpp
           log/log_run.cpp log/log_snapshot_run.cpp main.cpp own_masters.cpp
           process_usage.cpp progress_line.cpp restart_run.cpp failover_run.cpp
-  DEPENDS agora::runtime_json agora::runtime_node agora::runtime_process
+          services_run.cpp
+  DEPENDS agora::runtime_http_client
+          agora::runtime_json agora::runtime_node agora::runtime_process
           agora::tools_agora_client agora::tools_agora_load_emulation
           agora::tools_agora_load_log
           agora::tools_agorad_supervisor agora_allocator)

@@ -147,6 +147,10 @@ public:
     return settings_;
   }
 
+  /// Starts a scheduler of the service framework with its API at `listen`.
+  result<child_program> start_services(const std::string& name,
+                                       const node_address& listen) const;
+
   progress_line& progress() {
     return progress_;
   }

@@ -5,6 +5,7 @@
 #include "tools/agora-load/log/log_member.hpp"
 #include "tools/agora-load/log/log_run.hpp"
 #include "tools/agora-load/runs.hpp"
+#include "tools/agora-load/services_run.hpp"
 
 namespace {
 
@@ -93,6 +94,21 @@ int main(int argc, char** argv) {
   failover_command.option("--rounds", rounds, "how often");
   failover_command.on_run([&] {
     return run_failover(failover, rounds);
+  });
+
+  services_load_settings services;
+  auto& services_command = line.subcommand(
+    "services", "Deploys many apps with the service framework, changes one, "
+                "listens to events, and kills the active scheduler.");
+  services_command.flags_only();
+  services_command.option("--agents", services.cluster.agents,
+                          "how many agents, with room for 128 instances each");
+  services_command.option("--apps", services.apps, "how many apps");
+  services_command.option("--instances", services.instances, "of each app");
+  services_command.option("--subscribers", services.subscribers,
+                          "of the event stream");
+  services_command.on_run([&] {
+    return run_services(services);
   });
 
   log_load_settings log;

@@ -203,6 +203,14 @@ TEST_F(agora_load_test, what_is_missing_is_said_when_patience_ends) {
   EXPECT_TRUE(is_clean());
 }
 
+TEST_F(agora_load_test, MeasuresTheServiceFramework) {
+  auto load = start({"services", "--agents", "4", "--apps", "110",
+                     "--instances", "2", "--subscribers", "2"});
+  ASSERT_EQ(load.wait(longest_run), 0) << load.err();
+  EXPECT_NE(load.out().find("takeover_s"), std::string::npos) << load.out();
+  EXPECT_TRUE(is_clean());
+}
+
 TEST_F(agora_load_test, a_limit_is_named) {
   auto load = start({"launch", "--agents", "1000000"});
   EXPECT_EQ(load.wait(longest_run), 2);
