@@ -80,6 +80,14 @@ TEST_F(UpgradeFailoverTest, SurvivesKillOfTheLeadingMaster) {
     ASSERT_EQ(agora({"masters", "add", id.append("=").append(address)}).code,
               0);
   }
+  // A new master is a learner at first, and two voters cannot lose one.
+  ASSERT_TRUE(eventually([&] {
+    auto list = agora({"masters", "--output", "json"});
+    auto parsed = parse_json(list.out);
+    auto text = parsed ? to_json(*parsed) : "";
+    return list.code == 0 && text.find(R"("learner":true)") == std::string::npos
+           && text.find(R"("changing":true)") == std::string::npos;
+  }));
   ASSERT_TRUE(reaches("/web", "tasksHealthy", 4, 1));
   kill_master();
   ASSERT_EQ(agora({"--master", follower_addresses[0].text(), "status"}).code,
