@@ -104,8 +104,8 @@ http_response list_app_tasks(api_call& call) {
     return task_list(call, entries_below(services, parent_of(id)));
   if (find_app(call, id) == nullptr)
     return not_found("App", id);
-  return task_list(
-    call, std::ranges::subrange(services.find(id), services.upper_bound(id)));
+  auto app = services.find(id);
+  return task_list(call, entry_range<decltype(app)>{app, std::next(app)});
 }
 
 http_response kill_app_tasks(api_call& call) {

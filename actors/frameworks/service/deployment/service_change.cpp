@@ -130,9 +130,10 @@ bool will_hold_services(const service_change& change,
 /// Adds the missing groups above `id`, none of which may be a service.
 void add_parents(service_change& change, const service_table& table,
                  const std::string& id, findings& found) {
+  auto conflict = "'" + id + "' cannot lie below the service '";
   for (auto group = parent_of(id); group != "/"; group = parent_of(group)) {
     found.require(!will_exist(change, table, group), "/id",
-                  "'" + id + "' cannot lie below the service '" + group + "'");
+                  conflict + group + "'");
     auto named = change.groups.find(group);
     if (named == change.groups.end() && !table.groups.contains(group))
       change.groups[group].emplace();

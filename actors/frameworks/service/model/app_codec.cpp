@@ -185,9 +185,9 @@ void complete_app(App& app) {
 void resolve_ids(App& app, const std::string& group, const std::string& path,
                  findings& found) {
   app.set_id(read_service_id(app.id(), group, path + "/id", found));
+  auto field = path + "/dependencies";
   for (auto& dependency : *app.mutable_dependencies())
-    dependency
-      = read_id(dependency, parent_of(app.id()), path + "/dependencies", found);
+    dependency = read_id(dependency, parent_of(app.id()), field, found);
 }
 
 } // namespace

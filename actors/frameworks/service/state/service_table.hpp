@@ -7,7 +7,6 @@
 #include "runtime/base/result.hpp"
 
 #include <map>
-#include <ranges>
 #include <set>
 #include <string>
 #include <vector>
@@ -49,13 +48,29 @@ struct deployment {
   std::set<std::string> pending;
 };
 
+/// Stands in for `std::ranges::subrange`, which Clang 14 cannot compile with
+/// GCC 12's library.
+template <class Iterator>
+struct entry_range {
+  Iterator first;
+  Iterator last;
+
+  Iterator begin() const {
+    return first;
+  }
+
+  Iterator end() const {
+    return last;
+  }
+};
+
 /// The entries of a map by id that lie below `group`, at any depth.
 template <class Map>
 auto entries_below(Map& by_id, const std::string& group) {
   auto prefix = prefix_of(group);
   auto first = by_id.upper_bound(prefix);
   ++prefix.back();
-  return std::ranges::subrange(first, by_id.lower_bound(prefix));
+  return entry_range<decltype(first)>{first, by_id.lower_bound(prefix)};
 }
 
 /// The service framework's durable state, in memory. Callers change a record
