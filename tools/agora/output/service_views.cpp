@@ -25,8 +25,8 @@ std::string joined_items(const json_value& list, const char* separator = ",") {
 
 table_cell app_status(const json_value& app) {
   auto wanted = app["instances"].number();
-  auto good = app[app["healthChecks"].items().empty() ? "tasksRunning"
-                                                      : "tasksHealthy"];
+  const auto& good = app[app["healthChecks"].items().empty() ? "tasksRunning"
+                                                             : "tasksHealthy"];
   if (!app["deployments"].items().empty())
     return {"deploying", tone::warning};
   if (wanted == 0)
