@@ -26,11 +26,12 @@ namespace {
 class scheduler_keeper {
 public:
   scheduler_keeper(caf::actor_system& system, node_control& control,
-                   framework_options framework, service::node_description node)
+                   framework_options framework,
+                   service::service_options options)
     : system_(system),
       control_(control),
       framework_(std::move(framework)),
-      node_(std::move(node)),
+      options_(std::move(options)),
       thread_([this] {
         run();
       }) {
@@ -120,8 +121,8 @@ private:
   scheduler_actor start_scheduler(caf::actor_system& system,
                                   const framework_driver_actor& driver) {
     std::random_device entropy;
-    auto spawned = service::spawn_service_scheduler(
-      system, driver, {node_, uint64_t{entropy()} << 32 | entropy()});
+    options_.seed = uint64_t{entropy()} << 32 | entropy();
+    auto spawned = service::spawn_service_scheduler(system, driver, options_);
     const std::lock_guard guard{mutex_};
     scheduler_ = spawned;
     return spawned;
@@ -130,7 +131,7 @@ private:
   caf::actor_system& system_;
   node_control& control_;
   framework_options framework_;
-  service::node_description node_;
+  service::service_options options_;
   std::mutex mutex_;
   std::condition_variable changed_;
   service::service_actor scheduler_;
@@ -174,8 +175,10 @@ result<running_node> start_services(const services_node_settings& settings,
   framework_options framework;
   framework.masters = settings.masters;
   framework.driver = service::service_driver_options(node);
-  auto keeper
-    = std::make_shared<scheduler_keeper>(system, control, framework, node);
+  auto keeper = std::make_shared<scheduler_keeper>(
+    system, control, framework,
+    service::service_options{.node = node,
+                             .drain_timeout = settings.drain_timeout});
   http_server_options options;
   options.any_host = !is_loopback(listen.host);
   options.host_names = {advertised.host};
@@ -213,6 +216,9 @@ void add_services_options(command& cmd, services_node_settings& settings) {
                + to_string(common.listen_by_default) + "; port 0: any");
   cmd.flag("--any-port-if-taken", settings.any_port_if_taken,
            "listen on a free port if that of --listen is taken");
+  cmd.option("--drain-timeout", settings.drain_timeout,
+             "how long the kill of an instance waits for the balancers to "
+             "drain it; 0s: not at all");
   cmd.option("--advertise", common.advertise,
              "address under which others reach the API, if it differs");
   cmd.flag("--insecure-listen", common.insecure_listen,

@@ -16,6 +16,7 @@ struct services_node_settings {
   std::vector<node_address> masters{{"127.0.0.1", 7050}};
   std::string name{service::default_framework_name};
   bool any_port_if_taken = false;
+  std::chrono::milliseconds drain_timeout = service::default_drain_timeout;
 };
 
 void add_services_options(command& cmd, services_node_settings& settings);

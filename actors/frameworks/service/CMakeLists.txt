@@ -1,14 +1,20 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
+# Discovery shares these.
+agora_library(actors/frameworks/service_names
+  SOURCES model/routing_rule.cpp model/service_id.cpp
+  DEPENDS agora::runtime_base)
+
 agora_library(actors/frameworks/service_model ACTORS
   SOURCES model/app_codec.cpp model/app_validator.cpp model/definition_codec.cpp
-          model/instance.cpp model/pod_codec.cpp model/service_id.cpp
-  DEPENDS agora::proto agora::runtime_json agora::runtime_pattern CAF::core
-          spdlog::spdlog)
+          model/instance.cpp model/pod_codec.cpp
+  DEPENDS agora::actors_frameworks_service_names agora::proto
+          agora::runtime_json agora::runtime_pattern CAF::core spdlog::spdlog)
 
 # The decisions, apart from the API and the actor.
 agora_library(actors/frameworks/service_decisions ACTORS
-  SOURCES deployment/change_limits.cpp deployment/deployment_handler.cpp
+  SOURCES balancing/balancer_handler.cpp balancing/catalog_publisher.cpp
+          deployment/change_limits.cpp deployment/deployment_handler.cpp
           deployment/instance_tracker.cpp deployment/rollout_planner.cpp
           deployment/service_change.cpp deployment/step_planner.cpp
           placement/constraint_matcher.cpp placement/launch_queue.cpp
@@ -19,7 +25,8 @@ agora_library(actors/frameworks/service_decisions ACTORS
 
 agora_library(actors/frameworks/service_api ACTORS
   SOURCES api/api_call.cpp api/api_frontend.cpp api/app_filter.cpp
-          api/app_routes.cpp api/app_views.cpp api/callback_sender.cpp
+          api/app_routes.cpp api/app_views.cpp api/balancer_routes.cpp
+          api/bamboo_routes.cpp api/callback_sender.cpp
           api/deployment_routes.cpp api/event_hub.cpp api/explain_route.cpp
           api/group_reader.cpp api/group_routes.cpp api/node_routes.cpp
           api/pod_routes.cpp api/pod_views.cpp api/route_table.cpp
@@ -32,6 +39,6 @@ agora_library(actors/frameworks/service ACTORS
   DEPENDS agora::actors_frameworks_service_api)
 
 # Its time goes into Protobuf and the log; -O2 would only slow the build.
-foreach(part service service_api service_decisions service_model)
+foreach(part service service_api service_decisions service_model service_names)
   target_compile_options(agora_actors_frameworks_${part} PRIVATE ${AGORA_COLD_CODE})
 endforeach()

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <string_view>
 
 namespace agora::service {
@@ -10,5 +11,7 @@ namespace agora::service {
 inline constexpr std::string_view framework_key_prefix = "services:";
 
 inline constexpr std::string_view default_framework_name = "services";
+
+inline constexpr std::chrono::milliseconds default_drain_timeout{30'000};
 
 } // namespace agora::service

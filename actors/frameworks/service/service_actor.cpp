@@ -61,7 +61,8 @@ void release(scheduler_ptr self, commit done) {
   auto& state = self->state;
   for (auto& call : done.calls)
     self->send(state.driver, std::move(call));
-  state.api->publish(done.events, state.machine->context.table.callbacks);
+  state.api->publish(std::move(done.events),
+                     state.machine->context.table.callbacks);
   for (const auto& reply : done.replies)
     reply();
 }
@@ -182,6 +183,7 @@ service_actor::behavior_type service_scheduler(scheduler_ptr self,
   state.driver = std::move(driver);
   state.origin = self->clock().now() - options.clock().time_since_epoch();
   state.machine.emplace(options.seed);
+  state.machine->context.drain_timeout = options.drain_timeout.count();
   state.api.emplace(options.node,
                     state.machine->context.new_uuid().substr(0, 8));
   request_flush(self);

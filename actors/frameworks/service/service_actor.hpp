@@ -32,6 +32,7 @@ struct service_options {
   uint64_t seed = 0;
   /// Read once; the actor's own clock counts from there.
   wall_clock clock = system_wall_clock();
+  std::chrono::milliseconds drain_timeout = default_drain_timeout;
 };
 
 /// The driver's options for the service framework `node.name`: its key, its

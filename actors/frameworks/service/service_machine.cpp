@@ -21,6 +21,7 @@ void service_machine::begin() {
   for (const auto& entry : context.table.services)
     context.changed.insert(entry.first);
   deployments.resume();
+  balancers.resume();
   subscribed();
 }
 
@@ -65,11 +66,13 @@ void service_machine::settle() {
     context.changed.insert(wakeups_.extract(wakeups_.begin()).value().second);
   if (reconcile_at_ && *reconcile_at_ <= context.now)
     reconcile();
+  balancers.expire();
   do {
     while (!context.changed.empty()) {
       auto id = context.changed.extract(context.changed.begin());
       if (auto* service = context.table.find(id.value()))
         converge(*service);
+      publisher.publish(id.value());
     }
     deployments.advance();
   } while (!context.changed.empty());
@@ -106,6 +109,8 @@ void service_machine::converge(service_entry& service) {
   auto plan = plan_of(service);
   for (const auto& id : plan.kill)
     instances.stop(service, id);
+  if (auto next = instances.finish_drains(service))
+    wakeups_.emplace(*next, service.id);
   auto until = delayed_until(service);
   if (until > context.now)
     wakeups_.emplace(until, service.id);
@@ -122,8 +127,8 @@ void service_machine::converge(service_entry& service) {
 
 std::optional<timestamp> service_machine::next_deadline() const {
   auto next = deployments.next_deadline();
-  for (auto other : {reconcile_at_, wakeups_.empty()
-                                      ? std::nullopt
+  for (auto other : {reconcile_at_, balancers.next_deadline(),
+                     wakeups_.empty() ? std::nullopt
                                       : std::optional{wakeups_.begin()->first}})
     if (other && (!next || *other < *next))
       next = other;

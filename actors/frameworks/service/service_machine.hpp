@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/frameworks/service/balancing/balancer_handler.hpp"
+#include "actors/frameworks/service/balancing/catalog_publisher.hpp"
 #include "actors/frameworks/service/deployment/deployment_handler.hpp"
 #include "actors/frameworks/service/deployment/instance_tracker.hpp"
 #include "actors/frameworks/service/deployment/rollout_planner.hpp"
@@ -44,6 +46,8 @@ public:
   deployment_handler deployments{context};
   instance_tracker instances{context};
   launch_queue launches{context};
+  balancer_handler balancers{context};
+  catalog_publisher publisher{context};
 
 private:
   void converge(service_entry& service);

@@ -108,9 +108,10 @@ void list_response::add(const json_value& item) {
   body_.append(body_.ends_with('[') ? "" : ",").append(to_json(item));
 }
 
-http_response list_response::finish() {
+http_response list_response::finish(const json_object& more) {
   auto response = json_response({});
-  response.body = std::move(body_.append("]}"));
+  body_.append(more.empty() ? "]" : "],").append(to_json(more), 1);
+  response.body = std::move(body_);
   return response;
 }
 

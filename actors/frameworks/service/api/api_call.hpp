@@ -16,6 +16,8 @@ struct node_description {
   std::string software;
   std::string masters;
   std::string framework_id = {};
+  /// Tells this scheduler's event ids from any other's.
+  std::string epoch = {};
 };
 
 /// One request on its way through a route of the active scheduler.
@@ -30,6 +32,8 @@ struct api_call {
   findings found = {};
   /// Set by the route: the scheduler is to give up its role.
   bool abdicates = false;
+  /// Set by a read: its answer waits until what it shows is durable.
+  bool awaits_commit = false;
 
   service_table& table() const {
     return machine.context.table;
@@ -83,7 +87,9 @@ public:
   }
 
   void add(const json_value& item);
-  http_response finish();
+
+  /// @param more Members after the list.
+  http_response finish(const json_object& more = {});
 
 private:
   std::string body_;

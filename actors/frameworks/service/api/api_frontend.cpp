@@ -7,6 +7,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <array>
 
 namespace agora::service {
@@ -53,6 +54,10 @@ void add_state_metrics(std::vector<metric>& all,
   add("instances_queued", "Instances that wait for an offer.", queued);
   add("task_failures_total", "Tasks that have failed.",
       machine.instances.failures());
+  add("balancers", "Discovery processes that drains wait for.",
+      table.balancers.size());
+  add("drain_timeouts_total", "Instances killed before they were drained.",
+      machine.instances.drain_timeouts());
 }
 
 /// Marathon's own form.
@@ -91,14 +96,16 @@ http_response relayed(result<http_response> answer) {
 } // namespace
 
 api_frontend::api_frontend(node_description node, std::string epoch)
-  : node_(std::move(node)), events_(std::move(epoch)) {
-  // nop
+  : node_(std::move(node)), events_(epoch), catalog_events_(epoch) {
+  node_.epoch = std::move(epoch);
 }
 
 void api_frontend::set_role(scheduler_role role) {
   role_ = std::move(role);
-  if (role_.what != scheduler_role::kind::active)
+  if (role_.what != scheduler_role::kind::active) {
     events_.close_all();
+    catalog_events_.close_all();
+  }
 }
 
 void api_frontend::handle(http_request request, const http_reply_ptr& reply,
@@ -118,6 +125,8 @@ void api_frontend::handle(http_request request, const http_reply_ptr& reply,
     forward(std::move(request), *routed.route, reply);
   else if (kind == route_kind::events || kind == route_kind::recent_events)
     open_stream(request, routed, reply, *machine);
+  else if (kind == route_kind::catalog_events)
+    open_catalog_stream(request, reply);
   else
     run(request, std::move(routed), reply, *machine);
 }
@@ -133,10 +142,12 @@ void api_frontend::run(const http_request& request, routed_request routed,
                 std::move(routed.captures)};
   auto response = run_route(route, call);
   response.headers.emplace_back("X-Marathon-Leader", "http://" + node_.address);
-  spdlog::log(route.writes() ? spdlog::level::info : spdlog::level::debug,
+  spdlog::log(route.writes() && route.kind != route_kind::heartbeat
+                ? spdlog::level::info
+                : spdlog::level::debug,
               "api request action={} target={} peer={} status={}", route.action,
               request.target, request.peer, response.status);
-  if (!route.writes())
+  if (!route.writes() && !call.awaits_commit)
     return reply->send(std::move(response));
   // A refusal waits too: it may rest on a change that is not durable yet.
   commits.reply([this, reply, response = std::move(response),
@@ -167,6 +178,19 @@ void api_frontend::open_stream(const http_request& request,
     reply->send(unavailable("Too many event streams are open"));
 }
 
+void api_frontend::open_catalog_stream(const http_request& request,
+                                       const http_reply_ptr& reply) {
+  auto last_id = field_value(request.headers, "Last-Event-ID");
+  catalog_events_.take_detached();
+  if (!catalog_events_.resumes_after(last_id))
+    reply->send(message_response(
+      410, "Cannot resume after this Last-Event-ID; read /agora/catalog"));
+  else if (!catalog_events_.subscribe(reply, {}, last_id, request.peer))
+    reply->send(unavailable("Too many event streams are open"));
+  else
+    catalog_events_.keep_alive();
+}
+
 void api_frontend::note_detached(service_machine& machine) {
   for (const auto& peer : events_.take_detached())
     machine.context.publish("event_stream_detached", {{"remoteAddress", peer}});
@@ -176,10 +200,17 @@ void api_frontend::keep_streams_alive(service_machine* machine) {
   if (machine != nullptr)
     note_detached(*machine);
   events_.keep_alive();
+  catalog_events_.keep_alive();
 }
 
-void api_frontend::publish(const std::vector<service_event>& events,
+void api_frontend::publish(std::vector<service_event> events,
                            const CallbackRecord& callbacks) {
+  auto changes
+    = std::stable_partition(events.begin(), events.end(), [](const auto& one) {
+        return one.type != catalog_event_type;
+      });
+  catalog_events_.publish({changes, events.end()});
+  events.erase(changes, events.end());
   events_.publish(events);
   callbacks_.publish(callbacks, events);
 }
@@ -194,7 +225,8 @@ void api_frontend::forward(http_request request, const api_route& route,
   if (!request.target.starts_with('/'))
     request.target.insert(0, "/");
   request.target.insert(0, leader);
-  if (route.kind == route_kind::events)
+  if (route.kind == route_kind::events
+      || route.kind == route_kind::catalog_events)
     return reply->send(
       {307, {{"Location", request.target}, {"X-Marathon-Leader", leader}}});
   std::erase_if(request.headers, [](const auto& header) {

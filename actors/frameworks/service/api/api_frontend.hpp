@@ -28,7 +28,7 @@ public:
               service_machine* machine);
 
   /// Sends the events of a commit that is durable.
-  void publish(const std::vector<service_event>& events,
+  void publish(std::vector<service_event> events,
                const CallbackRecord& callbacks);
 
   /// Due every `keep_alive_interval`.
@@ -46,6 +46,8 @@ private:
            const http_reply_ptr& reply, service_machine& machine);
   void open_stream(const http_request& request, const routed_request& routed,
                    const http_reply_ptr& reply, service_machine& machine);
+  void open_catalog_stream(const http_request& request,
+                           const http_reply_ptr& reply);
   void note_detached(service_machine& machine);
   void forward(http_request request, const api_route& route,
                const http_reply_ptr& reply);
@@ -55,6 +57,7 @@ private:
   node_description node_;
   scheduler_role role_;
   event_hub events_;
+  event_hub catalog_events_;
   callback_sender callbacks_;
   http_client proxy_;
   uint64_t requests_ = 0;

@@ -15,21 +15,25 @@ event_hub::newest(size_t count, const std::set<std::string>& types) const {
   return std::make_shared<const std::string>(std::move(text));
 }
 
+uint64_t event_hub::missed_after(std::string_view last_id) const {
+  auto last = UINT64_MAX;
+  if (last_id.starts_with(epoch_ + "-"))
+    std::from_chars(last_id.data() + epoch_.size() + 1,
+                    last_id.data() + last_id.size(), last);
+  return last <= published_ ? published_ - last : UINT64_MAX;
+}
+
 bool event_hub::subscribe(const http_reply_ptr& reply,
                           std::set<std::string> types, std::string_view last_id,
                           std::string peer) {
   if (streams_.size() >= streams_limit)
     return false;
-  auto last = UINT64_MAX;
-  if (last_id.starts_with(epoch_ + "-"))
-    std::from_chars(last_id.data() + epoch_.size() + 1,
-                    last_id.data() + last_id.size(), last);
-  auto resumes = last <= published_ && published_ - last <= kept_.size();
+  auto resumes = resumes_after(last_id);
   reply->begin_stream({{"Content-Type", "text/event-stream"},
                        {"Cache-Control", "no-cache"},
                        {"Agora-Resumed", resumes ? "true" : "false"}});
   if (resumes)
-    reply->write(newest(published_ - last, types));
+    reply->write(newest(missed_after(last_id), types));
   streams_.push_back({reply, std::move(types), std::move(peer)});
   return true;
 }

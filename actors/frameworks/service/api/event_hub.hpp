@@ -29,6 +29,11 @@ public:
   bool subscribe(const http_reply_ptr& reply, std::set<std::string> types,
                  std::string_view last_id, std::string peer);
 
+  /// Whether all events after `last_id` are still kept.
+  bool resumes_after(std::string_view last_id) const {
+    return missed_after(last_id) <= kept_.size();
+  }
+
   void publish(const std::vector<service_event>& events);
 
   /// The kept events of `types`, or of all types, as a stream has them.
@@ -66,6 +71,9 @@ private:
     std::string type;
     std::string text;
   };
+
+  /// The number of events after `last_id`; UINT64_MAX for an unknown id.
+  uint64_t missed_after(std::string_view last_id) const;
 
   /// The newest `count` frames, as far as they are of `types`.
   std::shared_ptr<const std::string>

@@ -37,7 +37,12 @@ json_array offer_reasons(const Spec& spec, const unused_offer& unused) {
 }
 
 /// Empty for an instance that is available.
-std::string waiting_reason(const instance& which) {
+std::string waiting_reason(const service_table& table, const std::string& id,
+                           const instance& which) {
+  if (which.record.has_drain_until())
+    for (const auto& [name, one] : table.balancers)
+      if (!one.drained.contains(id))
+        return "stopping once balancer " + name + " has drained it";
   if (which.record.stopping())
     return "stopping";
   if (which.is_unreachable())
@@ -100,14 +105,17 @@ http_response explain_service(api_call& call) {
   if (const auto* lock = call.table().lock_of(*service))
     explain_deployment(*service, *lock, lines);
   std::map<std::string, size_t> waiting;
-  for (const auto& entry : service->instances)
-    if (auto reason = waiting_reason(entry.second); !reason.empty())
+  size_t stopping = 0;
+  for (const auto& [id, which] : service->instances) {
+    stopping += which.record.stopping() ? 1 : 0;
+    if (auto reason = waiting_reason(call.table(), id, which); !reason.empty())
       ++waiting[reason];
+  }
   for (const auto& [reason, count] : waiting)
     lines.emplace_back(counted(count, "instance") + ": " + reason + ".");
-  if (spec != nullptr && plan.outdated > waiting["stopping"])
+  if (spec != nullptr && plan.outdated > stopping)
     lines.emplace_back(
-      counted(plan.outdated - waiting["stopping"], "old instance")
+      counted(plan.outdated - stopping, "old instance")
       + ": kept for minimumHealthCapacity until new ones are available.");
   if (call.table().lock_of(*service) == nullptr && spec != nullptr
       && std::ranges::any_of(service->instances, [&](const auto& entry) {
@@ -127,6 +135,8 @@ http_response explain_service(api_call& call) {
   if (const auto& failure = service->failure; failure.has_task_id())
     lines.emplace_back("Last failure, at " + format_time(failure.at()) + " on "
                        + failure.host() + ": " + failure.message());
+  for (auto& line : balancer_findings(call.table(), service->id))
+    lines.push_back(std::move(line));
   auto summary
     = std::to_string(plan.available) + " of "
       + counted(service->record.target().app().instances(), "instance")

@@ -62,6 +62,21 @@ http_response get_info(api_call& call);
 http_response get_leader(api_call& call);
 http_response abdicate(api_call& call);
 
+// balancer_routes.cpp
+http_response get_catalog(api_call& call);
+http_response list_endpoints(api_call& call);
+http_response report_balancer(api_call& call);
+http_response remove_balancer(api_call& call);
+
+/// What the balancers have reported about a service, as sentences.
+json_array balancer_findings(const service_table& table, const std::string& id);
+
+// bamboo_routes.cpp
+http_response get_bamboo_state(api_call& call);
+http_response list_rules(api_call& call);
+http_response put_rule(api_call& call);
+http_response delete_rule(api_call& call);
+
 // explain_route.cpp
 http_response explain_service(api_call& call);
 

@@ -14,8 +14,12 @@ enum class route_kind : uint8_t {
   handler,
   /// The same, with a JSON body.
   handler_with_body,
+  /// The same, for a heartbeat, which is not logged.
+  heartbeat,
   /// The active scheduler's event hub; a standby redirects.
   events,
+  /// The same, with the changes of the catalog.
+  catalog_events,
   /// The events that the hub still has.
   recent_events,
   /// The process that is asked, whatever its role.

@@ -262,6 +262,8 @@ void instance_tracker::note_failure(service_entry& service,
 
 void instance_tracker::kill_tasks(const std::string& id,
                                   const InstanceRecord& record) {
+  if (record.has_drain_until())
+    return;
   for (const auto& task : record.tasks()) {
     if (has_ended(task.state()))
       continue;
@@ -273,6 +275,12 @@ void instance_tracker::kill_tasks(const std::string& id,
 
 void instance_tracker::stop(service_entry& service, const std::string& id) {
   auto& which = service.instances.at(id);
+  if (which.is_unreachable())
+    which.record.clear_drain_until();
+  else if (!which.record.stopping() && which.record.has_started_at()
+           && !which.record.ports().empty() && context_.drain_timeout > 0
+           && !context_.table.balancers.empty())
+    which.record.set_drain_until(context_.now + context_.drain_timeout);
   which.record.set_stopping(true);
   context_.changed.insert(service.id);
   if (!which.is_unreachable()) {
@@ -288,6 +296,29 @@ void instance_tracker::stop(service_entry& service, const std::string& id) {
     task.set_state(v1::TASK_GONE);
     publish_state(name, record, v1::TASK_GONE, "expunged while unreachable");
   }
+}
+
+std::optional<timestamp>
+instance_tracker::finish_drains(service_entry& service) {
+  std::optional<timestamp> next;
+  for (auto& entry : service.instances) {
+    auto& record = entry.second.record;
+    if (!record.has_drain_until())
+      continue;
+    auto is_drained
+      = std::ranges::all_of(context_.table.balancers, [&](const auto& one) {
+          return one.second.drained.contains(entry.first);
+        });
+    if (!is_drained && context_.now < record.drain_until()) {
+      next = std::min(record.drain_until(), next.value_or(INT64_MAX));
+      continue;
+    }
+    drain_timeouts_ += is_drained ? 0 : 1;
+    record.clear_drain_until();
+    context_.table.save_instance(entry.first, entry.second);
+    kill_tasks(entry.first, record);
+  }
+  return next;
 }
 
 std::optional<timestamp>

@@ -19,8 +19,13 @@ public:
   /// @returns the service whose instance it was; null for none.
   service_entry* take_update(const v1::TaskStatus& update);
 
-  /// Kills an instance. One that is unreachable is forgotten at once.
+  /// Kills an instance; if there are balancers, after they have drained it. One
+  /// that is unreachable is forgotten at once.
   void stop(service_entry& service, const std::string& id);
+
+  /// Kills the instances that are drained, or whose time to drain is over.
+  /// @returns the earliest deadline of those that still wait.
+  std::optional<timestamp> finish_drains(service_entry& service);
 
   /// Forgets the instances that have been unreachable for too long.
   /// @returns when the strategy next changes anything for the service.
@@ -34,6 +39,11 @@ public:
   /// The number of failed tasks since this scheduler became active.
   uint64_t failures() const {
     return failures_;
+  }
+
+  /// The number of drains that ended by their deadline.
+  uint64_t drain_timeouts() const {
+    return drain_timeouts_;
   }
 
 private:
@@ -51,6 +61,7 @@ private:
 
   service_context& context_;
   uint64_t failures_ = 0;
+  uint64_t drain_timeouts_ = 0;
 };
 
 } // namespace agora::service

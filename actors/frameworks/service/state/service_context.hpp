@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/frameworks/service/framework_key.hpp"
 #include "actors/frameworks/service/state/service_table.hpp"
 #include "runtime/json/json_value.hpp"
 
@@ -27,6 +28,8 @@ struct service_context {
   /// The services whose instances must be compared with their spec again.
   std::set<std::string> changed;
   std::mt19937_64 random;
+  /// How long a kill waits for the balancers, at most.
+  timestamp drain_timeout = default_drain_timeout.count();
 };
 
 service_event make_event(const std::string& type, json_object fields,

@@ -53,6 +53,10 @@ status service_table::load(const std::string& key, const std::string& value) {
     record = &ended_deployments[id.substr(1)];
   else if (kind == "callbacks")
     record = &callbacks;
+  else if (kind == "balancer")
+    record = &balancers[id.substr(1)].record;
+  else if (kind == "rule")
+    record = &rules[id];
   else
     return fail(errc::version_mismatch,
                 "key \"" + key + "\" was stored by a newer version of Agora");
@@ -138,6 +142,8 @@ void service_table::retarget(const std::string& id, std::optional<Spec> target,
   auto& service = services[id];
   auto& record = service.record;
   account(service, -1);
+  if (service.id.empty() && target)
+    record.set_created_at(target->version());
   service.id = id;
   if (record.has_target()) {
     auto version = record.target().version();
@@ -214,6 +220,22 @@ void service_table::end_deployment(const std::string& id) {
 
 void service_table::save_callbacks() {
   commits_.write("callbacks", callbacks.SerializeAsString());
+}
+
+void service_table::save_balancer(const std::string& name) {
+  auto found = balancers.find(name);
+  commits_.write("balancer/" + name,
+                 found != balancers.end()
+                   ? std::optional{found->second.record.SerializeAsString()}
+                   : std::nullopt);
+}
+
+void service_table::save_rule(const std::string& id) {
+  auto found = rules.find(id);
+  commits_.write("rule" + id,
+                 found != rules.end()
+                   ? std::optional{found->second.SerializeAsString()}
+                   : std::nullopt);
 }
 
 } // namespace agora::service

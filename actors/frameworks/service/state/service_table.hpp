@@ -6,6 +6,8 @@
 #include "actors/frameworks/service/state/commit_queue.hpp"
 #include "runtime/base/result.hpp"
 
+#include "agora/service/catalog.pb.h"
+
 #include <map>
 #include <set>
 #include <string>
@@ -46,6 +48,17 @@ struct deployment {
   std::vector<std::set<std::string>> steps;
   /// Those of the current step that have not converged.
   std::set<std::string> pending;
+};
+
+/// A discovery process. Only `record` is stored; it reports the rest again to a
+/// new scheduler.
+struct balancer {
+  BalancerRecord record;
+  timestamp expires_at = 0;
+  std::vector<catalog::Report::Output> outputs;
+  std::set<std::string> drained;
+  /// By service id. Unset until it has reported them.
+  std::optional<std::map<std::string, std::vector<catalog::Finding>>> findings;
 };
 
 /// Stands in for `std::ranges::subrange`, which Clang 14 cannot compile with
@@ -121,6 +134,10 @@ public:
   void end_deployment(const std::string& id);
   void save_callbacks();
 
+  /// These write the entry of that name, or erase its key if there is none.
+  void save_balancer(const std::string& name);
+  void save_rule(const std::string& id);
+
   /// How many targets have each service port.
   const std::vector<uint32_t>& port_users() const {
     return port_users_;
@@ -141,6 +158,9 @@ public:
   std::map<std::string, deployment> deployments;
   std::map<std::string, DeploymentRecord> ended_deployments;
   CallbackRecord callbacks;
+  std::map<std::string, balancer> balancers;
+  /// By app id.
+  std::map<std::string, RuleRecord> rules;
   timestamp newest_version = 0;
 
 private:

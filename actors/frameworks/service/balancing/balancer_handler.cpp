@@ -1,0 +1,68 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/balancing/balancer_handler.hpp"
+
+#include <algorithm>
+
+namespace agora::service {
+
+void balancer_handler::resume() {
+  for (auto& entry : context_.table.balancers)
+    entry.second.expires_at = context_.now + lease;
+}
+
+status balancer_handler::take_report(const std::string& name,
+                                     const catalog::Report& report) {
+  auto& all = context_.table.balancers;
+  auto is_new = !all.contains(name);
+  if (is_new && all.size() >= balancers_limit)
+    return fail(errc::limit_reached, "there are "
+                                       + std::to_string(balancers_limit)
+                                       + " balancers already");
+  if (!report.has_findings() && (is_new || !all.at(name).findings))
+    return fail(errc::conflict, "the first report must have its findings");
+  auto& from = all[name];
+  if (is_new || from.record.url() != report.url()) {
+    from.record.set_url(report.url());
+    context_.table.save_balancer(name);
+  }
+  from.expires_at = context_.now + lease;
+  from.outputs.assign(report.outputs().begin(), report.outputs().end());
+  from.drained = {report.drained().begin(), report.drained().end()};
+  for (const auto& id : from.drained)
+    context_.changed.insert(parse_task_id(id).service);
+  if (report.has_findings()) {
+    auto& by_service = from.findings.emplace();
+    for (const auto& finding : report.findings().items())
+      by_service[finding.id()].push_back(finding);
+  }
+  return {};
+}
+
+void balancer_handler::remove(const std::string& name) {
+  context_.table.balancers.erase(name);
+  context_.table.save_balancer(name);
+  for (const auto& [id, service] : context_.table.services)
+    if (std::ranges::any_of(service.instances, [](const auto& entry) {
+          return entry.second.record.has_drain_until();
+        }))
+      context_.changed.insert(id);
+}
+
+void balancer_handler::expire() {
+  std::vector<std::string> overdue;
+  for (const auto& [name, one] : context_.table.balancers)
+    if (one.expires_at <= context_.now)
+      overdue.push_back(name);
+  for (const auto& name : overdue)
+    remove(name);
+}
+
+std::optional<timestamp> balancer_handler::next_deadline() const {
+  std::optional<timestamp> next;
+  for (const auto& entry : context_.table.balancers)
+    next = std::min(entry.second.expires_at, next.value_or(INT64_MAX));
+  return next;
+}
+
+} // namespace agora::service

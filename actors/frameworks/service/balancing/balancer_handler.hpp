@@ -1,0 +1,40 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/state/service_context.hpp"
+
+namespace agora::service {
+
+/// Keeps the list of discovery processes that drains wait for. Each holds a
+/// lease that its reports renew, so that a proxy whose discovery process
+/// restarts is still waited for.
+class balancer_handler {
+public:
+  static constexpr timestamp lease = 30'000;
+  static constexpr size_t balancers_limit = 256;
+
+  explicit balancer_handler(service_context& context) : context_(context) {
+    // nop
+  }
+
+  /// After loading: gives each stored balancer a new lease.
+  void resume();
+
+  /// Registers the balancer if it is new.
+  /// @returns errc::limit_reached, or errc::conflict if the report lacks the
+  ///          findings and this scheduler has none of that balancer.
+  status take_report(const std::string& name, const catalog::Report& report);
+
+  void remove(const std::string& name);
+
+  /// Removes the balancers whose lease is over.
+  void expire();
+
+  std::optional<timestamp> next_deadline() const;
+
+private:
+  service_context& context_;
+};
+
+} // namespace agora::service

@@ -1,0 +1,167 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/balancing/catalog_publisher.hpp"
+
+#include <algorithm>
+
+namespace agora::service {
+
+namespace {
+
+catalog::Instance::State catalog_state(const instance& which) {
+  if (which.record.stopping())
+    return which.record.has_drain_until() ? catalog::Instance::DRAINING
+                                          : catalog::Instance::STOPPING;
+  if (which.is_unreachable())
+    return catalog::Instance::UNREACHABLE;
+  if (which.is_available())
+    return catalog::Instance::READY;
+  return which.healthy() == false ? catalog::Instance::UNHEALTHY
+                                  : catalog::Instance::STARTING;
+}
+
+bool has_http_check(const App& app, int index) {
+  return std::ranges::any_of(app.health_checks(), [&](const auto& check) {
+    return (check.protocol() == HealthCheck::HTTP
+            || check.protocol() == HealthCheck::MESOS_HTTP)
+           && !check.has_port()
+           && check.port_index() == static_cast<uint32_t>(index);
+  });
+}
+
+void write_definition(const Spec& spec, catalog::Definition& into) {
+  const auto& app = spec.app();
+  std::map<std::string, std::string> ordered;
+  for (const auto& label : app.labels())
+    if (label.first.starts_with("HAPROXY_"))
+      ordered.emplace(label.first, label.second);
+  for (const auto& [key, value] : ordered) {
+    auto& label = *into.add_labels();
+    label.set_key(key);
+    label.set_value(value);
+  }
+  for (const auto& defined : app.port_definitions()) {
+    auto is_http = has_http_check(app, into.ports_size());
+    auto& port = *into.add_ports();
+    port.set_name(defined.name());
+    port.set_service_port(spec.has_pod() ? 0 : defined.port());
+    port.set_protocol(defined.protocol());
+    port.set_is_http(is_http);
+  }
+  into.set_requires_ports(app.require_ports());
+}
+
+/// The host port of an instance for the port `index` of `present`. An upgrade
+/// may reorder ports, so those of an older version are found by name.
+uint32_t host_port(const InstanceRecord& record, const Spec* launched,
+                   const App& present, int index) {
+  if (launched != nullptr && present.port_definitions(index).has_name()) {
+    const auto& before = launched->app().port_definitions();
+    auto same = std::ranges::find(
+      before, present.port_definitions(index).name(), &PortDefinition::name);
+    auto is_another = [&](const PortDefinition& port) {
+      return std::ranges::count(present.port_definitions(), port.name(),
+                                &PortDefinition::name)
+             > 0;
+    };
+    if (same != before.end())
+      index = static_cast<int>(same - before.begin());
+    else if (index < before.size() && before[index].has_name()
+             && is_another(before[index]))
+      return 0;
+  }
+  return index < record.ports_size() ? record.ports(index) : 0;
+}
+
+} // namespace
+
+std::optional<catalog::Service> catalog_entry(const service_table& table,
+                                              const service_entry& service) {
+  const auto* spec = table.effective_spec(service);
+  // A deleted app stays until its instances have ended.
+  if (spec == nullptr && !service.instances.empty())
+    spec = service.history.empty() ? &service.record.target()
+                                   : &service.history.rbegin()->second;
+  if (spec == nullptr)
+    return std::nullopt;
+  catalog::Service entry;
+  auto& definition = *entry.mutable_definition();
+  definition.set_id(service.id);
+  definition.set_created_at(service.record.created_at());
+  write_definition(*spec, definition);
+  if (auto rule = table.rules.find(service.id); rule != table.rules.end())
+    definition.set_rule(rule->second.acl());
+  for (const auto& [id, which] : service.instances) {
+    auto& listed = *entry.add_instances();
+    listed.set_id(id);
+    listed.set_state(catalog_state(which));
+    listed.set_host(which.record.host());
+    const auto* launched = service.find_version(which.record.version());
+    for (int i = 0; i < definition.ports_size(); ++i)
+      listed.add_ports(host_port(which.record, launched, spec->app(), i));
+  }
+  return entry;
+}
+
+void catalog_publisher::publish(const std::string& id) {
+  if (!is_active_)
+    return;
+  const auto* service = context_.table.find(id);
+  if (auto entry = service != nullptr ? catalog_entry(context_.table, *service)
+                                      : std::nullopt) {
+    compare(id, *entry);
+  } else if (published_.erase(id) > 0) {
+    catalog::Change change;
+    change.set_removed(true);
+    emit(id, std::move(change));
+  }
+}
+
+void catalog_publisher::compare(const std::string& id,
+                                const catalog::Service& service) {
+  auto& known = published_[id];
+  catalog::Change change;
+  if (auto bytes = service.definition().SerializeAsString();
+      std::exchange(known.definition, bytes) != bytes)
+    *change.mutable_definition() = service.definition();
+  auto before = std::exchange(known.states, {});
+  for (const auto& one : service.instances()) {
+    auto old = before.extract(one.id());
+    // A new definition may have moved the ports of all instances.
+    if (change.has_definition() || old.empty() || old.mapped() != one.state())
+      *change.add_instances() = one;
+    known.states.emplace_hint(known.states.end(), one.id(), one.state());
+  }
+  for (const auto& entry : before)
+    change.add_ended_instances(entry.first);
+  if (is_active_ && change.ByteSizeLong() > 0)
+    known.sequence = emit(id, std::move(change));
+}
+
+uint64_t catalog_publisher::emit(const std::string& id,
+                                 catalog::Change change) {
+  change.set_id(id);
+  change.set_sequence(++sequence_);
+  context_.commits.publish({std::string{catalog_event_type}, to_json(change)});
+  return sequence_;
+}
+
+catalog::Snapshot catalog_publisher::snapshot() {
+  catalog::Snapshot all;
+  for (const auto& [id, service] : context_.table.services) {
+    if (auto entry = catalog_entry(context_.table, service)) {
+      compare(id, *entry);
+      *all.add_services() = std::move(*entry);
+    }
+  }
+  is_active_ = true;
+  all.set_sequence(sequence_);
+  return all;
+}
+
+uint64_t catalog_publisher::sequence_of(const std::string& id) const {
+  auto found = published_.find(id);
+  return found != published_.end() ? found->second.sequence : 0;
+}
+
+} // namespace agora::service

@@ -1,0 +1,50 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/state/service_context.hpp"
+
+namespace agora::service {
+
+/// The type of the events of the catalog's stream. Marathon's clients reject
+/// unknown types, so these never appear in /v2/events.
+inline constexpr std::string_view catalog_event_type = "catalog_change";
+
+/// A service as balancers see it. Unset if it has no definition in force.
+std::optional<catalog::Service> catalog_entry(const service_table& table,
+                                              const service_entry& service);
+
+/// Turns changes of services into the numbered events of the catalog. It does
+/// nothing until the first snapshot is asked for.
+class catalog_publisher {
+public:
+  explicit catalog_publisher(service_context& context) : context_(context) {
+    // nop
+  }
+
+  /// Publishes how the service `id` differs from what was last published.
+  void publish(const std::string& id);
+
+  /// All services, as of the last event. Send it once that event is durable.
+  catalog::Snapshot snapshot();
+
+  /// The number of the last event about a service; 0 if there was none.
+  uint64_t sequence_of(const std::string& id) const;
+
+private:
+  struct published {
+    std::string definition;
+    std::map<std::string, catalog::Instance::State> states;
+    uint64_t sequence = 0;
+  };
+
+  void compare(const std::string& id, const catalog::Service& service);
+  uint64_t emit(const std::string& id, catalog::Change change);
+
+  service_context& context_;
+  std::map<std::string, published> published_;
+  uint64_t sequence_ = 0;
+  bool is_active_ = false;
+};
+
+} // namespace agora::service
