@@ -1,5 +1,6 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 agora_library(runtime/base
-  SOURCES check.cpp directories.cpp result.cpp text_file.cpp utf8.cpp
+  SOURCES check.cpp directories.cpp replace_file.cpp result.cpp text_file.cpp
+          utf8.cpp
   DEPENDS CAF::core spdlog::spdlog)

@@ -31,6 +31,8 @@ public:
     set(CURLOPT_HTTPHEADER, headers_.get());
     set(CURLOPT_WRITEFUNCTION, on_body);
     set(CURLOPT_WRITEDATA, this);
+    if (!options_.unix_socket.empty())
+      set(CURLOPT_UNIX_SOCKET_PATH, options_.unix_socket.c_str());
     set_method();
     set_limits();
   }

@@ -28,6 +28,8 @@ struct http_client_options {
   http_progress until = http_progress::body;
   /// Receives the body of a 200 in parts. False ends the exchange.
   std::function<bool(std::string_view)> on_data;
+  /// If set, the connection goes to this Unix socket and not to the URL's host.
+  std::string unix_socket = {};
 };
 
 /// Blocks until the exchange is over.

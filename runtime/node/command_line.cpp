@@ -207,7 +207,7 @@ void command::add(declaration what) {
     handle->option_text(shown.empty() ? " " : shown);
     handle->required(what.required);
     handle->expected(1);
-    if (what.is_repeated)
+    if (what.is_repeated || what.is_list)
       handle->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
   }
   state_->settings.push_back({name.empty() ? what.flags : name, variable,

@@ -82,6 +82,12 @@ public:
   void repeated(const std::string& flags, std::vector<std::string>& target,
                 const std::string& value_name, const std::string& help);
 
+  /// A setting with values that have no spaces: a repeated flag, or one text
+  /// with spaces between the values. It replaces the default that `target`
+  /// holds.
+  void list(const std::string& flags, std::vector<std::string>& target,
+            const std::string& value_name, const std::string& help);
+
   /// An argument without a flag, in order of declaration.
   template <class T>
   void argument(const std::string& name, T& target, const std::string& help,
@@ -117,6 +123,8 @@ protected:
     std::string default_text;
     bool is_switch = false;
     bool is_repeated = false;
+    /// Repeated, but also a variable and a line of the file.
+    bool is_list = false;
     bool required = false;
     std::function<status(const std::vector<std::string>&)> store;
   };

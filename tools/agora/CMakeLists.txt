@@ -3,9 +3,10 @@
 
 # What the tool makes of answers: plain C++.
 agora_library(tools/agora_views
-  SOURCES client/digest_agreement.cpp client/list_pages.cpp output/human.cpp
-          output/log_views.cpp output/service_views.cpp output/short_id.cpp
-          output/table.cpp output/views.cpp
+  SOURCES client/digest_agreement.cpp client/list_pages.cpp
+          output/endpoint_views.cpp output/human.cpp output/log_views.cpp
+          output/service_views.cpp output/short_id.cpp output/table.cpp
+          output/views.cpp
   DEPENDS agora::proto agora::runtime_base agora::runtime_json)
 
 agora_library(tools/agora_client ACTORS

@@ -9,9 +9,11 @@ agora_library(tools/agorad_supervisor
           agora::runtime_resources)
 
 agora_program(agorad ACTORS
-  SOURCES agent_node.cpp cluster_node.cpp main.cpp master_node.cpp restore.cpp
-          services_node.cpp
-  DEPENDS agora::actors_agent agora::actors_frameworks_service
+  SOURCES agent_node.cpp cluster_node.cpp discovery_node.cpp
+          discovery_outputs.cpp main.cpp master_node.cpp restore.cpp
+          services_node.cpp supervised_proxy.cpp
+  DEPENDS agora::actors_agent agora::actors_discovery
+          agora::actors_frameworks_service
           agora::actors_gateway agora::actors_master
           agora::runtime_resources agora::storage_inspection
           agora::storage_store

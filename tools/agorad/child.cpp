@@ -78,6 +78,8 @@ result<pid_t> spawn_child(const child_start& what) {
   posix_spawn_file_actions_adddup2(&actions,
                                    what.output < 0 ? log : what.output, 1);
   posix_spawn_file_actions_adddup2(&actions, log, 2);
+  if (!what.directory.empty())
+    posix_spawn_file_actions_addchdir_np(&actions, what.directory.c_str());
   posix_spawnattr_t attributes;
   posix_spawnattr_init(&attributes);
   // The supervisor blocks its signals; the child must not inherit that.

@@ -23,6 +23,8 @@ struct child_start {
   /// standard output instead of the file; -1: none.
   int input = -1;
   int output = -1;
+  /// Its working directory; empty: that of this process.
+  std::string directory = {};
 };
 
 /// Starts `what` in a process group of its own, so that Ctrl-C reaches this

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/node/command_line.hpp"
 #include "tools/agorad/agent_node.hpp"
+#include "tools/agorad/discovery_node.hpp"
 #include "tools/agorad/local_cluster.hpp"
 #include "tools/agorad/master_node.hpp"
 #include "tools/agorad/restore.hpp"
@@ -39,6 +40,15 @@ int main(int argc, char** argv) {
   add_services_options(services_command, services);
   services_command.on_run([&] {
     return run_services_node(services);
+  });
+
+  discovery_node_settings discovery;
+  auto& discovery_command = line.subcommand(
+    "discovery", "Runs service discovery: it keeps HAProxy, "
+                 "nginx and etcd equal to the ready instances.");
+  add_discovery_options(discovery_command, discovery);
+  discovery_command.on_run([&] {
+    return run_discovery_node(discovery);
   });
 
   local_settings local;

@@ -72,6 +72,8 @@ void add_app_commands(command& line, command& explain,
   of_app(add(explain, "app", explain_app,
              "Says what an app or its deployment waits for."));
   add(line, "deployments", show_deployments, "Lists the running deployments.");
+  add(line, "endpoints", show_endpoints,
+      "Lists services with their instances, and the balancers that have them.");
   auto& events = add(line, "events", show_events,
                      "Shows the recent events of the service framework.");
   events.flag("-f,--follow", app.follow,

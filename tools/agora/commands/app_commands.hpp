@@ -39,7 +39,8 @@ struct app_settings {
   std::string path() const;
 };
 
-/// Declares `app`, `deployments`, `events`, and `app` below `explain`.
+/// Declares `app`, `deployments`, `endpoints`, `events`, and `app` below
+/// `explain`.
 void add_app_commands(command& line, command& explain,
                       const tool_settings& tool, app_settings& app);
 
@@ -56,6 +57,7 @@ tool_exit show_app(const tool_settings& tool, const app_settings& app);
 tool_exit show_app_logs(const tool_settings& tool, const app_settings& app);
 tool_exit explain_app(const tool_settings& tool, const app_settings& app);
 tool_exit show_deployments(const tool_settings& tool, const app_settings& app);
+tool_exit show_endpoints(const tool_settings& tool, const app_settings& app);
 tool_exit show_events(const tool_settings& tool, const app_settings& app);
 
 /// {"app": ...} for an app, or the status of a pod, which has a "spec".

@@ -5,6 +5,7 @@
 #include "tools/agora/client/services_client.hpp"
 #include "tools/agora/commands/app_commands.hpp"
 #include "tools/agora/commands/inspect_commands.hpp"
+#include "tools/agora/output/endpoint_views.hpp"
 #include "tools/agora/output/service_views.hpp"
 
 #include <algorithm>
@@ -186,6 +187,12 @@ tool_exit show_deployments(const tool_settings& tool, const app_settings& app) {
   if (listed && tool.json())
     return print_json(json_object{{"deployments", *listed}});
   return show_answer(tool, listed, deployments_view);
+}
+
+tool_exit show_endpoints(const tool_settings& tool, const app_settings& app) {
+  return show_answer(
+    tool, services_client{tool, app.services}.get("/agora/endpoints"),
+    endpoints_view);
 }
 
 tool_exit show_events(const tool_settings& tool, const app_settings& app) {

@@ -1,0 +1,43 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+# agorad carries the files that nginx loads, and they are installed for an nginx
+# that the site runs.
+set(nginx_files agora_balancer.lua agora_control.conf agora_http.conf
+                agora_location.conf)
+foreach(name ${nginx_files})
+  file(READ nginx/${name} contents)
+  string(APPEND shipped "  {\"${name}\", R\"agora(${contents})agora\"},\n")
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS nginx/${name})
+  install(FILES nginx/${name} DESTINATION ${CMAKE_INSTALL_DATADIR}/agora/nginx)
+endforeach()
+configure_file(nginx/shipped_files.hpp.in
+               ${PROJECT_BINARY_DIR}/generated/actors/discovery/nginx/shipped_files.hpp
+               @ONLY)
+
+agora_library(actors/discovery_decisions ACTORS
+  SOURCES catalog/service_catalog.cpp discovery_machine.cpp key_mirror.cpp
+          pool.cpp routing/app_routes.cpp routing/claim_table.cpp
+          routing/port_labels.cpp routing/route_table.cpp
+          source/source_follower.cpp
+  DEPENDS agora::actors_frameworks_service_names agora::proto
+          agora::runtime_http_client agora::runtime_json
+          agora::runtime_messaging)
+
+agora_library(actors/discovery_outputs ACTORS
+  SOURCES catalog/catalog_store.cpp etcd/etcd_output.cpp haproxy/config_file.cpp
+          haproxy/haproxy_config.cpp haproxy/haproxy_output.cpp
+          haproxy/master_socket.cpp haproxy/server_planner.cpp
+          nginx/nginx_directory.cpp nginx/nginx_output.cpp
+  DEPENDS agora::actors_discovery_decisions agora::storage_store)
+target_include_directories(agora_actors_discovery_outputs SYSTEM PRIVATE
+                           ${PROJECT_BINARY_DIR}/generated)
+
+agora_library(actors/discovery ACTORS
+  SOURCES discovery_actor.cpp discovery_api.cpp source/host_resolver.cpp
+          source/source_actor.cpp
+  DEPENDS agora::actors_discovery_outputs agora::runtime_http_server
+          agora::runtime_metrics)
+
+foreach(part discovery discovery_decisions discovery_outputs)
+  target_compile_options(agora_actors_${part} PRIVATE ${AGORA_COLD_CODE})
+endforeach()

@@ -1,0 +1,184 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/discovery/catalog/service_catalog.hpp"
+
+#include "actors/frameworks/service/model/service_id.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+namespace agora::discovery {
+
+namespace {
+
+constexpr size_t history_limit = 10'000;
+
+size_t count_ready(const service_ptr& service) {
+  return service
+           ? std::ranges::count(service->instances(), catalog::Instance::READY,
+                                &catalog::Instance::state)
+           : 0;
+}
+
+/// A name server that fails must not empty a backend.
+void keep_addresses(catalog::Service& service, const catalog::Service& before) {
+  std::map<std::string, std::string> known;
+  for (auto& one : *service.mutable_instances()) {
+    if (!one.address().empty())
+      continue;
+    if (known.empty())
+      for (const auto& old : before.instances())
+        known.emplace(old.host(), old.address());
+    one.set_address(known[one.host()]);
+  }
+}
+
+} // namespace
+
+std::string name_of(const catalog::Service& service) {
+  return service.framework() + service.definition().id();
+}
+
+bool is_framework_name(std::string_view name) {
+  return service::is_token(name, "._-", 200);
+}
+
+void service_catalog::put(catalog::Service service) {
+  const auto& id = service.definition().id();
+  if (!is_framework_name(service.framework()) || id == "/"
+      || service::resolve_id(id) != id)
+    return;
+  auto name = name_of(service);
+  if (auto before = find(name)) {
+    keep_addresses(service, *before);
+    if (before->SerializeAsString() == service.SerializeAsString())
+      return;
+  }
+  set(name, std::make_shared<const catalog::Service>(std::move(service)));
+}
+
+void service_catalog::set(const std::string& name, service_ptr service) {
+  ready_instances_ += count_ready(service);
+  ready_instances_ -= count_ready(find(name));
+  changed_.insert(name);
+  ++revision_;
+  history_.push_back(name);
+  if (history_.size() > history_limit)
+    history_.pop_front();
+  if (service)
+    services_[name] = std::move(service);
+  else
+    services_.erase(name);
+}
+
+void service_catalog::replace(catalog::Snapshot snapshot) {
+  std::set<std::string> stale;
+  for (const auto& [name, service] : services_)
+    if (service->framework() == snapshot.framework())
+      stale.insert(name);
+  for (auto& service : *snapshot.mutable_services()) {
+    service.set_framework(snapshot.framework());
+    stale.erase(name_of(service));
+    put(std::move(service));
+  }
+  for (const auto& name : stale)
+    set(name, nullptr);
+}
+
+void service_catalog::apply(const std::string& framework,
+                            const catalog::Change& change) {
+  auto before = find(framework + change.id());
+  if (change.removed()) {
+    if (before)
+      set(name_of(*before), nullptr);
+    return;
+  }
+  const auto& old = before ? *before : catalog::Service::default_instance();
+  std::map<std::string_view, const catalog::Instance*> instances;
+  for (const auto* list : {&old.instances(), &change.instances()})
+    for (const auto& one : *list)
+      instances[one.id()] = &one;
+  for (const auto& id : change.ended_instances())
+    instances.erase(id);
+  catalog::Service after;
+  after.set_framework(framework);
+  *after.mutable_definition()
+    = change.has_definition() ? change.definition() : old.definition();
+  for (const auto& entry : instances)
+    *after.add_instances() = *entry.second;
+  put(std::move(after));
+}
+
+void service_catalog::keep_only(const std::set<std::string>& frameworks) {
+  std::vector<std::string> stale;
+  for (const auto& [name, service] : services_)
+    if (!frameworks.contains(service->framework()))
+      stale.push_back(name);
+  for (const auto& name : stale)
+    set(name, nullptr);
+}
+
+service_ptr service_catalog::find(const std::string& name) const {
+  auto found = services_.find(name);
+  return found != services_.end() ? found->second : nullptr;
+}
+
+std::string service_catalog::position() const {
+  return epoch_ + "-" + std::to_string(revision_);
+}
+
+std::optional<std::set<std::string>>
+service_catalog::changed_after(std::string_view since) const {
+  auto seen = UINT64_MAX;
+  if (since.starts_with(epoch_ + "-"))
+    std::from_chars(since.data() + epoch_.size() + 1,
+                    since.data() + since.size(), seen);
+  if (seen > revision_ || revision_ - seen > history_.size())
+    return std::nullopt;
+  return std::set<std::string>{
+    history_.end() - static_cast<ptrdiff_t>(revision_ - seen), history_.end()};
+}
+
+json_value service_catalog::view(std::string_view since) const {
+  auto names = changed_after(since);
+  json_array present;
+  json_array removed;
+  if (!names)
+    for (const auto& entry : services_)
+      present.push_back(service_view(*entry.second));
+  for (const auto& name : names.value_or(std::set<std::string>{})) {
+    if (auto service = find(name))
+      present.push_back(service_view(*service));
+    else
+      removed.emplace_back(name);
+  }
+  return json_object{{"position", position()},
+                     {"complete", !names},
+                     {"services", std::move(present)},
+                     {"removed", std::move(removed)}};
+}
+
+json_value service_view(const catalog::Service& service) {
+  json_array ports;
+  for (const auto& port : service.definition().ports()) {
+    auto index = static_cast<int>(ports.size());
+    json_array endpoints;
+    for (const auto& one : service.instances())
+      if (one.state() == catalog::Instance::READY && index < one.ports_size()
+          && one.ports(index) > 0)
+        endpoints.emplace_back(json_object{{"instance", one.id()},
+                                           {"host", one.host()},
+                                           {"address", one.address()},
+                                           {"port", one.ports(index)}});
+    ports.emplace_back(json_object{{"name", port.name()},
+                                   {"servicePort", port.service_port()},
+                                   {"protocol", port.protocol()},
+                                   {"endpoints", std::move(endpoints)}});
+  }
+  return json_object{{"name", name_of(service)},
+                     {"framework", service.framework()},
+                     {"id", service.definition().id()},
+                     {"ports", std::move(ports)}};
+}
+
+} // namespace agora::discovery

@@ -1,0 +1,78 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/discovery/pool.hpp"
+#include "runtime/json/json_value.hpp"
+
+#include <deque>
+#include <optional>
+
+namespace agora::discovery {
+
+/// The services of all frameworks. A service's name is its framework's name
+/// followed by its id: "services/shop/web".
+class service_catalog {
+public:
+  /// @param epoch Tells this process' positions from any other's.
+  explicit service_catalog(std::string epoch) : epoch_(std::move(epoch)) {
+    // nop
+  }
+
+  /// Adds or replaces a service, unless its names are not valid. An instance
+  /// without an address keeps the one that it had.
+  void put(catalog::Service service);
+
+  /// Replaces all services of the snapshot's framework.
+  void replace(catalog::Snapshot snapshot);
+
+  void apply(const std::string& framework, const catalog::Change& change);
+
+  /// Removes the services of all other frameworks.
+  void keep_only(const std::set<std::string>& frameworks);
+
+  /// Null if there is none.
+  service_ptr find(const std::string& name) const;
+
+  /// The names of the services that were put or removed since the last call.
+  std::set<std::string> take_changed() {
+    return std::exchange(changed_, {});
+  }
+
+  size_t size() const {
+    return services_.size();
+  }
+
+  size_t ready_instances() const {
+    return ready_instances_;
+  }
+
+  /// Names the present state, for a watch.
+  std::string position() const;
+
+  /// {position, complete, services, removed}: what has changed after `since`,
+  /// or everything if that position is unknown or too old.
+  json_value view(std::string_view since) const;
+
+private:
+  void set(const std::string& name, service_ptr service);
+  std::optional<std::set<std::string>>
+  changed_after(std::string_view since) const;
+
+  std::string epoch_;
+  std::map<std::string, service_ptr> services_;
+  std::set<std::string> changed_;
+  /// The names of the newest changes, the last of which has `revision_`.
+  std::deque<std::string> history_;
+  uint64_t revision_ = 0;
+  size_t ready_instances_ = 0;
+};
+
+std::string name_of(const catalog::Service& service);
+
+bool is_framework_name(std::string_view name);
+
+/// {name, framework, id, ports}, with the ready endpoints of each port.
+json_value service_view(const catalog::Service& service);
+
+} // namespace agora::discovery

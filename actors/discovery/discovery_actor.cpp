@@ -1,0 +1,133 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/discovery/discovery_actor.hpp"
+
+#include "actors/discovery/discovery_api.hpp"
+#include "actors/discovery/source/source_actor.hpp"
+#include "runtime/base/wakeup_timer.hpp"
+
+#include <caf/actor_system.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <spdlog/spdlog.h>
+
+#include <random>
+
+namespace agora::discovery {
+
+namespace {
+
+struct discovery_state {
+  static inline const char* name = "discovery";
+
+  std::optional<discovery_machine> machine;
+  discovery_api api;
+  std::vector<source_actor> sources;
+  std::vector<output_actor> outputs;
+  wakeup_timer timer;
+};
+
+using discovery_ptr = discovery_actor::stateful_pointer<discovery_state>;
+
+output_actor::behavior_type run_output(output_actor::pointer self,
+                                       const std::shared_ptr<output>& target) {
+  return {[self, target](const output_batch& batch) {
+    return target->sync(batch, self->clock().now());
+  }};
+}
+
+void log_report(const output_state& output, const output_report& report) {
+  if (report.error == output.last.error)
+    return;
+  if (report.error.empty())
+    spdlog::info("output recovered output={}", output.kind);
+  else
+    spdlog::error("output failing output={} error=\"{}\"", output.kind,
+                  report.error);
+}
+
+void flush(discovery_ptr self);
+
+void start_sync(discovery_ptr self, size_t index, output_batch batch) {
+  // An output limits its own waits.
+  self->request(self->state.outputs.at(index), caf::infinite, std::move(batch))
+    .then(
+      [self, index](output_report& report) {
+        auto& machine = *self->state.machine;
+        log_report(machine.outputs().at(index), report);
+        machine.take_report(index, std::move(report), self->clock().now());
+        flush(self);
+      },
+      [self](caf::error& reason) {
+        self->quit(std::move(reason));
+      });
+}
+
+void flush(discovery_ptr self) {
+  auto& state = self->state;
+  auto now = self->clock().now();
+  for (size_t i = 0; i < state.outputs.size(); ++i)
+    if (auto batch = state.machine->take_batch(i, now))
+      start_sync(self, i, std::move(*batch));
+  for (size_t i = 0; i < state.sources.size(); ++i)
+    if (auto report = state.machine->take_source_report(i))
+      self->send(state.sources[i], std::move(*report));
+  state.api.answer_watches(state.machine->services(), now);
+  if (auto next = state.machine->next_deadline(); state.timer.arm(next))
+    self->scheduled_send(self, *next, caf::tick_atom::value);
+}
+
+void start_parts(discovery_ptr self, const discovery_options& options) {
+  auto& state = self->state;
+  discovery_machine::settings settings{options.routing,
+                                       options.sources.size(),
+                                       {},
+                                       options.url,
+                                       std::to_string(std::random_device{}())};
+  for (const auto& target : options.outputs) {
+    settings.output_kinds.push_back(target->kind());
+    state.outputs.push_back(
+      self->spawn<caf::detached + caf::linked>(run_output, target));
+  }
+  state.machine.emplace(std::move(settings), options.stored,
+                        self->clock().now());
+  for (const auto& urls : options.sources) {
+    state.sources.push_back(spawn_source(
+      self->system(), self,
+      {state.sources.size(), urls, options.name, options.unregisters_at_exit}));
+    self->link_to(state.sources.back());
+  }
+}
+
+discovery_actor::behavior_type
+run_discovery(discovery_ptr self,
+              const std::shared_ptr<discovery_options>& options) {
+  start_parts(self, std::exchange(*options, {}));
+  self->send(self, caf::tick_atom::value);
+  return {
+    [self](source_update& update) -> caf::result<caf::ok_atom> {
+      if (auto bad = self->state.machine->take_update(std::move(update)))
+        return bad;
+      flush(self);
+      return caf::ok_atom::value;
+    },
+    [self](api_request& what) {
+      self->state.api.handle(std::move(what.request), what.reply,
+                             *self->state.machine, self->clock().now());
+    },
+    [self](caf::tick_atom) {
+      self->state.timer.fired(self->clock().now());
+      flush(self);
+    },
+  };
+}
+
+} // namespace
+
+discovery_actor spawn_discovery(caf::actor_system& system,
+                                discovery_options options) {
+  // CAF keeps a copy of the arguments, which must not keep the outputs alive.
+  return system.spawn(run_discovery,
+                      std::make_shared<discovery_options>(std::move(options)));
+}
+
+} // namespace agora::discovery

@@ -1,0 +1,29 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/discovery/interfaces.hpp"
+#include "actors/discovery/routing/app_routes.hpp"
+
+namespace agora::discovery {
+
+struct discovery_options {
+  /// How service frameworks know this balancer.
+  std::string name;
+  /// Of this process' API.
+  std::string url;
+  /// For each framework, the URLs of its schedulers.
+  std::vector<std::vector<std::string>> sources;
+  routing_options routing;
+  std::vector<std::shared_ptr<output>> outputs;
+  /// What the catalog's store holds.
+  std::vector<catalog::StoredPool> stored;
+  /// See source_options.
+  bool unregisters_at_exit = false;
+};
+
+/// Starts discovery with its sources and outputs, which end when it does.
+discovery_actor spawn_discovery(caf::actor_system& system,
+                                discovery_options options);
+
+} // namespace agora::discovery

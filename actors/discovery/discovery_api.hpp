@@ -1,0 +1,41 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/discovery/discovery_machine.hpp"
+#include "runtime/http/http_client.hpp"
+#include "runtime/http/http_server.hpp"
+
+namespace agora::discovery {
+
+/// The HTTP API of a discovery process: the catalog with its watch, metrics,
+/// and Bamboo's routes, which it forwards to a service framework.
+class discovery_api {
+public:
+  static constexpr size_t watches_limit = 512;
+  /// Less than the server waits for an answer.
+  static constexpr std::chrono::seconds watch_timeout{25};
+
+  void handle(http_request request, const http_reply_ptr& reply,
+              const discovery_machine& machine, steady_time now);
+
+  /// Answers the watches whose catalog has changed, or whose time is over.
+  void answer_watches(const service_catalog& services, steady_time now);
+
+private:
+  struct watch {
+    http_reply_ptr reply;
+    std::string since;
+    steady_time deadline;
+  };
+
+  void read_catalog(const http_target& target, const http_reply_ptr& reply,
+                    const service_catalog& services, steady_time now);
+  void forward(http_request request, const http_target& target,
+               const http_reply_ptr& reply, const discovery_machine& machine);
+
+  std::vector<watch> watches_;
+  http_client forwarder_;
+};
+
+} // namespace agora::discovery

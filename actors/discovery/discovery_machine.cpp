@@ -1,0 +1,227 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/discovery/discovery_machine.hpp"
+
+#include "actors/discovery/catalog/catalog_store.hpp"
+
+#include <algorithm>
+
+namespace agora::discovery {
+
+namespace {
+
+constexpr std::chrono::milliseconds idle_poll{200};
+constexpr std::chrono::milliseconds drain_poll{20};
+/// Keeps a report within the size of a request.
+constexpr int findings_limit = 20'000;
+
+} // namespace
+
+discovery_machine::discovery_machine(
+  settings given, const std::vector<catalog::StoredPool>& stored,
+  steady_time now)
+  : url_(std::move(given.url)),
+    catalog_(std::move(given.epoch)),
+    routes_(std::move(given.routing)),
+    sources_(given.sources),
+    has_catalog_(!stored.empty()) {
+  for (auto& source : sources_)
+    source.heard_at = now;
+  for (auto& kind : given.output_kinds)
+    outputs_.push_back({std::move(kind)});
+  std::set<std::string> holders;
+  for (const auto& record : stored) {
+    for (const auto& service : record.services()) {
+      catalog_.put(service);
+      if (std::ranges::count(record.holders(), service.definition().id()) > 0)
+        holders.insert(name_of(service));
+    }
+  }
+  distribute(holders, std::nullopt);
+}
+
+status discovery_machine::take_update(source_update update) {
+  auto& source = sources_.at(update.source);
+  source.was_tried = true;
+  source.url = update.url;
+  if (update.snapshot) {
+    const auto& name = update.snapshot->framework();
+    for (const auto& other : sources_)
+      if (&other != &source && other.framework == name)
+        return fail(errc::conflict,
+                    update.url + " and " + other.url
+                      + " are both the framework " + name
+                      + "; name its schedulers in one --services");
+    source.framework = name;
+    source.position = {update.snapshot->epoch(), update.snapshot->sequence()};
+    catalog_.replace(std::move(*update.snapshot));
+    std::set<std::string> known;
+    for (const auto& one : sources_)
+      known.insert(one.framework);
+    knows_all_frameworks_ = !known.contains("");
+    if (knows_all_frameworks_)
+      catalog_.keep_only(known);
+    findings_version_.reset();
+  }
+  has_catalog_
+    = has_catalog_
+      || (std::ranges::all_of(sources_, &source_state::was_tried)
+          && std::ranges::any_of(sources_, [](const source_state& one) {
+               return !one.framework.empty();
+             }));
+  if (source.framework.empty())
+    return {};
+  source.is_live = update.is_live;
+  if (update.is_live)
+    source.heard_at = update.received;
+  for (const auto& change : update.changes) {
+    catalog_.apply(source.framework, change);
+    source.position.sequence = change.sequence();
+  }
+  distribute({}, update.received);
+  return {};
+}
+
+void discovery_machine::distribute(const std::set<std::string>& holders,
+                                   std::optional<steady_time> received) {
+  for (const auto& name : catalog_.take_changed()) {
+    auto service = catalog_.find(name);
+    draining_.erase(name);
+    if (service)
+      for (const auto& one : service->instances())
+        if (one.state() == catalog::Instance::DRAINING)
+          draining_[name].push_back(one.id());
+    routes_.put(name, std::move(service), holders.contains(name));
+  }
+  for (const auto& [name, changed] : routes_.take_changes()) {
+    for (auto& output : outputs_) {
+      output.pending[name] = changed;
+      if (!output.pending_since)
+        output.pending_since = received;
+    }
+  }
+}
+
+std::optional<output_batch> discovery_machine::take_batch(size_t output,
+                                                          steady_time now) {
+  auto& state = outputs_.at(output);
+  if (!has_catalog_ || state.is_syncing
+      || (state.pending.empty() && now < state.poll_at))
+    return std::nullopt;
+  output_batch batch{
+    std::exchange(state.pending, {}), {}, {}, knows_all_frameworks_};
+  for (const auto& entry : draining_)
+    for (const auto& id : entry.second)
+      batch.draining.insert(server_name(id));
+  state.given.clear();
+  for (const auto& source : sources_) {
+    state.given.push_back(source.position);
+    if (!source.framework.empty())
+      batch.is_live[source.framework] = source.is_live;
+  }
+  state.is_syncing = true;
+  state.draining = batch.draining;
+  if (auto since = std::exchange(state.pending_since, std::nullopt);
+      !state.applying_since)
+    state.applying_since = since;
+  return batch;
+}
+
+void discovery_machine::take_report(size_t output, output_report report,
+                                    steady_time now) {
+  auto& state = outputs_.at(output);
+  state.is_syncing = false;
+  state.poll_at = now + (report.busy.empty() ? idle_poll : drain_poll);
+  if (report.findings != state.last.findings)
+    findings_version_.reset();
+  // What is drained stays drained.
+  std::erase_if(state.draining, [&](const std::string& name) {
+    return !state.drained.contains(name)
+           && (!report.applied || report.busy.contains(name));
+  });
+  state.drained = std::exchange(state.draining, {});
+  if (report.applied && report.error.empty())
+    state.applied = state.given;
+  if (report.applied && state.applying_since) {
+    state.last_delay = now - *std::exchange(state.applying_since, std::nullopt);
+    state.delay_sum += state.last_delay;
+    ++state.updates;
+  }
+  state.last = std::move(report);
+}
+
+void discovery_machine::collect_findings() {
+  std::map<std::string, catalog::Findings> by_framework;
+  auto add = [&](const std::string& name, const std::string& output,
+                 const std::vector<pool_finding>& found) {
+    auto slash = name.find('/');
+    auto& all = by_framework[name.substr(0, slash)];
+    for (const auto& one : found) {
+      if (all.items_size() >= findings_limit)
+        return;
+      auto& item = *all.add_items();
+      item.set_id(name.substr(slash));
+      item.set_kind(one.kind);
+      item.set_reason(one.reason);
+      item.set_output(output);
+    }
+  };
+  for (const auto& output : outputs_)
+    for (const auto& [pool_name, found] : output.last.findings)
+      for (const auto& name : routes_.members_of(pool_name))
+        add(name, output.kind, found);
+  for (const auto& [name, found] : routes_.findings())
+    add(name, {}, found);
+  for (auto& source : sources_) {
+    const auto& found = by_framework[source.framework];
+    if (source.findings
+        && source.findings->SerializeAsString() == found.SerializeAsString())
+      continue;
+    source.findings = std::make_shared<const catalog::Findings>(found);
+    source.reported.clear();
+  }
+  findings_version_ = routes_.findings_version();
+}
+
+std::optional<balancer_report>
+discovery_machine::take_source_report(size_t source) {
+  auto& state = sources_.at(source);
+  if (state.framework.empty())
+    return std::nullopt;
+  if (findings_version_ != routes_.findings_version())
+    collect_findings();
+  catalog::Report summary;
+  summary.set_url(url_);
+  for (const auto& output : outputs_) {
+    if (output.kind == store_output_kind && output.last.error.empty())
+      continue;
+    auto& listed = *summary.add_outputs();
+    listed.set_kind(output.kind);
+    listed.set_error(output.last.error);
+    if (output.applied.empty() || !output.last.applied)
+      continue;
+    listed.set_epoch(output.applied.at(source).epoch);
+    listed.set_sequence(output.applied.at(source).sequence);
+  }
+  for (const auto& [name, ids] : draining_)
+    if (name.starts_with(state.framework + "/"))
+      for (const auto& id : ids)
+        if (std::ranges::all_of(outputs_, [&](const output_state& output) {
+              return output.drained.contains(server_name(id));
+            }))
+          summary.add_drained(id);
+  auto bytes = summary.SerializeAsString();
+  if (std::exchange(state.reported, bytes) == bytes)
+    return std::nullopt;
+  return balancer_report{std::move(summary), state.findings};
+}
+
+std::optional<steady_time> discovery_machine::next_deadline() const {
+  std::optional<steady_time> next;
+  for (const auto& output : outputs_)
+    if (has_catalog_ && !output.is_syncing)
+      next = std::min(output.poll_at, next.value_or(steady_time::max()));
+  return next;
+}
+
+} // namespace agora::discovery

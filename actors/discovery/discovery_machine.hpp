@@ -1,0 +1,115 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/discovery/catalog/service_catalog.hpp"
+#include "actors/discovery/routing/route_table.hpp"
+#include "actors/discovery/source_update.hpp"
+
+namespace agora::discovery {
+
+struct source_state {
+  /// Empty until its first snapshot.
+  std::string framework;
+  std::string url;
+  bool was_tried = false;
+  bool is_live = false;
+  stream_position position;
+  /// When the catalog was last known to be current.
+  steady_time heard_at;
+  /// What it was last told.
+  std::string reported;
+  std::shared_ptr<const catalog::Findings> findings;
+};
+
+struct output_state {
+  std::string kind;
+  /// Not yet given to it. A pool's newer state replaces its older one.
+  pool_changes pending = {};
+  /// When the oldest change arrived that is pending; that is being applied.
+  std::optional<steady_time> pending_since = {};
+  std::optional<steady_time> applying_since = {};
+  bool is_syncing = false;
+  steady_time poll_at = {};
+  /// Of each source: as of the last batch, and of the last that was applied.
+  std::vector<stream_position> given = {};
+  std::vector<stream_position> applied = {};
+  /// Server names: those of the last batch, and those that it has drained.
+  std::set<std::string> draining = {};
+  std::set<std::string> drained = {};
+  output_report last = {};
+
+  uint64_t updates = 0;
+  std::chrono::duration<double> delay_sum = {};
+  std::chrono::duration<double> last_delay = {};
+};
+
+/// All decisions of a discovery process: no actor, no clock, no I/O. Each
+/// output has one batch in flight, so a slow one holds up no other.
+class discovery_machine {
+public:
+  struct settings {
+    routing_options routing;
+    size_t sources = 1;
+    std::vector<std::string> output_kinds;
+    /// Of this process' API.
+    std::string url;
+    /// See service_catalog.
+    std::string epoch;
+  };
+
+  discovery_machine(settings given,
+                    const std::vector<catalog::StoredPool>& stored,
+                    steady_time now);
+
+  /// @returns errc::conflict, and changes nothing, if another source is the
+  ///          same framework.
+  status take_update(source_update update);
+
+  /// Nothing while the output is busy or not due, and before there is a
+  /// catalog: a first start must not empty a proxy that has routes.
+  std::optional<output_batch> take_batch(size_t output, steady_time now);
+
+  void take_report(size_t output, output_report report, steady_time now);
+
+  /// Nothing unless it differs from the last.
+  std::optional<balancer_report> take_source_report(size_t source);
+
+  /// When take_batch has something for an output without a new input.
+  std::optional<steady_time> next_deadline() const;
+
+  bool has_catalog() const {
+    return has_catalog_;
+  }
+
+  const service_catalog& services() const {
+    return catalog_;
+  }
+
+  const std::vector<source_state>& sources() const {
+    return sources_;
+  }
+
+  const std::vector<output_state>& outputs() const {
+    return outputs_;
+  }
+
+private:
+  void distribute(const std::set<std::string>& holders,
+                  std::optional<steady_time> received);
+  void collect_findings();
+
+  std::string url_;
+  service_catalog catalog_;
+  route_table routes_;
+  std::vector<source_state> sources_;
+  std::vector<output_state> outputs_;
+  bool has_catalog_ = false;
+  bool knows_all_frameworks_ = false;
+  /// The ids of draining instances, by the service's name.
+  std::map<std::string, std::vector<std::string>> draining_;
+  /// The route table's version that the sources' findings are of.
+  std::optional<uint64_t> findings_version_;
+};
+
+} // namespace agora::discovery

@@ -1,0 +1,66 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/discovery/haproxy/haproxy_config.hpp"
+
+#include <filesystem>
+#include <span>
+
+namespace agora::discovery {
+
+/// Keeps HAProxy's configuration file. It leaves out what would make HAProxy
+/// refuse the whole, and installs only what `haproxy -c` has accepted.
+class config_file {
+public:
+  config_file(haproxy_layout layout, std::filesystem::path path,
+              proxy_process& program)
+    : layout_(std::move(layout)), path_(std::move(path)), program_(program) {
+    // nop
+  }
+
+  /// Writes the file for `pools`.
+  /// @param frontends Those of the running worker, whose ports count as free.
+  /// @returns its marker.
+  result<std::string> install(const pool_changes& pools,
+                              const std::set<std::string>& frontends);
+
+  /// A pool's routes have changed, so HAProxy may accept it now.
+  void forget_rejection(const std::string& pool_name) {
+    rejections_.erase(pool_name);
+  }
+
+  /// Whether install() may have another result for the same pools.
+  bool may_be_outdated() const;
+
+  /// Of the last install().
+  const pool_findings& findings() const {
+    return findings_;
+  }
+
+private:
+  using pool_backends = std::pair<std::string, backend_map>;
+
+  std::vector<pool_backends> select(const pool_changes& pools,
+                                    const std::set<std::string>& frontends);
+  std::string probe_ports(const route& routing,
+                          const std::set<std::string>& frontends);
+  haproxy_config render(std::span<const pool_backends> pools) const;
+  /// @returns HAProxy's complaint; empty if it accepts the configuration.
+  result<std::string> check(const haproxy_config& config);
+  status find_rejected(std::span<const pool_backends> pools);
+  std::string certificates_stamp() const;
+  void remove_other_maps(const std::string& kept) const;
+
+  haproxy_layout layout_;
+  std::filesystem::path path_;
+  proxy_process& program_;
+  std::string accepted_marker_;
+  std::string certificates_;
+  /// HAProxy's complaints, by pool.
+  std::map<std::string, std::string> rejections_;
+  std::set<uint16_t> taken_ports_;
+  pool_findings findings_;
+};
+
+} // namespace agora::discovery

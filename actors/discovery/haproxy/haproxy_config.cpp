@@ -1,0 +1,214 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/discovery/haproxy/haproxy_config.hpp"
+
+#include <spdlog/fmt/fmt.h>
+
+#include <algorithm>
+
+namespace agora::discovery {
+
+namespace {
+
+// An old worker ends with its last connection, or after hard-stop-after.
+constexpr std::string_view process_section = R"(  hard-stop-after 24h
+  mworker-max-reloads 1000
+  stats socket unix@stats.sock mode 600 level admin
+)";
+
+// idle-close-on-response keeps a reload from closing a connection on which a
+// request is just being sent.
+constexpr std::string_view defaults_sections = R"(
+defaults agora-tcp
+  mode tcp
+  option redispatch 1
+  retries 3
+  hash-type consistent
+  timeout connect 2s
+  timeout client 1h
+  timeout server 1h
+
+defaults agora-http
+  mode http
+  option redispatch 1
+  option idle-close-on-response
+  retries 3
+  retry-on conn-failure empty-response
+  hash-type consistent
+  timeout connect 2s
+  timeout client 60s
+  timeout server 60s
+  timeout tunnel 1h
+  timeout http-request {0}s
+  timeout http-keep-alive {0}s
+)";
+
+class config_writer {
+public:
+  template <class... Args>
+  void line(fmt::format_string<Args...> format, Args&&... args) {
+    auto made = fmt::format(format, std::forward<Args>(args)...) + "\n";
+    text += made;
+    without_servers += made;
+  }
+
+  std::string text;
+  std::string without_servers;
+};
+
+bool is_mapped(const request_match& match) {
+  return match.host_kind == match_kind::exact
+         && match.path_kind == match_kind::any;
+}
+
+std::string condition_of(const request_match& match) {
+  std::string condition;
+  if (match.host_kind != match_kind::any)
+    condition += fmt::format(" {{ var(txn.host) -m {} '{}' }}",
+                             method_name(match.host_kind, true), match.host);
+  if (match.path_kind != match_kind::any)
+    condition += fmt::format(" {{ path {}-m {} '{}' }}",
+                             match.ignores_case ? "-i " : "",
+                             method_name(match.path_kind, false), match.path);
+  return condition;
+}
+
+void write_shared_frontend(config_writer& out, const haproxy_layout& layout,
+                           const backend_map& backends,
+                           haproxy_config& config) {
+  std::multimap<uint64_t, std::string> rules;
+  for (const auto& [name, one] : backends) {
+    for (const auto& match : one->routing.matches) {
+      if (is_mapped(match))
+        config.map_text += fmt::format("{} {}\n", match.host, name);
+      else
+        rules.emplace(rank_of(match), name + " if" + condition_of(match));
+    }
+  }
+  config.map_name = "agora-" + fingerprint(config.map_text) + ".map";
+  rules.emplace(rank_of({match_kind::exact}),
+                "%[var(txn.backend)] if { var(txn.backend) -m found }");
+  out.line("\nfrontend agora-hosts from agora-http");
+  if (layout.http)
+    out.line("  bind {}", to_string(*layout.http));
+  if (layout.https)
+    out.line("  bind {} ssl crt '{}' alpn h2,http/1.1",
+             to_string(*layout.https), layout.certificates);
+  out.line("  http-request set-var(txn.host) req.hdr(host),field(1,:),lower");
+  out.line("  http-request set-var(txn.backend) var(txn.host),map({})",
+           config.map_name);
+  for (const auto& entry : rules)
+    out.line("  use_backend {}", entry.second);
+}
+
+void write_http_rules(config_writer& out, const haproxy_layout& layout,
+                      const backend_settings& settings) {
+  if (!settings.allowed_networks.empty())
+    out.line("  http-request deny unless {{ src {} }}",
+             joined(settings.allowed_networks));
+  // Only the shared frontend sets txn.host.
+  if (settings.redirects_to_https && layout.https)
+    out.line(
+      "  http-request redirect code 301 location "
+      "https://%[var(txn.host)]{}%[pathq] if !{{ ssl_fc }} "
+      "{{ var(txn.host) -m found }}",
+      layout.https->port == 443 ? "" : fmt::format(":{}", layout.https->port));
+  out.line("  option forwardfor");
+  out.line("  http-request disable-l7-retry unless METH_GET");
+  out.line("  http-request set-header X-Forwarded-Port %[dst_port]");
+  out.line(
+    "  http-request set-header X-Forwarded-Proto %[ssl_fc,iif(https,http)]");
+  if (const auto& prefix = settings.stripped_path; !prefix.empty()) {
+    out.line("  http-request set-path %[path]/ if {{ path -m str '{}' }}",
+             prefix);
+    out.line(
+      "  http-request set-path %[path,bytes({})] if {{ path -m beg '{}/' }}",
+      prefix.size(), prefix);
+  }
+  if (settings.hsts)
+    out.line("  http-response set-header Strict-Transport-Security "
+             "max-age=15768000 if {{ ssl_fc }}");
+  // Dynamic cookies follow from a server's address, so all balancers agree.
+  if (settings.sticky) {
+    out.line("  cookie agora_server insert indirect nocache dynamic");
+    out.line("  dynamic-cookie-key agora");
+  }
+}
+
+void write_backend(config_writer& out, const haproxy_layout& layout,
+                   const std::string& name, const backend& one,
+                   const std::set<uint16_t>& taken_ports) {
+  const auto& settings = one.routing.settings;
+  const auto* mode = settings.is_http ? "http" : "tcp";
+  for (auto port : one.routing.ports) {
+    if (taken_ports.contains(port))
+      continue;
+    out.line("\nfrontend {} from agora-{}", frontend_name(port), mode);
+    out.line("  bind {}{}",
+             to_string(node_address{listen_host(layout, one.routing), port}),
+             settings.certificate.empty()
+               ? ""
+               : fmt::format(" ssl crt '{}/{}'", layout.certificates,
+                             settings.certificate));
+    out.line("  default_backend {}", name);
+  }
+  out.line("\nbackend {} from agora-{}", name, mode);
+  out.line("  balance {}",
+           settings.sticky && !settings.is_http ? "source" : settings.balance);
+  if (settings.is_http)
+    write_http_rules(out, layout, settings);
+  else if (!settings.allowed_networks.empty())
+    out.line("  tcp-request content reject unless {{ src {} }}",
+             joined(settings.allowed_networks));
+  for (const auto& [server_id, where] : one.servers)
+    out.text += fmt::format("  server {} {} weight {}\n", server_id,
+                            where.endpoint(), where.weight);
+}
+
+} // namespace
+
+haproxy_config render_haproxy_config(const haproxy_layout& layout,
+                                     const backend_map& backends,
+                                     const std::set<uint16_t>& taken_ports,
+                                     const std::string& salt) {
+  haproxy_config config;
+  config_writer out;
+  out.line("# Written by agorad discovery, which overwrites it.");
+  out.line("global\n{}  default-path config",
+           layout.is_standalone ? process_section : "");
+  out.line(defaults_sections, haproxy_idle_timeout.count());
+  if (layout.http || layout.https)
+    write_shared_frontend(out, layout, backends, config);
+  for (const auto& [name, one] : backends)
+    write_backend(out, layout, name, *one, taken_ports);
+  config.marker = "agora-" + fingerprint(out.without_servers + salt);
+  out.line("\nbackend {} from agora-tcp", config.marker);
+  config.text = std::move(out.text);
+  return config;
+}
+
+std::string unsupported_by(const haproxy_layout& layout, const route& routing) {
+  const auto& settings = routing.settings;
+  if (!settings.certificate.empty() && layout.certificates.empty())
+    return "the label SSL_CERT needs --certificates";
+  if (settings.redirects_to_https && !layout.https)
+    return "the label REDIRECT_TO_HTTPS needs --https-listen";
+  if (listen_host(layout, routing) != layout.service_host
+      && !means_all_addresses(layout.service_host))
+    return "the label BIND_ADDR is not --service-host " + layout.service_host;
+  if (routing.ports.empty() && !layout.http && !layout.https)
+    return "host names need --http-listen";
+  return {};
+}
+
+const std::string& listen_host(const haproxy_layout& layout,
+                               const route& routing) {
+  const auto& asked = routing.settings.bind_address;
+  return asked.empty() ? layout.service_host : asked;
+}
+
+std::string frontend_name(uint16_t port) {
+  return "agora-port-" + std::to_string(port);
+}
+
+} // namespace agora::discovery

@@ -1,0 +1,56 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/discovery/output.hpp"
+#include "runtime/messaging/address.hpp"
+
+#include <optional>
+
+namespace agora::discovery {
+
+/// How long a client may keep an idle connection, or take for its request's
+/// header. An old worker serves no new request after that.
+inline constexpr std::chrono::seconds haproxy_idle_timeout{10};
+
+struct haproxy_layout {
+  /// Where service ports listen.
+  std::string service_host = "127.0.0.1";
+  std::optional<node_address> http;
+  std::optional<node_address> https;
+  /// An absolute path without quotes; empty for none.
+  std::string certificates;
+  /// The file is HAProxy's only one, so it has the process' settings too.
+  bool is_standalone = true;
+};
+
+/// The backends that go into one configuration, by name.
+using backend_map = std::map<std::string, const backend*>;
+
+struct haproxy_config {
+  std::string text;
+  /// A file beside the configuration, which maps host names to backends.
+  std::string map_name;
+  std::string map_text;
+  /// The name of an empty backend in `text`. It depends on all but the servers,
+  /// so a running HAProxy tells by it whether it needs a reload.
+  std::string marker;
+};
+
+/// @param taken_ports Are left out.
+/// @param salt Goes into the marker.
+haproxy_config render_haproxy_config(const haproxy_layout& layout,
+                                     const backend_map& backends,
+                                     const std::set<uint16_t>& taken_ports,
+                                     const std::string& salt);
+
+/// Why this layout cannot serve a route; empty if it can.
+std::string unsupported_by(const haproxy_layout& layout, const route& routing);
+
+/// Where a route's ports listen.
+const std::string& listen_host(const haproxy_layout& layout,
+                               const route& routing);
+
+std::string frontend_name(uint16_t port);
+
+} // namespace agora::discovery

@@ -1,0 +1,27 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/discovery/haproxy/haproxy_config.hpp"
+
+#include <filesystem>
+
+namespace agora::discovery {
+
+struct haproxy_options {
+  /// With `is_standalone`, the output starts and supervises HAProxy in the
+  /// directory of the two files below.
+  haproxy_layout layout;
+  std::filesystem::path config_file;
+  /// Of the master CLI.
+  std::filesystem::path socket;
+};
+
+/// Changes servers through HAProxy's runtime API, and reloads it for all else.
+/// It reads what a new worker has, so it adopts one that runs without a reload.
+/// @param program Checks configurations, and is the supervised daemon.
+std::unique_ptr<output>
+make_haproxy_output(haproxy_options options,
+                    std::unique_ptr<proxy_process> program);
+
+} // namespace agora::discovery

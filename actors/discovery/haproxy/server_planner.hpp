@@ -1,0 +1,28 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/discovery/pool.hpp"
+
+namespace agora::discovery {
+
+struct live_server {
+  server where;
+  /// Not in maintenance.
+  bool is_enabled = true;
+};
+
+/// The servers that one backend of a running HAProxy has, by name.
+using live_servers = std::map<std::string, live_server>;
+
+/// Appends the runtime commands that make `live` equal to `wanted`, and updates
+/// `live`. New servers are enabled before old ones are disabled. A disabled
+/// server stays, until its requests are over.
+void plan_servers(const std::string& backend_name, const backend& wanted,
+                  live_servers& live, std::vector<std::string>& commands);
+
+/// The first line of an answer to such commands that tells of a failure; empty
+/// if there is none.
+std::string first_complaint(std::string_view answer);
+
+} // namespace agora::discovery

@@ -1,0 +1,58 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/discovery/output.hpp"
+#include "actors/discovery/source_update.hpp"
+#include "runtime/http/http_server.hpp"
+
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/atom.hpp>
+#include <caf/typed_actor.hpp>
+
+// The actors of a discovery process:
+//
+//     source (one for each framework) <--> discovery <--> output (one each)
+
+namespace agora::discovery {
+
+struct api_request {
+  http_request request;
+  http_reply_ptr reply;
+};
+
+/// Something that an HTTP exchange has delivered, to be handled by its actor.
+struct exchange_event {
+  std::function<void()> handle;
+};
+
+/// DISCOVERY: owns the catalog and the routes.
+using discovery_actor = caf::typed_actor<
+  // From a source, which waits for the answer. Fails: errc::conflict.
+  caf::replies_to<source_update>::with<caf::ok_atom>,
+  // From the HTTP server's thread.
+  caf::reacts_to<api_request>,
+  // INTERNAL: an output or a watch is due.
+  caf::reacts_to<caf::tick_atom>>;
+
+/// SOURCE: follows one service framework. It has a thread of its own.
+using source_actor = caf::typed_actor<
+  // From discovery.
+  caf::reacts_to<balancer_report>,
+  // From the HTTP client's thread.
+  caf::reacts_to<exchange_event>,
+  // INTERNAL: a request is due.
+  caf::reacts_to<caf::tick_atom>>;
+
+/// OUTPUT: runs one `output` on a thread of its own.
+using output_actor
+  = caf::typed_actor<caf::replies_to<output_batch>::with<output_report>>;
+
+} // namespace agora::discovery
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::api_request)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::balancer_report)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::exchange_event)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::output_batch)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::output_report)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::source_update)

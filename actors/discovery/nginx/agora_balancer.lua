@@ -1,0 +1,245 @@
+-- SPDX-FileCopyrightText: The Agora authors
+-- SPDX-License-Identifier: Apache-2.0
+--
+-- Routes requests by what `agorad discovery` pushes into the shared dictionary
+-- agora_routes. docs/discovery.md has the configuration that goes with it.
+--
+--   r:BACKEND  "STICKY STRIPPED_PATH", then for each match
+--              ";RANK HOST_METHOD HOST PATH_METHOD PATH IGNORES_CASE"
+--   s:BACKEND  "NAME ADDRESS PORT WEIGHT;" for each server
+--   boot       differs for each start of nginx
+--   routes, servers
+--              counters, by which workers notice that their cache is stale
+--
+-- An empty text is "-". agora_requests counts each server's open requests.
+
+local balancer = require "ngx.balancer"
+
+local shared = ngx.shared.agora_routes
+local requests = ngx.shared.agora_requests
+
+local MORE_TRIES = 3
+local COOKIE = "agora_server"
+
+local M = {}
+
+-- Runs in the master process. A reload keeps the dictionary.
+shared:add("boot", string.format("%.3f-%d", ngx.now(), ngx.worker.pid()))
+
+-- Routes ---------------------------------------------------------------------
+
+---@param text string
+---@param word string
+---@param separator string
+local function has_word(text, word, separator)
+  word = word:gsub("^%" .. separator, ""):gsub("%" .. separator .. "$", "")
+  return (separator .. text .. separator):find(
+    separator .. word .. separator, 1, true) ~= nil
+end
+
+---@type table<string, fun(text: string, pattern: string): boolean>
+local methods = {
+  any = function() return true end,
+  str = function(text, pattern) return text == pattern end,
+  beg = function(text, pattern) return text:sub(1, #pattern) == pattern end,
+  ["end"] = function(text, pattern) return text:sub(-#pattern) == pattern end,
+  dom = function(text, pattern) return has_word(text, pattern, ".") end,
+  dir = function(text, pattern) return has_word(text, pattern, "/") end,
+}
+
+local routes = { version = nil, by_host = {}, others = {} }
+
+---@param name string
+---@param value string
+local function add_routes(name, value)
+  local sticky, stripped = value:match("^(%d) ([^;]+)")
+  local backend = {
+    key = "s:" .. name,
+    sticky = sticky == "1",
+    stripped = stripped ~= "-" and stripped or nil,
+  }
+  for rank, host_method, host, path_method, path, ignores_case in
+    value:gmatch(";(%d+) (%a+) (%S+) (%a+) (%S+) (%d)") do
+    local list = routes.others
+    if host_method == "str" then
+      list = routes.by_host[host] or {}
+      routes.by_host[host] = list
+    end
+    list[#list + 1] = {
+      backend = backend, rank = tonumber(rank), host = host, path = path,
+      host_method = methods[host_method], path_method = methods[path_method],
+      ignores_case = ignores_case == "1",
+    }
+  end
+end
+
+local function by_rank(a, b)
+  if a.rank ~= b.rank then return a.rank < b.rank end
+  return a.backend.key < b.backend.key
+end
+
+local function refresh_routes()
+  local version = shared:get("routes")
+  if version == routes.version then return end
+  routes = { version = version, by_host = {}, others = {} }
+  for _, key in ipairs(shared:get_keys(0)) do
+    local value = key:sub(1, 2) == "r:" and shared:get(key)
+    if value then add_routes(key:sub(3), value) end
+  end
+  table.sort(routes.others, by_rank)
+  for _, list in pairs(routes.by_host) do table.sort(list, by_rank) end
+end
+
+---@param list table[]|nil
+---@param host string
+---@param path string
+local function first_match(list, host, path)
+  for _, match in ipairs(list or {}) do
+    if match.host_method(host, match.host) and match.path_method(
+      match.ignores_case and path:lower() or path, match.path) then
+      return match.backend
+    end
+  end
+end
+
+-- Servers --------------------------------------------------------------------
+
+-- Parses a backend's servers only when they have changed.
+---@param backend table
+local function servers_of(backend)
+  local version = shared:get("servers")
+  if backend.servers and backend.version == version then
+    return backend.servers
+  end
+  backend.version = version
+  local value = shared:get(backend.key) or ""
+  if backend.value == value then return backend.servers end
+  local servers = { by_name = {}, total = 0, turn = ngx.worker.pid() }
+  for name, address, port, weight in value:gmatch("(%w+) (%S+) (%d+) (%d+);") do
+    local server = { name = name, address = address, port = tonumber(port) }
+    servers.by_name[name] = server
+    if weight ~= "0" then
+      servers.total = servers.total + tonumber(weight)
+      server.upto = servers.total
+      servers[#servers + 1] = server
+    end
+  end
+  backend.value, backend.servers = value, servers
+  return servers
+end
+
+-- Steps of the golden ratio spread requests evenly in proportion to weight.
+---@param servers table
+---@return integer
+local function next_index(servers)
+  servers.turn = (servers.turn + 0.6180339887498949) % 1
+  local point, low, high = servers.turn * servers.total, 1, #servers
+  while low < high do
+    local middle = math.floor((low + high) / 2)
+    if point < servers[middle].upto then high = middle else low = middle + 1 end
+  end
+  return low
+end
+
+---@param ctx table
+---@param servers table
+local function choose(ctx, servers)
+  local wanted = not ctx.tries and ctx.cookie and servers.by_name[ctx.cookie]
+  if wanted or #servers == 0 then return wanted or nil end
+  -- A retry goes to the neighbour of the server that failed.
+  ctx.index = ctx.index and ctx.index % #servers + 1 or next_index(servers)
+  return servers[ctx.index]
+end
+
+---@param ctx table
+local function release(ctx)
+  if ctx.server then requests:incr(ctx.server.name, -1) end
+  ctx.server = nil
+end
+
+-- The phases of a request ----------------------------------------------------
+
+function M.route()
+  refresh_routes()
+  local host, path = ngx.var.host, ngx.var.uri
+  local backend = first_match(routes.by_host[host], host, path)
+    or first_match(routes.others, host, path)
+  if not backend or not next(servers_of(backend).by_name) then
+    return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
+  end
+  ngx.ctx.agora = {
+    backend = backend,
+    cookie = backend.sticky and ngx.var["cookie_" .. COOKIE],
+  }
+  local prefix = backend.stripped
+  if prefix and methods.beg(path .. "/", prefix .. "/") then
+    ngx.req.set_uri(path == prefix and "/" or path:sub(#prefix + 1))
+  end
+end
+
+function M.balance()
+  local ctx = ngx.ctx.agora
+  -- A request is counted before its server is checked again, so a drain that
+  -- sees no request can miss none.
+  repeat
+    release(ctx)
+    local servers = servers_of(ctx.backend)
+    ctx.server = choose(ctx, servers)
+    if not ctx.server then return ngx.exit(ngx.ERROR) end
+    requests:incr(ctx.server.name, 1, 0)
+  until servers == servers_of(ctx.backend)
+  if not ctx.tries then balancer.set_more_tries(MORE_TRIES) end
+  ctx.tries = true
+  assert(balancer.set_current_peer(ctx.server.address, ctx.server.port))
+end
+
+function M.set_cookie()
+  local ctx = ngx.ctx.agora
+  if ctx and ctx.backend.sticky and ctx.server
+    and ctx.cookie ~= ctx.server.name then
+    local cookies = ngx.header["Set-Cookie"]
+    if type(cookies) ~= "table" then cookies = { cookies } end
+    cookies[#cookies + 1] = COOKIE .. "=" .. ctx.server.name .. "; path=/"
+    ngx.header["Set-Cookie"] = cookies
+  end
+end
+
+function M.finish()
+  if ngx.ctx.agora then release(ngx.ctx.agora) end
+end
+
+-- The control socket ---------------------------------------------------------
+
+---@type table<string, fun(answer: string[], key: string, value: string)>
+local commands = {
+  set = function(_, key, value) assert(shared:safe_set(key, value)) end,
+  delete = function(_, key) shared:delete(key) end,
+  publish = function(_, counter) assert(shared:incr(counter, 1, 0)) end,
+  list = function(answer)
+    for _, key in ipairs(shared:get_keys(0)) do
+      if key:sub(2, 2) == ":" then
+        answer[#answer + 1] = key .. " " .. shared:get(key)
+      end
+    end
+  end,
+  busy = function(answer, name)
+    if (requests:get(name) or 0) > 0 then answer[#answer + 1] = name end
+  end,
+}
+
+-- Runs one command a line. The answer's first line is the value of "boot".
+function M.control()
+  ngx.req.read_body()
+  local answer = { shared:get("boot") }
+  for line in (ngx.req.get_body_data() or ""):gmatch("[^\n]+") do
+    local name, key, value = line:match("^(%a+) ?(%S*) ?(.*)$")
+    local ok, why = pcall(commands[name], answer, key, value)
+    if not ok then
+      ngx.status = ngx.HTTP_INTERNAL_SERVER_ERROR
+      return ngx.say(why)
+    end
+  end
+  ngx.say(table.concat(answer, "\n"))
+end
+
+return M

@@ -1,0 +1,81 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/discovery/nginx/nginx_directory.hpp"
+
+#include "actors/discovery/nginx/shipped_files.hpp"
+#include "runtime/base/directories.hpp"
+#include "runtime/base/replace_file.hpp"
+
+#include <spdlog/fmt/fmt.h>
+
+namespace agora::discovery {
+
+namespace {
+
+// All paths are relative: workers run as another user, who may not be able to
+// reach the directory from the root.
+constexpr std::string_view nginx_conf
+  = R"(# Written by agorad discovery, which overwrites it.
+{modules}daemon off;
+pid nginx.pid;
+error_log stderr warn;
+worker_processes auto;
+worker_shutdown_timeout 1m;
+events {{ worker_connections 4096; }}
+
+http {{
+  access_log off;
+  client_max_body_size 1g;
+  client_body_temp_path body;
+  proxy_temp_path proxy;
+  fastcgi_temp_path proxy;
+  scgi_temp_path proxy;
+  uwsgi_temp_path proxy;
+  lua_package_path "./?.lua;{lua_path};";
+  init_by_lua_block {{ require "agora_balancer" }}
+  include agora_http.conf;
+
+  server {{
+    listen {listen};
+    location / {{ include agora_location.conf; }}
+  }}
+
+  server {{
+    listen unix:control/nginx.sock;
+    include agora_control.conf;
+  }}
+}}
+)";
+
+} // namespace
+
+result<std::filesystem::path>
+prepare_nginx_directory(const std::filesystem::path& directory,
+                        const std::filesystem::path& program,
+                        const node_address& listen) {
+  if (auto error = make_directories(directory / "control", 0700))
+    return fail(errc::io_failed,
+                "cannot create " + directory.string() + ": " + error.message());
+  for (const auto& [name, contents] : shipped_files)
+    if (auto bad = replace_file(directory / name, contents))
+      return bad;
+  // Debian has the modules in files of their own; OpenResty has them built in.
+  auto prefix = program.parent_path().parent_path();
+  std::string modules;
+  std::error_code ignored;
+  for (const auto* name : {"ndk_http_module.so", "ngx_http_lua_module.so"})
+    if (auto module = prefix / "lib/nginx/modules" / name;
+        std::filesystem::exists(module, ignored))
+      modules += fmt::format("load_module \"{}\";\n", module.string());
+  auto lua_path
+    = modules.empty() ? "" : (prefix / "share/lua/5.1/?.lua;").string();
+  if (auto bad
+      = replace_file(directory / "nginx.conf",
+                     fmt::format(nginx_conf, fmt::arg("modules", modules),
+                                 fmt::arg("lua_path", lua_path),
+                                 fmt::arg("listen", to_string(listen)))))
+    return bad;
+  return directory / "control/nginx.sock";
+}
+
+} // namespace agora::discovery

@@ -1,0 +1,209 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/discovery/nginx/nginx_output.hpp"
+
+#include "runtime/base/text_file.hpp"
+#include "runtime/http/http_client.hpp"
+#include "runtime/process/unix_socket_path.hpp"
+
+#include <spdlog/fmt/fmt.h>
+
+#include <algorithm>
+#include <thread>
+
+namespace agora::discovery {
+
+namespace {
+
+constexpr size_t push_limit = 200;
+constexpr std::chrono::seconds nginx_timeout{5};
+
+std::string or_dash(const std::string& text) {
+  return text.empty() ? "-" : text;
+}
+
+std::vector<pool_finding> nginx_findings(const pool& which) {
+  using catalog::Finding;
+  std::vector<pool_finding> found;
+  auto has_matches = false;
+  for (const auto& entry : which.backends) {
+    const auto& [settings, ports, matches] = entry.second.routing;
+    if (matches.empty())
+      continue;
+    has_matches = true;
+    if (!settings.allowed_networks.empty() || settings.redirects_to_https)
+      return {{Finding::LEFT_OUT, "the labels BACKEND_NETWORK_ALLOWED_ACL and "
+                                  "REDIRECT_TO_HTTPS need --haproxy"}};
+    if (settings.balance != "roundrobin" || settings.hsts)
+      found
+        = {{Finding::NOTE, "the labels BALANCE and USE_HSTS have no effect"}};
+  }
+  if (!has_matches && !which.backends.empty())
+    return {{Finding::LEFT_OUT, "it has no host name and no rule"}};
+  return found;
+}
+
+class nginx_output final : public output {
+public:
+  nginx_output(std::filesystem::path control,
+               std::unique_ptr<proxy_process> daemon)
+    : control_(std::move(control)), daemon_(std::move(daemon)) {
+    // nop
+  }
+
+  std::string kind() const override {
+    return "nginx";
+  }
+
+  output_report sync(const output_batch& batch, steady_time) override {
+    for (const auto& [name, changed] : batch.pools) {
+      auto found
+        = changed ? nginx_findings(*changed) : std::vector<pool_finding>{};
+      auto is_routed
+        = changed && (found.empty() || found[0].kind == catalog::Finding::NOTE);
+      keys_.set(name, is_routed ? nginx_keys_of(*changed) : key_values{});
+      findings_.erase(name);
+      if (!found.empty())
+        findings_[name] = std::move(found);
+    }
+    auto busy = apply(batch.draining);
+    if (!busy && code_of(busy.error()) == errc::conflict)
+      busy = apply(batch.draining);
+    if (!busy)
+      return output_report::failure(busy.error());
+    return {true, {}, std::move(*busy), findings_};
+  }
+
+private:
+  result<std::set<std::string>> apply(const std::set<std::string>& draining) {
+    if (daemon_ && !daemon_->is_running())
+      if (auto bad = start())
+        return bad;
+    if (boot_.empty())
+      if (auto bad = compare())
+        return bad;
+    std::string commands;
+    for (const auto& writes : keys_.take_writes(push_limit)) {
+      // The last part travels with the question below.
+      if (!commands.empty())
+        if (auto answer = ask(commands); !answer)
+          return answer.error();
+      commands = commands_for(writes);
+    }
+    for (const auto& name : draining)
+      commands += fmt::format("busy {}\n", name);
+    auto answer = ask(commands);
+    if (!answer)
+      return answer.error();
+    auto names = service::split_words(*answer, "\n");
+    return std::set<std::string>{names.begin(), names.end()};
+  }
+
+  static std::string commands_for(const std::vector<key_write>& writes) {
+    std::string commands;
+    auto has_routes = false;
+    for (const auto& [key, value] : writes) {
+      commands += value ? fmt::format("set {} {}\n", key, *value)
+                        : fmt::format("delete {}\n", key);
+      has_routes = has_routes || key.starts_with("r:");
+    }
+    return commands + "publish servers\n"
+           + (has_routes ? "publish routes\n" : "");
+  }
+
+  status start() {
+    constexpr std::chrono::milliseconds pause{5};
+    boot_.clear();
+    // nginx does not remove the socket of one that was killed.
+    std::error_code ignored;
+    std::filesystem::remove(control_, ignored);
+    if (auto bad = daemon_->start({"-p", "./", "-c", "nginx.conf"}))
+      return bad;
+    auto deadline = std::chrono::steady_clock::now() + nginx_timeout;
+    while (!std::filesystem::exists(control_, ignored) && daemon_->is_running()
+           && std::chrono::steady_clock::now() < deadline)
+      std::this_thread::sleep_for(pause);
+    return {};
+  }
+
+  status compare() {
+    // An earlier process may have ended between a write and its publication.
+    auto listed = ask("publish servers\npublish routes\nlist\n");
+    if (!listed)
+      return listed.error();
+    key_values stored;
+    for (const auto& line : service::split_words(*listed, "\n"))
+      if (auto space = line.find(' '); space != std::string::npos)
+        stored[line.substr(0, space)] = line.substr(space + 1);
+    keys_.compare(std::move(stored), [](const std::string&) {
+      return true;
+    });
+    return {};
+  }
+
+  /// After any failure, the dictionary is compared again.
+  /// @returns errc::conflict if nginx has started anew.
+  result<std::string> ask(const std::string& commands) {
+    auto expected = std::exchange(boot_, {});
+    const unix_socket_path path{control_};
+    http_client_options options;
+    options.timeout = nginx_timeout;
+    options.unix_socket = path.text();
+    auto answer
+      = http_exchange({"POST", "http://localhost/", {}, commands, {}}, options);
+    if (!answer || answer->status != 200)
+      return fail(errc::unreachable,
+                  "nginx's socket " + control_.string() + ": "
+                    + (answer ? service::quoted_excerpt(answer->body)
+                              : text_of(answer.error())));
+    std::string_view rest = answer->body;
+    auto boot = take_line(rest);
+    if (!expected.empty() && boot != expected)
+      return fail(errc::conflict, "nginx has restarted");
+    boot_ = boot;
+    return std::string{rest};
+  }
+
+  std::filesystem::path control_;
+  std::unique_ptr<proxy_process> daemon_;
+  key_mirror keys_;
+  pool_findings findings_;
+  /// Of the nginx whose dictionary `keys_` knows; empty for none.
+  std::string boot_;
+};
+
+} // namespace
+
+key_values nginx_keys_of(const pool& which) {
+  key_values keys;
+  for (const auto& [name, one] : which.backends) {
+    const auto& [settings, ports, matches] = one.routing;
+    if (matches.empty())
+      continue;
+    auto& routes = keys["r:" + name];
+    routes = fmt::format("{:d} {}", settings.sticky,
+                         or_dash(settings.stripped_path));
+    for (const auto& match : matches)
+      routes
+        += fmt::format(";{} {} {} {} {} {:d}", rank_of(match),
+                       method_name(match.host_kind, true), or_dash(match.host),
+                       method_name(match.path_kind, false), or_dash(match.path),
+                       match.ignores_case);
+    auto& servers = keys["s:" + name];
+    for (const auto& [server_id, where] : one.servers) {
+      auto endpoint = where.endpoint();
+      servers += fmt::format("{} {} {} {};", server_id,
+                             endpoint.substr(0, endpoint.rfind(':')),
+                             where.port, where.weight);
+    }
+  }
+  return keys;
+}
+
+std::unique_ptr<output>
+make_nginx_output(std::filesystem::path control,
+                  std::unique_ptr<proxy_process> daemon) {
+  return std::make_unique<nginx_output>(std::move(control), std::move(daemon));
+}
+
+} // namespace agora::discovery

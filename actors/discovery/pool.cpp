@@ -1,0 +1,41 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/discovery/pool.hpp"
+
+#include "runtime/messaging/address.hpp"
+
+#include <spdlog/fmt/fmt.h>
+
+namespace agora::discovery {
+
+std::string server::endpoint() const {
+  return to_string(node_address{address, port});
+}
+
+std::string server_name(const std::string& instance_id) {
+  return "i" + fingerprint(instance_id);
+}
+
+std::string fingerprint(std::string_view text) {
+  // FNV-1a; std::hash may differ between builds.
+  uint64_t hash = 0xcbf29ce484222325;
+  for (auto c : text)
+    hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
+  return fmt::format("{:016x}", hash);
+}
+
+uint64_t rank_of(const request_match& match) {
+  constexpr uint64_t longest = 2'000;
+  auto rank_of_text = [](match_kind kind, const std::string& text) {
+    return kind == match_kind::exact ? 0 : longest - text.size();
+  };
+  return rank_of_text(match.host_kind, match.host) * (longest + 1)
+         + rank_of_text(match.path_kind, match.path);
+}
+
+std::string joined(const std::vector<std::string>& words,
+                   std::string_view separator) {
+  return fmt::format("{}", fmt::join(words, separator));
+}
+
+} // namespace agora::discovery

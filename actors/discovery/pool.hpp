@@ -1,0 +1,101 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/model/routing_rule.hpp"
+
+#include "agora/service/catalog.pb.h"
+
+#include <chrono>
+#include <map>
+#include <memory>
+#include <set>
+
+namespace agora::discovery {
+
+using steady_time = std::chrono::steady_clock::time_point;
+using service_ptr = std::shared_ptr<const catalog::Service>;
+using service::match_kind;
+using service::request_match;
+
+// What outputs are given. Every text in a route or a backend has been
+// validated, and has no quotes, line breaks or other syntax.
+
+/// How a backend treats its traffic. Apps that share a backend must agree.
+struct backend_settings {
+  bool is_http = false;
+  std::string balance = "roundrobin";
+  bool sticky = false;
+  /// The name of a file; its ports then speak TLS.
+  std::string certificate;
+  bool redirects_to_https = false;
+  bool hsts = false;
+  /// Removed from the start of each path. It does not end with '/'.
+  std::string stripped_path;
+  /// In CIDR notation. Empty allows all clients.
+  std::vector<std::string> allowed_networks;
+  /// Empty for the balancer's own.
+  std::string bind_address;
+
+  friend bool operator==(const backend_settings&, const backend_settings&)
+    = default;
+};
+
+/// All of a backend but its servers. HAProxy reloads when it changes.
+struct route {
+  backend_settings settings;
+  std::set<uint16_t> ports;
+  std::vector<request_match> matches;
+
+  friend bool operator==(const route&, const route&) = default;
+};
+
+/// One port of a ready instance.
+struct server {
+  /// An IP address.
+  std::string address;
+  uint16_t port = 0;
+  uint32_t weight = 0;
+
+  /// "10.0.0.1:80" or "[::1]:80".
+  std::string endpoint() const;
+
+  friend bool operator==(const server&, const server&) = default;
+};
+
+struct backend {
+  route routing;
+  /// By server_name.
+  std::map<std::string, server> servers;
+};
+
+/// One app, or the apps of one deployment group: the unit of change.
+struct pool {
+  std::string framework;
+  std::vector<service_ptr> members;
+  /// The ids of the members that hold host names or ports.
+  std::vector<std::string> holders;
+  /// By name: "FRAMEWORK:APP:PORT_INDEX".
+  std::map<std::string, backend> backends;
+};
+
+using pool_ptr = std::shared_ptr<const pool>;
+
+/// By the pool's name. A null pool was removed.
+using pool_changes = std::map<std::string, pool_ptr>;
+
+/// The name of an instance in every backend, on every balancer.
+std::string server_name(const std::string& instance_id);
+
+/// 16 hex digits that depend on `text` alone. Not cryptographic.
+std::string fingerprint(std::string_view text);
+
+/// Of several matches that fit a request, the one with the lowest rank wins:
+/// whole host names before patterns before none, then the longest path.
+uint64_t rank_of(const request_match& match);
+
+/// `words` with `separator` between them.
+std::string joined(const std::vector<std::string>& words,
+                   std::string_view separator = " ");
+
+} // namespace agora::discovery

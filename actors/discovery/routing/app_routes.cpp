@@ -1,0 +1,206 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/discovery/routing/app_routes.hpp"
+
+#include "actors/discovery/routing/port_labels.hpp"
+#include "runtime/base/text_file.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+namespace agora::discovery {
+
+namespace {
+
+using service::is_token;
+using service::quoted_excerpt;
+using service::split_words;
+
+constexpr size_t matches_limit = 256;
+constexpr size_t notes_limit = 10;
+
+status bad_label(const std::string& key, const std::string& why) {
+  return fail(errc::invalid_argument,
+              "label " + quoted_excerpt(key) + " " + why);
+}
+
+/// Ignoring such a label could open a service that its owner has closed.
+bool may_restrict_access(const catalog::Definition::Label& label) {
+  auto text = ascii_lower(label.key() + " " + label.value());
+  return std::ranges::any_of(
+    std::array{"auth", "acl", "userlist", "bind", "ssl", "deny", "reject"},
+    [&](const char* word) {
+      return text.find(word) != std::string::npos;
+    });
+}
+
+/// Splits "HAPROXY_0_MODE" into 0 and "MODE"; -1 for a label of the app.
+std::pair<int, std::string_view> split_key(std::string_view key) {
+  key.remove_prefix(std::min(key.size(), sizeof("HAPROXY")));
+  uint16_t index = 0;
+  auto [end, error]
+    = std::from_chars(key.data(), key.data() + key.size(), index);
+  auto rest = key.substr(static_cast<size_t>(end - key.data()));
+  if (error != std::errc{} || !rest.starts_with('_'))
+    return {-1, key};
+  return {index, rest.substr(1)};
+}
+
+struct app_labels {
+  std::vector<port_labels> ports;
+  std::vector<std::string> groups;
+};
+
+status read_label(const catalog::Definition::Label& label, app_labels& all,
+                  app_routes& routes) {
+  auto [index, name] = split_key(label.key());
+  const std::string value{trim_blanks(label.value())};
+  auto note = [&](const char* text) {
+    routes.notes.push_back("label " + quoted_excerpt(label.key()) + text);
+  };
+  const auto* reader = index >= 0 ? find_port_label(name) : nullptr;
+  if (index < 0 && name == "GROUP") {
+    all.groups = split_words(value, ", ");
+  } else if (index < 0 && name == "DEPLOYMENT_GROUP") {
+    if (!is_token(value, "._-", 100))
+      return bad_label(label.key(), "must be letters, digits, '.', '_' or '-'");
+    routes.deployment_group = value;
+  } else if (index >= static_cast<int>(all.ports.size())) {
+    note(" is for a port that the app does not have");
+  } else if (reader != nullptr) {
+    if (!reader->read(value, all.ports.at(index)))
+      return bad_label(label.key(), std::string{"must be "} + reader->expected
+                                      + ", not " + quoted_excerpt(value));
+  } else if (may_restrict_access(label)) {
+    return bad_label(label.key(), "is not supported, and may restrict access");
+  } else {
+    note(" is not supported, and has no effect");
+  }
+  return {};
+}
+
+bool serves_groups(const routing_options& options,
+                   const std::vector<std::string>& groups) {
+  return options.groups.empty() || std::ranges::count(options.groups, "*") > 0
+         || std::ranges::find_first_of(groups, options.groups) != groups.end();
+}
+
+std::vector<request_match> matches_of(const port_labels& port) {
+  std::vector<request_match> matches;
+  for (auto match : port.hosts) {
+    match.ignores_case = port.paths_ignore_case;
+    if (port.paths.empty())
+      matches.push_back(match);
+    for (const auto& path : port.paths) {
+      match.path_kind = match_kind::prefix;
+      match.path = port.paths_ignore_case ? ascii_lower(path) : path;
+      matches.push_back(match);
+    }
+  }
+  return matches;
+}
+
+/// The first label of `settings` that only HTTP can honour; null for none.
+const char* http_only_label(const backend_settings& settings) {
+  if (settings.redirects_to_https)
+    return "REDIRECT_TO_HTTPS";
+  if (settings.hsts)
+    return "USE_HSTS";
+  if (!settings.stripped_path.empty())
+    return "HTTP_BACKEND_PROXYPASS_PATH";
+  auto reads_request
+    = settings.balance.starts_with('u') || settings.balance.starts_with("hdr");
+  return reads_request ? "BALANCE" : nullptr;
+}
+
+/// @param rule The matches of the app's rule, for its first port.
+result<route> make_route(const catalog::Definition& app, int index,
+                         const port_labels& port,
+                         const std::vector<request_match>& rule) {
+  auto prefix = "HAPROXY_" + std::to_string(index) + "_";
+  if (!port.paths.empty() && port.hosts.empty())
+    return bad_label(prefix + "PATH", "needs " + prefix + "VHOST");
+  if (port.hosts.size() * std::max<size_t>(port.paths.size(), 1)
+      > matches_limit)
+    return bad_label(prefix + "VHOST", "makes more than "
+                                         + std::to_string(matches_limit)
+                                         + " pairs of host and path");
+  route made{port.settings, {}, matches_of(port)};
+  made.matches.insert(made.matches.end(), rule.begin(), rule.end());
+  made.settings.is_http = port.is_http.value_or(!made.matches.empty()
+                                                || app.ports(index).is_http());
+  if (!made.settings.is_http && !made.matches.empty())
+    return bad_label(prefix + "MODE", "must be http for a host name or a rule");
+  if (const auto* name = http_only_label(made.settings);
+      name != nullptr && !made.settings.is_http)
+    return bad_label(prefix + name, "needs " + prefix + "MODE=http");
+  // With requirePorts, a balancer on an agent would take the instance's port.
+  auto number = port.port.value_or(
+    app.requires_ports() ? 0 : app.ports(index).service_port());
+  if (number > 0 && number <= UINT16_MAX)
+    made.ports.insert(static_cast<uint16_t>(number));
+  return made;
+}
+
+result<std::vector<request_match>> rule_of(const catalog::Definition& app,
+                                           const port_labels& first,
+                                           const routing_options& options) {
+  if (app.has_rule())
+    return service::parse_rule(app.rule());
+  if (options.routes_by_id && first.hosts.empty() && first.is_http != false)
+    return service::parse_rule("path_beg -i " + app.id());
+  return std::vector<request_match>{};
+}
+
+status add_port(const catalog::Definition& app, int index,
+                const app_labels& all, const routing_options& options,
+                app_routes& routes) {
+  const auto& port = all.ports.at(index);
+  const auto& defined = app.ports(index);
+  auto name = "port " + std::to_string(index);
+  if (!port.enabled)
+    return {};
+  if (!serves_groups(options, port.groups.value_or(all.groups))) {
+    routes.has_other_group = true;
+    return {};
+  }
+  if (defined.protocol() == "udp") {
+    routes.notes.push_back(name + " is UDP, which is not balanced");
+    return {};
+  }
+  auto rule
+    = index == 0 ? rule_of(app, port, options) : std::vector<request_match>{};
+  auto made = rule ? make_route(app, index, port, *rule) : rule.error();
+  if (!made)
+    return made.error();
+  if (made->ports.empty() && made->matches.empty())
+    routes.notes.push_back(name + " is not balanced without the label HAPROXY_"
+                           + std::to_string(index) + "_PORT or a host name");
+  else
+    routes.ports[index] = {std::move(*made), port.weight};
+  return {};
+}
+
+} // namespace
+
+result<app_routes> read_routes(const catalog::Definition& app,
+                               const routing_options& options) {
+  app_routes routes;
+  app_labels all;
+  all.ports.resize(app.ports_size());
+  for (const auto& label : app.labels())
+    if (auto bad = read_label(label, all, routes))
+      return bad;
+  for (int index = 0; index < app.ports_size(); ++index)
+    if (auto bad = add_port(app, index, all, options, routes))
+      return bad;
+  if (app.has_rule() && app.ports().empty())
+    routes.notes.emplace_back("its rule has no effect without a port");
+  if (routes.notes.size() > notes_limit) {
+    routes.notes.resize(notes_limit);
+    routes.notes.emplace_back("there are more notes");
+  }
+  return routes;
+}
+
+} // namespace agora::discovery

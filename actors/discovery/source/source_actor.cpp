@@ -1,0 +1,167 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/discovery/source/source_actor.hpp"
+
+#include "actors/discovery/source/host_resolver.hpp"
+#include "actors/discovery/source/source_follower.hpp"
+#include "runtime/base/wakeup_timer.hpp"
+#include "runtime/http/http_client.hpp"
+
+#include <caf/actor_system.hpp>
+#include <caf/send.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <spdlog/spdlog.h>
+
+#include <atomic>
+
+namespace agora::discovery {
+
+namespace {
+
+/// Beyond this much unhandled data, the stream is closed, and resumed later.
+constexpr size_t backlog_bytes = size_t{32} << 20;
+
+struct follower_state {
+  static inline const char* name = "discovery-source";
+
+  source_options options;
+  discovery_actor owner;
+  std::optional<source_follower> follower;
+  host_resolver resolver;
+  wakeup_timer timer;
+  bool was_live = false;
+  std::string last_error;
+  /// Shared with the client's thread.
+  std::atomic<uint64_t> attempt{0};
+  std::atomic<size_t> backlog{0};
+  /// Last, so that its thread ends first.
+  http_client client;
+};
+
+using source_ptr = source_actor::stateful_pointer<follower_state>;
+
+std::chrono::milliseconds timeout_of(exchange_kind kind) {
+  using std::chrono::seconds;
+  // An idle stream has a blank line every 10 s.
+  return kind == exchange_kind::report ? seconds{5} : seconds{25};
+}
+
+void start_exchange(source_ptr self, source_request what) {
+  auto* state = &self->state;
+  auto post = [address = self->address()](std::function<void()> handle) {
+    caf::anon_send(caf::actor_cast<source_actor>(address),
+                   exchange_event{std::move(handle)});
+  };
+  auto tag = what.tag;
+  http_client_options options;
+  options.timeout = timeout_of(tag.kind);
+  if (tag.kind == exchange_kind::stream)
+    options.on_data = [=](std::string_view part) {
+      if (state->attempt != tag.attempt || state->backlog > backlog_bytes)
+        return false;
+      state->backlog += part.size();
+      post([=, data = std::string{part}] {
+        state->backlog -= data.size();
+        state->follower->take_data(tag, data, self->clock().now());
+      });
+      return true;
+    };
+  state->client.send(std::move(what.request), std::move(options),
+                     [=](result<http_response> answer) {
+                       post([=, answer = std::move(answer)] {
+                         state->follower->take_answer(tag, answer,
+                                                      self->clock().now());
+                       });
+                     });
+}
+
+void log_update(follower_state& state, const source_update& update) {
+  if (!update.error.empty()
+      && (state.last_error.empty() || state.was_live != update.is_live))
+    spdlog::warn("service framework not followed error=\"{}\"", update.error);
+  if (update.is_live && !state.was_live) {
+    spdlog::info("following service framework url={}", update.url);
+    state.last_error.clear();
+  }
+  if (!update.error.empty())
+    state.last_error = update.error;
+  state.was_live = update.is_live;
+}
+
+void pass_update(source_ptr self, source_update update) {
+  auto& state = self->state;
+  log_update(state, update);
+  state.resolver.resolve(update);
+  update.source = state.options.index;
+  self->request(state.owner, caf::infinite, std::move(update))
+    .await([](caf::ok_atom) {},
+           [self](caf::error& reason) {
+             if (code_of(reason) == errc::conflict)
+               spdlog::error("source ignored reason=\"{}\"", text_of(reason));
+             self->quit();
+           });
+}
+
+void advance(source_ptr self) {
+  auto& state = self->state;
+  auto now = self->clock().now();
+  if (auto& retry_at = state.resolver.retry_at; retry_at && *retry_at <= now) {
+    retry_at.reset();
+    state.follower->resynchronize(now);
+  }
+  state.attempt = state.follower->attempt();
+  for (auto& request : state.follower->take_requests(now))
+    start_exchange(self, std::move(request));
+  if (auto update = state.follower->take_update())
+    pass_update(self, std::move(*update));
+  auto next
+    = std::min(state.follower->next_deadline(), now + std::chrono::seconds{1});
+  if (state.timer.arm(next))
+    self->scheduled_send(self, next, caf::tick_atom::value);
+}
+
+void unregister(const follower_state& state) {
+  http_client_options options;
+  options.timeout = std::chrono::seconds{1};
+  // If this fails, the lease ends by itself.
+  http_exchange({"DELETE", state.follower->registration_url(), {}, {}, {}},
+                options);
+}
+
+source_actor::behavior_type
+follow_source(source_ptr self, discovery_actor owner, source_options options) {
+  auto& state = self->state;
+  state.follower.emplace(options.urls, options.name);
+  state.options = std::move(options);
+  state.owner = std::move(owner);
+  self->set_exit_handler([self](caf::exit_msg& exit) {
+    if (self->state.options.unregisters_at_exit && self->state.was_live)
+      unregister(self->state);
+    self->quit(exit.reason);
+  });
+  self->send(self, caf::tick_atom::value);
+  return {
+    [self](balancer_report& report) {
+      self->state.follower->set_report(std::move(report));
+      advance(self);
+    },
+    [self](const exchange_event& event) {
+      event.handle();
+      advance(self);
+    },
+    [self](caf::tick_atom) {
+      self->state.timer.fired(self->clock().now());
+      advance(self);
+    },
+  };
+}
+
+} // namespace
+
+source_actor spawn_source(caf::actor_system& system,
+                          const discovery_actor& owner,
+                          source_options options) {
+  return system.spawn<caf::detached>(follow_source, owner, std::move(options));
+}
+
+} // namespace agora::discovery

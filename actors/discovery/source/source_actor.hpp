@@ -1,0 +1,23 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/discovery/interfaces.hpp"
+
+namespace agora::discovery {
+
+struct source_options {
+  size_t index = 0;
+  /// Of the framework's schedulers.
+  std::vector<std::string> urls;
+  /// Of this balancer.
+  std::string name;
+  /// No proxy outlives this process, so drains need not wait for its return.
+  bool unregisters_at_exit = false;
+};
+
+/// Starts to follow a service framework, and passes what it learns to `owner`.
+source_actor spawn_source(caf::actor_system& system,
+                          const discovery_actor& owner, source_options options);
+
+} // namespace agora::discovery

@@ -1,0 +1,40 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/discovery/pool.hpp"
+
+#include <optional>
+
+namespace agora::discovery {
+
+/// A place in the changes of one scheduler.
+struct stream_position {
+  std::string epoch;
+  uint64_t sequence = 0;
+};
+
+/// What was learned from one service framework.
+struct source_update {
+  /// Its place among the configured sources.
+  size_t source = 0;
+  /// Of the scheduler that is being asked.
+  std::string url;
+  /// Whether its changes arrive as they happen.
+  bool is_live = false;
+  /// For the log.
+  std::string error;
+  /// Applies before `changes`.
+  std::optional<catalog::Snapshot> snapshot;
+  std::vector<catalog::Change> changes;
+  steady_time received;
+};
+
+/// What one service framework is told about this balancer.
+struct balancer_report {
+  catalog::Report summary;
+  /// The same object for as long as they are unchanged.
+  std::shared_ptr<const catalog::Findings> findings;
+};
+
+} // namespace agora::discovery
