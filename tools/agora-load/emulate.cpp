@@ -116,7 +116,8 @@ private:
   status start_agents(const StartAgents& what) {
     if (!agents_) {
       emulated_agents_options options{settings_.masters, settings_.work_dir,
-                                      settings_.connections};
+                                      settings_.connections,
+                                      what.on_loopback()};
       auto opened = emulated_agents::open(std::move(options), processes_);
       if (!opened)
         return opened.error();

@@ -118,7 +118,7 @@ private:
     options.work_dir = options_.work_dir;
     options.info = model_;
     auto name = "load-agent-" + std::to_string(number);
-    options.info.set_hostname(name);
+    options.info.set_hostname(options_.on_loopback ? "127.0.0.1" : name);
     options.software = "agora-load";
     options.key_prefix = name + "/";
     auto seams = make_agent_seams(home.system, options, home.link);
@@ -168,7 +168,9 @@ emulated_agents::open(emulated_agents_options options,
     = open_rocksdb_store((options.work_dir / "data").string(), settings);
   if (!disk)
     return disk.error();
-  auto offered = parse_resources(agent_resources_text);
+  auto offered
+    = parse_resources(std::string{agent_resources_text}
+                      + (options.on_loopback ? ";ports:[1024-65535]" : ""));
   if (!offered)
     return offered.error();
   v1::AgentInfo model;

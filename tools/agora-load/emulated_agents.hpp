@@ -26,6 +26,8 @@ struct emulated_agents_options {
   std::filesystem::path work_dir;
   /// Connections to the master: each is an actor system of its own.
   uint32_t connections = 1;
+  /// They offer ports, and their host is 127.0.0.1.
+  bool on_loopback = false;
 };
 
 /// Agents by the thousand in one process: each is the agent's own code over

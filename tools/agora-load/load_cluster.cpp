@@ -248,6 +248,7 @@ status load_cluster::start_agents(uint32_t count) {
     auto share = static_cast<uint32_t>(share_of(count, agents_.size(), i));
     what.set_first(first);
     what.set_count(share);
+    what.set_on_loopback(settings_.on_loopback);
     first += share;
     if (auto err = agents_[i].send(std::move(order)))
       return err;

@@ -48,6 +48,8 @@ struct load_settings {
   uint32_t in_flight = 0;
   /// A run that comes no nearer to its end for so long fails.
   std::chrono::seconds patience{60};
+  /// Emulated agents offer ports, and their host is 127.0.0.1.
+  bool on_loopback = false;
 };
 
 inline constexpr uint32_t agents_limit = 200'000;
@@ -151,6 +153,9 @@ public:
   result<child_program> start_services(const std::string& name,
                                        const node_address& listen) const;
 
+  /// A path in the directory of this run.
+  std::string file(const std::string& name) const;
+
   progress_line& progress() {
     return progress_;
   }
@@ -170,8 +175,6 @@ private:
                           const std::string& what);
   /// Reads reports for a moment. Fails if a process has ended, or at a signal.
   status look();
-  std::string file(const std::string& name) const;
-
   load_settings settings_;
   progress_line progress_;
   std::filesystem::path directory_;

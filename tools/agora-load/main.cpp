@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/node/command_line.hpp"
+#include "tools/agora-load/discovery_run.hpp"
 #include "tools/agora-load/emulate.hpp"
 #include "tools/agora-load/log/log_member.hpp"
 #include "tools/agora-load/log/log_run.hpp"
@@ -109,6 +110,20 @@ int main(int argc, char** argv) {
                           "of the event stream");
   services_command.on_run([&] {
     return run_services(services);
+  });
+
+  discovery_load_settings discovery;
+  auto& discovery_command = line.subcommand(
+    "discovery", "Starts and stops an instance behind a real HAProxy, among 10 "
+                 "services and among many.");
+  discovery_command.flags_only();
+  discovery_command.option("--services", discovery.services, "how many apps");
+  discovery_command.option("--instances", discovery.instances, "of each app");
+  discovery_command.option("--rounds", discovery.rounds, "of each measurement");
+  discovery_command.option("--service-host", discovery.service_host,
+                           "where the service ports listen");
+  discovery_command.on_run([&] {
+    return run_discovery(discovery);
   });
 
   log_load_settings log;

@@ -4,10 +4,10 @@
 
 #include "runtime/http/http_client.hpp"
 #include "runtime/json/json_value.hpp"
-#include "runtime/messaging/tcp_socket.hpp"
 #include "runtime/node/node_program.hpp"
 #include "tools/agora-load/emulated_processes.hpp"
 #include "tools/agora-load/runs.hpp"
+#include "tools/agora-load/scheduler_process.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -25,47 +25,6 @@ using steady_clock = std::chrono::steady_clock;
 constexpr uint32_t few_apps = 100;
 constexpr uint32_t apps_per_request = 500;
 constexpr int rounds = 200;
-
-double quantile_of(std::vector<double> values, double share) {
-  std::ranges::sort(values);
-  return rounded(values.at(
-    static_cast<size_t>(share * static_cast<double>(values.size() - 1))));
-}
-
-/// One scheduler process and its API.
-struct scheduler_process {
-  static result<scheduler_process> start(const load_cluster& cluster,
-                                         const std::string& name) {
-    auto port = tcp_reserve("127.0.0.1", 0);
-    if (!port)
-      return port.error();
-    const node_address listen{"127.0.0.1", port->port};
-    auto program = cluster.start_services(name, listen);
-    if (!program)
-      return program.error();
-    return scheduler_process{std::move(*port), std::move(*program),
-                             "http://" + to_string(listen)};
-  }
-
-  result<json_value> ask(const char* method, const std::string& path,
-                         const json_value& body = {}) const {
-    auto response
-      = http_exchange({method, url + path, {}, to_json(body), {}}, {});
-    if (response && response->status / 100 != 2)
-      return fail(errc::conflict, path + ": " + response->body);
-    return response ? parse_json(response->body) : response.error();
-  }
-
-  double gauge(const std::string& name) const {
-    auto all = ask("GET", "/metrics");
-    return all ? (*all)["gauges"]["agora_services_" + name]["value"].number()
-               : 0;
-  }
-
-  bound_socket port;
-  child_program program;
-  std::string url;
-};
 
 class services_run {
 public:
@@ -223,35 +182,7 @@ private:
   scheduler_process standby_;
 };
 
-result<scheduler_process> start_scheduler(load_cluster& cluster,
-                                          const std::string& name) {
-  auto started = scheduler_process::start(cluster, name);
-  if (!started)
-    return started;
-  auto failed = cluster.wait([&]() -> std::optional<std::string> {
-    return started->ask("GET", "/v2/leader")
-             ? std::nullopt
-             : std::optional{name + " does not answer"};
-  });
-  if (failed)
-    return failed;
-  return started;
-}
-
 } // namespace
-
-result<child_program>
-load_cluster::start_services(const std::string& name,
-                             const node_address& listen) const {
-  std::string masters;
-  for (const auto& master : masters_)
-    masters += (masters.empty() ? "" : ",") + to_string(master);
-  return child_program::start(name, beside_this_program("agorad"),
-                              {"services", "--master", masters, "--listen",
-                               to_string(listen), "--log-level", "warn",
-                               "--end-with-parent", std::to_string(getpid())},
-                              file(name + ".log"));
-}
 
 int run_services(const services_load_settings& settings) {
   block_signals();
@@ -265,10 +196,10 @@ int run_services(const services_load_settings& settings) {
     return report_failure(cluster.error());
   if (auto err = (*cluster)->start_agents(settings.cluster.agents))
     return report_failure(err);
-  auto active = start_scheduler(**cluster, "services-1");
+  auto active = scheduler_process::start(**cluster, "services-1");
   if (!active)
     return report_failure(active.error());
-  auto standby = start_scheduler(**cluster, "services-2");
+  auto standby = scheduler_process::start(**cluster, "services-2");
   if (!standby)
     return report_failure(standby.error());
   services_run run{**cluster, settings, std::move(*active),

@@ -211,6 +211,16 @@ TEST_F(agora_load_test, MeasuresTheServiceFramework) {
   EXPECT_TRUE(is_clean());
 }
 
+TEST_F(agora_load_test, discovery_changes_servers_without_a_reload) {
+  auto load = start(
+    {"discovery", "--services", "12", "--instances", "2", "--rounds", "3"});
+  ASSERT_EQ(load.wait(longest_run), 0) << load.err();
+  auto second = load.out().find("among_all");
+  EXPECT_NE(load.out().find("\"reloads\":0", second), std::string::npos)
+    << load.out();
+  EXPECT_TRUE(is_clean());
+}
+
 TEST_F(agora_load_test, a_limit_is_named) {
   auto load = start({"launch", "--agents", "1000000"});
   EXPECT_EQ(load.wait(longest_run), 2);
