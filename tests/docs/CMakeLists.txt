@@ -47,9 +47,13 @@ add_test(NAME docs.framework_runs_as_documented
           ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}
           $<TARGET_FILE:documented_hello_framework>
           $<TARGET_FILE:documented_counting_framework>)
+add_test(NAME docs.discovery_runs_as_documented
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run_documented_discovery
+          ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${PROJECT_SOURCE_DIR})
 add_test(NAME docs.links_lead_somewhere
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_links ${PROJECT_SOURCE_DIR})
 set_tests_properties(docs.every_block_is_compiled docs.links_lead_somewhere PROPERTIES
   TIMEOUT 60 LABELS unit)
-set_tests_properties(docs.framework_runs_as_documented PROPERTIES
+set_tests_properties(docs.discovery_runs_as_documented
+  docs.framework_runs_as_documented PROPERTIES
   TIMEOUT 120 LABELS integration)
