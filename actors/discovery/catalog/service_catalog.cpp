@@ -29,7 +29,8 @@ void keep_addresses(catalog::Service& service, const catalog::Service& before) {
     if (known.empty())
       for (const auto& old : before.instances())
         known.emplace(old.host(), old.address());
-    one.set_address(known[one.host()]);
+    if (const auto& address = known[one.host()]; !address.empty())
+      one.set_address(address);
   }
 }
 

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 add_subdirectory(agent)
 add_subdirectory(allocator)
+add_subdirectory(discovery)
 add_subdirectory(executor)
 add_subdirectory(frameworks)
 add_subdirectory(gateway)

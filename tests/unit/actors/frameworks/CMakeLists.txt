@@ -9,6 +9,7 @@ agora_test(actors_frameworks_test
   DEPENDS agora::actors_frameworks_batch agora::actors_frameworks_word_count)
 
 agora_test(actors_service_test
-  SOURCES service/api_test.cpp service/deployment_test.cpp
-          service/placement_test.cpp
-  DEPENDS agora::actors_frameworks_service_api)
+  SOURCES service/api_test.cpp service/balancing_test.cpp
+          service/deployment_test.cpp service/placement_test.cpp
+  DEPENDS agora::actors_discovery_decisions
+          agora::actors_frameworks_service_api)

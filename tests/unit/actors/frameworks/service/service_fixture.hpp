@@ -164,6 +164,7 @@ protected:
   std::map<std::string, v1::TaskInfo> tasks;
   std::set<std::string> killed;
   std::vector<std::string> events;
+  std::vector<catalog::Change> catalog_changes;
   bool suppressed = false;
 
 private:
@@ -201,8 +202,11 @@ private:
       }
       for (const auto& call : next->calls)
         take_call(call);
-      for (const auto& event : next->events)
+      for (const auto& event : next->events) {
         events.push_back(event.type);
+        if (event.type == catalog_event_type)
+          from_json(event.json, catalog_changes.emplace_back());
+      }
     }
   }
 

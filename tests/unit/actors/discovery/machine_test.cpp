@@ -1,0 +1,108 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/discovery/discovery_machine.hpp"
+#include "tests/unit/actors/discovery/sample_services.hpp"
+
+namespace agora::discovery {
+namespace {
+
+class DiscoveryMachineTest : public testing::Test {
+protected:
+  static discovery_machine start(const std::vector<catalog::StoredPool>& stored
+                                 = {}) {
+    return {{{}, 2, {"haproxy", "store"}, "url", "epoch"}, stored, {}};
+  }
+
+  status snapshot(size_t source, const std::string& framework,
+                  const std::vector<catalog::Service>& services) {
+    source_update update;
+    update.source = source;
+    auto& all = update.snapshot.emplace();
+    all.set_framework(framework);
+    for (const auto& service : services)
+      *all.add_services() = service;
+    return machine.take_update(std::move(update));
+  }
+
+  void sync(size_t output, const output_report& report = {}) {
+    now += std::chrono::seconds{1};
+    ASSERT_TRUE(machine.take_batch(output, now));
+    machine.take_report(output, report, now);
+  }
+
+  int drained() {
+    auto report = machine.take_source_report(0);
+    return report ? report->summary.drained_size() : 0;
+  }
+
+  discovery_machine machine = start();
+  steady_time now;
+};
+
+TEST_F(DiscoveryMachineTest, OutputsWaitForAFirstCatalog) {
+  machine.take_update({});
+  EXPECT_FALSE(machine.take_batch(0, now));
+  snapshot(1, "g", {});
+  EXPECT_TRUE(machine.take_batch(0, now));
+}
+
+TEST_F(DiscoveryMachineTest, StoredFrameworkStaysUntilAllSourcesHaveAnswered) {
+  catalog::StoredPool stored;
+  *stored.add_services() = sample("/a", {}, 1, 80);
+  machine = start({stored});
+  snapshot(0, "g", {});
+  EXPECT_TRUE(machine.services().find("f/a"));
+  EXPECT_EQ(code_of(snapshot(1, "g", {})), errc::conflict);
+  EXPECT_TRUE(machine.services().find("f/a"));
+  snapshot(1, "h", {});
+  EXPECT_FALSE(machine.services().find("f/a"));
+}
+
+TEST_F(DiscoveryMachineTest,
+       InstanceIsDrainedOnceEveryOutputHasAppliedAndIsIdle) {
+  auto service = sample("/a", {}, 1, 80);
+  snapshot(1, "g", {});
+  snapshot(0, "f", {service});
+  ASSERT_TRUE(machine.take_batch(0, now));
+  service.mutable_instances(0)->set_state(catalog::Instance::DRAINING);
+  snapshot(0, "f", {service});
+  sync(1);
+  // That batch was made before the drain began.
+  machine.take_report(0, {}, now);
+  EXPECT_EQ(drained(), 0);
+  sync(0, {.applied = false});
+  EXPECT_EQ(drained(), 0);
+  sync(0, {.busy = {server_name("/a-1")}});
+  EXPECT_EQ(drained(), 0);
+  sync(0);
+  EXPECT_EQ(drained(), 1);
+}
+
+TEST(ServiceCatalog, KeepsAnAddressThatCannotBeResolvedAgain) {
+  service_catalog services{"e"};
+  auto service = sample("/a");
+  services.put(service);
+  service.mutable_instances(0)->clear_address();
+  services.put(service);
+  EXPECT_EQ(services.find("f/a")->instances(0).address(), "10.0.0.1");
+}
+
+TEST(ServiceCatalog, IgnoresAnIdThatIsNoSafeName) {
+  service_catalog services{"e"};
+  for (const auto* id : {"", "/", "a", "/a b", "/a/../b", "/a\n"})
+    services.put(sample(id));
+  EXPECT_EQ(services.size(), 0U);
+}
+
+TEST(ServiceCatalog, WatchListsRemovalsAndIsCompleteForAnUnknownPosition) {
+  service_catalog services{"e"};
+  services.put(sample("/a"));
+  auto position = services.position();
+  services.keep_only({});
+  EXPECT_EQ(to_json(services.view(position)["removed"]), R"(["f/a"])");
+  for (const auto* unknown : {"", "other-1", "e-9"})
+    EXPECT_TRUE(services.view(unknown)["complete"].is_true());
+}
+
+} // namespace
+} // namespace agora::discovery

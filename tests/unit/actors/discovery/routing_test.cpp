@@ -1,0 +1,193 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/discovery/catalog/service_catalog.hpp"
+#include "actors/discovery/routing/route_table.hpp"
+#include "tests/unit/actors/discovery/sample_services.hpp"
+
+namespace agora::discovery {
+namespace {
+
+using testing::HasSubstr;
+
+std::string refusal_of(const sample_labels& labels) {
+  auto routes = read_routes(sample("/a", labels, 1, 10'000).definition(), {});
+  return routes ? "" : text_of(routes.error());
+}
+
+TEST(AppRoutes, NoLabelTakesSyntax) {
+  for (const auto* key :
+       {"0_VHOST", "0_PATH", "0_BALANCE", "0_MODE", "0_PORT", "0_WEIGHT",
+        "0_STICKY", "0_SSL_CERT", "0_BIND_ADDR",
+        "0_BACKEND_NETWORK_ALLOWED_ACL", "0_HTTP_BACKEND_PROXYPASS_PATH",
+        "DEPLOYMENT_GROUP"}) {
+    for (const auto* tail : {"\nx", "'", "\"", ";", "#", "\\", "$", "{", ")"}) {
+      for (const std::string start : {"a", "/a", "1", "hdr(a", "url_param a"}) {
+        sample_labels labels{{"0_VHOST", "a"}};
+        labels[key] = start + tail;
+        if (labels[key] == "hdr(a)")
+          continue;
+        EXPECT_THAT(refusal_of(labels), HasSubstr(key)) << labels[key];
+      }
+    }
+  }
+}
+
+TEST(AppRoutes, NamesLabelsThatContradictEachOther) {
+  EXPECT_THAT(refusal_of({{"0_PATH", "/a"}}),
+              HasSubstr("needs HAPROXY_0_VHOST"));
+  EXPECT_THAT(refusal_of({{"0_BALANCE", "uri"}}), HasSubstr("MODE=http"));
+  EXPECT_THAT(refusal_of({{"0_PORT", "65536"}}), HasSubstr("a port number"));
+}
+
+TEST(AppRoutes, UnsupportedLabelIsANoteUnlessItMayRestrictAccess) {
+  auto routes = read_routes(
+    sample("/a", {{"0_BACKEND_WEIGHT", "1"}, {"3_VHOST", "a"}}, 1, 80)
+      .definition(),
+    {});
+  ASSERT_TRUE(routes);
+  EXPECT_THAT(routes->notes, testing::ElementsAre(HasSubstr("not supported"),
+                                                  HasSubstr("does not have")));
+  EXPECT_THAT(refusal_of({{"0_AUTH", "realm:user:hash"}}), HasSubstr("access"));
+  EXPECT_THAT(refusal_of({{"0_BACKEND_HEAD", "http-request deny"}}),
+              HasSubstr("access"));
+}
+
+TEST(AppRoutes, GroupOfThePortOverridesThatOfTheApp) {
+  auto app = sample("/a", {{"GROUP", "in,out"}}, 1, 80).definition();
+  EXPECT_EQ(read_routes(app, {{"out"}})->ports.size(), 1U);
+  app = sample("/a", {{"GROUP", "out"}, {"0_GROUP", "in"}}, 1, 80).definition();
+  EXPECT_TRUE(read_routes(app, {{"out"}})->ports.empty());
+  EXPECT_EQ(read_routes(app, {})->ports.size(), 1U);
+}
+
+TEST(AppRoutes, RoutesByIdOnlyWithoutAHost) {
+  auto path_of = [](const sample_labels& labels) {
+    auto routes = read_routes(sample("/a/b", labels).definition(), {{}, true});
+    return routes->ports.at(0).routing.matches.at(0).path;
+  };
+  EXPECT_EQ(path_of({}), "/a/b");
+  EXPECT_EQ(path_of({{"0_VHOST", "a"}}), "");
+}
+
+TEST(RoutingRule, ParsesHostsAndPathsAndNothingElse) {
+  EXPECT_THAT(
+    *service::parse_rule("HDR(Host) -i A.example:8080 b"),
+    testing::ElementsAre(request_match{match_kind::exact, "a.example"},
+                         request_match{match_kind::exact, "b"}));
+  for (const auto* acl :
+       {"", "src 10.0.0.1", "path_beg", "path_beg -f /etc/passwd",
+        "path_reg .*", "path /a'", "hdr(host) a\nb"})
+    EXPECT_FALSE(service::parse_rule(acl)) << acl;
+}
+
+class RouteTableTest : public testing::Test {
+protected:
+  void put(const catalog::Service& service, bool was_holder = false) {
+    table.put(name_of(service), std::make_shared<catalog::Service>(service),
+              was_holder);
+  }
+
+  /// The backends that have servers.
+  std::set<std::string> routed() {
+    for (const auto& [name, changed] : table.take_changes())
+      pools[name] = changed;
+    std::set<std::string> all;
+    for (const auto& [name, one] : pools)
+      if (one)
+        for (const auto& entry : one->backends)
+          all.insert(entry.first);
+    return all;
+  }
+
+  std::string reason(const std::string& name) const {
+    return table.findings().at(name).at(0).reason;
+  }
+
+  using names = std::set<std::string>;
+  route_table table{{}};
+  pool_changes pools;
+};
+
+TEST_F(RouteTableTest, OlderAppWinsAHostUnlessTheOtherHoldsIt) {
+  put(sample("/young", {{"0_VHOST", "a"}}, 3));
+  put(sample("/old", {{"0_VHOST", "a"}}, 2));
+  EXPECT_EQ(routed(), names{"f:old:0"});
+  put(sample("/older", {{"0_VHOST", "a"}, {"0_PATH", "/"}}, 1));
+  put(sample("/old", {{"0_VHOST", "a,b"}}, 2));
+  EXPECT_EQ(routed(), names{"f:old:0"});
+  EXPECT_EQ(reason("f/older"), "host a belongs to f/old");
+  table.put("f/old", nullptr);
+  EXPECT_EQ(routed(), names{"f:older:0"});
+}
+
+TEST_F(RouteTableTest, StoredHolderWinsAfterARestart) {
+  put(sample("/old", {{"0_VHOST", "a"}}, 1));
+  put(sample("/young", {{"0_VHOST", "a"}}, 2), true);
+  EXPECT_EQ(routed(), names{"f:young:0"});
+}
+
+TEST_F(RouteTableTest, BadLabelDoesNotGiveAHostAway) {
+  put(sample("/a", {{"0_VHOST", "a"}}, 1));
+  put(sample("/b", {{"0_VHOST", "a"}}, 2));
+  routed();
+  put(sample("/a", {{"0_VHOST", "a"}, {"0_STICKY", "maybe"}}, 1));
+  EXPECT_EQ(routed(), names{});
+  put(sample("/a", {{"0_VHOST", "a"}}, 1));
+  EXPECT_EQ(routed(), names{"f:a:0"});
+}
+
+TEST_F(RouteTableTest, TwoAppsCanSwapHosts) {
+  put(sample("/a", {{"0_VHOST", "a"}}));
+  put(sample("/b", {{"0_VHOST", "b"}}));
+  routed();
+  put(sample("/a", {{"0_VHOST", "b"}}));
+  EXPECT_EQ(routed(), names{"f:b:0"});
+  put(sample("/b", {{"0_VHOST", "a"}}));
+  EXPECT_EQ(routed(), (names{"f:a:0", "f:b:0"}));
+}
+
+TEST_F(RouteTableTest, OnlyOneFrameworkSharesAHostByPath) {
+  put(sample("/a", {{"0_VHOST", "a"}}, 1));
+  put(sample("/b", {{"0_VHOST", "a"}, {"0_PATH", "/b"}}, 2));
+  auto foreign = sample("/c", {{"0_VHOST", "a"}, {"0_PATH", "/c"}}, 3);
+  foreign.set_framework("g");
+  put(foreign);
+  EXPECT_EQ(routed(), (names{"f:a:0", "f:b:0"}));
+}
+
+TEST_F(RouteTableTest, TakenPortLeavesTheHostWorking) {
+  put(sample("/a", {}, 1, 80));
+  put(sample("/b", {{"0_VHOST", "b"}}, 2, 80));
+  EXPECT_EQ(routed(), (names{"f:a:0", "f:b:0"}));
+  EXPECT_TRUE(pools["f:b"]->backends.at("f:b:0").routing.ports.empty());
+  EXPECT_EQ(reason("f/b"), "port 80 belongs to f/a");
+}
+
+TEST_F(RouteTableTest, GroupMembersMustAgreeOnAccess) {
+  put(sample("/a", {{"DEPLOYMENT_GROUP", "g"}}, 1, 80));
+  put(sample("/b", {{"DEPLOYMENT_GROUP", "g"}, {"0_WEIGHT", "1"}}, 2, 81));
+  put(sample("/c",
+             {{"DEPLOYMENT_GROUP", "g"},
+              {"0_BACKEND_NETWORK_ALLOWED_ACL", "10.0.0.0/8"}},
+             3, 82));
+  EXPECT_EQ(routed(), names{"f:_g:0"});
+  const auto& shared = pools["f:_g"]->backends.at("f:_g:0");
+  EXPECT_EQ(shared.servers.size(), 2U);
+  EXPECT_THAT(shared.routing.ports, testing::ElementsAre(80, 81));
+  EXPECT_THAT(reason("f/c"), HasSubstr("other labels"));
+}
+
+TEST_F(RouteTableTest, ChangeOfAnInstanceTouchesOnePool) {
+  put(sample("/a", {}, 1, 80));
+  put(sample("/b", {}, 2, 80));
+  routed();
+  auto changed = sample("/a", {}, 1, 80);
+  changed.mutable_instances(0)->set_state(catalog::Instance::UNHEALTHY);
+  put(changed);
+  auto changes = table.take_changes();
+  ASSERT_EQ(changes.size(), 1U);
+  EXPECT_TRUE(changes["f:a"]->backends.at("f:a:0").servers.empty());
+}
+
+} // namespace
+} // namespace agora::discovery

@@ -1,0 +1,77 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/discovery/source/source_follower.hpp"
+#include "tests/unit/actors/discovery/sample_services.hpp"
+
+namespace agora::discovery {
+namespace {
+
+class SourceFollowerTest : public testing::Test {
+protected:
+  /// The next request, after any pause.
+  source_request next() {
+    now = std::max(now, follower.next_deadline());
+    return follower.take_requests(now).at(0);
+  }
+
+  void answer(const source_request& to, const result<http_response>& with) {
+    follower.take_answer(to.tag, with, now);
+  }
+
+  source_request open_stream() {
+    answer(next(), http_response{
+                     200, {}, R"({"framework":"f","epoch":"e","sequence":4})"});
+    auto stream = next();
+    follower.take_data(stream.tag, "\r\n", now);
+    return stream;
+  }
+
+  static std::string event(int sequence) {
+    return "data: {\"sequence\":" + std::to_string(sequence) + "}\r\n\r\n";
+  }
+
+  source_follower follower{{"http://a", "http://b"}, "me"};
+  steady_time now{std::chrono::hours{1}};
+};
+
+TEST_F(SourceFollowerTest, ResumesAfterTheLastWholeEventAtTheNextScheduler) {
+  auto stream = open_stream();
+  for (auto byte : event(5) + "data: {\"seq")
+    follower.take_data(stream.tag, {&byte, 1}, now);
+  answer(stream, fail(errc::io_failed, "reset"));
+  auto update = follower.take_update().value_or(source_update{});
+  EXPECT_EQ(update.changes.size(), 1U);
+  EXPECT_FALSE(update.is_live);
+  auto again = next().request;
+  EXPECT_EQ(again.target, "http://b/agora/catalog/events");
+  EXPECT_EQ(field_value(again.headers, "Last-Event-ID"), "e-5");
+}
+
+TEST_F(SourceFollowerTest, GapOrRefusedResumeReadsASnapshot) {
+  auto stream = open_stream();
+  follower.take_data(stream.tag, event(6), now);
+  follower.take_data(stream.tag, event(5), now);
+  EXPECT_TRUE(follower.take_update().value_or(source_update{}).changes.empty());
+  answer(open_stream(), http_response{410});
+  EXPECT_EQ(next().request.target, "http://a/agora/catalog");
+}
+
+TEST_F(SourceFollowerTest, OtherServersAnswerIsNoEmptyCatalog) {
+  answer(next(), http_response{200, {}, "{}"});
+  EXPECT_FALSE(follower.take_update().value_or(source_update{}).snapshot);
+}
+
+TEST_F(SourceFollowerTest, SendsFindingsOnceAndLeavesADeposedScheduler) {
+  open_stream();
+  follower.set_report({{}, std::make_shared<catalog::Findings>()});
+  auto report = next();
+  EXPECT_THAT(report.request.body, testing::HasSubstr("findings"));
+  answer(report, http_response{200, {}, R"({"epoch":"e"})"});
+  report = next();
+  EXPECT_EQ(report.request.body, "{}");
+  answer(report, http_response{200, {}, R"({"epoch":"newer"})"});
+  EXPECT_EQ(next().tag.kind, exchange_kind::snapshot);
+}
+
+} // namespace
+} // namespace agora::discovery

@@ -1,0 +1,186 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/discovery/catalog/service_catalog.hpp"
+#include "tests/unit/actors/frameworks/service/service_fixture.hpp"
+
+namespace agora::service {
+namespace {
+
+class BalancingTest : public ServiceTest {
+protected:
+  void report(const std::string& name, const std::string& drained = {}) {
+    EXPECT_EQ(request("PUT", "/agora/balancers/" + name,
+                      "{'findings': {}, 'drained': ['" + drained + "']}")
+                .status,
+              200);
+  }
+
+  /// Scales /web from one instance to none, and returns that instance's id.
+  std::string stop_instance() {
+    put("/web", "'cmd': 'web'");
+    converge();
+    auto task = tasks.begin()->first;
+    put("/web", "'instances': 0");
+    return parse_task_id(task).instance;
+  }
+};
+
+TEST_F(BalancingTest, KillWaitsForEveryBalancerAlsoAfterAFailover) {
+  report("a");
+  report("b");
+  auto instance = stop_instance();
+  report("a", instance);
+  fail_over();
+  update(tasks.begin()->first, v1::TASK_RUNNING);
+  EXPECT_EQ(request("PUT", "/agora/balancers/b", "{}").status, 409);
+  report("b", instance);
+  EXPECT_TRUE(killed.empty());
+  report("a", instance);
+  EXPECT_EQ(killed.size(), 1U);
+}
+
+TEST_F(BalancingTest, DrainEndsAtItsDeadline) {
+  machine->context.drain_timeout = 5'000;
+  report("a");
+  stop_instance();
+  pass(4'999);
+  EXPECT_TRUE(killed.empty());
+  pass(1);
+  EXPECT_EQ(killed.size(), 1U);
+  EXPECT_EQ(machine->instances.drain_timeouts(), 1U);
+}
+
+TEST_F(BalancingTest, SilentBalancerIsWaitedForUntilItsLeaseEnds) {
+  report("a");
+  pass(balancer_handler::lease - 1);
+  stop_instance();
+  EXPECT_TRUE(killed.empty());
+  pass(1);
+  EXPECT_EQ(killed.size(), 1U);
+  EXPECT_FALSE(stored.contains("balancer/a"));
+}
+
+TEST_F(BalancingTest, UnreachableInstanceIsNotDrained) {
+  report("a");
+  stop_instance();
+  update(tasks.begin()->first, v1::TASK_UNREACHABLE);
+  EXPECT_EQ(killed.size(), 1U);
+}
+
+TEST_F(BalancingTest, OldInstanceKeepsItsPortsByName) {
+  put("/web",
+      "'cmd': 'web', 'portDefinitions': [{'name': 'a'}, {'name': 'b'}]");
+  converge();
+  auto ports = [&] {
+    return get("/agora/endpoints")["services"]
+      .items()
+      .at(0)["instances"]
+      .items()
+      .at(0)["ports"]
+      .items();
+  };
+  auto before = ports();
+  put("/web", "'portDefinitions': [{'name': 'new'}, {'name': 'a'}]");
+  EXPECT_EQ(to_json(ports()), to_json(json_array{0, before.at(0)}));
+}
+
+TEST_F(BalancingTest, RuleKeepsItsConfigAndMayPrecedeItsApp) {
+  auto posted
+    = request("POST", "/api/services",
+              "{'ID': 'web', 'Config': {'Acl': 'path /a', 'x': 'y'}}");
+  EXPECT_THAT(std::string{field_value(posted.raw.headers, "Agora-Warning")},
+              testing::HasSubstr("no effect"));
+  fail_over();
+  put("/web", "'cmd': 'web'");
+  EXPECT_EQ(get("/api/services")["/web"]["Config"]["x"].text(), "y");
+  EXPECT_EQ(get("/agora/catalog")["services"]
+              .items()
+              .at(0)["definition"]["rule"]
+              .text(),
+            "path /a");
+  for (const auto* body : {"{", "{'acl': 'path /a'}", "{'id': '/web'}"})
+    EXPECT_EQ(request("POST", "/api/services", body).status, 400) << body;
+}
+
+class CatalogProperty : public BalancingTest,
+                        public testing::WithParamInterface<uint64_t> {
+protected:
+  void act() {
+    auto id = "/app" + std::to_string(random_() % 3);
+    auto number = std::to_string(random_() % 4);
+    auto task = tasks.empty()
+                  ? ""
+                  : std::next(tasks.begin(),
+                              static_cast<ptrdiff_t>(random_() % tasks.size()))
+                      ->first;
+    constexpr std::array states{v1::TASK_RUNNING, v1::TASK_KILLED,
+                                v1::TASK_UNREACHABLE};
+    switch (random_() % 10) {
+      case 0:
+        put(id, "'cmd': 'x', 'instances': " + number);
+        break;
+      case 1:
+        put(id,
+            "'cmd': 'x', 'healthChecks': [{}], 'labels': {'HAPROXY_GROUP': '"
+              + number + "'}");
+        break;
+      case 2:
+        request("DELETE", "/v2/apps" + id + "?force=true");
+        break;
+      case 3:
+        request("PUT", "/api/services" + id, "{'acl': 'path /" + number + "'}");
+        break;
+      case 4:
+        report("a", parse_task_id(task).instance);
+        break;
+      case 5:
+        pass(5'000);
+        break;
+      case 6:
+        offer();
+        break;
+      case 7:
+        update(task, states.at(random_() % states.size()));
+        break;
+      default:
+        report_health(task, random_() % 3 != 0);
+    }
+  }
+
+  /// What the framework has now, without a word to its publisher.
+  catalog::Snapshot truth() const {
+    catalog::Snapshot all;
+    all.set_framework("f");
+    for (const auto& entry : machine->context.table.services)
+      if (auto listed = catalog_entry(machine->context.table, entry.second))
+        *all.add_services() = *listed;
+    return all;
+  }
+
+private:
+  std::mt19937_64 random_{GetParam()};
+};
+
+TEST_P(CatalogProperty, SnapshotAndChangesEqualTheFrameworksState) {
+  for (int step = 0; step < 30; ++step)
+    act();
+  discovery::service_catalog followed{"e"};
+  auto first = machine->publisher.snapshot();
+  first.set_framework("f");
+  followed.replace(first);
+  for (int step = 0; step < 150; ++step) {
+    act();
+    for (const auto& change : std::exchange(catalog_changes, {}))
+      followed.apply("f", change);
+    followed.take_changed();
+    auto expected = truth();
+    followed.replace(expected);
+    ASSERT_THAT(followed.take_changed(), testing::IsEmpty()) << "step " << step;
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, CatalogProperty,
+                         testing::Range<uint64_t>(1, 11));
+
+} // namespace
+} // namespace agora::service
