@@ -16,6 +16,8 @@ namespace agora::discovery {
 
 namespace {
 
+constexpr std::chrono::seconds stop_timeout{15};
+
 struct discovery_state {
   static inline const char* name = "discovery";
 
@@ -24,15 +26,22 @@ struct discovery_state {
   std::vector<source_actor> sources;
   std::vector<output_actor> outputs;
   wakeup_timer timer;
+  bool is_stopping = false;
 };
 
 using discovery_ptr = discovery_actor::stateful_pointer<discovery_state>;
 
 output_actor::behavior_type run_output(output_actor::pointer self,
                                        const std::shared_ptr<output>& target) {
-  return {[self, target](const output_batch& batch) {
-    return target->sync(batch, self->clock().now());
-  }};
+  return {
+    [self, target](const output_batch& batch) {
+      return target->sync(batch, self->clock().now());
+    },
+    [target](caf::close_atom) {
+      target->stop();
+      return caf::ok_atom::value;
+    },
+  };
 }
 
 void log_report(const output_state& output, const output_report& report) {
@@ -64,6 +73,8 @@ void start_sync(discovery_ptr self, size_t index, output_batch batch) {
 
 void flush(discovery_ptr self) {
   auto& state = self->state;
+  if (state.is_stopping)
+    return;
   auto now = self->clock().now();
   for (size_t i = 0; i < state.outputs.size(); ++i)
     if (auto batch = state.machine->take_batch(i, now))
@@ -74,6 +85,26 @@ void flush(discovery_ptr self) {
   state.api.answer_watches(state.machine->services(), now);
   if (auto next = state.machine->next_deadline(); state.timer.arm(next))
     self->scheduled_send(self, *next, caf::tick_atom::value);
+}
+
+/// The sources unregister only after the proxies have finished their requests.
+void stop_outputs(discovery_ptr self, const caf::error& reason) {
+  if (!reason || std::exchange(self->state.is_stopping, true))
+    return;
+  auto left = std::make_shared<size_t>(self->state.outputs.size());
+  auto count_down = [self, left, reason] {
+    if (--*left == 0)
+      self->quit(reason);
+  };
+  for (const auto& target : self->state.outputs)
+    self->request(target, stop_timeout, caf::close_atom::value)
+      .then(
+        [count_down](caf::ok_atom) {
+          count_down();
+        },
+        [count_down](const caf::error&) {
+          count_down();
+        });
 }
 
 void start_parts(discovery_ptr self, const discovery_options& options) {
@@ -102,6 +133,9 @@ discovery_actor::behavior_type
 run_discovery(discovery_ptr self,
               const std::shared_ptr<discovery_options>& options) {
   start_parts(self, std::exchange(*options, {}));
+  self->set_exit_handler([self](const caf::exit_msg& exit) {
+    stop_outputs(self, exit.reason);
+  });
   self->send(self, caf::tick_atom::value);
   return {
     [self](source_update& update) -> caf::result<caf::ok_atom> {

@@ -22,7 +22,7 @@ http_response refusal(int code, const std::string& message) {
 /// Bamboo's health check: whether every output has the catalog.
 http_response status_answer(const discovery_machine& machine) {
   for (const auto& output : machine.outputs())
-    if (output.applied.empty() || !output.last.applied)
+    if (output.applied.empty() || !output.last.error.empty())
       return refusal(503,
                      output.kind + " is not ready: "
                        + (output.last.error.empty() ? "it has no catalog yet"
@@ -73,7 +73,7 @@ void discovery_api::handle(http_request request, const http_reply_ptr& reply,
   if (!target)
     return reply->send(refusal(400, "The URL has a malformed escape"));
   const auto& path = target->path;
-  auto whole = joined(path, "/");
+  auto whole = join_words(path, "/");
   if (whole == "api/state" || whole == "api/services"
       || whole.starts_with("api/services/"))
     forward(std::move(request), *target, reply, machine);
@@ -100,7 +100,7 @@ void discovery_api::read_catalog(const http_target& target,
     if (parameter.first != "since" || target.path.size() > 1)
       return reply->send(refusal(400, "Only /catalog has a parameter: since"));
   if (target.path.size() > 1) {
-    auto name = joined({target.path.begin() + 1, target.path.end()}, "/");
+    auto name = join_words({target.path.begin() + 1, target.path.end()}, "/");
     auto service = services.find(name);
     return reply->send(
       service ? json_answer(service_view(*service))
@@ -141,7 +141,8 @@ void discovery_api::forward(http_request request, const http_target& target,
     return reply->send(refusal(404, "No such framework is being followed"));
   if (source->url.empty())
     return reply->send(refusal(503, "The framework has not answered yet"));
-  request.target = source->url + "/" + percent_encode(joined(target.path, "/"));
+  request.target
+    = source->url + "/" + percent_encode(join_words(target.path, "/"));
   request.headers = {{"Content-Type", "application/json"}};
   forwarder_.send(
     std::move(request), {}, [reply](result<http_response> answer) {

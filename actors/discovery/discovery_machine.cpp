@@ -29,15 +29,13 @@ discovery_machine::discovery_machine(
     source.heard_at = now;
   for (auto& kind : given.output_kinds)
     outputs_.push_back({std::move(kind)});
-  std::set<std::string> holders;
   for (const auto& record : stored) {
-    for (const auto& service : record.services()) {
+    for (const auto& service : record.services())
       catalog_.put(service);
-      if (std::ranges::count(record.holders(), service.definition().id()) > 0)
-        holders.insert(name_of(service));
-    }
+    for (const auto& claim : record.claims())
+      routes_.restore(claim);
   }
-  distribute(holders, std::nullopt);
+  distribute(std::nullopt);
 }
 
 status discovery_machine::take_update(source_update update) {
@@ -78,12 +76,11 @@ status discovery_machine::take_update(source_update update) {
     catalog_.apply(source.framework, change);
     source.position.sequence = change.sequence();
   }
-  distribute({}, update.received);
+  distribute(update.received);
   return {};
 }
 
-void discovery_machine::distribute(const std::set<std::string>& holders,
-                                   std::optional<steady_time> received) {
+void discovery_machine::distribute(std::optional<steady_time> received) {
   for (const auto& name : catalog_.take_changed()) {
     auto service = catalog_.find(name);
     draining_.erase(name);
@@ -91,7 +88,7 @@ void discovery_machine::distribute(const std::set<std::string>& holders,
       for (const auto& one : service->instances())
         if (one.state() == catalog::Instance::DRAINING)
           draining_[name].push_back(one.id());
-    routes_.put(name, std::move(service), holders.contains(name));
+    routes_.put(name, std::move(service));
   }
   for (const auto& [name, changed] : routes_.take_changes()) {
     for (auto& output : outputs_) {
@@ -132,8 +129,10 @@ void discovery_machine::take_report(size_t output, output_report report,
   auto& state = outputs_.at(output);
   state.is_syncing = false;
   state.poll_at = now + (report.busy.empty() ? idle_poll : drain_poll);
-  if (report.findings != state.last.findings)
+  if (report.findings) {
+    state.findings = *std::exchange(report.findings, std::nullopt);
     findings_version_.reset();
+  }
   // What is drained stays drained.
   std::erase_if(state.draining, [&](const std::string& name) {
     return !state.drained.contains(name)
@@ -167,7 +166,7 @@ void discovery_machine::collect_findings() {
     }
   };
   for (const auto& output : outputs_)
-    for (const auto& [pool_name, found] : output.last.findings)
+    for (const auto& [pool_name, found] : output.findings)
       for (const auto& name : routes_.members_of(pool_name))
         add(name, output.kind, found);
   for (const auto& [name, found] : routes_.findings())

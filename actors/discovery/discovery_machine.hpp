@@ -38,6 +38,7 @@ struct output_state {
   std::set<std::string> draining = {};
   std::set<std::string> drained = {};
   output_report last = {};
+  pool_findings findings = {};
 
   uint64_t updates = 0;
   std::chrono::duration<double> delay_sum = {};
@@ -95,8 +96,7 @@ public:
   }
 
 private:
-  void distribute(const std::set<std::string>& holders,
-                  std::optional<steady_time> received);
+  void distribute(std::optional<steady_time> received);
   void collect_findings();
 
   std::string url_;

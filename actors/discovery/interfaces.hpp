@@ -46,7 +46,9 @@ using source_actor = caf::typed_actor<
 
 /// OUTPUT: runs one `output` on a thread of its own.
 using output_actor
-  = caf::typed_actor<caf::replies_to<output_batch>::with<output_report>>;
+  = caf::typed_actor<caf::replies_to<output_batch>::with<output_report>,
+                     // Stop what you supervise.
+                     caf::replies_to<caf::close_atom>::with<caf::ok_atom>>;
 
 } // namespace agora::discovery
 

@@ -4,6 +4,9 @@
 
 #include "actors/discovery/pool.hpp"
 
+#include <optional>
+#include <utility>
+
 namespace agora::discovery {
 
 /// What has changed since an output's last sync.
@@ -27,6 +30,28 @@ struct pool_finding {
 /// By the pool's name.
 using pool_findings = std::map<std::string, std::vector<pool_finding>>;
 
+/// Keeps an output's findings, so that they are copied only after a change.
+class findings_table {
+public:
+  void set(const std::string& pool_name, std::vector<pool_finding> found) {
+    auto& known = all_[pool_name];
+    has_changed_ = has_changed_ || known != found;
+    known = std::move(found);
+    if (known.empty())
+      all_.erase(pool_name);
+  }
+
+  /// Nothing if they are the same as at the last call.
+  std::optional<pool_findings> take_changed() {
+    return std::exchange(has_changed_, false) ? std::optional{all_}
+                                              : std::nullopt;
+  }
+
+private:
+  pool_findings all_;
+  bool has_changed_ = false;
+};
+
 struct output_report {
   /// Whether no removed server gets new requests. This may hold despite
   /// `error`.
@@ -34,8 +59,8 @@ struct output_report {
   std::string error = {};
   /// Those of the batch's draining servers that still have requests.
   std::set<std::string> busy = {};
-  /// All that hold now.
-  pool_findings findings = {};
+  /// All that hold now; unset if they are as last reported.
+  std::optional<pool_findings> findings = {};
   uint64_t reloads = 0;
 
   static output_report failure(const status& why) {
@@ -43,7 +68,7 @@ struct output_report {
   }
 };
 
-/// Something that is kept equal to the catalog: a proxy, or a store. Each
+/// Something that is kept in sync with the catalog: a proxy, or a store. Each
 /// output has a thread of its own, so it may block, for a limited time.
 class output {
 public:
@@ -56,10 +81,15 @@ public:
   /// to notice restarts. Each change comes once, so an output that fails must
   /// remember what it has yet to do.
   virtual output_report sync(const output_batch& batch, steady_time now) = 0;
+
+  /// This process is shutting down: stops what the output supervises.
+  virtual void stop() {
+    // nop
+  }
 };
 
 /// A proxy program in its own directory. Its daemon outlives kill -9 of this
-/// process and is adopted by the next; the destructor stops it gracefully.
+/// process and is adopted by the next.
 class proxy_process {
 public:
   struct outcome {
@@ -71,9 +101,12 @@ public:
 
   virtual bool is_running() = 0;
 
-  /// Starts the daemon. Fails: errc::launch_failed, with its last words, also
-  /// while a restart is backing off.
+  /// Starts the daemon. Fails: errc::launch_failed, with its last log line,
+  /// also while a restart is backing off.
   virtual status start(const std::vector<std::string>& arguments) = 0;
+
+  /// Lets the daemon finish its requests, for a limited time, and ends it.
+  virtual void stop() = 0;
 
   /// Runs the program once, beside the daemon. Fails: errc::launch_failed,
   /// errc::timeout.

@@ -12,6 +12,10 @@ std::string server::endpoint() const {
   return to_string(node_address{address, port});
 }
 
+bool is_framework_name(std::string_view name) {
+  return is_token(name, "._-", 200);
+}
+
 std::string server_name(const std::string& instance_id) {
   return "i" + fingerprint(instance_id);
 }
@@ -31,11 +35,6 @@ uint64_t rank_of(const request_match& match) {
   };
   return rank_of_text(match.host_kind, match.host) * (longest + 1)
          + rank_of_text(match.path_kind, match.path);
-}
-
-std::string joined(const std::vector<std::string>& words,
-                   std::string_view separator) {
-  return fmt::format("{}", fmt::join(words, separator));
 }
 
 } // namespace agora::discovery

@@ -73,8 +73,8 @@ struct backend {
 struct pool {
   std::string framework;
   std::vector<service_ptr> members;
-  /// The ids of the members that hold host names or ports.
-  std::vector<std::string> holders;
+  /// What the members hold, for the store.
+  std::vector<catalog::StoredPool::Claim> claims;
   /// By name: "FRAMEWORK:APP:PORT_INDEX".
   std::map<std::string, backend> backends;
 };
@@ -83,6 +83,8 @@ using pool_ptr = std::shared_ptr<const pool>;
 
 /// By the pool's name. A null pool was removed.
 using pool_changes = std::map<std::string, pool_ptr>;
+
+bool is_framework_name(std::string_view name);
 
 /// The name of an instance in every backend, on every balancer.
 std::string server_name(const std::string& instance_id);
@@ -93,9 +95,5 @@ std::string fingerprint(std::string_view text);
 /// Of several matches that fit a request, the one with the lowest rank wins:
 /// whole host names before patterns before none, then the longest path.
 uint64_t rank_of(const request_match& match);
-
-/// `words` with `separator` between them.
-std::string joined(const std::vector<std::string>& words,
-                   std::string_view separator = " ");
 
 } // namespace agora::discovery

@@ -2,5 +2,5 @@
 # SPDX-License-Identifier: Apache-2.0
 agora_library(runtime/base
   SOURCES check.cpp directories.cpp replace_file.cpp result.cpp text_file.cpp
-          utf8.cpp
+          utf8.cpp words.cpp
   DEPENDS CAF::core spdlog::spdlog)

@@ -4,8 +4,8 @@
 
 #include <cerrno>
 #include <cstdio>
-#include <cstring>
 #include <fstream>
+#include <system_error>
 
 namespace agora {
 
@@ -16,8 +16,8 @@ status replace_file(const std::filesystem::path& path,
   file << contents;
   file.close();
   if (!file || std::rename(draft.c_str(), path.c_str()) != 0)
-    return fail(errc::io_failed,
-                "cannot write " + path.string() + ": " + std::strerror(errno));
+    return fail(errc::io_failed, "cannot write " + path.string() + ": "
+                                   + std::system_category().message(errno));
   return {};
 }
 

@@ -20,7 +20,7 @@ service_ptr service_with(std::string_view text) {
   definition.set_id("/a");
   for (auto port : {1, 2})
     definition.add_ports()->set_service_port(port);
-  for (const auto& entry : service::split_words(text, {"\0", 1})) {
+  for (const auto& entry : split_words(text, {"\0", 1})) {
     auto key = entry.substr(0, entry.find('='));
     auto value = entry.substr(std::min(key.size() + 1, entry.size()));
     if (key == "RULE") {
@@ -44,8 +44,8 @@ void check_texts(const route& routing) {
   for (const auto& text : texts)
     AGORA_CHECK(
       text.empty()
-      || service::is_token(
-        text, text == settings.balance ? "_-() " : "/.-_~%:@+,=", 1024));
+      || is_token(text,
+                  text == settings.balance ? "_-() " : "/.-_~%:@+,=", 1024));
 }
 
 } // namespace
@@ -59,7 +59,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   for (const auto& entry : table.take_changes()) {
     nginx_keys_of(*entry.second);
     for (const auto& [name, one] : entry.second->backends) {
-      AGORA_CHECK(service::is_token(name, "._-:", 200));
+      AGORA_CHECK(is_token(name, "._-:", 200));
       check_texts(one.routing);
       render_haproxy_config(layout, {{name, &one}}, {}, "");
     }

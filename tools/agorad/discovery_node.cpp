@@ -25,7 +25,7 @@ namespace {
 std::string default_balancer_name(const std::string& uid) {
   std::array<char, 65> host{};
   ::gethostname(host.data(), host.size() - 1);
-  return (service::is_token(host.data(), "._-", 64) ? host.data() : "discovery")
+  return (is_token(host.data(), "._-", 64) ? host.data() : "discovery")
          + ("-" + uid.substr(0, 6));
 }
 
@@ -33,7 +33,7 @@ result<discovery::discovery_options>
 read_discovery_options(const discovery_node_settings& settings) {
   if (auto bad = check_output_settings(settings))
     return bad;
-  if (!settings.name.empty() && !service::is_token(settings.name, "._-", 100))
+  if (!settings.name.empty() && !is_token(settings.name, "._-", 100))
     return fail(errc::invalid_config,
                 "--name: use up to 100 letters, digits, '.', '_' and '-'");
   discovery::discovery_options options;
@@ -43,8 +43,7 @@ read_discovery_options(const discovery_node_settings& settings) {
       return urls.error();
     options.sources.push_back(std::move(*urls));
   }
-  options.routing
-    = {service::split_words(settings.groups, ", "), settings.route_by_id};
+  options.routing = {split_words(settings.groups, ", "), settings.route_by_id};
   options.unregisters_at_exit = settings.haproxy_socket.empty()
                                 && settings.nginx_socket.empty()
                                 && settings.etcd.empty();

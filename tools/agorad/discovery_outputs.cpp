@@ -54,6 +54,11 @@ output_result make_haproxy(const discovery_node_settings& settings,
     layout.service_host = first->host;
   if (layout.certificates.find_first_of("'\n\r") != std::string::npos)
     return fail(errc::invalid_config, "--certificates: the path has a quote");
+  if (std::error_code ignored;
+      !layout.certificates.empty()
+      && !fs::is_directory(layout.certificates, ignored))
+    return fail(errc::invalid_config, "--certificates: " + layout.certificates
+                                        + " is not a directory");
   if (auto probe = tcp_listen(layout.service_host, 0); !probe)
     return probe.error();
   auto is_own = layout.is_standalone;
@@ -105,12 +110,11 @@ output_result make_etcd(const discovery_node_settings& settings) {
 
 result<std::vector<std::string>> read_urls(const std::string& flag,
                                            const std::string& text) {
-  auto urls = service::split_words(text, ", ");
+  auto urls = split_words(text, ", ");
   for (auto& url : urls) {
     url.erase(url.find_last_not_of('/') + 1);
     if (!is_http_url(url))
-      return fail(errc::invalid_config, flag + ": "
-                                          + service::quoted_excerpt(url)
+      return fail(errc::invalid_config, flag + ": " + quoted_excerpt(url)
                                           + " is not an http or https URL");
   }
   if (urls.empty())
@@ -139,7 +143,7 @@ status check_output_settings(const discovery_node_settings& settings) {
     {own_nginx && !settings.nginx_listen && (haproxy || !settings.http_listen),
      "--nginx needs --http-listen, or beside HAProxy --nginx-listen"},
     {!prefix.starts_with('/') || prefix.ends_with('/')
-       || !service::is_token(prefix, "/._-", 200),
+       || !is_token(prefix, "/._-", 200),
      "--etcd-prefix must be a path such as /agora"},
   };
   for (const auto& [is_made, text] : mistakes)

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/supervised_proxy.hpp"
 
+#include "runtime/base/await_condition.hpp"
 #include "runtime/base/replace_file.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
@@ -14,7 +15,6 @@
 
 #include <csignal>
 #include <fstream>
-#include <thread>
 
 namespace agora {
 
@@ -27,15 +27,6 @@ constexpr std::chrono::seconds proxy_stop_timeout{10};
 constexpr std::chrono::seconds proxy_run_timeout{30};
 /// A longer log is emptied. HAProxy writes a line for each changed server.
 constexpr uintmax_t proxy_log_bytes = uintmax_t{16} << 20;
-
-template <class Condition>
-bool await_condition(std::chrono::milliseconds timeout, Condition holds) {
-  auto deadline = steady_clock::now() + timeout;
-  for (; !holds(); std::this_thread::sleep_for(std::chrono::milliseconds{2}))
-    if (steady_clock::now() >= deadline)
-      return false;
-  return true;
-}
 
 class supervised_proxy final : public discovery::proxy_process {
 public:
@@ -51,10 +42,7 @@ public:
       spdlog::info("proxy adopted program={} pid={}", name(), daemon_.pid);
   }
 
-  supervised_proxy(const supervised_proxy&) = delete;
-  supervised_proxy& operator=(const supervised_proxy&) = delete;
-
-  ~supervised_proxy() override {
+  void stop() override {
     if (!is_running())
       return;
     ::kill(daemon_.pid, stop_signal_);
@@ -73,9 +61,9 @@ public:
     if (is_alive(daemon_, boot_id_))
       return true;
     kill_remains();
-    last_words_ = printable(last_line(log()));
-    spdlog::warn("proxy ended program={} log={}", name(), log());
-    // A proxy is never given up: what it waits for may be a port.
+    last_log_line_ = printable(last_line(log()));
+    spdlog::warn("proxy exited program={} log={}", name(), log());
+    // It is restarted without limit, because it may only lack a port.
     auto now = steady_clock::now();
     auto pause = policy_.died(now).value_or(restart_policy::backoff_last);
     start_at_ = pause == restart_policy::backoff_first ? now : now + pause;
@@ -84,7 +72,8 @@ public:
 
   status start(const std::vector<std::string>& arguments) override {
     if (steady_clock::now() < start_at_)
-      return fail(errc::launch_failed, name() + " has ended: " + last_words_);
+      return fail(errc::launch_failed,
+                  name() + " has exited: " + last_log_line_);
     auto pid = spawn(arguments, log());
     auto started = pid ? identify_process(*pid, boot_id_) : pid.error();
     if (!started)
@@ -110,7 +99,7 @@ public:
         })) {
       ::kill(*pid, SIGKILL);
       ::waitpid(*pid, nullptr, 0);
-      return fail(errc::timeout, name() + " does not end its check");
+      return fail(errc::timeout, name() + ": the check has timed out");
     }
     if (!WIFEXITED(how))
       return fail(errc::launch_failed, name() + " " + describe_end(how));
@@ -160,15 +149,16 @@ private:
   process_identity daemon_;
   restart_policy policy_;
   steady_clock::time_point start_at_;
-  std::string last_words_;
+  std::string last_log_line_;
 };
 
 } // namespace
 
 result<fs::path> find_program(const std::string& name) {
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing changes the environment.
   const auto* search_path = std::getenv("PATH");
   auto directories
-    = service::split_words(search_path != nullptr ? search_path : "", ":");
+    = split_words(search_path != nullptr ? search_path : "", ":");
   directories.emplace_back("/usr/sbin");
   if (name.find('/') != std::string::npos)
     directories = {"."};

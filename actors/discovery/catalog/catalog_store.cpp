@@ -61,8 +61,8 @@ private:
     catalog::StoredPool record;
     for (const auto& member : changed->members)
       *record.add_services() = *member;
-    record.mutable_holders()->Assign(changed->holders.begin(),
-                                     changed->holders.end());
+    record.mutable_claims()->Assign(changed->claims.begin(),
+                                    changed->claims.end());
     writes.put(key, record.SerializeAsString());
   }
 

@@ -40,10 +40,6 @@ std::string name_of(const catalog::Service& service) {
   return service.framework() + service.definition().id();
 }
 
-bool is_framework_name(std::string_view name) {
-  return service::is_token(name, "._-", 200);
-}
-
 void service_catalog::put(catalog::Service service) {
   const auto& id = service.definition().id();
   if (!is_framework_name(service.framework()) || id == "/"

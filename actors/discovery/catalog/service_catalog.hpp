@@ -70,8 +70,6 @@ private:
 
 std::string name_of(const catalog::Service& service);
 
-bool is_framework_name(std::string_view name);
-
 /// {name, framework, id, ports}, with the ready endpoints of each port.
 json_value service_view(const catalog::Service& service);
 

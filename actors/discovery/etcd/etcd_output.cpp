@@ -25,7 +25,7 @@ json_value route_value(const route& routing) {
   return json_object{{"ports", to_json_array(routing.ports)},
                      {"mode", settings.is_http ? "http" : "tcp"},
                      {"balance", settings.sticky ? "source" : settings.balance},
-                     {"allow", joined(settings.allowed_networks)}};
+                     {"allow", join_words(settings.allowed_networks)}};
 }
 
 /// The layout has no place for these, and dropping them would expose a port.
@@ -58,12 +58,12 @@ public:
 
   output_report sync(const output_batch& batch, steady_time now) override {
     for (const auto& [name, changed] : batch.pools) {
-      findings_.erase(name);
       auto is_left_out = changed && needs_haproxy(*changed);
+      std::vector<pool_finding> found;
       if (is_left_out)
-        findings_[name]
-          = {{catalog::Finding::LEFT_OUT,
-              "the labels SSL_CERT and BIND_ADDR need --haproxy"}};
+        found.push_back({catalog::Finding::LEFT_OUT,
+                         "the labels SSL_CERT and BIND_ADDR need --haproxy"});
+      findings_.set(name, std::move(found));
       keys_.set(name, changed && !is_left_out
                         ? etcd_keys_of(*changed, options_.prefix)
                         : key_values{});
@@ -79,7 +79,7 @@ public:
       member_ = (member_ + 1) % options_.urls.size();
       return output_report::failure(bad);
     }
-    return {true, {}, still_draining(batch.draining), findings_};
+    return {true, {}, still_draining(batch.draining), findings_.take_changed()};
   }
 
 private:
@@ -95,7 +95,7 @@ private:
     auto parsed = parse_json(answer->body);
     if (answer->status != 200 || !parsed || (*parsed)["header"].is_null())
       return fail(errc::io_failed,
-                  url + " answers " + service::quoted_excerpt(answer->body));
+                  url + " answers " + quoted_excerpt(answer->body));
     return parsed;
   }
 
@@ -168,7 +168,7 @@ private:
   std::string root_;
   size_t member_ = 0;
   key_mirror keys_;
-  pool_findings findings_;
+  findings_table findings_;
   std::map<std::string, bool> is_live_;
   steady_time repair_at_;
   std::map<std::string, steady_time> removed_at_;
@@ -179,10 +179,10 @@ private:
 key_values etcd_keys_of(const pool& which, const std::string& prefix) {
   key_values keys;
   for (const auto& [name, one] : which.backends) {
-    auto directory = joined({prefix, "backends", name}, "/");
+    auto directory = join_words({prefix, "backends", name}, "/");
     keys[directory + "/route"] = to_json(route_value(one.routing));
     for (const auto& [server_id, where] : one.servers)
-      keys[joined({directory, "servers", server_id}, "/")] = to_json(
+      keys[join_words({directory, "servers", server_id}, "/")] = to_json(
         json_object{{"endpoint", where.endpoint()}, {"weight", where.weight}});
   }
   return keys;

@@ -7,7 +7,7 @@
 #include "runtime/base/utf8.hpp"
 #include "runtime/messaging/tcp_socket.hpp"
 
-#include <spdlog/fmt/fmt.h>
+#include <spdlog/spdlog.h>
 
 namespace agora::discovery {
 
@@ -31,24 +31,23 @@ std::string first_alert(std::string_view output) {
 
 } // namespace
 
-std::string config_file::certificates_stamp() const {
-  std::set<std::string> stamps;
+std::map<std::string, std::string> config_file::list_certificates() const {
+  std::map<std::string, std::string> times;
   std::error_code error;
   for (fs::directory_iterator at{layout_.certificates, error}, end;
        !error && at != end; at.increment(error)) {
     std::error_code ignored;
-    stamps.insert(
-      fmt::format("{} {}", at->path().string(),
-                  at->last_write_time(ignored).time_since_epoch().count()));
+    times[at->path().filename()]
+      = std::to_string(at->last_write_time(ignored).time_since_epoch().count());
   }
-  return joined({stamps.begin(), stamps.end()});
+  return times;
 }
 
 bool config_file::may_be_outdated() const {
-  return !taken_ports_.empty() || certificates_ != certificates_stamp();
+  return !taken_ports_.empty() || certificates_ != list_certificates();
 }
 
-/// HAProxy would share a port with another HAProxy without a word.
+/// HAProxy sets SO_REUSEPORT, so it would silently share a port with another.
 std::string config_file::probe_ports(const route& routing,
                                      const std::set<std::string>& frontends) {
   std::string why;
@@ -104,17 +103,20 @@ haproxy_config config_file::render(std::span<const pool_backends> pools) const {
   backend_map all;
   for (const auto& entry : pools)
     all.insert(entry.second.begin(), entry.second.end());
-  return render_haproxy_config(layout_, all, taken_ports_, certificates_);
+  std::string salt;
+  for (const auto& entry : certificates_)
+    salt += entry.first + entry.second;
+  return render_haproxy_config(layout_, all, taken_ports_, salt);
 }
 
 result<std::string> config_file::check(const haproxy_config& config) {
   // HAProxy skips other endings when it loads a directory.
   auto candidate = path_.string() + ".candidate";
-  auto bad = replace_file(candidate, config.text);
-  if (!bad && !config.map_name.empty())
-    bad = replace_file(path_.parent_path() / config.map_name, config.map_text);
-  if (bad)
+  if (auto bad = replace_file(candidate, config.text))
     return bad;
+  for (const auto& [name, contents] : config.files)
+    if (auto bad = replace_file(path_.parent_path() / name, contents))
+      return bad;
   auto outcome = program_.run({"-c", "-f", candidate});
   if (!outcome)
     return outcome.error();
@@ -124,62 +126,109 @@ result<std::string> config_file::check(const haproxy_config& config) {
            : first_alert(outcome->output);
 }
 
-status config_file::find_rejected(std::span<const pool_backends> pools) {
-  auto complaint = check(render(pools));
-  if (!complaint || complaint->empty())
-    return complaint ? status{} : complaint.error();
-  if (pools.empty())
+template <class Item, class Render>
+status config_file::find_rejected(std::span<const Item> items,
+                                  const Render& render_part,
+                                  std::map<std::string, std::string>& errors) {
+  auto alert = check(render_part(items));
+  if (!alert || alert->empty())
+    return alert ? status{} : alert.error();
+  if (items.empty())
     return fail(errc::invalid_config,
-                "HAProxy rejects the configuration: " + *complaint);
-  if (pools.size() == 1) {
-    rejections_[pools.front().first] = "HAProxy rejects it: " + *complaint;
+                "HAProxy rejects the configuration: " + *alert);
+  if (items.size() == 1) {
+    errors[items.front().first] = "HAProxy rejects it: " + *alert;
     return {};
   }
-  auto bad = find_rejected(pools.first(pools.size() / 2));
-  return bad ? bad : find_rejected(pools.subspan(pools.size() / 2));
+  auto half = items.size() / 2;
+  auto bad = find_rejected(items.first(half), render_part, errors);
+  return bad ? bad : find_rejected(items.subspan(half), render_part, errors);
+}
+
+status config_file::load_certificates() {
+  using file = std::pair<std::string, std::string>;
+  auto present = list_certificates();
+  if (present == certificates_)
+    return {};
+  std::vector<file> files;
+  std::map<std::string, std::string> errors;
+  // HAProxy finds the files with these endings by itself.
+  const std::set<fs::path> companions{".issuer", ".key", ".ocsp", ".sctl"};
+  for (const auto& entry : present) {
+    const auto& name = entry.first;
+    if (!layout_.https || name.starts_with('.')
+        || companions.contains(fs::path{name}.extension()))
+      continue;
+    if (is_token(name, "._-", 200))
+      files.emplace_back(entry);
+    else
+      errors[name] = "its name must be letters, digits, '.', '_' or '-'";
+  }
+  auto serving = [&](std::span<const file> part) {
+    auto layout = layout_;
+    layout.served_certificates.clear();
+    for (const auto& entry : part)
+      if (!errors.contains(entry.first))
+        layout.served_certificates.push_back(entry.first);
+    return layout;
+  };
+  auto render_part = [&](std::span<const file> part) {
+    return render_haproxy_config(serving(part), {}, {}, {});
+  };
+  if (auto bad = find_rejected<file>(files, render_part, errors))
+    return bad;
+  for (const auto& [name, why] : errors)
+    spdlog::error("certificate not served file={} reason=\"{}\"", name, why);
+  layout_ = serving(files);
+  certificates_ = std::move(present);
+  rejections_.clear();
+  return {};
 }
 
 result<std::string>
 config_file::install(const pool_changes& pools,
                      const std::set<std::string>& frontends) {
-  if (auto stamp = certificates_stamp();
-      std::exchange(certificates_, stamp) != stamp)
-    rejections_.clear();
+  if (auto bad = load_certificates())
+    return bad;
+  auto render_part = [this](std::span<const pool_backends> part) {
+    return render(part);
+  };
   auto selected = select(pools, frontends);
   auto config = render(selected);
   for (auto is_first = true; config.marker != accepted_marker_;
        is_first = false) {
-    auto complaint = check(config);
-    if (!complaint)
-      return complaint;
-    if (complaint->empty())
+    auto alert = check(config);
+    if (!alert)
+      return alert;
+    if (alert->empty())
       break;
     if (!is_first)
       return fail(errc::invalid_config,
-                  "HAProxy rejects the configuration: " + *complaint);
-    // No pool is to blame if HAProxy rejects the file without any.
-    if (auto bad = find_rejected({}))
-      return bad;
-    if (auto bad = find_rejected(selected))
-      return bad;
+                  "HAProxy rejects the configuration: " + *alert);
+    // No pool is the cause if HAProxy rejects the file without any.
+    for (auto count : {size_t{0}, selected.size()})
+      if (auto bad = find_rejected<pool_backends>({selected.data(), count},
+                                                  render_part, rejections_))
+        return bad;
     selected = select(pools, frontends);
     config = render(selected);
   }
   if (auto bad = replace_file(path_, config.text))
     return bad;
   if (std::exchange(accepted_marker_, config.marker) != config.marker)
-    remove_other_maps(config.map_name);
+    remove_other_files(config);
   return config.marker;
 }
 
-void config_file::remove_other_maps(const std::string& kept) const {
+void config_file::remove_other_files(const haproxy_config& kept) const {
   std::error_code error;
   for (fs::directory_iterator at{path_.parent_path(), error}, end;
        !error && at != end; at.increment(error)) {
     auto name = at->path().filename().string();
     std::error_code ignored;
-    if (name != kept && name.size() == kept.size() && name.starts_with("agora-")
-        && name.ends_with(".map"))
+    if (!kept.files.contains(name)
+        && name.starts_with(layout_.file_prefix + "-")
+        && name.ends_with(".list"))
       fs::remove(at->path(), ignored);
   }
 }

@@ -16,7 +16,8 @@ public:
   config_file(haproxy_layout layout, std::filesystem::path path,
               proxy_process& program)
     : layout_(std::move(layout)), path_(std::move(path)), program_(program) {
-    // nop
+    layout_.file_prefix
+      += "-" + fingerprint(path_.filename().string()).substr(8);
   }
 
   /// Writes the file for `pools`.
@@ -46,18 +47,23 @@ private:
   std::string probe_ports(const route& routing,
                           const std::set<std::string>& frontends);
   haproxy_config render(std::span<const pool_backends> pools) const;
-  /// @returns HAProxy's complaint; empty if it accepts the configuration.
+  /// @returns HAProxy's alert; empty if it accepts the configuration.
   result<std::string> check(const haproxy_config& config);
-  status find_rejected(std::span<const pool_backends> pools);
-  std::string certificates_stamp() const;
-  void remove_other_maps(const std::string& kept) const;
+  /// Bisects `items`, and notes HAProxy's error for each that it rejects.
+  template <class Item, class Render>
+  status find_rejected(std::span<const Item> items, const Render& render_part,
+                       std::map<std::string, std::string>& errors);
+  status load_certificates();
+  /// The names in the directory of certificates, with their times.
+  std::map<std::string, std::string> list_certificates() const;
+  void remove_other_files(const haproxy_config& kept) const;
 
   haproxy_layout layout_;
   std::filesystem::path path_;
   proxy_process& program_;
   std::string accepted_marker_;
-  std::string certificates_;
-  /// HAProxy's complaints, by pool.
+  std::map<std::string, std::string> certificates_;
+  /// HAProxy's errors, by pool.
   std::map<std::string, std::string> rejections_;
   std::set<uint16_t> taken_ports_;
   pool_findings findings_;

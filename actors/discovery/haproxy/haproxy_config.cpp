@@ -76,27 +76,32 @@ std::string condition_of(const request_match& match) {
 void write_shared_frontend(config_writer& out, const haproxy_layout& layout,
                            const backend_map& backends,
                            haproxy_config& config) {
+  auto add_file = [&](const std::string& contents) {
+    auto name = layout.file_prefix + "-" + fingerprint(contents) + ".list";
+    return config.files.emplace(name, contents).first->first;
+  };
+  std::string hosts;
   std::multimap<uint64_t, std::string> rules;
   for (const auto& [name, one] : backends) {
     for (const auto& match : one->routing.matches) {
       if (is_mapped(match))
-        config.map_text += fmt::format("{} {}\n", match.host, name);
+        hosts += fmt::format("{} {}\n", match.host, name);
       else
         rules.emplace(rank_of(match), name + " if" + condition_of(match));
     }
   }
-  config.map_name = "agora-" + fingerprint(config.map_text) + ".map";
   rules.emplace(rank_of({match_kind::exact}),
                 "%[var(txn.backend)] if { var(txn.backend) -m found }");
   out.line("\nfrontend agora-hosts from agora-http");
   if (layout.http)
     out.line("  bind {}", to_string(*layout.http));
-  if (layout.https)
-    out.line("  bind {} ssl crt '{}' alpn h2,http/1.1",
-             to_string(*layout.https), layout.certificates);
+  if (layout.https && !layout.served_certificates.empty())
+    out.line("  bind {} ssl crt-list {} alpn h2,http/1.1",
+             to_string(*layout.https),
+             add_file(join_words(layout.served_certificates, "\n") + "\n"));
   out.line("  http-request set-var(txn.host) req.hdr(host),field(1,:),lower");
   out.line("  http-request set-var(txn.backend) var(txn.host),map({})",
-           config.map_name);
+           add_file(hosts));
   for (const auto& entry : rules)
     out.line("  use_backend {}", entry.second);
 }
@@ -105,7 +110,7 @@ void write_http_rules(config_writer& out, const haproxy_layout& layout,
                       const backend_settings& settings) {
   if (!settings.allowed_networks.empty())
     out.line("  http-request deny unless {{ src {} }}",
-             joined(settings.allowed_networks));
+             join_words(settings.allowed_networks));
   // Only the shared frontend sets txn.host.
   if (settings.redirects_to_https && layout.https)
     out.line(
@@ -148,8 +153,7 @@ void write_backend(config_writer& out, const haproxy_layout& layout,
              to_string(node_address{listen_host(layout, one.routing), port}),
              settings.certificate.empty()
                ? ""
-               : fmt::format(" ssl crt '{}/{}'", layout.certificates,
-                             settings.certificate));
+               : " ssl crt '" + settings.certificate + "'");
     out.line("  default_backend {}", name);
   }
   out.line("\nbackend {} from agora-{}", name, mode);
@@ -159,7 +163,7 @@ void write_backend(config_writer& out, const haproxy_layout& layout,
     write_http_rules(out, layout, settings);
   else if (!settings.allowed_networks.empty())
     out.line("  tcp-request content reject unless {{ src {} }}",
-             joined(settings.allowed_networks));
+             join_words(settings.allowed_networks));
   for (const auto& [server_id, where] : one.servers)
     out.text += fmt::format("  server {} {} weight {}\n", server_id,
                             where.endpoint(), where.weight);
@@ -176,8 +180,10 @@ haproxy_config render_haproxy_config(const haproxy_layout& layout,
   out.line("# Written by agorad discovery, which overwrites it.");
   out.line("global\n{}  default-path config",
            layout.is_standalone ? process_section : "");
+  if (!layout.certificates.empty())
+    out.line("  crt-base '{}'", layout.certificates);
   out.line(defaults_sections, haproxy_idle_timeout.count());
-  if (layout.http || layout.https)
+  if (layout.http || (layout.https && !layout.served_certificates.empty()))
     write_shared_frontend(out, layout, backends, config);
   for (const auto& [name, one] : backends)
     write_backend(out, layout, name, *one, taken_ports);

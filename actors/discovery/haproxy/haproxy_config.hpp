@@ -22,6 +22,10 @@ struct haproxy_layout {
   std::string certificates;
   /// The file is HAProxy's only one, so it has the process' settings too.
   bool is_standalone = true;
+  /// What the names of the files beside the configuration begin with.
+  std::string file_prefix = "agora";
+  /// The files in `certificates` that `https` serves.
+  std::vector<std::string> served_certificates = {};
 };
 
 /// The backends that go into one configuration, by name.
@@ -29,9 +33,8 @@ using backend_map = std::map<std::string, const backend*>;
 
 struct haproxy_config {
   std::string text;
-  /// A file beside the configuration, which maps host names to backends.
-  std::string map_name;
-  std::string map_text;
+  /// The files beside it that it names. A name depends on the file's contents.
+  std::map<std::string, std::string> files;
   /// The name of an empty backend in `text`. It depends on all but the servers,
   /// so a running HAProxy tells by it whether it needs a reload.
   std::string marker;

@@ -4,11 +4,11 @@
 
 #include "actors/discovery/haproxy/config_file.hpp"
 #include "actors/discovery/haproxy/master_socket.hpp"
+#include "runtime/base/await_condition.hpp"
 
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <thread>
 
 namespace agora::discovery {
 
@@ -27,6 +27,23 @@ bool have_same_routes(const pool_ptr& one, const pool_ptr& other) {
       return left.first == right.first
              && left.second.routing == right.second.routing;
     });
+}
+
+/// Its servers cannot be changed any more, and each of its idle clients may
+/// still send one request.
+struct old_worker {
+  steady_time since;
+  /// The servers that may get such a request; unset if they are not known.
+  std::optional<std::set<std::string>> usable = {};
+};
+
+std::set<std::string> enabled_servers(const worker_contents& worker) {
+  std::set<std::string> names;
+  for (const auto& entry : worker.backends)
+    for (const auto& [name, one] : entry.second)
+      if (one.is_enabled)
+        names.insert(name);
+  return names;
 }
 
 class haproxy_output final : public output {
@@ -49,14 +66,19 @@ public:
     output_report report;
     auto bad = apply(now);
     if (!bad)
-      bad = find_busy(batch.draining, report.busy, now);
+      bad = find_busy(batch.draining, report.busy);
     if (bad)
       worker_ = 0;
     report.applied = !bad;
     report.error = bad ? text_of(bad) : config_error_;
-    report.findings = file_.findings();
+    if (reported_findings_ != file_.findings())
+      report.findings = reported_findings_ = file_.findings();
     report.reloads = reloads_;
     return report;
+  }
+
+  void stop() override {
+    program_->stop();
   }
 
 private:
@@ -79,7 +101,7 @@ private:
 
   status apply(steady_time now) {
     if (options_.layout.is_standalone && !program_->is_running()) {
-      if (auto bad = start())
+      if (auto bad = start(now))
         return bad;
     } else if (auto running = socket_.processes(); !running) {
       // An existing HAProxy may need the file in order to start.
@@ -117,11 +139,11 @@ private:
     return marker ? *marker : "";
   }
 
-  status start() {
+  status start(steady_time now) {
     loaded_ = {};
-    worker_ = 0;
-    if (auto marker = file_.install(pools_, {}); !marker)
-      return marker.error();
+    auto has_failed = std::exchange(worker_, 0) == 0 && !config_error_.empty();
+    if ((has_failed && !is_file_due(now)) || install(now).empty())
+      return fail(errc::invalid_config, config_error_);
     auto bad = program_->start(
       {"-W", "-db", "-S",
        "unix@" + options_.socket.filename().string() + ",mode,600", "-f",
@@ -153,28 +175,42 @@ private:
 
   /// Waits for another worker than the present one, or for a failed reload.
   status await_worker(std::optional<int> failed_before) {
-    constexpr std::chrono::milliseconds pause{5};
-    auto deadline = std::chrono::steady_clock::now() + load_timeout;
-    for (; std::chrono::steady_clock::now() < deadline;
-         std::this_thread::sleep_for(pause)) {
-      if (options_.layout.is_standalone && !program_->is_running())
-        return fail(errc::launch_failed, "HAProxy has ended while it loaded");
-      auto running = socket_.processes();
-      if (running && running->worker != 0
-          && (running->worker != worker_
-              || running->failed_reloads != failed_before))
-        return follow(*running);
+    result<haproxy_processes> running
+      = fail(errc::timeout, "HAProxy has not loaded its configuration");
+    await_condition(load_timeout, [&] {
+      if (options_.layout.is_standalone && !program_->is_running()) {
+        running
+          = fail(errc::launch_failed, "HAProxy has exited while it loaded");
+        return true;
+      }
+      auto seen = socket_.processes();
+      if (!seen || seen->worker == 0
+          || (seen->worker == worker_ && seen->failed_reloads == failed_before))
+        return false;
+      running = std::move(seen);
+      return true;
+    });
+    return running ? follow(*running) : running.error();
+  }
+
+  void note_old_workers(const std::set<int>& pids) {
+    auto now = std::chrono::steady_clock::now();
+    std::erase_if(old_workers_, [&](const auto& entry) {
+      return !pids.contains(entry.first);
+    });
+    for (auto pid : pids) {
+      auto [entry, is_new] = old_workers_.try_emplace(pid, old_worker{now});
+      auto& [since, usable] = entry->second;
+      if (is_new && pid == worker_)
+        usable = enabled_servers(loaded_);
+      if (now >= since + haproxy_idle_timeout)
+        usable.emplace();
     }
-    return fail(errc::timeout, "HAProxy has not loaded its configuration");
   }
 
   /// Notes old workers, and reads what a new one has.
   status follow(const haproxy_processes& running) {
-    std::erase_if(old_workers_, [&](const auto& entry) {
-      return !running.old_workers.contains(entry.first);
-    });
-    for (auto pid : running.old_workers)
-      old_workers_.try_emplace(pid, std::chrono::steady_clock::now());
+    note_old_workers(running.old_workers);
     if (running.worker == 0)
       return fail(errc::unreachable, "HAProxy has no worker");
     if (running.worker == worker_)
@@ -217,8 +253,8 @@ private:
     auto answer = socket_.run(worker_, commands);
     if (!answer)
       return answer.error();
-    if (auto complaint = first_complaint(*answer); !complaint.empty())
-      return fail(errc::conflict, "HAProxy refuses a command: " + complaint);
+    if (auto error = first_error(*answer); !error.empty())
+      return fail(errc::conflict, "HAProxy refuses a command: " + error);
     if (!routes_have_changed_)
       changed_backends_.clear();
     return {};
@@ -249,18 +285,17 @@ private:
   }
 
   status find_busy(const std::set<std::string>& draining,
-                   std::set<std::string>& busy, steady_time now) {
+                   std::set<std::string>& busy) {
     for (const auto& name : std::set{retiring_})
       if (auto bad = retire_servers(name, busy))
         return bad;
-    // An old worker's servers cannot be changed, and each of its idle clients
-    // may still send one request.
-    for (const auto& [pid, since] : old_workers_) {
-      if (draining.empty() || busy == draining)
+    for (const auto& [pid, old] : old_workers_) {
+      for (const auto& name : draining)
+        if (!old.usable || old.usable->contains(name))
+          busy.insert(name);
+      if (std::ranges::includes(busy, draining))
         break;
-      auto active = now < since + haproxy_idle_timeout
-                      ? draining
-                      : socket_.busy_servers(pid);
+      auto active = socket_.busy_servers(pid);
       if (!active)
         return active.error();
       busy.insert(active->begin(), active->end());
@@ -283,14 +318,14 @@ private:
   bool file_is_stale_ = false;
   steady_time recheck_at_;
   std::string config_error_;
+  pool_findings reported_findings_;
 
   /// The process that `loaded_` describes; 0 if it must be read again.
   int worker_ = 0;
   worker_contents loaded_;
   /// Backends that have disabled servers.
   std::set<std::string> retiring_;
-  /// With the time at which each was first seen to be old.
-  std::map<int, steady_time> old_workers_;
+  std::map<int, old_worker> old_workers_;
   uint64_t reloads_ = 0;
 };
 

@@ -10,7 +10,7 @@
 
 #include <array>
 #include <charconv>
-#include <cstring>
+#include <system_error>
 
 namespace agora::discovery {
 
@@ -33,7 +33,7 @@ std::vector<std::vector<std::string>>
 rows_of(std::string_view answer, std::string_view separator, size_t columns) {
   std::vector<std::vector<std::string>> rows;
   while (!answer.empty())
-    if (auto words = service::split_words(take_line(answer), separator);
+    if (auto words = split_words(take_line(answer), separator);
         words.size() >= columns && !words[0].starts_with('#'))
       rows.push_back(std::move(words));
   return rows;
@@ -44,7 +44,7 @@ rows_of(std::string_view answer, std::string_view separator, size_t columns) {
 result<std::string> master_socket::ask(const std::string& line) const {
   auto failure = [&](errc code) {
     return fail(code, "HAProxy's socket " + path_.string() + ": "
-                        + std::strerror(errno));
+                        + std::system_category().message(errno));
   };
   const unix_socket_path short_path{path_};
   sockaddr_un address{AF_UNIX, {}};
@@ -117,7 +117,7 @@ result<worker_contents> master_socket::contents(int worker) const {
     return servers.error();
   if (!servers->starts_with("1\n") || !backends->starts_with("# name"))
     return fail(errc::malformed_message,
-                "HAProxy answers " + service::quoted_excerpt(*servers));
+                "HAProxy answers " + quoted_excerpt(*servers));
   worker_contents found;
   for (const auto& row : rows_of(*backends, " ", 1))
     found.backends.try_emplace(row[0]);
@@ -139,7 +139,7 @@ master_socket::busy_servers(int worker, const std::string& backend) const {
     return answer.error();
   if (!answer->starts_with("# pxname"))
     return fail(errc::malformed_message,
-                "HAProxy answers " + service::quoted_excerpt(*answer));
+                "HAProxy answers " + quoted_excerpt(*answer));
   std::set<std::string> busy;
   enum column { name = 1, queued, sessions = 4 };
   for (const auto& row : rows_of(*answer, ",", sessions + 1))

@@ -42,7 +42,7 @@ void plan_servers(const std::string& backend_name, const backend& wanted,
         fmt::format("set server {}/{} state maint", backend_name, name));
 }
 
-std::string first_complaint(std::string_view answer) {
+std::string first_error(std::string_view answer) {
   while (!answer.empty()) {
     auto line = take_line(answer);
     auto is_harmless = [&](std::string_view start) {

@@ -21,8 +21,8 @@ using live_servers = std::map<std::string, live_server>;
 void plan_servers(const std::string& backend_name, const backend& wanted,
                   live_servers& live, std::vector<std::string>& commands);
 
-/// The first line of an answer to such commands that tells of a failure; empty
+/// The first line of an answer to such commands that reports a failure; empty
 /// if there is none.
-std::string first_complaint(std::string_view answer);
+std::string first_error(std::string_view answer);
 
 } // namespace agora::discovery

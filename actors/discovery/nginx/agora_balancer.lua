@@ -11,7 +11,11 @@
 --   routes, servers
 --              counters, by which workers notice that their cache is stale
 --
--- An empty text is "-". agora_requests counts each server's open requests.
+--   workers, workerN
+--              how many workers have served, and the pid of each
+--
+-- An empty text is "-". agora_requests counts the open requests of each server
+-- and worker, so that those of a worker that has crashed can be ignored.
 
 local balancer = require "ngx.balancer"
 
@@ -112,7 +116,9 @@ local function servers_of(backend)
     return backend.servers
   end
   backend.version = version
-  local value = shared:get(backend.key) or ""
+  local value = shared:get(backend.key)
+  backend.is_gone = not value
+  value = value or ""
   if backend.value == value then return backend.servers end
   local servers = { by_name = {}, total = 0, turn = ngx.worker.pid() }
   for name, address, port, weight in value:gmatch("(%w+) (%S+) (%d+) (%d+);") do
@@ -151,27 +157,63 @@ local function choose(ctx, servers)
   return servers[ctx.index]
 end
 
+-- Matches the request again if its backend was renamed or removed.
+---@param ctx table
+---@return table|nil
+local function servers_for(ctx)
+  for _ = 1, 3 do
+    local servers = ctx.backend and servers_of(ctx.backend)
+    if servers and not ctx.backend.is_gone then return servers end
+    refresh_routes()
+    ctx.backend = first_match(routes.by_host[ctx.host], ctx.host, ctx.path)
+      or first_match(routes.others, ctx.host, ctx.path)
+    if not ctx.backend then return nil end
+  end
+end
+
+-- Open requests --------------------------------------------------------------
+
+local own_pid
+
+---@param ctx table
+local function count(ctx)
+  if not own_pid then
+    own_pid = ngx.worker.pid()
+    shared:set("worker" .. shared:incr("workers", 1, 0), own_pid)
+  end
+  ctx.counter = ctx.server.name .. " " .. own_pid
+  requests:incr(ctx.counter, 1, 0)
+end
+
 ---@param ctx table
 local function release(ctx)
-  if ctx.server then requests:incr(ctx.server.name, -1) end
-  ctx.server = nil
+  if ctx.counter then requests:incr(ctx.counter, -1) end
+  ctx.counter = nil
+end
+
+---@param name string
+---@return boolean
+local function is_busy(name)
+  for number = 1, shared:get("workers") or 0 do
+    local pid = shared:get("worker" .. number)
+    local process = pid and (requests:get(name .. " " .. pid) or 0) > 0
+      and io.open("/proc/" .. pid .. "/stat")
+    if process then return process:close() end
+  end
+  return false
 end
 
 -- The phases of a request ----------------------------------------------------
 
 function M.route()
-  refresh_routes()
-  local host, path = ngx.var.host, ngx.var.uri
-  local backend = first_match(routes.by_host[host], host, path)
-    or first_match(routes.others, host, path)
-  if not backend or not next(servers_of(backend).by_name) then
+  local ctx = { host = ngx.var.host, path = ngx.var.uri }
+  local servers = servers_for(ctx)
+  ctx.cookie = servers and ctx.backend.sticky and ngx.var["cookie_" .. COOKIE]
+  if not servers or (#servers == 0 and not servers.by_name[ctx.cookie]) then
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   end
-  ngx.ctx.agora = {
-    backend = backend,
-    cookie = backend.sticky and ngx.var["cookie_" .. COOKIE],
-  }
-  local prefix = backend.stripped
+  ngx.ctx.agora = ctx
+  local path, prefix = ctx.path, ctx.backend.stripped
   if prefix and methods.beg(path .. "/", prefix .. "/") then
     ngx.req.set_uri(path == prefix and "/" or path:sub(#prefix + 1))
   end
@@ -183,10 +225,10 @@ function M.balance()
   -- sees no request can miss none.
   repeat
     release(ctx)
-    local servers = servers_of(ctx.backend)
-    ctx.server = choose(ctx, servers)
+    local servers = servers_for(ctx)
+    ctx.server = servers and choose(ctx, servers)
     if not ctx.server then return ngx.exit(ngx.ERROR) end
-    requests:incr(ctx.server.name, 1, 0)
+    count(ctx)
   until servers == servers_of(ctx.backend)
   if not ctx.tries then balancer.set_more_tries(MORE_TRIES) end
   ctx.tries = true
@@ -195,7 +237,7 @@ end
 
 function M.set_cookie()
   local ctx = ngx.ctx.agora
-  if ctx and ctx.backend.sticky and ctx.server
+  if ctx and ctx.server and ctx.backend.sticky
     and ctx.cookie ~= ctx.server.name then
     local cookies = ngx.header["Set-Cookie"]
     if type(cookies) ~= "table" then cookies = { cookies } end
@@ -223,7 +265,7 @@ local commands = {
     end
   end,
   busy = function(answer, name)
-    if (requests:get(name) or 0) > 0 then answer[#answer + 1] = name end
+    if is_busy(name) then answer[#answer + 1] = name end
   end,
 }
 

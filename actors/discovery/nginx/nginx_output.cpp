@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/discovery/nginx/nginx_output.hpp"
 
+#include "runtime/base/await_condition.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/http/http_client.hpp"
 #include "runtime/process/unix_socket_path.hpp"
@@ -9,13 +10,13 @@
 #include <spdlog/fmt/fmt.h>
 
 #include <algorithm>
-#include <thread>
 
 namespace agora::discovery {
 
 namespace {
 
-constexpr size_t push_limit = 200;
+/// Well below client_max_body_size of agora_control.conf.
+constexpr size_t push_bytes = size_t{4} << 20;
 constexpr std::chrono::seconds nginx_timeout{5};
 
 std::string or_dash(const std::string& text) {
@@ -62,16 +63,19 @@ public:
       auto is_routed
         = changed && (found.empty() || found[0].kind == catalog::Finding::NOTE);
       keys_.set(name, is_routed ? nginx_keys_of(*changed) : key_values{});
-      findings_.erase(name);
-      if (!found.empty())
-        findings_[name] = std::move(found);
+      findings_.set(name, std::move(found));
     }
     auto busy = apply(batch.draining);
     if (!busy && code_of(busy.error()) == errc::conflict)
       busy = apply(batch.draining);
     if (!busy)
       return output_report::failure(busy.error());
-    return {true, {}, std::move(*busy), findings_};
+    return {true, {}, std::move(*busy), findings_.take_changed()};
+  }
+
+  void stop() override {
+    if (daemon_)
+      daemon_->stop();
   }
 
 private:
@@ -83,46 +87,58 @@ private:
       if (auto bad = compare())
         return bad;
     std::string commands;
-    for (const auto& writes : keys_.take_writes(push_limit)) {
-      // The last part travels with the question below.
-      if (!commands.empty())
+    for (const auto& line : take_commands(draining)) {
+      if (commands.size() > push_bytes) {
         if (auto answer = ask(commands); !answer)
           return answer.error();
-      commands = commands_for(writes);
+        commands.clear();
+      }
+      commands.append(line).append("\n");
     }
-    for (const auto& name : draining)
-      commands += fmt::format("busy {}\n", name);
     auto answer = ask(commands);
     if (!answer)
       return answer.error();
-    auto names = service::split_words(*answer, "\n");
+    auto names = split_words(*answer, "\n");
     return std::set<std::string>{names.begin(), names.end()};
   }
 
-  static std::string commands_for(const std::vector<key_write>& writes) {
-    std::string commands;
-    auto has_routes = false;
-    for (const auto& [key, value] : writes) {
-      commands += value ? fmt::format("set {} {}\n", key, *value)
-                        : fmt::format("delete {}\n", key);
-      has_routes = has_routes || key.starts_with("r:");
+  /// New servers come before their routes, and those before anything is
+  /// deleted, so a backend can be renamed under load.
+  std::vector<std::string>
+  take_commands(const std::set<std::string>& draining) {
+    std::map<int, std::vector<std::string>> phases;
+    for (const auto& writes : keys_.take_writes(SIZE_MAX)) {
+      for (const auto& [key, value] : writes) {
+        auto is_route = key.starts_with("r:");
+        if (value)
+          phases[is_route ? 1 : 0].push_back(
+            fmt::format("set {} {}", key, *value));
+        else
+          phases[is_route ? 2 : 3].push_back("delete " + key);
+      }
     }
-    return commands + "publish servers\n"
-           + (has_routes ? "publish routes\n" : "");
+    std::vector<std::string> lines;
+    for (const auto& [phase, commands] : phases) {
+      lines.insert(lines.end(), commands.begin(), commands.end());
+      lines.emplace_back(phase == 1 || phase == 2 ? "publish routes"
+                                                  : "publish servers");
+    }
+    for (const auto& name : draining)
+      lines.push_back("busy " + name);
+    return lines;
   }
 
   status start() {
-    constexpr std::chrono::milliseconds pause{5};
     boot_.clear();
     // nginx does not remove the socket of one that was killed.
     std::error_code ignored;
     std::filesystem::remove(control_, ignored);
     if (auto bad = daemon_->start({"-p", "./", "-c", "nginx.conf"}))
       return bad;
-    auto deadline = std::chrono::steady_clock::now() + nginx_timeout;
-    while (!std::filesystem::exists(control_, ignored) && daemon_->is_running()
-           && std::chrono::steady_clock::now() < deadline)
-      std::this_thread::sleep_for(pause);
+    await_condition(nginx_timeout, [&] {
+      return std::filesystem::exists(control_, ignored)
+             || !daemon_->is_running();
+    });
     return {};
   }
 
@@ -132,7 +148,7 @@ private:
     if (!listed)
       return listed.error();
     key_values stored;
-    for (const auto& line : service::split_words(*listed, "\n"))
+    for (const auto& line : split_words(*listed, "\n"))
       if (auto space = line.find(' '); space != std::string::npos)
         stored[line.substr(0, space)] = line.substr(space + 1);
     keys_.compare(std::move(stored), [](const std::string&) {
@@ -142,7 +158,7 @@ private:
   }
 
   /// After any failure, the dictionary is compared again.
-  /// @returns errc::conflict if nginx has started anew.
+  /// @returns errc::conflict if nginx has restarted.
   result<std::string> ask(const std::string& commands) {
     auto expected = std::exchange(boot_, {});
     const unix_socket_path path{control_};
@@ -152,10 +168,10 @@ private:
     auto answer
       = http_exchange({"POST", "http://localhost/", {}, commands, {}}, options);
     if (!answer || answer->status != 200)
-      return fail(errc::unreachable,
-                  "nginx's socket " + control_.string() + ": "
-                    + (answer ? service::quoted_excerpt(answer->body)
-                              : text_of(answer.error())));
+      return fail(
+        errc::unreachable,
+        "nginx's socket " + control_.string() + ": "
+          + (answer ? quoted_excerpt(answer->body) : text_of(answer.error())));
     std::string_view rest = answer->body;
     auto boot = take_line(rest);
     if (!expected.empty() && boot != expected)
@@ -167,7 +183,7 @@ private:
   std::filesystem::path control_;
   std::unique_ptr<proxy_process> daemon_;
   key_mirror keys_;
-  pool_findings findings_;
+  findings_table findings_;
   /// Of the nginx whose dictionary `keys_` knows; empty for none.
   std::string boot_;
 };

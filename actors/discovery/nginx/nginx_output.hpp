@@ -13,7 +13,7 @@ namespace agora::discovery {
 key_values nginx_keys_of(const pool& which);
 
 /// Pushes routes to the Lua balancer behind the Unix socket `control`, and
-/// again whenever nginx has started anew.
+/// again whenever nginx has restarted.
 /// @param daemon Null for an nginx that something else runs.
 std::unique_ptr<output>
 make_nginx_output(std::filesystem::path control,

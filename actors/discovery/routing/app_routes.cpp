@@ -12,16 +12,19 @@ namespace agora::discovery {
 
 namespace {
 
-using service::is_token;
-using service::quoted_excerpt;
-using service::split_words;
-
+/// Of one app. HAProxy tries all matches with a path for each request.
 constexpr size_t matches_limit = 256;
 constexpr size_t notes_limit = 10;
 
 status bad_label(const std::string& key, const std::string& why) {
   return fail(errc::invalid_argument,
               "label " + quoted_excerpt(key) + " " + why);
+}
+
+status too_many_matches(int index) {
+  return bad_label("HAPROXY_" + std::to_string(index) + "_VHOST",
+                   "gives the app more than " + std::to_string(matches_limit)
+                     + " pairs of host and path");
 }
 
 /// Ignoring such a label could open a service that its owner has closed.
@@ -122,15 +125,13 @@ result<route> make_route(const catalog::Definition& app, int index,
     return bad_label(prefix + "PATH", "needs " + prefix + "VHOST");
   if (port.hosts.size() * std::max<size_t>(port.paths.size(), 1)
       > matches_limit)
-    return bad_label(prefix + "VHOST", "makes more than "
-                                         + std::to_string(matches_limit)
-                                         + " pairs of host and path");
+    return too_many_matches(index);
   route made{port.settings, {}, matches_of(port)};
   made.matches.insert(made.matches.end(), rule.begin(), rule.end());
   made.settings.is_http = port.is_http.value_or(!made.matches.empty()
                                                 || app.ports(index).is_http());
   if (!made.settings.is_http && !made.matches.empty())
-    return bad_label(prefix + "MODE", "must be http for a host name or a rule");
+    return bad_label(prefix + "MODE", "must be http for a host name");
   if (const auto* name = http_only_label(made.settings);
       name != nullptr && !made.settings.is_http)
     return bad_label(prefix + name, "needs " + prefix + "MODE=http");
@@ -145,9 +146,11 @@ result<route> make_route(const catalog::Definition& app, int index,
 result<std::vector<request_match>> rule_of(const catalog::Definition& app,
                                            const port_labels& first,
                                            const routing_options& options) {
-  if (app.has_rule())
+  if (app.has_rule() && first.is_http != false)
     return service::parse_rule(app.rule());
-  if (options.routes_by_id && first.hosts.empty() && first.is_http != false)
+  // A rule would turn a TCP port into an HTTP one.
+  if (options.routes_by_id && first.hosts.empty()
+      && first.is_http.value_or(app.ports(0).is_http()))
     return service::parse_rule("path_beg -i " + app.id());
   return std::vector<request_match>{};
 }
@@ -191,11 +194,17 @@ result<app_routes> read_routes(const catalog::Definition& app,
   for (const auto& label : app.labels())
     if (auto bad = read_label(label, all, routes))
       return bad;
-  for (int index = 0; index < app.ports_size(); ++index)
+  size_t matches = 0;
+  for (int index = 0; index < app.ports_size(); ++index) {
     if (auto bad = add_port(app, index, all, options, routes))
       return bad;
-  if (app.has_rule() && app.ports().empty())
-    routes.notes.emplace_back("its rule has no effect without a port");
+    if (routes.ports.contains(index))
+      matches += routes.ports[index].routing.matches.size();
+    if (matches > matches_limit)
+      return too_many_matches(index);
+  }
+  if (app.has_rule() && (all.ports.empty() || all.ports[0].is_http == false))
+    routes.notes.emplace_back("its rule has no effect without an HTTP port");
   if (routes.notes.size() > notes_limit) {
     routes.notes.resize(notes_limit);
     routes.notes.emplace_back("there are more notes");

@@ -21,6 +21,12 @@ void claim_table::take(const std::string& app, const std::string& key,
   holders_[key].insert(app);
 }
 
+const claims& claim_table::held_by(const std::string& app) const {
+  static const claims none;
+  auto found = held_.find(app);
+  return found != held_.end() ? found->second : none;
+}
+
 bool claim_table::release(const std::string& app, const claims& kept) {
   auto found = held_.find(app);
   if (found == held_.end())

@@ -27,9 +27,7 @@ public:
   /// @returns whether anything was released.
   bool release(const std::string& app, const claims& kept = {});
 
-  bool holds_any(const std::string& app) const {
-    return held_.contains(app);
-  }
+  const claims& held_by(const std::string& app) const;
 
 private:
   std::map<std::string, claims> held_;

@@ -34,7 +34,7 @@ bool read_number(const std::string& value, uint32_t limit, uint32_t& into) {
 /// The number of bits of an IP address; 0 for other text.
 uint32_t address_bits(const std::string& value) {
   in6_addr parsed{};
-  if (!service::is_token(value, ".:", INET6_ADDRSTRLEN))
+  if (!is_token(value, ".:", INET6_ADDRSTRLEN))
     return 0;
   if (::inet_pton(AF_INET, value.c_str(), &parsed) == 1)
     return 32;
@@ -54,13 +54,13 @@ bool read_networks(const std::string& value, port_labels& into) {
   // HAProxy takes 64 words a line.
   constexpr size_t networks_limit = 50;
   auto& networks = into.settings.allowed_networks;
-  networks = service::split_words(value, ", \t");
+  networks = split_words(value, ", \t");
   return !networks.empty() && networks.size() <= networks_limit
          && std::ranges::all_of(networks, is_network);
 }
 
 bool read_hosts(const std::string& value, port_labels& into) {
-  for (auto host : service::split_words(ascii_lower(value), ", \t")) {
+  for (auto host : split_words(ascii_lower(value), ", \t")) {
     auto is_wildcard = host.starts_with("*.");
     host.erase(0, is_wildcard ? 1 : 0);
     if (!service::is_host_pattern(host))
@@ -76,7 +76,7 @@ bool is_absolute_path(const std::string& path) {
 }
 
 bool read_paths(const std::string& value, port_labels& into) {
-  into.paths = service::split_words(value);
+  into.paths = split_words(value);
   into.paths_ignore_case = !into.paths.empty() && into.paths.front() == "-i";
   if (into.paths_ignore_case)
     into.paths.erase(into.paths.begin());
@@ -92,10 +92,9 @@ bool read_stripped_path(const std::string& value, port_labels& into) {
 bool read_balance(const std::string& value, port_labels& into) {
   auto has_name = [&](std::string_view before, std::string_view after) {
     return value.starts_with(before) && value.ends_with(after)
-           && service::is_token(
-             value.substr(before.size(),
-                          value.size() - before.size() - after.size()),
-             "-_", 64);
+           && is_token(value.substr(before.size(), value.size() - before.size()
+                                                     - after.size()),
+                       "-_", 64);
   };
   into.settings.balance = value;
   return is_one_of(value, {"roundrobin", "leastconn", "first", "random",
@@ -106,7 +105,7 @@ bool read_balance(const std::string& value, port_labels& into) {
 bool read_certificate(const std::string& value, port_labels& into) {
   auto& name = into.settings.certificate;
   name = value.substr(value.rfind('/') + 1);
-  return service::is_token(name, "._-", 200) && !name.starts_with('.');
+  return is_token(name, "._-", 200) && !name.starts_with('.');
 }
 
 template <bool backend_settings::*Member>
@@ -134,7 +133,7 @@ constexpr auto label_readers = std::to_array<label_reader>({
    }},
   {"GROUP", "a list of groups",
    [](const std::string& value, port_labels& into) {
-     into.groups = service::split_words(value, ", ");
+     into.groups = split_words(value, ", ");
      return true;
    }},
   {"HTTP_BACKEND_PROXYPASS_PATH", "a path", read_stripped_path},

@@ -48,11 +48,24 @@ std::string port_claim(uint16_t port) {
   return "port " + std::to_string(port);
 }
 
-std::string settings_text(const backend_settings& of) {
-  return fmt::format("{};{};{};{};{};{};{};{};{}", of.is_http, of.balance,
-                     of.sticky, of.certificate, of.redirects_to_https, of.hsts,
-                     of.stripped_path, joined(of.allowed_networks),
-                     of.bind_address);
+/// By the label that sets each.
+claims settings_by_label(const backend_settings& of) {
+  return {{"MODE", of.is_http ? "http" : "tcp"},
+          {"BALANCE", of.balance},
+          {"STICKY", fmt::to_string(of.sticky)},
+          {"SSL_CERT", of.certificate},
+          {"REDIRECT_TO_HTTPS", fmt::to_string(of.redirects_to_https)},
+          {"USE_HSTS", fmt::to_string(of.hsts)},
+          {"HTTP_BACKEND_PROXYPASS_PATH", of.stripped_path},
+          {"BACKEND_NETWORK_ALLOWED_ACL", join_words(of.allowed_networks)},
+          {"BIND_ADDR", of.bind_address}};
+}
+
+std::string conflict_text(const std::string& key, const std::string& rival) {
+  return key
+         + (key.starts_with("HAPROXY_") ? " differs from that of "
+                                        : " belongs to ")
+         + rival;
 }
 
 struct wanted_claims {
@@ -81,8 +94,11 @@ wanted_claims claims_of(const catalog::Service& service,
             service.framework());
     }
     if (!routes.deployment_group.empty())
-      add("backend " + name + ", with other labels,",
-          settings_text(port.routing.settings));
+      for (const auto& [label, value] :
+           settings_by_label(port.routing.settings))
+        add(fmt::format("HAPROXY_{}_{} in group {}/{}", index, label,
+                        service.framework(), routes.deployment_group),
+            value);
   }
   wanted.required = wanted.all;
   for (const auto& [index, port] : routes.ports)
@@ -110,8 +126,12 @@ std::string unresolved_host(const catalog::Service& service) {
 
 } // namespace
 
-void route_table::put(const std::string& name, service_ptr service,
-                      bool was_holder) {
+void route_table::restore(const catalog::StoredPool::Claim& claim) {
+  if (claims_.rival(claim.holder(), claim.key(), claim.terms()) == nullptr)
+    claims_.take(claim.holder(), claim.key(), claim.terms());
+}
+
+void route_table::put(const std::string& name, service_ptr service) {
   auto& which = apps_[name];
   changed_pools_.insert(which.pool_name);
   if (!service) {
@@ -130,7 +150,7 @@ void route_table::put(const std::string& name, service_ptr service,
            == definition.SerializeAsString()
       && unresolved_host(*before) == unresolved_host(*which.service))
     return;
-  which.was_holder = was_holder || claims_.holds_any(name);
+  which.was_holder = !claims_.held_by(name).empty();
   which.wanted = read_routes(definition, options_);
   move_to_pool(name, which,
                pool_name_of(*which.service, which.wanted
@@ -187,10 +207,10 @@ void route_table::admit(const std::string& name, app& which) {
   if (auto host = unresolved_host(*which.service);
       !host.empty() && !which.granted.empty())
     found.push_back({Finding::NOTE, "it cannot resolve the agent's name "
-                                      + service::quoted_excerpt(host)});
+                                      + quoted_excerpt(host)});
   if (which.wanted->ports.empty() && which.wanted->has_other_group)
     found = {{Finding::OTHER_GROUP, "its HAPROXY_GROUP is not one of "
-                                      + joined(options_.groups, ", ")}};
+                                      + join_words(options_.groups, ", ")}};
   else if (which.wanted->ports.empty()
            && !which.service->definition().ports().empty())
     found.push_back({Finding::LEFT_OUT, "none of its ports is balanced"});
@@ -204,11 +224,11 @@ std::vector<pool_finding> route_table::grant(const std::string& name,
     return {{Finding::LEFT_OUT, "two of its ports ask for " + wanted.doubled}};
   for (const auto& [key, terms] : wanted.required)
     if (const auto* rival = claims_.rival(name, key, terms))
-      return {{Finding::LEFT_OUT, key + " belongs to " + *rival}};
+      return {{Finding::LEFT_OUT, conflict_text(key, *rival)}};
   std::vector<pool_finding> found;
   for (const auto& [key, terms] : wanted.all) {
     if (const auto* rival = claims_.rival(name, key, terms))
-      found.push_back({Finding::NOTE, key + " belongs to " + *rival});
+      found.push_back({Finding::NOTE, conflict_text(key, *rival)});
     else
       claims_.take(name, key, terms);
   }
@@ -247,8 +267,12 @@ pool_ptr route_table::build_pool(const std::string& pool_name) const {
     const auto& which = apps_.at(name);
     built->framework = which.service->framework();
     built->members.push_back(which.service);
-    if (claims_.holds_any(name))
-      built->holders.push_back(which.service->definition().id());
+    for (const auto& [key, terms] : claims_.held_by(name)) {
+      auto& claim = built->claims.emplace_back();
+      claim.set_holder(name);
+      claim.set_key(key);
+      claim.set_terms(terms);
+    }
     for (const auto& [backend, granted] : which.granted) {
       const auto& [index, port] = granted;
       auto& into = built->backends[backend];

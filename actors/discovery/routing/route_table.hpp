@@ -18,9 +18,10 @@ public:
   }
 
   /// Adds or replaces the service `name`; null removes it.
-  /// @param was_holder It held its claims before this process started.
-  void put(const std::string& name, service_ptr service,
-           bool was_holder = false);
+  void put(const std::string& name, service_ptr service);
+
+  /// Before the first put: a claim that was held before this process started.
+  void restore(const catalog::StoredPool::Claim& claim);
 
   /// The pools that have changed since the last call.
   pool_changes take_changes();
@@ -45,6 +46,7 @@ private:
     std::string pool_name;
     /// What it got of `wanted`, by the backend's name.
     std::map<std::string, std::pair<int, port_route>> granted;
+    /// It is admitted first, so that it keeps its claims on new terms.
     bool was_holder = false;
   };
 

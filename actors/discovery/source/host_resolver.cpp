@@ -30,7 +30,7 @@ std::string look_up(const std::string& host) {
                   nullptr, 0, NI_NUMERICHOST);
   ::freeaddrinfo(found);
   // Proxies take no IPv6 zone.
-  return service::is_token(digits.data(), ".:", 64) ? digits.data() : "";
+  return is_token(digits.data(), ".:", 64) ? digits.data() : "";
 }
 
 } // namespace

@@ -93,6 +93,7 @@ void pass_update(source_ptr self, source_update update) {
   log_update(state, update);
   state.resolver.resolve(update);
   update.source = state.options.index;
+  // The owner is in this process and never blocks; waiting is the backpressure.
   self->request(state.owner, caf::infinite, std::move(update))
     .await([](caf::ok_atom) {},
            [self](caf::error& reason) {

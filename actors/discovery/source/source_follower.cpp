@@ -118,7 +118,7 @@ void source_follower::take_answer(exchange_tag tag,
   std::string why = "the event stream has ended";
   if (code != 200)
     why = answer ? "status " + std::to_string(code) + " "
-                     + service::quoted_excerpt(answer->body)
+                     + quoted_excerpt(answer->body)
                  : text_of(answer.error());
   disconnect(url() + ": " + why, now);
   leader_.clear();
@@ -128,8 +128,8 @@ void source_follower::take_answer(exchange_tag tag,
 void source_follower::take_snapshot(const std::string& body, steady_time now) {
   catalog::Snapshot snapshot;
   if (from_json(body, snapshot, catalog_limits)
-      || !service::is_token(snapshot.epoch(), "", 64)
-      || !service::is_token(snapshot.framework(), "._-", 200)) {
+      || !is_token(snapshot.epoch(), "", 64)
+      || !is_framework_name(snapshot.framework())) {
     disconnect(url() + " is not a service framework of Agora", now);
     url_index_ = (url_index_ + 1) % urls_.size();
     return;
@@ -148,7 +148,7 @@ void source_follower::take_receipt(const http_response& response,
   if (response.status != 200) {
     sent_findings_ = nullptr;
     update(now).error
-      = "a report was refused: " + service::quoted_excerpt(response.body);
+      = "a report was refused: " + quoted_excerpt(response.body);
     return;
   }
   // A deposed scheduler may keep its stream open.

@@ -128,10 +128,11 @@ protected:
       GTEST_SKIP() << "confd is not in PATH";
     discovery.reset();
     start_discovery({"--etcd", etcd_url()});
+    const std::string shipped = AGORA_SOURCE_DIR "/docs/examples/confd";
     confd_ = std::make_unique<child_process>(std::vector<std::string>{
       "sh", "-c", "cd $0 && PATH=$PATH:/usr/sbin exec \"$@\" >confd.log 2>&1",
       file(""), "confd", "-backend", "etcdv3", "-node", etcd_url(), "-watch",
-      "-confdir", AGORA_SOURCE_DIR "/docs/examples/confd"});
+      "-confdir", shipped});
   }
 
   void TearDown() override {

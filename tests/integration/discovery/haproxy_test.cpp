@@ -10,11 +10,10 @@ protected:
   void make_certificate(const std::string& name) const {
     auto path = file("certificates/" + name + ".pem");
     std::filesystem::create_directory(file("certificates"));
-    child_process openssl{
-      {"sh", "-c",
-       "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 "
-       "-nodes -subj /CN=web.example -keyout - >$0 && mv $0 $1",
-       file("draft"), path}};
+    const std::string script
+      = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 "
+        "-nodes -subj /CN=web.example -keyout - >$0 && mv $0 $1";
+    child_process openssl{{"sh", "-c", script, file("draft"), path}};
     ASSERT_EQ(openssl.wait(), 0) << openssl.err();
   }
 };
@@ -77,9 +76,10 @@ TEST_F(HaproxyTest, TcpPortBalancesBySourceAndRefusesOtherNetworks) {
   EXPECT_EQ(fetch(closed.text()).status, 0);
 }
 
-TEST_F(HaproxyTest, TerminatesTlsAndLeavesOutAMissingCertificate) {
+TEST_F(HaproxyTest, TerminatesTlsAndLeavesOutBadAndMissingCertificates) {
   const reserved_address https;
   make_certificate("web");
+  touch("certificates/README");
   start_discovery({"--haproxy", "--http-listen", http.text(), "--https-listen",
                    https.text(), "--certificates", file("certificates")});
   ASSERT_TRUE(

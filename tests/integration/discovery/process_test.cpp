@@ -83,6 +83,11 @@ TEST_F(DiscoveryTest, RefusesFlagsThatCannotWork) {
   child_process twin{{program("agorad"), "discovery", "--haproxy", "--work-dir",
                       file("discovery")}};
   EXPECT_GT(twin.wait(), 0);
+  // A start that fails leaves the adopted proxy running.
+  discovery.reset();
+  start_discovery({"--haproxy", "--nginx", "--nginx-listen",
+                   service_port.text(), "--nginx-program", "none"});
+  EXPECT_GT(std::exchange(discovery, nullptr)->wait(), 0);
   EXPECT_EQ(fetch(http.text()).status, 503);
 }
 

@@ -135,6 +135,18 @@ TEST_P(ProxyTest, CanaryGetsItsShareByWeight) {
   EXPECT_TRUE(routes_to(http.text(), ports_of("/canary")));
 }
 
+TEST_P(ProxyTest, JoiningADeploymentGroupLosesNoRequest) {
+  const std::string host = "HAPROXY_0_VHOST: web.example";
+  ASSERT_TRUE(deploys(web("/web", "v1", 1, host)));
+  ASSERT_TRUE(answers(http.text(), "v1"));
+  http_load load{http.text()};
+  for (const auto* group : {"a", "b"})
+    ASSERT_TRUE(deploys(
+      web("/web", group, 1, host + ", HAPROXY_DEPLOYMENT_GROUP: " + group)));
+  EXPECT_TRUE(answers(http.text(), "b"));
+  EXPECT_TRUE(load.lost_nothing());
+}
+
 TEST_P(ProxyTest, BambooRulesRouteAndSurviveAFailover) {
   ASSERT_TRUE(deploys(web("/shop/web", "shop", 1, "X: y")));
   EXPECT_EQ(send("POST", "/api/services",

@@ -1,10 +1,11 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/route_handlers.hpp"
-#include "actors/frameworks/service/model/routing_rule.hpp"
 #include "runtime/base/text_file.hpp"
+#include "runtime/base/words.hpp"
 
 #include <algorithm>
+#include <span>
 
 namespace agora::service {
 

@@ -29,7 +29,7 @@ bool has_http_check(const App& app, int index) {
   });
 }
 
-void write_definition(const Spec& spec, catalog::Definition& into) {
+void describe_for_routing(const Spec& spec, catalog::Definition& into) {
   const auto& app = spec.app();
   std::map<std::string, std::string> ordered;
   for (const auto& label : app.labels())
@@ -88,7 +88,7 @@ std::optional<catalog::Service> catalog_entry(const service_table& table,
   auto& definition = *entry.mutable_definition();
   definition.set_id(service.id);
   definition.set_created_at(service.record.created_at());
-  write_definition(*spec, definition);
+  describe_for_routing(*spec, definition);
   if (auto rule = table.rules.find(service.id); rule != table.rules.end())
     definition.set_rule(rule->second.acl());
   for (const auto& [id, which] : service.instances) {

@@ -3,7 +3,6 @@
 #include "actors/frameworks/service/model/routing_rule.hpp"
 
 #include "runtime/base/text_file.hpp"
-#include "runtime/base/utf8.hpp"
 
 #include <algorithm>
 #include <array>
@@ -59,16 +58,6 @@ std::string_view method_name(match_kind kind, bool of_host) {
            : names.at(static_cast<size_t>(kind));
 }
 
-bool is_token(std::string_view text, std::string_view punctuation,
-              size_t bytes_limit) {
-  return !text.empty() && text.size() <= bytes_limit
-         && std::ranges::all_of(text, [&](char c) {
-              return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z')
-                     || (c >= '0' && c <= '9')
-                     || punctuation.find(c) != std::string_view::npos;
-            });
-}
-
 // HAProxy would read a leading '-' as an option.
 
 bool is_host_pattern(std::string_view text) {
@@ -77,24 +66,6 @@ bool is_host_pattern(std::string_view text) {
 
 bool is_path_pattern(std::string_view text) {
   return is_token(text, "/.-_~%:@+,=", 1024) && text.front() != '-';
-}
-
-std::vector<std::string> split_words(std::string_view text,
-                                     std::string_view separators) {
-  std::vector<std::string> words;
-  while (!text.empty()) {
-    auto size = std::min(text.find_first_of(separators), text.size());
-    if (size > 0)
-      words.emplace_back(text.substr(0, size));
-    text.remove_prefix(std::min(size + 1, text.size()));
-  }
-  return words;
-}
-
-std::string quoted_excerpt(std::string_view text) {
-  constexpr size_t excerpt_bytes = 60;
-  return "'" + printable(text.substr(0, excerpt_bytes))
-         + (text.size() > excerpt_bytes ? "...'" : "'");
 }
 
 result<std::vector<request_match>> parse_rule(std::string_view acl) {

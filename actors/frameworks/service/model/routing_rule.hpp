@@ -3,6 +3,7 @@
 #pragma once
 
 #include "runtime/base/result.hpp"
+#include "runtime/base/words.hpp"
 
 #include <string>
 #include <string_view>
@@ -30,20 +31,8 @@ struct request_match {
 /// HAProxy's name of a match method: "str", "beg", "end", "dom" or "dir".
 std::string_view method_name(match_kind kind, bool of_host);
 
-/// Whether `text` has 1 to `bytes_limit` bytes, each an ASCII letter, a digit
-/// or one of `punctuation`.
-bool is_token(std::string_view text, std::string_view punctuation,
-              size_t bytes_limit);
-
 bool is_host_pattern(std::string_view text);
 bool is_path_pattern(std::string_view text);
-
-/// The non-empty parts of `text` between any of `separators`.
-std::vector<std::string> split_words(std::string_view text,
-                                     std::string_view separators = " \t");
-
-/// `text` in quotes for a message: shortened, and on one line.
-std::string quoted_excerpt(std::string_view text);
 
 /// Parses the ACL of a Bamboo rule, such as "hdr(host) -i a.example b.example"
 /// or "path_beg -i /shop". Only criteria on the host and the path are known.

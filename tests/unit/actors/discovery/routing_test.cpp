@@ -52,6 +52,17 @@ TEST(AppRoutes, UnsupportedLabelIsANoteUnlessItMayRestrictAccess) {
               HasSubstr("access"));
 }
 
+TEST(AppRoutes, LimitsTheRoutesOfAllPortsTogether) {
+  std::string hosts;
+  for (int i = 0; i < 200; ++i)
+    hosts += "h" + std::to_string(i) + ",";
+  auto app
+    = sample("/a", {{"0_VHOST", hosts}, {"1_VHOST", hosts}}).definition();
+  EXPECT_TRUE(read_routes(app, {}));
+  app.add_ports();
+  EXPECT_FALSE(read_routes(app, {}));
+}
+
 TEST(AppRoutes, GroupOfThePortOverridesThatOfTheApp) {
   auto app = sample("/a", {{"GROUP", "in,out"}}, 1, 80).definition();
   EXPECT_EQ(read_routes(app, {{"out"}})->ports.size(), 1U);
@@ -60,12 +71,14 @@ TEST(AppRoutes, GroupOfThePortOverridesThatOfTheApp) {
   EXPECT_EQ(read_routes(app, {})->ports.size(), 1U);
 }
 
-TEST(AppRoutes, RoutesByIdOnlyWithoutAHost) {
+TEST(AppRoutes, RoutesByIdOnlyHttpPortsWithoutAHost) {
   auto path_of = [](const sample_labels& labels) {
     auto routes = read_routes(sample("/a/b", labels).definition(), {{}, true});
     return routes->ports.at(0).routing.matches.at(0).path;
   };
-  EXPECT_EQ(path_of({}), "/a/b");
+  EXPECT_TRUE(
+    read_routes(sample("/db").definition(), {{}, true})->ports.empty());
+  EXPECT_EQ(path_of({{"0_MODE", "http"}}), "/a/b");
   EXPECT_EQ(path_of({{"0_VHOST", "a"}}), "");
 }
 
@@ -82,9 +95,8 @@ TEST(RoutingRule, ParsesHostsAndPathsAndNothingElse) {
 
 class RouteTableTest : public testing::Test {
 protected:
-  void put(const catalog::Service& service, bool was_holder = false) {
-    table.put(name_of(service), std::make_shared<catalog::Service>(service),
-              was_holder);
+  void put(const catalog::Service& service) {
+    table.put(name_of(service), std::make_shared<catalog::Service>(service));
   }
 
   /// The backends that have servers.
@@ -120,9 +132,18 @@ TEST_F(RouteTableTest, OlderAppWinsAHostUnlessTheOtherHoldsIt) {
   EXPECT_EQ(routed(), names{"f:older:0"});
 }
 
-TEST_F(RouteTableTest, StoredHolderWinsAfterARestart) {
+TEST_F(RouteTableTest, HolderKeepsItsHostAfterARestart) {
   put(sample("/old", {{"0_VHOST", "a"}}, 1));
-  put(sample("/young", {{"0_VHOST", "a"}}, 2), true);
+  put(sample("/young", {{"0_VHOST", "b"}}, 2));
+  routed();
+  put(sample("/old", {{"0_VHOST", "a,b"}}, 1));
+  routed();
+  table = route_table{{}};
+  for (const auto& entry : pools)
+    for (const auto& claim : entry.second->claims)
+      table.restore(claim);
+  for (const auto& entry : std::exchange(pools, {}))
+    put(*entry.second->members.at(0));
   EXPECT_EQ(routed(), names{"f:young:0"});
 }
 
@@ -174,7 +195,8 @@ TEST_F(RouteTableTest, GroupMembersMustAgreeOnAccess) {
   const auto& shared = pools["f:_g"]->backends.at("f:_g:0");
   EXPECT_EQ(shared.servers.size(), 2U);
   EXPECT_THAT(shared.routing.ports, testing::ElementsAre(80, 81));
-  EXPECT_THAT(reason("f/c"), HasSubstr("other labels"));
+  EXPECT_THAT(reason("f/c"),
+              HasSubstr("ALLOWED_ACL in group f/g differs from that of f/a"));
 }
 
 TEST_F(RouteTableTest, ChangeOfAnInstanceTouchesOnePool) {

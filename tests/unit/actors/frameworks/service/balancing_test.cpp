@@ -102,8 +102,8 @@ TEST_F(BalancingTest, RuleKeepsItsConfigAndMayPrecedeItsApp) {
     EXPECT_EQ(request("POST", "/api/services", body).status, 400) << body;
 }
 
-class CatalogProperty : public BalancingTest,
-                        public testing::WithParamInterface<uint64_t> {
+class CatalogPropertyTest : public BalancingTest,
+                            public testing::WithParamInterface<uint64_t> {
 protected:
   void act() {
     auto id = "/app" + std::to_string(random_() % 3);
@@ -161,7 +161,7 @@ private:
   std::mt19937_64 random_{GetParam()};
 };
 
-TEST_P(CatalogProperty, SnapshotAndChangesEqualTheFrameworksState) {
+TEST_P(CatalogPropertyTest, SnapshotAndChangesEqualTheFrameworksState) {
   for (int step = 0; step < 30; ++step)
     act();
   discovery::service_catalog followed{"e"};
@@ -179,7 +179,7 @@ TEST_P(CatalogProperty, SnapshotAndChangesEqualTheFrameworksState) {
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, CatalogProperty,
+INSTANTIATE_TEST_SUITE_P(Seeds, CatalogPropertyTest,
                          testing::Range<uint64_t>(1, 11));
 
 } // namespace
