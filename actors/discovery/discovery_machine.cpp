@@ -32,8 +32,7 @@ discovery_machine::discovery_machine(
   for (const auto& record : stored) {
     for (const auto& service : record.services())
       catalog_.put(service);
-    for (const auto& claim : record.claims())
-      routes_.restore(claim);
+    routes_.restore(record);
   }
   distribute(std::nullopt);
 }
@@ -67,16 +66,16 @@ status discovery_machine::take_update(source_update update) {
           && std::ranges::any_of(sources_, [](const source_state& one) {
                return !one.framework.empty();
              }));
-  if (source.framework.empty())
-    return {};
-  source.is_live = update.is_live;
+  source.is_live = update.is_live && !source.framework.empty();
   if (update.is_live)
     source.heard_at = update.received;
   for (const auto& change : update.changes) {
     catalog_.apply(source.framework, change);
     source.position.sequence = change.sequence();
   }
-  distribute(update.received);
+  // At a first start, all frameworks make their claims together.
+  if (has_catalog_)
+    distribute(update.received);
   return {};
 }
 
@@ -163,6 +162,8 @@ void discovery_machine::collect_findings() {
       item.set_kind(one.kind);
       item.set_reason(one.reason);
       item.set_output(output);
+      if (one.port >= 0)
+        item.set_port(one.port);
     }
   };
   for (const auto& output : outputs_)

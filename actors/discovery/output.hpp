@@ -23,6 +23,8 @@ struct output_batch {
 struct pool_finding {
   catalog::Finding::Kind kind = catalog::Finding::NOTE;
   std::string reason;
+  /// See catalog::Finding; -1 for all ports.
+  int port = -1;
 
   friend bool operator==(const pool_finding&, const pool_finding&) = default;
 };

@@ -73,8 +73,8 @@ struct backend {
 struct pool {
   std::string framework;
   std::vector<service_ptr> members;
-  /// What the members hold, for the store.
-  std::vector<catalog::StoredPool::Claim> claims;
+  /// What the route table needs after a restart, besides the members.
+  catalog::StoredPool decisions;
   /// By name: "FRAMEWORK:APP:PORT_INDEX".
   std::map<std::string, backend> backends;
 };

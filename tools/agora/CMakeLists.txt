@@ -7,7 +7,8 @@ agora_library(tools/agora_views
           output/endpoint_views.cpp output/human.cpp output/log_views.cpp
           output/service_views.cpp output/short_id.cpp output/table.cpp
           output/views.cpp
-  DEPENDS agora::proto agora::runtime_base agora::runtime_json)
+  DEPENDS agora::proto agora::runtime_base agora::runtime_json
+          agora::runtime_messaging)
 
 agora_library(tools/agora_client ACTORS
   SOURCES client/cluster_client.cpp

@@ -58,11 +58,9 @@ private:
     auto key = std::string{pool_key_prefix} + name;
     if (!changed)
       return writes.erase(key);
-    catalog::StoredPool record;
+    auto record = changed->decisions;
     for (const auto& member : changed->members)
       *record.add_services() = *member;
-    record.mutable_claims()->Assign(changed->claims.begin(),
-                                    changed->claims.end());
     writes.put(key, record.SerializeAsString());
   }
 
@@ -95,8 +93,11 @@ result<catalog_store> open_catalog_store(const std::filesystem::path& path) {
   settings.write_buffer_bytes = size_t{4} << 20;
   settings.background_threads = 1;
   auto data = open_rocksdb_store(path.string(), settings);
+  auto damage = fail(errc::store_corrupt,
+                     "the stored catalog is damaged; delete " + path.string()
+                       + ", and it is read from the service frameworks again");
   if (!data)
-    return data.error();
+    return code_of(data.error()) == errc::store_corrupt ? damage : data.error();
   catalog_store opened;
   auto is_intact = true;
   if (auto bad = (*data)->scan(pool_key_prefix, {}, [&](auto, auto value) {
@@ -104,10 +105,9 @@ result<catalog_store> open_catalog_store(const std::filesystem::path& path) {
           = opened.pools.emplace_back().ParseFromString(std::string{value});
         return is_intact ? visit::more : visit::stop;
       }))
-    return bad;
+    return code_of(bad) == errc::store_corrupt ? damage : bad;
   if (!is_intact)
-    return fail(errc::store_corrupt,
-                path.string() + " has a record that cannot be parsed");
+    return damage;
   opened.uid = (*data)->identity().uid;
   opened.writer = std::make_unique<store_output>(std::move(*data));
   return opened;

@@ -62,9 +62,9 @@ std::string config_file::probe_ports(const route& routing,
     if (probe && !is_shared)
       continue;
     taken_ports_.insert(port);
-    why
-      = fmt::format("port {} is taken ({})", port,
-                    probe ? "by the balancer itself" : text_of(probe.error()));
+    why = is_shared ? fmt::format("port {} is the balancer's own", port)
+                    : fmt::format("port {} is taken ({})", port,
+                                  text_of(probe.error()));
   }
   return why;
 }

@@ -186,6 +186,20 @@ status add_port(const catalog::Definition& app, int index,
 
 } // namespace
 
+bool may_stand_in(const catalog::Definition& valid,
+                  const catalog::Definition& bad) {
+  auto essence = [](const catalog::Definition& app) {
+    catalog::Definition kept;
+    *kept.mutable_ports() = app.ports();
+    for (const auto& label : app.labels())
+      if (auto name = split_key(label.key()).second;
+          may_restrict_access(label) || name == "ENABLED" || name == "GROUP")
+        *kept.add_labels() = label;
+    return kept.SerializeAsString();
+  };
+  return essence(valid) == essence(bad);
+}
+
 result<app_routes> read_routes(const catalog::Definition& app,
                                const routing_options& options) {
   app_routes routes;

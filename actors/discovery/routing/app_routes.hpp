@@ -37,4 +37,9 @@ struct app_routes {
 result<app_routes> read_routes(const catalog::Definition& app,
                                const routing_options& options);
 
+/// Whether the routes of `valid` may stand in for those of `bad`: they have the
+/// same ports, and differ in no label that may restrict access.
+bool may_stand_in(const catalog::Definition& valid,
+                  const catalog::Definition& bad);
+
 } // namespace agora::discovery

@@ -90,7 +90,7 @@ wanted_claims claims_of(const catalog::Service& service,
       add(match_claim(match), name);
       // Apps of one framework may share a host name by path.
       if (match.host_kind != match_kind::any)
-        add("the name " + pattern_text(match.host_kind, match.host),
+        add("any path of host " + pattern_text(match.host_kind, match.host),
             service.framework());
     }
     if (!routes.deployment_group.empty())
@@ -126,9 +126,24 @@ std::string unresolved_host(const catalog::Service& service) {
 
 } // namespace
 
-void route_table::restore(const catalog::StoredPool::Claim& claim) {
-  if (claims_.rival(claim.holder(), claim.key(), claim.terms()) == nullptr)
-    claims_.take(claim.holder(), claim.key(), claim.terms());
+void route_table::restore(const catalog::StoredPool& stored) {
+  for (const auto& claim : stored.claims())
+    if (claims_.rival(claim.holder(), claim.key(), claim.terms()) == nullptr)
+      claims_.take(claim.holder(), claim.key(), claim.terms());
+  for (const auto& definition : stored.last_valid())
+    for (const auto& service : stored.services())
+      if (service.definition().id() == definition.id())
+        apps_[service.framework() + definition.id()].last_valid = definition;
+}
+
+void route_table::read_definition(app& which) const {
+  const auto& definition = which.service->definition();
+  which.wanted = read_routes(definition, options_);
+  which.label_error = which.wanted ? "" : text_of(which.wanted.error());
+  if (which.wanted)
+    which.last_valid = definition;
+  else if (which.last_valid && may_stand_in(*which.last_valid, definition))
+    which.wanted = read_routes(*which.last_valid, options_);
 }
 
 void route_table::put(const std::string& name, service_ptr service) {
@@ -151,12 +166,12 @@ void route_table::put(const std::string& name, service_ptr service) {
       && unresolved_host(*before) == unresolved_host(*which.service))
     return;
   which.was_holder = !claims_.held_by(name).empty();
-  which.wanted = read_routes(definition, options_);
+  read_definition(which);
   move_to_pool(name, which,
                pool_name_of(*which.service, which.wanted
                                               ? which.wanted->deployment_group
                                               : ""));
-  // An app with a bad label keeps its claims until it is corrected.
+  // An app that is left out for a label keeps its claims until it is corrected.
   if (which.wanted)
     has_released_ |= claims_.release(
       name, claims_of(*which.service, *which.wanted, which.pool_name).all);
@@ -185,9 +200,9 @@ void route_table::admit_waiting() {
   for (const auto& name : names) {
     const auto& which = apps_.at(name);
     in_order.emplace(!which.was_holder,
-                     which.service->definition().created_at(), name);
+                     which.service->definition().claimed_at(), name);
   }
-  for (const auto& [is_new, created_at, name] : in_order)
+  for (const auto& [is_new, claimed_at, name] : in_order)
     admit(name, apps_.at(name));
 }
 
@@ -197,11 +212,18 @@ void route_table::admit(const std::string& name, app& which) {
   waiting_.erase(name);
   changed_pools_.insert(which.pool_name);
   if (!which.wanted)
-    return set_findings(name,
-                        {{Finding::LEFT_OUT, text_of(which.wanted.error())}});
+    return set_findings(name, {{Finding::LEFT_OUT, which.label_error}});
   auto found = grant(name, which);
   if (!found.empty())
     waiting_.insert(name);
+  if (!which.label_error.empty())
+    found.push_back(
+      {which.granted.empty() ? Finding::LEFT_OUT : Finding::NOTE,
+       which.label_error + "; its previous labels stay in force"});
+  for (int i = 0; i < which.service->definition().ports_size(); ++i)
+    if (!which.granted.empty()
+        && !which.granted.contains(backend_name(which.pool_name, i)))
+      found.push_back({Finding::LEFT_OUT, {}, i});
   for (const auto& note : which.wanted->notes)
     found.push_back({Finding::NOTE, note});
   if (auto host = unresolved_host(*which.service);
@@ -267,8 +289,10 @@ pool_ptr route_table::build_pool(const std::string& pool_name) const {
     const auto& which = apps_.at(name);
     built->framework = which.service->framework();
     built->members.push_back(which.service);
+    if (which.last_valid && !which.label_error.empty())
+      *built->decisions.add_last_valid() = *which.last_valid;
     for (const auto& [key, terms] : claims_.held_by(name)) {
-      auto& claim = built->claims.emplace_back();
+      auto& claim = *built->decisions.add_claims();
       claim.set_holder(name);
       claim.set_key(key);
       claim.set_terms(terms);

@@ -10,7 +10,7 @@ namespace agora::discovery {
 
 /// Turns services into pools, and decides conflicts between them: an app keeps
 /// the host names and ports that it holds, and of those that ask at the same
-/// time the oldest wins. A change costs as much as its own pool.
+/// time the earliest claim wins. A change costs as much as its own pool.
 class route_table {
 public:
   explicit route_table(routing_options options) : options_(std::move(options)) {
@@ -20,8 +20,8 @@ public:
   /// Adds or replaces the service `name`; null removes it.
   void put(const std::string& name, service_ptr service);
 
-  /// Before the first put: a claim that was held before this process started.
-  void restore(const catalog::StoredPool::Claim& claim);
+  /// Before the first put: what was decided before this process started.
+  void restore(const catalog::StoredPool& stored);
 
   /// The pools that have changed since the last call.
   pool_changes take_changes();
@@ -43,6 +43,9 @@ private:
   struct app {
     service_ptr service;
     result<app_routes> wanted = app_routes{};
+    /// Stands in while the present definition has `label_error`.
+    std::optional<catalog::Definition> last_valid;
+    std::string label_error;
     std::string pool_name;
     /// What it got of `wanted`, by the backend's name.
     std::map<std::string, std::pair<int, port_route>> granted;
@@ -50,6 +53,7 @@ private:
     bool was_holder = false;
   };
 
+  void read_definition(app& which) const;
   void move_to_pool(const std::string& name, app& which, std::string pool_name);
   void admit_waiting();
   void admit(const std::string& name, app& which);

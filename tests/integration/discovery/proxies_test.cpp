@@ -135,6 +135,14 @@ TEST_P(ProxyTest, CanaryGetsItsShareByWeight) {
   EXPECT_TRUE(routes_to(http.text(), ports_of("/canary")));
 }
 
+TEST_P(ProxyTest, DeployWaitsUntilTheProxyHasTheApp) {
+  ASSERT_TRUE(deploys(app("/web", "exec sleep 600")
+                      + "labels: {HAPROXY_0_VHOST: a, HAPROXY_0_PORT: '0'}\n"));
+  EXPECT_EQ(
+    to_json(get("/agora/endpoints")["services"].items().at(0)["balancers"]),
+    "[\"one/" + GetParam() + "\"]");
+}
+
 TEST_P(ProxyTest, JoiningADeploymentGroupLosesNoRequest) {
   const std::string host = "HAPROXY_0_VHOST: web.example";
   ASSERT_TRUE(deploys(web("/web", "v1", 1, host)));
@@ -193,6 +201,10 @@ TEST_P(ProxyTest, BadAppsAreLeftOutAndOthersKeepWorking) {
     web("/bad", "good", 1, "HAPROXY_0_VHOST: bad.example, HAPROXY_0_ODD: x")));
   EXPECT_TRUE(answers(http.text(), "good", "/", "bad.example"));
   EXPECT_TRUE(explains("/bad", "'HAPROXY_0_ODD' is not supported"));
+  ASSERT_TRUE(deploys(web(
+    "/web", "v2", 1, "HAPROXY_0_VHOST: web.example, HAPROXY_0_BALANCE: typo")));
+  EXPECT_TRUE(explains("/web", "its previous labels stay in force"));
+  EXPECT_TRUE(answers(http.text(), "v2"));
   EXPECT_TRUE(load.lost_nothing());
   ASSERT_EQ(agora({"app", "destroy", "/web", "--wait"}).code, 0);
   EXPECT_TRUE(answers(http.text(), "thief"));

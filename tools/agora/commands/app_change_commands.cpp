@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "runtime/base/await_condition.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/yaml/yaml_reader.hpp"
@@ -57,6 +58,16 @@ private:
   std::string shown_;
 };
 
+/// Gives the balancers a moment to route what a deployment has started.
+void await_balancers(services_client& api, const json_value& ended) {
+  auto wanted = ended["catalogSequence"].number();
+  if (ended["appliedSequence"].number() < wanted)
+    await_condition(5s, [&] {
+      auto seen = api.get("/agora/deployments/" + ended["id"].text());
+      return !seen || (*seen)["appliedSequence"].number() >= wanted;
+    });
+}
+
 /// The deployment as it was last seen: ended, or still running at the timeout.
 result<json_value> await_deployment(services_client& api, const std::string& id,
                                     std::chrono::milliseconds timeout) {
@@ -76,6 +87,7 @@ result<json_value> await_deployment(services_client& api, const std::string& id,
 
 tool_exit report_outcome(services_client& api, const tool_settings& tool,
                          const json_value& deployment) {
+  await_balancers(api, deployment);
   auto name = "deployment " + deployment["id"].text();
   const auto& state = deployment["state"].text();
   if (tool.json())

@@ -27,11 +27,11 @@ void add_endpoint_rows(const json_value& service, table& rows) {
   const auto& ports = service["ports"].items();
   for (size_t i = 0; i < ports.size(); ++i) {
     const auto& number = ports[i]["servicePort"];
-    auto add = [&](const std::string& endpoint, table_cell state) {
-      rows.add({service["id"].text(),
-                number.number() > 0 ? to_json(number) : "-",
-                ports[i]["name"].text(), endpoint, std::move(state),
-                balancers_cell(service["balancers"])});
+    auto add = [&](const std::string& endpoint, const table_cell& state) {
+      rows.add(
+        {service["id"].text(), number.number() > 0 ? to_json(number) : "-",
+         ports[i]["name"].text(), endpoint, state,
+         state.text == "ready" ? balancers_cell(ports[i]["balancers"]) : "-"});
     };
     for (const auto& one : service["instances"].items())
       if (const auto& own = one["ports"].items();

@@ -5,14 +5,12 @@
 #include "runtime/base/words.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <span>
 
 namespace agora::service {
 
 namespace {
-
-/// Reports come every 2 s.
-constexpr timestamp silence_limit = 6'000;
 
 std::span<const catalog::Finding> findings_about(const balancer& from,
                                                  const std::string& id) {
@@ -23,23 +21,21 @@ std::span<const catalog::Finding> findings_about(const balancer& from,
                                        : std::span<const catalog::Finding>{};
 }
 
-bool is_connected(const api_call& call, const balancer& one) {
-  return one.findings
-         && call.machine.context.now
-              < one.expires_at - balancer_handler::lease + silence_limit;
-}
-
 /// "NAME/OUTPUT" of each output that routes to the service as it is now.
-json_array balancers_with(const api_call& call, const std::string& id) {
+/// @param port An index; -1 for any port.
+json_array balancers_with(const api_call& call, const std::string& id,
+                          int port) {
   json_array names;
   for (const auto& [name, one] : call.table().balancers) {
     for (const auto& output : one.outputs) {
       auto is_left_out = std::ranges::any_of(
         findings_about(one, id), [&](const auto& found) {
           return found.kind() != catalog::Finding::NOTE
+                 && (!found.has_port()
+                     || static_cast<int>(found.port()) == port)
                  && (found.output().empty() || found.output() == output.kind());
         });
-      if (!is_left_out && is_connected(call, one)
+      if (!is_left_out && call.machine.balancers.is_connected(one)
           && output.epoch() == call.node.epoch
           && output.sequence() >= call.machine.publisher.sequence_of(id))
         names.emplace_back(name + "/" + output.kind());
@@ -48,13 +44,29 @@ json_array balancers_with(const api_call& call, const std::string& id) {
   return names;
 }
 
+/// The service port, or what a label puts in its place.
+uint32_t balanced_port(const catalog::Definition& app, int index) {
+  auto port = app.requires_ports() ? 0 : app.ports(index).service_port();
+  auto label = std::ranges::find(app.labels(),
+                                 "HAPROXY_" + std::to_string(index) + "_PORT",
+                                 &catalog::Definition::Label::key);
+  if (label != app.labels().end())
+    std::from_chars(label->value().data(),
+                    label->value().data() + label->value().size(), port);
+  return port;
+}
+
 json_value endpoints_view(const api_call& call, const catalog::Service& entry) {
   const auto& id = entry.definition().id();
-  auto ports = to_json_array(entry.definition().ports(), [](const auto& port) {
-    return json_object{{"name", port.name()},
-                       {"servicePort", port.service_port()},
-                       {"protocol", port.protocol()}};
-  });
+  json_array ports;
+  for (const auto& port : entry.definition().ports()) {
+    auto index = static_cast<int>(ports.size());
+    ports.emplace_back(
+      json_object{{"name", port.name()},
+                  {"servicePort", balanced_port(entry.definition(), index)},
+                  {"protocol", port.protocol()},
+                  {"balancers", balancers_with(call, id, index)}});
+  }
   auto instances = to_json_array(entry.instances(), [](const auto& one) {
     return json_object{
       {"id", one.id()},
@@ -65,7 +77,7 @@ json_value endpoints_view(const api_call& call, const catalog::Service& entry) {
   return json_object{{"id", id},
                      {"ports", std::move(ports)},
                      {"instances", std::move(instances)},
-                     {"balancers", balancers_with(call, id)},
+                     {"balancers", balancers_with(call, id, -1)},
                      {"findings", balancer_findings(call.table(), id)}};
 }
 
@@ -74,7 +86,7 @@ json_value balancer_view(const api_call& call, const std::string& name,
   return json_object{
     {"name", name},
     {"url", one.record.url()},
-    {"connected", is_connected(call, one)},
+    {"connected", call.machine.balancers.is_connected(one)},
     {"outputs", to_json_array(one.outputs, [](const auto& output) {
        return json_object{{"kind", output.kind()}, {"error", output.error()}};
      })}};
@@ -84,18 +96,19 @@ json_value balancer_view(const api_call& call, const std::string& name,
 
 json_array balancer_findings(const service_table& table,
                              const std::string& id) {
-  json_array lines;
-  for (const auto& [name, one] : table.balancers) {
-    for (const auto& found : findings_about(one, id)) {
-      auto line = "Balancer " + name;
-      if (!found.output().empty())
-        line += "/" + found.output();
-      line
-        += found.kind() == catalog::Finding::NOTE ? ": " : " leaves it out: ";
-      lines.emplace_back(line + found.reason() + ".");
-    }
-  }
-  return lines;
+  // The balancers that report the same share a line.
+  std::map<std::string, std::vector<std::string>> reporters;
+  for (const auto& [name, one] : table.balancers)
+    for (const auto& found : findings_about(one, id))
+      if (!found.has_port())
+        reporters[(found.kind() == catalog::Finding::NOTE ? ": "
+                                                          : " leaves it out: ")
+                  + found.reason()]
+          .push_back(found.output().empty() ? name
+                                            : name + "/" + found.output());
+  return to_json_array(reporters, [](const auto& entry) {
+    return "Balancer " + join_words(entry.second, " and ") + entry.first + ".";
+  });
 }
 
 http_response get_catalog(api_call& call) {

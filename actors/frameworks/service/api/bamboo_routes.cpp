@@ -68,6 +68,8 @@ result<RuleRecord> read_rule(const json_value& body, findings& found) {
       rule.set_acl(value.text());
     }
   }
+  if (rule.acl().empty())
+    return fail(errc::invalid_argument, "Acl is required");
   if (rule.ByteSizeLong() > rule_bytes)
     return fail(errc::too_large, "a rule may have " + std::to_string(rule_bytes)
                                    + " bytes at most");
@@ -151,6 +153,8 @@ http_response put_rule(api_call& call) {
   if (!body)
     return bamboo_error("Unable to decode JSON request: "
                         + text_of(body.error()));
+  if (!body->is<json_object>())
+    return bamboo_error("The body must be an object with Id and Acl");
   auto named = member_of(*body, "id").text();
   auto id
     = resolve_id(named.empty() && !call.captures.empty() ? call.id() : named);
@@ -165,6 +169,9 @@ http_response put_rule(api_call& call) {
   if (table.rules.size() >= rules_limit && !table.rules.contains(*id))
     return bamboo_error("There are " + std::to_string(rules_limit)
                         + " rules already");
+  const auto& before = table.rules[*id];
+  rule->set_changed_at(before.acl() == rule->acl() ? before.changed_at()
+                                                   : call.machine.context.now);
   table.rules[*id] = *rule;
   table.save_rule(*id);
   call.machine.context.changed.insert(*id);

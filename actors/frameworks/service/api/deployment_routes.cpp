@@ -112,12 +112,17 @@ http_response cancel_deployment(api_call& call) {
 http_response get_deployment(api_call& call) {
   const auto& id = call.captures.at(0);
   const auto& table = call.table();
+  auto sequence = call.machine.publisher.sequence();
   if (auto ended = table.ended_deployments.find(id);
       ended != table.ended_deployments.end())
     return json_response(json_object{
       {"id", id},
       {"state", DeploymentRecord::Outcome_Name(ended->second.outcome())},
-      {"reason", ended->second.reason()}});
+      {"reason", ended->second.reason()},
+      {"catalogSequence", sequence},
+      {"appliedSequence",
+       std::min(sequence,
+                call.machine.balancers.applied_sequence(call.node.epoch))}});
   auto running = table.deployments.find(id);
   if (running == table.deployments.end())
     return not_found("Deployment", id);

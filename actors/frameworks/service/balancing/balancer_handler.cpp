@@ -19,6 +19,10 @@ status balancer_handler::take_report(const std::string& name,
     return fail(errc::limit_reached, "there are "
                                        + std::to_string(balancers_limit)
                                        + " balancers already");
+  if (!is_new && is_connected(all.at(name))
+      && all.at(name).record.url() != report.url())
+    return fail(errc::already_exists,
+                "its name is in use at " + all.at(name).record.url());
   if (!report.has_findings() && (is_new || !all.at(name).findings))
     return fail(errc::conflict, "the first report must have its findings");
   auto& from = all[name];
@@ -37,6 +41,22 @@ status balancer_handler::take_report(const std::string& name,
       by_service[finding.id()].push_back(finding);
   }
   return {};
+}
+
+bool balancer_handler::is_connected(const balancer& one) const {
+  // Reports come every 2 s.
+  constexpr timestamp silence_limit = 6'000;
+  return one.findings && context_.now < one.expires_at - lease + silence_limit;
+}
+
+uint64_t balancer_handler::applied_sequence(const std::string& epoch) const {
+  auto least = UINT64_MAX;
+  for (const auto& entry : context_.table.balancers)
+    for (const auto& output : entry.second.outputs)
+      if (is_connected(entry.second) && output.error().empty())
+        least
+          = std::min(least, output.epoch() == epoch ? output.sequence() : 0);
+  return least;
 }
 
 void balancer_handler::remove(const std::string& name) {

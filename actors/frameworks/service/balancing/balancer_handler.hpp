@@ -22,9 +22,16 @@ public:
   void resume();
 
   /// Registers the balancer if it is new.
-  /// @returns errc::limit_reached, or errc::conflict if the report lacks the
+  /// @returns errc::limit_reached; errc::already_exists if another process has
+  ///          the name; or errc::conflict if the report lacks the
   ///          findings and this scheduler has none of that balancer.
   status take_report(const std::string& name, const catalog::Report& report);
+
+  /// Whether it has reported to this scheduler a moment ago.
+  bool is_connected(const balancer& one) const;
+
+  /// The last event of the catalog that all working outputs have applied.
+  uint64_t applied_sequence(const std::string& epoch) const;
 
   void remove(const std::string& name);
 

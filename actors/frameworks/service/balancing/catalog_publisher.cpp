@@ -87,10 +87,13 @@ std::optional<catalog::Service> catalog_entry(const service_table& table,
   catalog::Service entry;
   auto& definition = *entry.mutable_definition();
   definition.set_id(service.id);
-  definition.set_created_at(service.record.created_at());
+  definition.set_claimed_at(service.record.claimed_at());
   describe_for_routing(*spec, definition);
-  if (auto rule = table.rules.find(service.id); rule != table.rules.end())
+  if (auto rule = table.rules.find(service.id); rule != table.rules.end()) {
     definition.set_rule(rule->second.acl());
+    definition.set_claimed_at(
+      std::max(definition.claimed_at(), rule->second.changed_at()));
+  }
   for (const auto& [id, which] : service.instances) {
     auto& listed = *entry.add_instances();
     listed.set_id(id);

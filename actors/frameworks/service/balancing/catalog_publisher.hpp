@@ -31,6 +31,11 @@ public:
   /// The number of the last event about a service; 0 if there was none.
   uint64_t sequence_of(const std::string& id) const;
 
+  /// The number of the last event.
+  uint64_t sequence() const {
+    return sequence_;
+  }
+
 private:
   struct published {
     std::string definition;

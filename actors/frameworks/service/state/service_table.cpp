@@ -18,6 +18,18 @@ std::string group_key(const std::string& id) {
   return id == "/" ? "group" : "group" + id;
 }
 
+/// What balancers give to one app only.
+std::set<std::string> claims_of(const Spec& spec) {
+  std::set<std::string> claims;
+  for (const auto& label : spec.app().labels())
+    for (const auto* ending : {"_VHOST", "_PATH", "_PORT"})
+      if (label.first.starts_with("HAPROXY_") && label.first.ends_with(ending))
+        claims.insert(label.first + "=" + label.second);
+  for (const auto& port : spec.app().port_definitions())
+    claims.insert(std::to_string(port.port()));
+  return claims;
+}
+
 } // namespace
 
 const Spec* service_entry::find_version(timestamp version) const {
@@ -142,8 +154,8 @@ void service_table::retarget(const std::string& id, std::optional<Spec> target,
   auto& service = services[id];
   auto& record = service.record;
   account(service, -1);
-  if (service.id.empty() && target)
-    record.set_created_at(target->version());
+  if (target && claims_of(*target) != claims_of(record.target()))
+    record.set_claimed_at(target->version());
   service.id = id;
   if (record.has_target()) {
     auto version = record.target().version();

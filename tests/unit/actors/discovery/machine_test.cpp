@@ -46,6 +46,14 @@ TEST_F(DiscoveryMachineTest, OutputsWaitForAFirstCatalog) {
   EXPECT_TRUE(machine.take_batch(0, now));
 }
 
+TEST_F(DiscoveryMachineTest, EarlierClaimWinsWhicheverFrameworkAnswersFirst) {
+  snapshot(1, "g", {sample("/late", {{"0_VHOST", "a"}}, 2)});
+  snapshot(0, "f", {sample("/early", {{"0_VHOST", "a"}}, 1)});
+  auto pools = machine.take_batch(0, now).value_or(output_batch{}).pools;
+  EXPECT_EQ(pools.at("f:early")->backends.size(), 1U);
+  EXPECT_TRUE(pools.at("g:late")->backends.empty());
+}
+
 TEST_F(DiscoveryMachineTest, StoredFrameworkStaysUntilAllSourcesHaveAnswered) {
   catalog::StoredPool stored;
   *stored.add_services() = sample("/a", {}, 1, 80);

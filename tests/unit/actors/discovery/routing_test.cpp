@@ -120,7 +120,7 @@ protected:
   pool_changes pools;
 };
 
-TEST_F(RouteTableTest, OlderAppWinsAHostUnlessTheOtherHoldsIt) {
+TEST_F(RouteTableTest, EarlierClaimWinsAHostUnlessTheOtherHoldsIt) {
   put(sample("/young", {{"0_VHOST", "a"}}, 3));
   put(sample("/old", {{"0_VHOST", "a"}}, 2));
   EXPECT_EQ(routed(), names{"f:old:0"});
@@ -140,20 +140,34 @@ TEST_F(RouteTableTest, HolderKeepsItsHostAfterARestart) {
   routed();
   table = route_table{{}};
   for (const auto& entry : pools)
-    for (const auto& claim : entry.second->claims)
-      table.restore(claim);
+    table.restore(entry.second->decisions);
   for (const auto& entry : std::exchange(pools, {}))
     put(*entry.second->members.at(0));
   EXPECT_EQ(routed(), names{"f:young:0"});
 }
 
-TEST_F(RouteTableTest, BadLabelDoesNotGiveAHostAway) {
+TEST_F(RouteTableTest, BadLabelKeepsThePreviousRoutesAlsoAfterARestart) {
+  put(sample("/a", {{"0_VHOST", "a"}}));
+  auto bad = sample("/a", {{"0_VHOST", "a"}, {"0_STICKY", "maybe"}});
+  put(bad);
+  EXPECT_EQ(routed(), names{"f:a:0"});
+  auto stored = std::exchange(pools, {})["f:a"]->decisions;
+  *stored.add_services() = bad;
+  table = route_table{{}};
+  table.restore(stored);
+  put(bad);
+  EXPECT_EQ(routed(), names{"f:a:0"});
+  EXPECT_THAT(reason("f/a"), HasSubstr("HAPROXY_0_STICKY"));
+}
+
+TEST_F(RouteTableTest, BadAccessLabelClosesTheAppButKeepsItsHost) {
   put(sample("/a", {{"0_VHOST", "a"}}, 1));
   put(sample("/b", {{"0_VHOST", "a"}}, 2));
   routed();
-  put(sample("/a", {{"0_VHOST", "a"}, {"0_STICKY", "maybe"}}, 1));
+  put(sample("/a", {{"0_VHOST", "a"}, {"0_BACKEND_NETWORK_ALLOWED_ACL", "x"}},
+             3));
   EXPECT_EQ(routed(), names{});
-  put(sample("/a", {{"0_VHOST", "a"}}, 1));
+  put(sample("/a", {{"0_VHOST", "a"}}, 3));
   EXPECT_EQ(routed(), names{"f:a:0"});
 }
 

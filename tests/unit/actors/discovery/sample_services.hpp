@@ -14,12 +14,12 @@ using sample_labels = std::map<std::string, std::string>;
 /// An app of the framework "f" with one port, and one ready instance.
 inline catalog::Service sample(const std::string& id,
                                const sample_labels& labels = {},
-                               int64_t created_at = 1, uint32_t port = 0) {
+                               int64_t claimed_at = 1, uint32_t port = 0) {
   catalog::Service made;
   made.set_framework("f");
   auto& definition = *made.mutable_definition();
   definition.set_id(id);
-  definition.set_created_at(created_at);
+  definition.set_claimed_at(claimed_at);
   definition.add_ports()->set_service_port(port);
   for (const auto& [key, value] : labels) {
     auto& label = *definition.add_labels();

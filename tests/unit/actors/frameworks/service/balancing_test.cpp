@@ -60,6 +60,29 @@ TEST_F(BalancingTest, SilentBalancerIsWaitedForUntilItsLeaseEnds) {
   EXPECT_FALSE(stored.contains("balancer/a"));
 }
 
+TEST_F(BalancingTest, SecondProcessCannotTakeANameThatIsInUse) {
+  report("a");
+  const auto* other = "{'url': 'other', 'findings': {}}";
+  EXPECT_EQ(request("PUT", "/agora/balancers/a", other).status, 422);
+  pass(10'000);
+  EXPECT_EQ(request("PUT", "/agora/balancers/a", other).status, 200);
+}
+
+TEST_F(BalancingTest, ClaimDatesFromTheLastChangeOfItsHosts) {
+  auto claimed_at = [&](const std::string& labels) {
+    pass(1'000);
+    put("/web", "'cmd': 'web', 'labels': {" + labels + "}");
+    return get("/agora/catalog")["services"]
+      .items()
+      .at(0)["definition"]["claimed_at"]
+      .number();
+  };
+  auto first = claimed_at("'HAPROXY_0_VHOST': 'a'");
+  EXPECT_EQ(claimed_at("'HAPROXY_0_VHOST': 'a', 'HAPROXY_0_STICKY': 'y'"),
+            first);
+  EXPECT_GT(claimed_at("'HAPROXY_0_VHOST': 'b'"), first);
+}
+
 TEST_F(BalancingTest, UnreachableInstanceIsNotDrained) {
   report("a");
   stop_instance();
