@@ -53,10 +53,37 @@ protected:
       expect_services();
   }
 
+  static std::string fetch(const std::string& url) {
+    child_process curl{{"curl", "--silent", "--noproxy", "*", url}};
+    curl.wait();
+    return curl.out();
+  }
+
+  /// The catalog is there without its source, and the framework has its rule
+  /// and its balancer.
+  void expect_balancing() {
+    const reserved_address api;
+    const reserved_address nobody;
+    const child_process discovery{
+      {program("agorad"), "discovery", "--services", "http://" + nobody.text(),
+       "--listen", api.text(), "--work-dir", file("discovery")}};
+    EXPECT_TRUE(eventually([&] {
+      return fetch(api.text() + "/catalog/services/web").find("web.instance-")
+             != std::string::npos;
+    }));
+    EXPECT_THAT(agora({"endpoints"}).out, HasSubstr("fixture"));
+    EXPECT_THAT(fetch(services_address_.text() + "/api/services"),
+                HasSubstr("path_beg /web"));
+    EXPECT_EQ(agora({"app", "destroy", "/web", "--force", "--wait"}).code, 0);
+  }
+
   /// The upgrade is still running, and can be rolled back.
   void expect_services() {
-    const child_process services{{program("agorad"), "services", "--master",
-                                  master_address(), "--listen", "127.0.0.1:0"}};
+    const child_process services{
+      {program("agorad"), "services", "--master", master_address(), "--listen",
+       services_address_.text(), "--drain-timeout", "0s"}};
+    if (fs::exists(file("discovery")))
+      expect_balancing();
     EXPECT_THAT(agora({"deployments"}).out,
                 HasSubstr("RestartApplication  /shop/db"));
     EXPECT_THAT(agora({"app", "list"}).out, HasSubstr("/shop/pod (pod)"));
@@ -65,6 +92,9 @@ protected:
     EXPECT_THAT(agora({"app", "show", "/shop/db"}).out, HasSubstr(" healthy "));
     EXPECT_EQ(agora({"app", "destroy", "--group", "/shop", "--wait"}).code, 0);
   }
+
+private:
+  reserved_address services_address_;
 };
 
 TEST_P(StoredDataTest, DirectoriesLeftByKillOpenAndWork) {
