@@ -27,7 +27,8 @@ agora_library(actors/discovery_outputs ACTORS
   SOURCES catalog/catalog_store.cpp etcd/etcd_output.cpp haproxy/config_file.cpp
           haproxy/haproxy_config.cpp haproxy/haproxy_output.cpp
           haproxy/master_socket.cpp haproxy/server_planner.cpp
-          nginx/nginx_directory.cpp nginx/nginx_output.cpp
+          haproxy/worker_tracker.cpp nginx/nginx_directory.cpp
+          nginx/nginx_output.cpp
   DEPENDS agora::actors_discovery_decisions agora::storage_store)
 target_include_directories(agora_actors_discovery_outputs SYSTEM PRIVATE
                            ${PROJECT_BINARY_DIR}/generated)

@@ -3,7 +3,7 @@
 #include "actors/discovery/haproxy/haproxy_output.hpp"
 
 #include "actors/discovery/haproxy/config_file.hpp"
-#include "actors/discovery/haproxy/master_socket.hpp"
+#include "actors/discovery/haproxy/worker_tracker.hpp"
 #include "runtime/base/await_condition.hpp"
 
 #include <spdlog/spdlog.h>
@@ -29,23 +29,6 @@ bool have_same_routes(const pool_ptr& one, const pool_ptr& other) {
     });
 }
 
-/// Its servers cannot be changed any more, and each of its idle clients may
-/// still send one request.
-struct old_worker {
-  steady_time since;
-  /// The servers that may get such a request; unset if they are not known.
-  std::optional<std::set<std::string>> usable = {};
-};
-
-std::set<std::string> enabled_servers(const worker_contents& worker) {
-  std::set<std::string> names;
-  for (const auto& entry : worker.backends)
-    for (const auto& [name, one] : entry.second)
-      if (one.is_enabled)
-        names.insert(name);
-  return names;
-}
-
 class haproxy_output final : public output {
 public:
   haproxy_output(haproxy_options options,
@@ -66,9 +49,9 @@ public:
     output_report report;
     auto bad = apply(now);
     if (!bad)
-      bad = find_busy(batch.draining, report.busy);
+      bad = workers_.find_busy(batch.draining, report.busy);
     if (bad)
-      worker_ = 0;
+      workers_.forget();
     report.applied = !bad;
     report.error = bad ? text_of(bad) : config_error_;
     if (reported_findings_ != file_.findings())
@@ -111,15 +94,15 @@ private:
     } else if (auto bad = follow(*running)) {
       return bad;
     }
-    if (auto bad = update_servers())
-      return bad;
     if (!is_file_due(now))
-      return {};
+      return update_servers(true);
+    if (auto bad = update_servers(false))
+      return bad;
     if (auto marker = install(now);
-        !marker.empty() && !loaded_.backends.contains(marker))
+        !marker.empty() && !workers_.loaded().backends.contains(marker))
       if (auto bad = reload(marker))
         return bad;
-    return update_servers();
+    return update_servers(true);
   }
 
   bool is_file_due(steady_time now) {
@@ -134,14 +117,17 @@ private:
   std::string install(steady_time now) {
     routes_have_changed_ = file_is_stale_ = false;
     recheck_at_ = now + recheck_interval;
-    auto marker = file_.install(pools_, loaded_.frontends);
+    auto holds_ports = workers_.worker() != 0 || !options_.layout.is_standalone;
+    auto marker
+      = file_.install(pools_, holds_ports ? workers_.loaded().frontends
+                                          : std::set<std::string>{});
     config_error_ = marker ? "" : text_of(marker.error());
     return marker ? *marker : "";
   }
 
   status start(steady_time now) {
-    loaded_ = {};
-    auto has_failed = std::exchange(worker_, 0) == 0 && !config_error_.empty();
+    auto has_failed = workers_.worker() == 0 && !config_error_.empty();
+    workers_.forget();
     if ((has_failed && !is_file_due(now)) || install(now).empty())
       return fail(errc::invalid_config, config_error_);
     auto bad = program_->start(
@@ -159,17 +145,17 @@ private:
     if (auto bad = await_worker(before->failed_reloads))
       return bad;
     routes_have_changed_ = false;
-    if (worker_ == before->worker)
+    if (workers_.worker() == before->worker)
       config_error_ = "the reload has failed; HAProxy's log says why";
-    else if (!loaded_.backends.contains(marker))
+    else if (!workers_.loaded().backends.contains(marker))
       config_error_ = "HAProxy does not load " + options_.config_file.string()
                       + "; add it with -f";
     // Each reload leaves a process behind for a while.
     if (!config_error_.empty())
       recheck_at_ += 10 * recheck_interval;
-    reloads_ += worker_ != before->worker ? 1 : 0;
-    spdlog::info("haproxy reloaded worker={} backends={}", worker_,
-                 loaded_.backends.size());
+    reloads_ += workers_.worker() != before->worker ? 1 : 0;
+    spdlog::info("haproxy reloaded worker={} backends={}", workers_.worker(),
+                 workers_.loaded().backends.size());
     return {};
   }
 
@@ -185,7 +171,8 @@ private:
       }
       auto seen = socket_.processes();
       if (!seen || seen->worker == 0
-          || (seen->worker == worker_ && seen->failed_reloads == failed_before))
+          || (seen->worker == workers_.worker()
+              && seen->failed_reloads == failed_before))
         return false;
       running = std::move(seen);
       return true;
@@ -193,123 +180,39 @@ private:
     return running ? follow(*running) : running.error();
   }
 
-  void note_old_workers(const std::set<int>& pids) {
-    auto now = std::chrono::steady_clock::now();
-    std::erase_if(old_workers_, [&](const auto& entry) {
-      return !pids.contains(entry.first);
-    });
-    for (auto pid : pids) {
-      auto [entry, is_new] = old_workers_.try_emplace(pid, old_worker{now});
-      auto& [since, usable] = entry->second;
-      if (is_new && pid == worker_)
-        usable = enabled_servers(loaded_);
-      if (now >= since + haproxy_idle_timeout)
-        usable.emplace();
-    }
-  }
-
-  /// Notes old workers, and reads what a new one has.
+  /// A new worker may have loaded any file, so everything is compared again.
   status follow(const haproxy_processes& running) {
-    note_old_workers(running.old_workers);
-    if (running.worker == 0)
-      return fail(errc::unreachable, "HAProxy has no worker");
-    if (running.worker == worker_)
-      return {};
-    auto contents = socket_.contents(running.worker);
-    if (!contents)
-      return contents.error();
-    loaded_ = std::move(*contents);
-    worker_ = running.worker;
-    routes_have_changed_ = true;
-    retiring_.clear();
-    for (const auto& [name, one] : pools_)
-      for (const auto& entry : one->backends)
-        changed_backends_[entry.first] = name;
-    return {};
+    if (running.worker != workers_.worker()) {
+      routes_have_changed_ = true;
+      for (const auto& [name, one] : pools_)
+        for (const auto& entry : one->backends)
+          changed_backends_[entry.first] = name;
+    }
+    return workers_.follow(running);
   }
 
-  const backend& wanted(const std::string& pool_name,
-                        const std::string& name) const {
+  /// @param empties_removed Until a reload has been tried, a backend that was
+  ///        removed or renamed keeps serving.
+  status update_servers(bool empties_removed) {
     static const backend none;
-    auto owner = pools_.find(pool_name);
-    if (owner == pools_.end() || !owner->second->backends.contains(name))
-      return none;
-    return owner->second->backends.at(name);
-  }
-
-  status update_servers() {
-    std::vector<std::string> commands;
+    backend_map wanted;
     for (const auto& [name, pool_name] : changed_backends_) {
-      auto live = loaded_.backends.find(name);
-      // A backend that goes keeps serving until the reload has replaced it.
-      if (live == loaded_.backends.end()
-          || (routes_have_changed_
-              && wanted(pool_name, name).routing == route{}))
-        continue;
-      plan_servers(name, wanted(pool_name, name), live->second, commands);
-      if (live->second.size() > wanted(pool_name, name).servers.size())
-        retiring_.insert(name);
+      auto owner = pools_.find(pool_name);
+      if (owner != pools_.end() && owner->second->backends.contains(name))
+        wanted[name] = &owner->second->backends.at(name);
+      else if (empties_removed)
+        wanted[name] = &none;
     }
-    auto answer = socket_.run(worker_, commands);
-    if (!answer)
-      return answer.error();
-    if (auto error = first_error(*answer); !error.empty())
-      return fail(errc::conflict, "HAProxy refuses a command: " + error);
-    if (!routes_have_changed_)
+    if (empties_removed)
       changed_backends_.clear();
-    return {};
-  }
-
-  /// Deletes a backend's disabled servers that are idle, and notes the others.
-  status retire_servers(const std::string& name, std::set<std::string>& busy) {
-    auto active = socket_.busy_servers(worker_, name);
-    if (!active)
-      return active.error();
-    busy.insert(active->begin(), active->end());
-    auto is_done = true;
-    std::erase_if(loaded_.backends.at(name), [&](const auto& entry) {
-      if (entry.second.is_enabled)
-        return false;
-      // HAProxy refuses while it has an idle connection to the server.
-      auto answer
-        = active->contains(entry.first)
-            ? std::string{}
-            : socket_.run(worker_, {"del server " + name + "/" + entry.first});
-      auto is_deleted = answer && answer->starts_with("Server deleted");
-      is_done = is_done && is_deleted;
-      return is_deleted;
-    });
-    if (is_done)
-      retiring_.erase(name);
-    return {};
-  }
-
-  status find_busy(const std::set<std::string>& draining,
-                   std::set<std::string>& busy) {
-    for (const auto& name : std::set{retiring_})
-      if (auto bad = retire_servers(name, busy))
-        return bad;
-    for (const auto& [pid, old] : old_workers_) {
-      for (const auto& name : draining)
-        if (!old.usable || old.usable->contains(name))
-          busy.insert(name);
-      if (std::ranges::includes(busy, draining))
-        break;
-      auto active = socket_.busy_servers(pid);
-      if (!active)
-        return active.error();
-      busy.insert(active->begin(), active->end());
-    }
-    std::erase_if(busy, [&](const std::string& name) {
-      return !draining.contains(name);
-    });
-    return {};
+    return workers_.set_servers(wanted);
   }
 
   haproxy_options options_;
   std::unique_ptr<proxy_process> program_;
   config_file file_;
   master_socket socket_;
+  worker_tracker workers_{socket_};
 
   pool_changes pools_;
   /// With the name of their pool.
@@ -319,13 +222,6 @@ private:
   steady_time recheck_at_;
   std::string config_error_;
   pool_findings reported_findings_;
-
-  /// The process that `loaded_` describes; 0 if it must be read again.
-  int worker_ = 0;
-  worker_contents loaded_;
-  /// Backends that have disabled servers.
-  std::set<std::string> retiring_;
-  std::map<int, old_worker> old_workers_;
   uint64_t reloads_ = 0;
 };
 
