@@ -45,10 +45,15 @@ public:
   void stop() override {
     if (!is_running())
       return;
-    ::kill(daemon_.pid, stop_signal_);
-    await_condition(proxy_stop_timeout, [this] {
-      return !is_alive(daemon_, boot_id_);
-    });
+    // A daemon ignores the signal while it starts or reloads.
+    constexpr std::chrono::milliseconds repeat{200};
+    for (auto left = proxy_stop_timeout / repeat; left > 0; --left) {
+      ::kill(daemon_.pid, stop_signal_);
+      if (await_condition(repeat, [this] {
+            return !is_alive(daemon_, boot_id_);
+          }))
+        break;
+    }
     kill_remains();
   }
 

@@ -35,7 +35,7 @@ struct follower_state {
   std::atomic<uint64_t> attempt{0};
   std::atomic<size_t> backlog{0};
   /// Last, so that its thread ends first.
-  http_client client;
+  std::unique_ptr<http_client> client = std::make_unique<http_client>();
 };
 
 using source_ptr = source_actor::stateful_pointer<follower_state>;
@@ -66,13 +66,13 @@ void start_exchange(source_ptr self, source_request what) {
       });
       return true;
     };
-  state->client.send(std::move(what.request), std::move(options),
-                     [=](result<http_response> answer) {
-                       post([=, answer = std::move(answer)] {
-                         state->follower->take_answer(tag, answer,
-                                                      self->clock().now());
-                       });
-                     });
+  state->client->send(std::move(what.request), std::move(options),
+                      [=](result<http_response> answer) {
+                        post([=, answer = std::move(answer)] {
+                          state->follower->take_answer(tag, answer,
+                                                       self->clock().now());
+                        });
+                      });
 }
 
 void log_update(follower_state& state, const source_update& update) {
@@ -88,6 +88,20 @@ void log_update(follower_state& state, const source_update& update) {
   state.was_live = update.is_live;
 }
 
+void end_source(source_ptr self, const caf::error& reason) {
+  auto& state = self->state;
+  // A report in flight would register this balancer again.
+  state.client.reset();
+  if (state.options.unregisters_at_exit && state.was_live) {
+    http_client_options options;
+    options.timeout = std::chrono::seconds{1};
+    // If this fails, the lease ends by itself.
+    http_exchange({"DELETE", state.follower->registration_url(), {}, {}, {}},
+                  options);
+  }
+  self->quit(reason);
+}
+
 void pass_update(source_ptr self, source_update update) {
   auto& state = self->state;
   log_update(state, update);
@@ -97,8 +111,10 @@ void pass_update(source_ptr self, source_update update) {
   self->request(state.owner, caf::infinite, std::move(update))
     .await([](caf::ok_atom) {},
            [self](caf::error& reason) {
-             if (code_of(reason) == errc::conflict)
-               spdlog::error("source ignored reason=\"{}\"", text_of(reason));
+             // The owner has ended, and this is the first sign of it.
+             if (code_of(reason) != errc::conflict)
+               return end_source(self, reason);
+             spdlog::error("source ignored reason=\"{}\"", text_of(reason));
              self->quit();
            });
 }
@@ -121,14 +137,6 @@ void advance(source_ptr self) {
     self->scheduled_send(self, next, caf::tick_atom::value);
 }
 
-void unregister(const follower_state& state) {
-  http_client_options options;
-  options.timeout = std::chrono::seconds{1};
-  // If this fails, the lease ends by itself.
-  http_exchange({"DELETE", state.follower->registration_url(), {}, {}, {}},
-                options);
-}
-
 source_actor::behavior_type
 follow_source(source_ptr self, discovery_actor owner, source_options options) {
   auto& state = self->state;
@@ -136,9 +144,7 @@ follow_source(source_ptr self, discovery_actor owner, source_options options) {
   state.options = std::move(options);
   state.owner = std::move(owner);
   self->set_exit_handler([self](caf::exit_msg& exit) {
-    if (self->state.options.unregisters_at_exit && self->state.was_live)
-      unregister(self->state);
-    self->quit(exit.reason);
+    end_source(self, exit.reason);
   });
   self->send(self, caf::tick_atom::value);
   return {

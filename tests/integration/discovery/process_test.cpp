@@ -59,7 +59,8 @@ TEST_F(DiscoveryTest, RunsAsAnAppBesideAnotherAndBothDrain) {
   EXPECT_TRUE(second.lost_nothing());
   EXPECT_EQ(get("/agora/endpoints")["balancers"].items().size(), 2U);
   ASSERT_EQ(agora({"app", "destroy", "/balancer", "--wait"}).code, 0);
-  EXPECT_EQ(get("/agora/endpoints")["balancers"].items().size(), 1U);
+  EXPECT_EQ(get("/agora/endpoints")["balancers"].items().size(), 1U)
+    << agora({"logs", "--stderr", task["id"].text()}).out;
   EXPECT_EQ(fetch(address).status, 0);
 }
 
