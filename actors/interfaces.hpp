@@ -199,6 +199,8 @@ using containerizer_actor = caf::typed_actor<
   // From the agent, for a tool. Fails: not_found, invalid_argument (path leads
   // out of the sandbox, not a file), permission_denied, io_failed.
   caf::replies_to<sandbox_read>::with<session::FileChunk>,
+  // From the agent. Fails: io_failed.
+  caf::replies_to<volume_remove>::with<caf::ok_atom>,
   // From the launcher's thread.
   caf::reacts_to<process_event>,
   // INTERNAL: look for old sandboxes.
@@ -216,8 +218,11 @@ using sandbox_keeper_actor = caf::typed_actor<
   caf::replies_to<sandbox_read>::with<session::FileChunk>,
   // From the containerizer. Fails: io_failed.
   caf::replies_to<sandbox_list>::with<sandbox_inventory>,
+  // From the containerizer. Fails: io_failed.
+  caf::replies_to<volume_remove>::with<caf::ok_atom>,
   // From the containerizer. What fails is logged.
-  caf::reacts_to<sandbox_remove>, caf::reacts_to<sandboxes_idle>>;
+  caf::reacts_to<volumes_purge>, caf::reacts_to<sandbox_remove>,
+  caf::reacts_to<sandboxes_idle>>;
 
 /// HOST MONITOR: finds out whether the agent's machine can start tasks.
 using host_monitor_actor = caf::typed_actor<

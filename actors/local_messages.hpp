@@ -7,6 +7,7 @@
 #include "runtime/base/result.hpp"
 #include "runtime/messaging/session_frame.hpp"
 #include "runtime/resources/resources.hpp"
+#include "runtime/resources/role_config.hpp"
 #include "storage/consensus/log_entry.hpp"
 #include "storage/store/write_batch.hpp"
 
@@ -28,6 +29,10 @@ namespace agora {
 
 // storage/log/state_source.hpp
 class state_source;
+
+// actors/allocator/offer_preferences.hpp
+struct agent_traits;
+struct offer_preferences;
 
 // -- sessions -----------------------------------------------------------------
 
@@ -167,6 +172,8 @@ struct agent_offerable {
   std::vector<usage> used;
   /// Counts the master's attachments of agents; comes back in each offer.
   uint64_t attachment = 0;
+  /// Null: it has no attributes and no fault domain.
+  std::shared_ptr<const agent_traits> traits = {};
 };
 
 /// The agent must not be offered any more, but its resources still count as
@@ -181,6 +188,8 @@ struct agent_withdrawn {
 struct agent_impaired {
   agent_id agent;
   std::string problem;
+  /// The cause is an operator, not the machine.
+  bool deactivated = false;
 };
 
 /// The agent is gone for good; forget it.
@@ -196,6 +205,8 @@ struct framework_active {
   std::vector<std::string> roles;
   std::vector<std::string> suppressed_roles;
   bool keep_filters = false;
+  /// Null: no capabilities, constraints or filters.
+  std::shared_ptr<const offer_preferences> preferences = {};
 };
 
 /// The framework is not connected: no offers, but what it uses counts.
@@ -255,11 +266,33 @@ struct roles_suppressed {
   std::vector<std::string> roles;
 };
 
+/// Operations have turned resources that are on offer into others, which stay
+/// on offer.
+struct offered_converted {
+  framework_id framework;
+  std::string role;
+  agent_id agent;
+  resources consumed;
+  resources converted;
+};
+
+/// All weights and quota, in place of the earlier ones.
+struct roles_configured {
+  role_configs roles;
+};
+
+/// Comes back in each later offer, so that the master can tell the plans that
+/// did not know the changes before it.
+struct quota_barrier {
+  uint64_t number = 0;
+};
+
 using allocation_change
   = std::variant<agent_offerable, agent_withdrawn, agent_removed,
                  framework_active, framework_inactive, framework_removed,
                  offered_used, offered_returned, used_released, used_added,
-                 roles_revived, roles_suppressed, agent_impaired>;
+                 roles_revived, roles_suppressed, agent_impaired,
+                 offered_converted, roles_configured, quota_barrier>;
 
 /// Everything that changed for the allocator in one turn of the master, in
 /// order.
@@ -280,6 +313,8 @@ struct planned_offer {
   /// while the agent attached anew must not be taken for one of what it has
   /// now.
   uint64_t attachment = 0;
+  /// The number of the last quota_barrier.
+  uint64_t barrier = 0;
 };
 
 struct planned_offers {
@@ -289,6 +324,8 @@ struct planned_offers {
 /// Asks the allocator what stands between a framework and an offer.
 struct explain_framework {
   framework_id framework;
+  /// Empty: in all of its roles.
+  std::string role = {};
 };
 
 /// Asks for every role's and framework's share.

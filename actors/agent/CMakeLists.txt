@@ -21,6 +21,7 @@ agora_library(actors/agent ACTORS
   SOURCES agent_actor.cpp agent_performer.cpp health/health_checker_actor.cpp
           health/network_probe.cpp host/host_check.cpp
           host/host_monitor_actor.cpp operator/tool_requests.cpp
-          registration/agent_masters.cpp spawn_agent.cpp
+          operator/volume_requests.cpp registration/agent_masters.cpp
+          spawn_agent.cpp
   DEPENDS agora::actors_agent_decisions agora::actors_agent_status_stream
           agora::actors_executor agora::runtime_http_client)

@@ -212,6 +212,8 @@ void handle_master(agent_ptr self, session::MasterMessage& what) {
         break;
     }
   });
+  if (code == message::kRemoveVolume)
+    remove_destroyed_volume(self, what.remove_volume());
   if (code == message::kResendStatuses)
     resend_statuses(self, id_of<framework_id>(what.resend_statuses()));
   if (code == message::kFrameworkMessage)

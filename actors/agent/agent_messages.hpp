@@ -6,6 +6,7 @@
 #include "runtime/base/result.hpp"
 #include "runtime/process/fetch_protocol.hpp"
 #include "runtime/process/launcher.hpp"
+#include "runtime/resources/resource_tag.hpp"
 #include "storage/store/write_batch.hpp"
 
 #include "agora/session/agent.pb.h"
@@ -49,6 +50,8 @@ struct container_start {
   v1::RLimitInfo limits;
   /// It runs in the sandbox of another container, as a check does.
   bool shares_sandbox = false;
+  /// Persistent volumes, each linked at its container path.
+  std::vector<resource_tag> volumes = {};
 };
 
 /// Takes a container of an earlier agent process over: the same answers as
@@ -58,6 +61,7 @@ struct container_reattach {
   std::filesystem::path sandbox;
   /// The agent knows that it was started, whatever the launcher finds.
   bool started = false;
+  std::vector<resource_tag> volumes = {};
 };
 
 /// Asks a container to end, or ends it. Ignored if it has ended. One that is
@@ -92,12 +96,30 @@ struct sandbox_read {
   size_t length = 0;
 };
 
+struct volume_link {
+  std::filesystem::path directory;
+  /// Relative to the sandbox.
+  std::string container_path;
+  bool shared = false;
+};
+
 /// Makes a sandbox and brings the command's files into it.
 struct sandbox_prepare {
   container_id container;
   std::filesystem::path sandbox;
   std::string user;
   v1::CommandInfo command;
+  std::vector<volume_link> volumes = {};
+};
+
+/// Takes a destroyed volume out of its place, durably. Its data goes later.
+struct volume_remove {
+  std::filesystem::path directory;
+};
+
+/// Deletes the data of the volumes that were removed.
+struct volumes_purge {
+  std::filesystem::path root;
 };
 
 /// What is left for the fetcher once local files are copied: downloads and
@@ -327,6 +349,8 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::sandbox_inventory)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::sandbox_list)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::sandbox_remove)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::sandboxes_idle)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::volume_remove)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::volumes_purge)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::process_event)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::container_events)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::task_place)

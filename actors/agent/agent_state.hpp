@@ -121,4 +121,8 @@ void close_peer(agent_ptr self, session_number number, status reason);
 void answer_tool(agent_ptr self, session_number number,
                  session::ToolRequests& requests);
 
+/// Removes a destroyed volume, and tells the master once that is durable.
+void remove_destroyed_volume(agent_ptr self,
+                             const session::DestroyedVolume& volume);
+
 } // namespace agora

@@ -1,10 +1,11 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 agora_library(actors/allocator
-  SOURCES agent_account.cpp allocation_planner.cpp allocation_explainer.cpp
-          allocation_state.cpp decline_filters.cpp scalar_sums.cpp
-          share_sorter.cpp
-  DEPENDS agora::proto agora::runtime_base agora::runtime_resources)
+  SOURCES agent_account.cpp allocation_explainer.cpp allocation_planner.cpp
+          allocation_state.cpp decline_filters.cpp offer_planner.cpp
+          offer_preferences.cpp quota_tracker.cpp share_sorter.cpp
+  DEPENDS agora::proto agora::runtime_base agora::runtime_pattern
+          agora::runtime_resources)
 
 agora_library(actors/allocator_actor ACTORS
   SOURCES allocator_actor.cpp

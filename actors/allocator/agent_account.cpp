@@ -40,17 +40,37 @@ void agent_account::withdraw() {
   }
 }
 
+bool is_worth_offering(const resources& amount) {
+  return amount.cpus().milli() >= allocation_limits::offerable_cpus_milli
+         || amount.mem().milli() >= allocation_limits::offerable_mem_milli;
+}
+
 bool agent_account::enough_free() const {
-  return free_.cpus().milli() >= allocation_limits::offerable_cpus_milli
-         || free_.mem().milli() >= allocation_limits::offerable_mem_milli;
+  return is_worth_offering(free_);
 }
 
 resources agent_account::offer_all(client_number client) {
+  auto all = free_;
+  offer(client, all);
+  return all;
+}
+
+void agent_account::offer(client_number client, const resources& amount) {
   auto& held = holdings_[client];
   if (held.offered.empty())
     held.untouched = true;
-  held.offered += free_;
-  return std::exchange(free_, {});
+  held.offered += amount;
+  free_ -= amount;
+}
+
+void agent_account::convert(client_number client, const resources& consumed,
+                            const resources& converted) {
+  auto& held = held_by(client);
+  for (auto* part : {&held.offered, &total_}) {
+    *part -= consumed;
+    *part += converted;
+  }
+  held.untouched = false;
 }
 
 void agent_account::use(client_number client, const resources& amount) {

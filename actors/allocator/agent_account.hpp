@@ -11,6 +11,9 @@
 
 namespace agora {
 
+/// Whether `amount` reaches the default minimum of an offer.
+bool is_worth_offering(const resources& amount);
+
 /// One agent's resources: what is free, and who uses or is offered the rest.
 /// total == free + offered + used, unless more is used than there is: then
 /// nothing of that is free until it fits again. That happens when an orphan is
@@ -44,7 +47,7 @@ public:
     return free_;
   }
 
-  /// Whether enough is free to be worth an offer (allocation_limits).
+  /// Whether enough is free for the default minimum of an offer.
   bool enough_free() const;
 
   /// Why the agent cannot start tasks; empty if it can.
@@ -56,9 +59,14 @@ public:
     problem_ = std::move(problem);
   }
 
-  /// Whether the agent can be offered: attached, sound, and enough is free.
+  /// Attached, and without a problem.
+  bool active() const {
+    return attached_ && problem_.empty();
+  }
+
+  /// Whether it is active, and enough is free.
   bool offerable() const {
-    return attached_ && problem_.empty() && enough_free();
+    return active() && enough_free();
   }
 
   /// By client. Who holds nothing is not in it.
@@ -68,6 +76,13 @@ public:
 
   /// Takes all that is free and puts it on offer.
   resources offer_all(client_number client);
+
+  /// Puts a part of what is free on offer.
+  void offer(client_number client, const resources& amount);
+
+  /// Replaces a part of what is on offer to the client, in the total too.
+  void convert(client_number client, const resources& consumed,
+               const resources& converted);
 
   /// Offered becomes used. `amount` must be on offer to the client.
   void use(client_number client, const resources& amount);

@@ -6,6 +6,7 @@
 #include "actors/allocator/allocation_planner.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/resources_text.hpp"
+#include "runtime/resources/role_name.hpp"
 
 #include <algorithm>
 #include <array>
@@ -64,9 +65,13 @@ class explainer {
 public:
   using time_point = decline_filters::time_point;
 
-  explainer(allocation_state& state, const framework_id& id, time_point now)
+  explainer(allocation_state& state, const framework_id& id, time_point now,
+            const std::string& only)
     : state_{state}, id_{id}, framework_{*state.find(id)}, now_{now} {
     for (auto& [role, number] : framework_.clients)
+      if (only.empty() || role == only)
+        clients_.emplace(role, number);
+    for (auto& [role, number] : clients_)
       if (state_.sorter.is_competing(number))
         competing_.push_back(number);
   }
@@ -101,7 +106,7 @@ private:
     std::vector<std::string> reasons;
     std::vector<std::string> suppressed;
     size_t subscribed = 0;
-    for (auto& [role, number] : framework_.clients) {
+    for (auto& [role, number] : clients_) {
       auto& client = state_.clients.at(number);
       subscribed += client.subscribed;
       if (client.subscribed && client.suppressed)
@@ -121,7 +126,35 @@ private:
                         + join(suppressed, ", ") + "; REVIVE ends this");
     if (state_.attached == 0)
       reasons.emplace_back("no agent is attached");
+    for (auto number : competing_)
+      for (const auto* role = state_.clients.at(number).quota; role != nullptr;
+           role = role->parent)
+        if (!role->config.limits.empty())
+          reasons.push_back(limit_text(*role));
+    if (!state_.quota.headroom().empty() && !competing_.empty())
+      reasons.push_back(headroom_text());
     return reasons;
+  }
+
+  static std::string limit_text(const quota_tracker::node& role) {
+    std::vector<std::string> parts;
+    for (const auto& [name, limit] : role.config.limits)
+      parts.push_back(
+        to_string(scalar_amount::of_milli(role.consumed.milli(name))) + " of "
+        + to_string(scalar_amount::of_milli(limit)) + " " + name);
+    return "role " + role.name
+           + " has a limit, and uses, reserves or is offered "
+           + join(parts, ", ");
+  }
+
+  std::string headroom_text() const {
+    auto roles = state_.quota.entitled_roles();
+    auto more = roles.size()
+                - std::min(roles.size(), allocation_limits::explained_holders);
+    roles.resize(roles.size() - more);
+    return to_string(state_.quota.headroom())
+           + " is kept free for the guarantees of " + join(roles, ", ")
+           + (more > 0 ? " and " + counted(more, "more role") : "");
   }
 
   /// Why a filter lasts although the framework wanted none, or a short one.
@@ -130,39 +163,56 @@ private:
            + duration_text(allocation_limits::refusal_shortest) + ")";
   }
 
-  /// The filter between the framework and the agent in the client's role.
-  const decline_filters::filter* filter_of(const allocator_agent& agent,
-                                           client_number client) const {
-    auto filter
-      = state_.filters.find({agent.number, client}, agent.account.free());
-    return filter && filter->end > now_ ? filter : nullptr;
+  /// Follows allocation_state::offer_for.
+  judgement judge_in_role(const allocator_agent& agent, client_number number) {
+    const auto& client = state_.clients.at(number);
+    const auto& free = agent.account.free();
+    auto in_role = " in role " + client.role;
+    if (auto why = client.wants->mismatch(agent.hostname, agent.traits.get(),
+                                          agent.has_gpus);
+        !why.empty())
+      return {verdict::constrained, std::string{why} + in_role};
+    auto usable = allocation_state::usable_part(agent, client);
+    if (!client.wants->is_enough(usable)) {
+      if (client.wants->is_enough(free))
+        return {verdict::reserved, to_string(free.minus_saturated(usable))
+                                     + " is not offered" + in_role};
+      if (client.wants->minimums)
+        return {verdict::below_minimum,
+                "only " + to_string(usable)
+                  + " is free, less than its offer_filters ask for" + in_role
+                  + holders(agent)};
+      return too_little(agent);
+    }
+    auto granted = state_.quota.cut(client.quota, usable);
+    auto cause
+      = granted.limited_by != nullptr
+          ? judgement{verdict::quota_limit, limit_text(*granted.limited_by)}
+        : granted.cut_for_headroom
+          ? judgement{verdict::quota_headroom,
+                      with_detail_ ? headroom_text() : ""}
+          : judgement{};
+    if (!client.wants->is_enough(granted.amount))
+      return cause;
+    const auto* filter
+      = state_.filters.find({agent.number, number}, granted.amount);
+    if (filter == nullptr || filter->end <= now_)
+      return {verdict::offerable, next_in_line(agent)};
+    auto text = "for another " + duration_text(filter->end - now_) + in_role
+                + ", because it refused " + to_string(*filter->amount)
+                + (filter->prolonged ? shortest_refusal() : "");
+    if (state_.paced.contains(number))
+      text += "; its REVIVE calls come too often, and are paced";
+    if (usable != free)
+      text += "; not offered, because it is reserved: "
+              + to_string(free.minus_saturated(usable));
+    // What it refused was cut, so quota is what stands in the way.
+    if (!cause.name.empty())
+      return {cause.name, cause.detail + "; filtered " + text};
+    return {verdict::filtered, text};
   }
 
-  judgement judge(const allocator_agent& agent) {
-    if (!agent.account.attached())
-      return {verdict::not_attached,
-              "it is not attached to the master" + holders(agent)};
-    if (!agent.account.problem().empty())
-      return {verdict::impaired, agent.account.problem()};
-    std::vector<std::string> filters;
-    if (agent.account.enough_free()) {
-      for (auto client : competing_) {
-        auto filter = filter_of(agent, client);
-        if (filter == nullptr)
-          return {verdict::offerable, next_in_line(agent)};
-        filters.push_back("for another " + duration_text(filter->end - now_)
-                          + " in role " + state_.clients.at(client).role
-                          + ", because it refused " + to_string(*filter->amount)
-                          + (filter->prolonged ? shortest_refusal() : ""));
-      }
-    }
-    if (auto offered = offered_to_it(agent); !offered.empty())
-      return {verdict::offered, "on offer to it: " + join(offered, "; ")};
-    if (agent.account.enough_free()) {
-      if (filters.empty())
-        return {verdict::no_role, "no role of the framework wants offers"};
-      return {verdict::filtered, join(filters, "; ")};
-    }
+  judgement too_little(const allocator_agent& agent) const {
     if (agent.account.free().empty())
       return {verdict::nothing_free, "nothing is free" + holders(agent)};
     return {verdict::below_minimum,
@@ -171,9 +221,35 @@ private:
               + holders(agent)};
   }
 
+  judgement judge(const allocator_agent& agent) {
+    if (!agent.account.attached())
+      return {verdict::not_attached,
+              "it is not attached to the master" + holders(agent)};
+    if (!agent.account.problem().empty())
+      return {agent.deactivated ? verdict::deactivated : verdict::impaired,
+              agent.account.problem()};
+    std::string_view first;
+    std::vector<std::string> details;
+    for (auto client : competing_) {
+      auto one = judge_in_role(agent, client);
+      if (one.name == verdict::offerable)
+        return one;
+      first = first.empty() ? one.name : first;
+      if (details.empty() || details.back() != one.detail)
+        details.push_back(std::move(one.detail));
+    }
+    if (auto offered = offered_to_it(agent); !offered.empty())
+      return {verdict::offered, "on offer to it: " + join(offered, "; ")};
+    if (!first.empty())
+      return {first, join(details, "; ")};
+    if (agent.account.enough_free())
+      return {verdict::no_role, "no role of the framework wants offers"};
+    return too_little(agent);
+  }
+
   std::vector<std::string> offered_to_it(const allocator_agent& agent) const {
     std::vector<std::string> offered;
-    for (auto& [role, client] : framework_.clients) {
+    for (auto& [role, client] : clients_) {
       auto held = agent.account.holdings().find(client);
       if (held != agent.account.holdings().end()
           && !held->second.offered.empty())
@@ -262,7 +338,12 @@ private:
     if (!competing_.empty()) {
       add(verdict::offerable, "about to be offered to the next in line");
       add(verdict::filtered, "kept from it by its own refusals");
+      add(verdict::quota_limit, "kept from it by a quota limit");
+      add(verdict::quota_headroom, "kept for the guarantees of other roles");
+      add(verdict::reserved, "reserved for other roles");
+      add(verdict::constrained, "ruled out by its constraints or capabilities");
     }
+    add(verdict::deactivated, "deactivated");
     add(verdict::nothing_free, "without anything free");
     add(verdict::below_minimum, "with too little free");
     auto agents = "Of " + counted(state_.attached, "attached agent") + ": "
@@ -283,6 +364,7 @@ private:
   const framework_id& id_;
   const allocator_framework& framework_;
   time_point now_;
+  std::map<std::string, client_number> clients_;
   std::vector<client_number> competing_;
 
   /// Whether the agent at hand is listed, and not only counted.
@@ -294,18 +376,20 @@ private:
 
 result<session::FrameworkExplanation> explain(allocation_state& state,
                                               const framework_id& framework,
-                                              decline_filters::time_point now) {
+                                              decline_filters::time_point now,
+                                              const std::string& role) {
   if (state.find(framework) == nullptr)
     return fail(errc::not_found,
                 "framework " + framework.text()
                   + " is not known to the allocator: it has ended, or never "
                     "subscribed");
-  return explainer{state, framework, now}.run();
+  return explainer{state, framework, now, role}.run();
 }
 
 result<session::FrameworkExplanation>
-allocation_planner::explain(const framework_id& framework, time_point now) {
-  return agora::explain(state_, framework, now);
+allocation_planner::explain(const framework_id& framework, time_point now,
+                            const std::string& role) {
+  return agora::explain(state_, framework, now, role);
 }
 
 } // namespace agora

@@ -31,6 +31,21 @@ inline constexpr auto not_attached = "not_attached";
 /// Its machine cannot start tasks.
 inline constexpr auto impaired = "impaired";
 
+/// An operator has deactivated or drained it.
+inline constexpr auto deactivated = "deactivated";
+
+/// The framework's offer constraints or capabilities rule it out.
+inline constexpr auto constrained = "constrained";
+
+/// What is free is reserved for other roles.
+inline constexpr auto reserved = "reserved";
+
+/// A limit of the framework's role, or of a role above it, is reached.
+inline constexpr auto quota_limit = "quota_limit";
+
+/// What is free is kept for the guarantees of other roles.
+inline constexpr auto quota_headroom = "quota_headroom";
+
 } // namespace verdict
 
 /// Says what stands between a framework and an offer, from what the allocator
@@ -39,6 +54,7 @@ inline constexpr auto impaired = "impaired";
 /// Filters that have ended at `now` do not count. Fails with not_found.
 result<session::FrameworkExplanation> explain(allocation_state& state,
                                               const framework_id& framework,
-                                              decline_filters::time_point now);
+                                              decline_filters::time_point now,
+                                              const std::string& role = {});
 
 } // namespace agora

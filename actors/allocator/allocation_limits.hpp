@@ -32,9 +32,17 @@ inline constexpr size_t filters_per_client = 100'000;
 /// and end. The oldest goes first.
 inline constexpr size_t filters_per_pair = 8;
 
-/// Kinds of scalars that count towards shares. Agents may invent names; those
-/// beyond are offered and used as any other, but nobody's share grows by them.
-inline constexpr size_t share_names = 256;
+/// A REVIVE that ends filters costs this much of a client's time, and so much
+/// more for each filter. Once the client is `revive_burst` in debt, its filters
+/// stay until it is not.
+inline constexpr std::chrono::milliseconds revive_cost{20};
+inline constexpr std::chrono::microseconds revive_cost_per_filter{100};
+inline constexpr std::chrono::seconds revive_burst{1};
+
+/// After this many used offers of one agent, and so many more for each
+/// competing client, everybody gets a turn at it, whatever their shares.
+inline constexpr size_t uses_per_round = 64;
+inline constexpr size_t uses_per_round_and_client = 16;
 
 /// Agents that one explanation lists, and holders that it names of each.
 inline constexpr size_t explained_agents = 100;

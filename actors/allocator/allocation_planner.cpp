@@ -3,6 +3,7 @@
 #include "actors/allocator/allocation_planner.hpp"
 
 #include "actors/allocator/allocation_limits.hpp"
+#include "actors/allocator/offer_planner.hpp"
 #include "runtime/base/check.hpp"
 
 #include <algorithm>
@@ -11,10 +12,6 @@
 namespace agora {
 
 namespace {
-
-/// If more clients than this have changed, all are looked at, which comes to
-/// the same: nobody else can be offered an agent that has not changed.
-constexpr size_t clients_compared = 16;
 
 bool contains(const std::vector<std::string>& list, const std::string& item) {
   return std::find(list.begin(), list.end(), item) != list.end();
@@ -36,58 +33,42 @@ void allocation_planner::apply(const allocation_change& change,
 std::vector<planned_offer> allocation_planner::plan(time_point now) {
   for (auto& where : state_.filters.expire(now))
     check(where);
-  std::vector<allocator_agent*> agents;
-  if (state_.changed_clients.empty()) {
-    for (auto number : state_.changed_agents)
-      agents.push_back(&state_.agents.at(number));
-  } else {
-    for (auto& [number, agent] : state_.offerable)
-      agents.push_back(agent);
-  }
-  std::vector<planned_offer> offers;
-  for (auto agent : agents)
-    if (auto offer = plan_agent(*agent))
-      offers.push_back(std::move(*offer));
-  for (auto number : state_.changed_agents) {
-    auto& agent = state_.agents.at(number);
-    agent.check_all = false;
-    agent.check.clear();
-  }
-  state_.changed_agents.clear();
-  state_.changed_clients.clear();
-  return offers;
-}
-
-std::optional<planned_offer>
-allocation_planner::plan_agent(allocator_agent& agent) {
-  if (!agent.account.offerable())
-    return std::nullopt;
-  std::optional<allocation_state::choice> choice;
-  if (agent.check_all || state_.changed_clients.size() > clients_compared) {
-    choice = state_.next_for(agent);
-  } else {
-    auto candidates = agent.check;
-    candidates.insert(candidates.end(), state_.changed_clients.begin(),
-                      state_.changed_clients.end());
-    choice = state_.next_for(agent, candidates);
-  }
-  if (!choice)
-    return std::nullopt;
-  if (choice->new_round)
-    agent.passed.clear();
-  auto number = choice->client;
-  auto& client = state_.clients.at(number);
-  planned_offer offer{client.framework, client.role, agent.id,
-                      agent.account.offer_all(number), agent.attachment};
-  state_.sorter.allocate(number, state_.names.sums_of(offer.amount));
-  state_.sorter.had_turn(number);
-  account_changed(agent, number);
-  return offer;
+  for (auto client : state_.paced.take_due(now))
+    revive(client, now);
+  return plan_offers(state_);
 }
 
 std::optional<allocation_planner::time_point>
 allocation_planner::next_deadline() const {
-  return state_.filters.next_end();
+  auto filter = state_.filters.next_end();
+  auto paced = state_.paced.next();
+  return filter && paced ? std::min(filter, paced) : filter ? filter : paced;
+}
+
+// -- roles --------------------------------------------------------------------
+
+void allocation_planner::on(const roles_configured& change, time_point) {
+  std::map<std::string, int64_t, std::less<>> weights;
+  for (const auto& [role, config] : change.roles)
+    weights.emplace(role, config.weight_milli);
+  state_.sorter.configure(std::move(weights));
+  state_.quota.configure(change.roles, state_.sorter);
+  state_.changed_quota = true;
+  for (auto& [number, client] : state_.clients)
+    client.quota = state_.quota.find(client.role);
+  for (auto& [number, agent] : state_.agents) {
+    state_.quota.count_total(agent.account.total(), 1, state_.sorter);
+    for (const auto& [client, held] : agent.account.holdings())
+      for (const auto* part : {&held.offered, &held.used})
+        state_.quota.count_held(state_.clients.at(client).quota, *part, 1,
+                                state_.sorter);
+    agent.counted_free = {};
+    state_.refresh(agent);
+  }
+}
+
+void allocation_planner::on(const quota_barrier& change, time_point) {
+  state_.barrier = change.number;
 }
 
 // -- agents -------------------------------------------------------------------
@@ -103,12 +84,16 @@ void allocation_planner::on(const agent_offerable& change, time_point) {
   agent.attachment = change.attachment;
   release_all(agent);
   agent.account.reset(change.total);
+  agent.traits = change.traits;
+  agent.has_gpus = change.total.scalar("gpus").milli() > 0;
   agent.passed.clear();
-  state_.sorter.add_total(state_.names.sums_of(change.total));
+  agent.uses = 0;
+  state_.quota.count_total(change.total, 1, state_.sorter);
+  state_.sorter.add_total(quantities{change.total});
   ++state_.attached;
   for (auto& part : change.used)
     add_used(agent, part.framework, part.role, part.amount);
-  update_offerable(agent);
+  state_.refresh(agent);
   check_all(agent);
 }
 
@@ -119,14 +104,14 @@ void allocation_planner::on(const agent_withdrawn& change, time_point) {
   std::vector<client_number> holders;
   for (auto& [client, held] : agent->account.holdings()) {
     holders.push_back(client);
-    state_.sorter.release(client, state_.names.sums_of(held.offered));
+    state_.unhold(client, held.offered);
   }
-  state_.sorter.remove_total(state_.names.sums_of(agent->account.total()));
+  state_.sorter.remove_total(quantities{agent->account.total()});
   --state_.attached;
   agent->account.withdraw();
   for (auto client : holders)
     account_changed(*agent, client);
-  update_offerable(*agent);
+  state_.refresh(*agent);
 }
 
 void allocation_planner::on(const agent_impaired& change, time_point) {
@@ -134,7 +119,8 @@ void allocation_planner::on(const agent_impaired& change, time_point) {
   if (agent == nullptr)
     return;
   agent->account.set_problem(change.problem);
-  update_offerable(*agent);
+  agent->deactivated = change.deactivated;
+  state_.refresh(*agent);
   check_all(*agent);
 }
 
@@ -145,7 +131,6 @@ void allocation_planner::on(const agent_removed& change, time_point) {
   auto number = agent->number;
   release_all(*agent);
   state_.filters.clear_agent(number);
-  state_.offerable.erase(number);
   state_.changed_agents.erase(number);
   state_.agents.erase(number);
   state_.agent_numbers.erase(change.agent);
@@ -154,13 +139,15 @@ void allocation_planner::on(const agent_removed& change, time_point) {
 void allocation_planner::release_all(allocator_agent& agent) {
   auto holdings = agent.account.holdings();
   if (agent.account.attached()) {
-    state_.sorter.remove_total(state_.names.sums_of(agent.account.total()));
+    state_.sorter.remove_total(quantities{agent.account.total()});
     --state_.attached;
   }
+  state_.quota.count_total(agent.account.total(), -1, state_.sorter);
   agent.account = {};
+  state_.refresh(agent);
   for (auto& [client, held] : holdings) {
-    state_.sorter.release(client, state_.names.sums_of(held.offered));
-    state_.sorter.release(client, state_.names.sums_of(held.used));
+    state_.unhold(client, held.offered);
+    state_.unhold(client, held.used);
     account_changed(agent, client);
   }
 }
@@ -196,7 +183,19 @@ void allocation_planner::on(const offered_used& change, time_point) {
   if (agent == nullptr)
     return;
   agent->account.use(client, change.amount);
-  agent->passed.clear();
+  note_use(*agent, client);
+}
+
+void allocation_planner::on(const offered_converted& change, time_point) {
+  auto [agent, client] = parties_of_offer(change);
+  if (agent == nullptr)
+    return;
+  state_.unhold(client, change.consumed);
+  state_.quota.count_total(change.consumed, -1, state_.sorter);
+  agent->account.convert(client, change.consumed, change.converted);
+  state_.quota.count_total(change.converted, 1, state_.sorter);
+  state_.hold(client, change.converted);
+  note_use(*agent, client);
 }
 
 void allocation_planner::on(const offered_returned& change, time_point now) {
@@ -205,7 +204,7 @@ void allocation_planner::on(const offered_returned& change, time_point now) {
     return;
   if (agent->account.take_back(client, change.amount))
     note_pass(*agent, client);
-  state_.sorter.release(client, state_.names.sums_of(change.amount));
+  state_.unhold(client, change.amount);
   if (auto refused = change.refuse_for) {
     auto lasting = std::clamp<std::chrono::nanoseconds>(
       *refused, allocation_limits::refusal_shortest,
@@ -224,7 +223,7 @@ void allocation_planner::on(const used_released& change, time_point) {
   if (agent == nullptr)
     return;
   agent->account.release(client, change.amount);
-  state_.sorter.release(client, state_.names.sums_of(change.amount));
+  state_.unhold(client, change.amount);
   account_changed(*agent, client);
   check_all(*agent);
 }
@@ -242,8 +241,9 @@ void allocation_planner::add_used(allocator_agent& agent,
     return;
   auto client = client_of(framework, role);
   agent.account.add_used(client, amount);
-  state_.sorter.allocate(client, state_.names.sums_of(amount));
+  state_.hold(client, amount);
   account_changed(agent, client);
+  check_all(agent);
 }
 
 // -- frameworks ---------------------------------------------------------------
@@ -252,15 +252,20 @@ void allocation_planner::on(const framework_active& change, time_point) {
   auto& framework = state_.frameworks[change.framework];
   framework.known = true;
   framework.connected = true;
+  framework.preferences = change.preferences;
   for (auto& role : change.roles)
     client_of(change.framework, role);
   for (auto number : clients_in(change.framework, {})) {
     auto& client = state_.clients.at(number);
     client.subscribed = contains(change.roles, client.role);
     client.suppressed = contains(change.suppressed_roles, client.role);
+    update_settings(number);
     if (!change.keep_filters || !client.subscribed)
       forget_refusals(number);
     update_competing(number);
+    // Its preferences may have changed.
+    if (state_.sorter.is_competing(number))
+      state_.changed_clients.insert(number);
     drop_if_unused(number);
   }
 }
@@ -294,7 +299,7 @@ void allocation_planner::on(const framework_removed& change, time_point) {
       auto& agent = state_.agents.at(where);
       auto offered = agent.account.holdings().at(number).offered;
       agent.account.take_back(number, offered);
-      state_.sorter.release(number, state_.names.sums_of(offered));
+      state_.unhold(number, offered);
       check_all(agent);
       account_changed(agent, number);
     }
@@ -302,10 +307,10 @@ void allocation_planner::on(const framework_removed& change, time_point) {
   }
 }
 
-void allocation_planner::on(const roles_revived& change, time_point) {
+void allocation_planner::on(const roles_revived& change, time_point now) {
   for (auto number : clients_in(change.framework, change.roles)) {
     state_.clients.at(number).suppressed = false;
-    forget_refusals(number);
+    revive(number, now);
     update_competing(number);
   }
 }
@@ -328,6 +333,8 @@ client_number allocation_planner::client_of(const framework_id& framework,
     auto& client = state_.clients[entry->second];
     client.framework = framework;
     client.role = role;
+    client.quota = state_.quota.find(role);
+    update_settings(entry->second);
   }
   return entry->second;
 }
@@ -358,9 +365,41 @@ void allocation_planner::update_competing(client_number number) {
 
 void allocation_planner::forget_refusals(client_number number) {
   state_.filters.clear_client(number);
-  ++state_.clients.at(number).revivals;
+  state_.paced.erase(number);
   if (state_.sorter.is_competing(number))
     state_.changed_clients.insert(number);
+}
+
+void allocation_planner::revive(client_number number, time_point now) {
+  auto filters = static_cast<int64_t>(state_.filters.count_of(number));
+  auto& paid_until = state_.clients.at(number).revives_paid_until;
+  if (filters == 0)
+    return;
+  if (paid_until > now + allocation_limits::revive_burst)
+    return state_.paced.set(number,
+                            paid_until - allocation_limits::revive_burst);
+  paid_until = std::max(paid_until, now) + allocation_limits::revive_cost
+               + filters * allocation_limits::revive_cost_per_filter;
+  forget_refusals(number);
+}
+
+void allocation_planner::update_settings(client_number number) {
+  static const role_preferences none;
+  auto& client = state_.clients.at(number);
+  const auto& preferences = state_.frameworks.at(client.framework).preferences;
+  client.wants = preferences ? &preferences->of(client.role) : &none;
+  note_minimums(number, client.wants->minimums.has_value());
+}
+
+void allocation_planner::note_minimums(client_number number, bool has_any) {
+  auto before = state_.with_minimums.empty();
+  if (has_any)
+    state_.with_minimums.insert(number);
+  else
+    state_.with_minimums.erase(number);
+  if (before != state_.with_minimums.empty())
+    for (auto& entry : state_.agents)
+      state_.refresh(entry.second);
 }
 
 void allocation_planner::drop_if_unused(client_number number) {
@@ -373,6 +412,8 @@ void allocation_planner::drop_if_unused(client_number number) {
   if (framework->second.clients.empty() && !framework->second.known)
     state_.frameworks.erase(framework);
   state_.filters.clear_client(number);
+  state_.paced.erase(number);
+  note_minimums(number, false);
   state_.sorter.remove(number);
   state_.changed_clients.erase(number);
   state_.clients.erase(found);
@@ -386,14 +427,7 @@ void allocation_planner::account_changed(allocator_agent& agent,
   } else if (client.agents.erase(agent.number) != 0) {
     drop_if_unused(number);
   }
-  update_offerable(agent);
-}
-
-void allocation_planner::update_offerable(allocator_agent& agent) {
-  if (agent.account.offerable())
-    state_.offerable.emplace(agent.number, &agent);
-  else
-    state_.offerable.erase(agent.number);
+  state_.refresh(agent);
 }
 
 void allocation_planner::check_all(allocator_agent& agent) {
@@ -408,11 +442,21 @@ void allocation_planner::check(decline_filters::pair where) {
 
 void allocation_planner::note_pass(allocator_agent& agent,
                                    client_number number) {
-  agent.passed[number] = state_.clients.at(number).revivals;
+  agent.passed.insert(number);
   if (agent.passed.size() > state_.clients.size())
-    std::erase_if(agent.passed, [this](auto& pass) {
-      return state_.clients.count(pass.first) == 0;
+    std::erase_if(agent.passed, [this](client_number client) {
+      return !state_.clients.contains(client);
     });
+}
+
+void allocation_planner::note_use(allocator_agent& agent,
+                                  client_number number) {
+  if (++agent.uses > allocation_limits::uses_per_round
+                       + allocation_limits::uses_per_round_and_client
+                           * state_.sorter.competing().size())
+    note_pass(agent, number);
+  else
+    agent.passed.clear();
 }
 
 // -- reports ------------------------------------------------------------------
@@ -422,7 +466,7 @@ share_report allocation_planner::shares() const {
     // What is used on agents that are away is not in the total.
     return share_report::share{std::move(name),
                                std::min(standing.share.to_double(), 1.0),
-                               state_.names.bundle_of(standing.allocated)};
+                               standing.allocated.to_resources()};
   };
   share_report report;
   for (auto& role : state_.sorter.roles())

@@ -35,7 +35,8 @@ public:
 
   /// What stands between a framework and an offer. Fails with not_found.
   result<session::FrameworkExplanation> explain(const framework_id& framework,
-                                                time_point now);
+                                                time_point now,
+                                                const std::string& role = {});
 
   /// What every role and framework holds, and its share.
   share_report shares() const;
@@ -59,6 +60,9 @@ private:
   void on(const used_added& change, time_point now);
   void on(const roles_revived& change, time_point now);
   void on(const roles_suppressed& change, time_point now);
+  void on(const offered_converted& change, time_point now);
+  void on(const roles_configured& change, time_point now);
+  void on(const quota_barrier& change, time_point now);
 
   /// An agent and a client that were told of; null if they are not known.
   struct parties {
@@ -88,6 +92,15 @@ private:
   /// The client may want what it has refused.
   void forget_refusals(client_number client);
 
+  /// The same for a REVIVE, which is put off if the client revives too often.
+  void revive(client_number client, time_point now);
+
+  /// Points the client at its framework's preferences and its role's quota.
+  void update_settings(client_number client);
+
+  /// Notes whether a client has offer filters, for the index of agents.
+  void note_minimums(client_number client, bool has_any);
+
   /// Forgets a client that is not subscribed and has nothing, and its
   /// framework with its last client.
   void drop_if_unused(client_number client);
@@ -98,21 +111,20 @@ private:
   /// The client has let an offer of the agent go by.
   void note_pass(allocator_agent& agent, client_number client);
 
+  /// The client has used something of an offer of the agent.
+  void note_use(allocator_agent& agent, client_number client);
+
   /// Takes everything on the agent from everybody.
   void release_all(allocator_agent& agent);
 
   /// Keeps what follows from an agent's account. To be called after a change.
   void account_changed(allocator_agent& agent, client_number client);
-  void update_offerable(allocator_agent& agent);
 
   /// More of the agent is free than before.
   void check_all(allocator_agent& agent);
 
   /// A filter between the two is gone.
   void check(decline_filters::pair where);
-
-  /// Offers the agent to whom it is to be offered, if to anybody.
-  std::optional<planned_offer> plan_agent(allocator_agent& agent);
 
   allocation_state state_;
   agent_number last_agent_ = 0;

@@ -4,8 +4,10 @@
 
 #include "actors/allocator/agent_account.hpp"
 #include "actors/allocator/decline_filters.hpp"
-#include "actors/allocator/scalar_sums.hpp"
+#include "actors/allocator/offer_preferences.hpp"
+#include "actors/allocator/quota_tracker.hpp"
 #include "actors/allocator/share_sorter.hpp"
+#include "runtime/base/deadline_queue.hpp"
 #include "runtime/base/ids.hpp"
 
 #include <cstdint>
@@ -27,10 +29,22 @@ struct allocator_agent {
   uint64_t attachment = 0;
   agent_account account;
 
-  /// Who let an offer of this agent go by since somebody used one, with the
-  /// client's count of revivals at that time: a REVIVE voids it. They wait
+  /// Null without attributes and fault domain.
+  std::shared_ptr<const agent_traits> traits;
+  bool has_gpus = false;
+
+  /// The account's problem is an operator's decision.
+  bool deactivated = false;
+
+  /// What the quota tracker counts as free of it.
+  quantities counted_free;
+
+  /// Who let an offer of this agent go by since somebody used one. They wait
   /// until all others that can be offered the agent have had a turn.
-  std::map<client_number, uint32_t> passed;
+  std::set<client_number> passed;
+
+  /// Offers that were used since the last round in which all had a turn.
+  size_t uses = 0;
 
   /// Somebody who could not be offered it before may be able to now: anybody,
   /// or these.
@@ -47,8 +61,12 @@ struct allocator_client {
   bool subscribed = false;
   bool suppressed = false;
 
-  /// Counts what makes the framework want to see again what it has refused.
-  uint32_t revivals = 0;
+  /// Points into the framework's preferences.
+  const role_preferences* wants = nullptr;
+  quota_tracker::node* quota = nullptr;
+
+  /// Until when its REVIVE calls are paid for: see allocation_limits.
+  decline_filters::time_point revives_paid_until;
 
   /// Where it uses or is offered something.
   std::set<agent_number> agents;
@@ -60,9 +78,10 @@ struct allocator_framework {
   bool known = false;
   bool connected = false;
   std::map<std::string, client_number> clients; // by role
+  std::shared_ptr<const offer_preferences> preferences;
 };
 
-/// All that the allocator knows. Changed by allocation_planner only.
+/// All that the allocator knows. Changed by the two planners only.
 struct allocation_state {
   std::unordered_map<agent_id, agent_number> agent_numbers;
   /// In the order of their first attachment, which is the order of planning.
@@ -70,34 +89,69 @@ struct allocation_state {
   std::unordered_map<framework_id, allocator_framework> frameworks;
   std::unordered_map<client_number, allocator_client> clients;
 
-  scalar_names names;
   share_sorter sorter;
+  quota_tracker quota;
   decline_filters filters;
 
   size_t attached = 0;
 
-  /// Those of `agents` that can be offered: account.offerable().
+  /// Clients whose REVIVE is paced, and when their filters end.
+  deadline_queue<client_number> paced;
+
+  /// Clients with offer filters, which may ask for less than the default
+  /// minimum.
+  std::set<client_number> with_minimums;
+
+  /// Those of `agents` for which is_offerable() holds.
   std::map<agent_number, allocator_agent*> offerable;
 
   /// After a plan, no competing client could be offered any agent. These have
   /// changed since; all others need not be looked at.
   std::set<agent_number> changed_agents;
   std::set<client_number> changed_clients;
+  bool changed_quota = false;
+
+  /// See plan_offers.
+  agent_number ring_start = 0;
+
+  /// See quota_barrier.
+  uint64_t barrier = 0;
 
   allocator_agent* find(const agent_id& id);
 
   /// Null unless it is told of, or uses something.
   allocator_framework* find(const framework_id& id);
 
-  /// Whether the client wants offers and no filter is between it and all that
-  /// is free of the agent.
-  bool can_be_offered(const allocator_agent& agent, client_number client) const;
+  /// Counts what a client uses or is offered, for shares and quota.
+  void hold(client_number client, const resources& amount,
+            bool is_turn = false);
+  void unhold(client_number client, const resources& amount);
+
+  /// Keeps what follows from an agent's account. To be called after a change.
+  void refresh(allocator_agent& agent);
+
+  /// Whether enough of the agent is free for anybody.
+  bool is_offerable(const allocator_agent& agent) const;
+
+  /// What is free of the agent, not reserved for other roles, and of a kind
+  /// that the client's framework can handle.
+  static resources usable_part(const allocator_agent& agent,
+                               const allocator_client& client);
 
   struct choice {
     client_number client = 0;
+    resources amount;
+    /// Quota has made it smaller.
+    bool cut = false;
+    /// It serves an unmet guarantee.
+    bool guaranteed = false;
     /// Everybody else has passed too: all may have a turn again.
     bool new_round = false;
   };
+
+  /// What the client would be offered of the agent, were nobody before it.
+  std::optional<choice> offer_for(const allocator_agent& agent,
+                                  client_number number) const;
 
   /// Who is to be offered the agent, of all who can.
   std::optional<choice> next_for(const allocator_agent& agent);
@@ -107,12 +161,15 @@ struct allocation_state {
                                  const std::vector<client_number>& candidates);
 
 private:
-  bool has_passed(const allocator_agent& agent, client_number client) const;
-
-  /// The one of `candidates` that comes first and that `accepts`.
+  /// Walks the sorted clients, which leaves out roles at their limit.
+  /// @param is_able Passes over clients; may end the walk by returning nothing.
   template <class Predicate>
-  std::optional<client_number>
-  first_of(const std::vector<client_number>& candidates, Predicate accepts);
+  std::optional<choice> first_in_order(const allocator_agent& agent,
+                                       Predicate is_able);
+
+  /// next_for, leaving aside who could only be offered reservations.
+  std::optional<choice> next_for_unreserved(const allocator_agent& agent,
+                                            const resources& unreserved);
 };
 
 } // namespace agora

@@ -70,8 +70,8 @@ allocator_actor::behavior_type allocator(self_ptr self,
     },
     [self](const explain_framework& request)
       -> caf::result<session::FrameworkExplanation> {
-      return self->state.planner.explain(request.framework,
-                                         self->clock().now());
+      return self->state.planner.explain(request.framework, self->clock().now(),
+                                         request.role);
     },
     [self](const get_shares&) {
       return self->state.planner.shares();

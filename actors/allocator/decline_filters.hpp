@@ -83,6 +83,11 @@ public:
   /// Ends all filters on an agent.
   void clear_agent(agent_number agent);
 
+  size_t count_of(client_number client) const {
+    auto found = by_client_.find(client);
+    return found == by_client_.end() ? 0 : found->second.size();
+  }
+
   /// When the next filter ends.
   std::optional<time_point> next_end() const;
 

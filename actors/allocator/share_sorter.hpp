@@ -2,11 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/allocator/scalar_sums.hpp"
 #include "runtime/base/ids.hpp"
-#include "runtime/resources/dominant_share.hpp"
+#include "runtime/resources/quantities.hpp"
 
-#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -14,7 +12,6 @@
 #include <set>
 #include <string>
 #include <unordered_map>
-#include <utility>
 #include <vector>
 
 namespace agora {
@@ -22,16 +19,29 @@ namespace agora {
 /// Names one framework in one role: who competes for offers. Never reused.
 using client_number = uint32_t;
 
-/// Who is next: the role with the lowest dominant share, and in it the
-/// framework with the lowest. Equal shares: who had its last turn longer ago,
-/// then by name. Knows nothing of agents, filters or time.
+/// Who is next, by weighted dominant resource fairness in the tree of roles: at
+/// each level the role with the lowest share for its weight, and at the end the
+/// framework with the lowest share. A role's own frameworks compete with its
+/// child roles as one child of weight 1. Of equal shares, the one whose last
+/// turn is longest ago comes first, then by name. Knows nothing of agents,
+/// filters or time.
 ///
-/// A change of one allocation costs O(log n); a change of the total makes the
-/// next question sort anew, once, however many changes came before.
+/// A change of one allocation costs O(depth log n); a change of the total or of
+/// weights makes the next question sort anew, once.
 class share_sorter {
 public:
+  /// What quota says of a role and all below it.
+  struct quota_state {
+    /// It has a guarantee that is not met.
+    bool entitled = false;
+    /// It has reached a limit: `first` passes over it.
+    bool exhausted = false;
+
+    bool operator==(const quota_state&) const = default;
+  };
+
   /// Adds a client that holds nothing and does not compete.
-  client_number add(framework_id framework, std::string role);
+  client_number add(const framework_id& framework, const std::string& role);
 
   /// Removes a client, which must hold nothing.
   void remove(client_number number);
@@ -46,103 +56,128 @@ public:
     return competing_;
   }
 
-  /// What the client holds grows, or shrinks.
-  void allocate(client_number number, const scalar_sums& amount);
-  void release(client_number number, const scalar_sums& amount);
+  /// Appends those that compete in `role` and below it, exhausted or not.
+  void add_competing_within(std::string_view role,
+                            std::vector<client_number>& to) const;
+
+  /// What the client holds grows.
+  /// @param is_turn It was offered this: of equals, it is last now.
+  void allocate(client_number number, const quantities& amount,
+                bool is_turn = false);
+
+  void release(client_number number, const quantities& amount);
 
   /// What exists grows, or shrinks.
-  void add_total(const scalar_sums& amount);
-  void remove_total(const scalar_sums& amount);
+  void add_total(const quantities& amount);
+  void remove_total(const quantities& amount);
 
-  /// The client was offered something: of equals, it is last now.
-  void had_turn(client_number number);
+  /// Replaces all weights, and forgets all quota states.
+  void configure(std::map<std::string, int64_t, std::less<>> weights_milli);
+
+  void set_quota_state(const std::string& role, quota_state state);
 
   /// The first competing client, in order, for which `accepts(client_number)`.
+  /// @param only_entitled Looks only within roles that are entitled.
   template <class Predicate>
-  std::optional<client_number> first(Predicate accepts) {
+  std::optional<client_number> first(Predicate accepts,
+                                     bool only_entitled = false) {
     sort();
-    for (auto role : competing_roles_)
-      for (auto client : role->competing)
-        if (accepts(client->number))
-          return client->number;
-    return std::nullopt;
+    return first_below(*root_, accepts, only_entitled);
   }
 
-  /// Whether `lhs` comes before `rhs`; both must compete.
+  /// Whether `lhs` comes before `rhs`.
   bool precedes(client_number lhs, client_number rhs);
 
-  /// What a client or a role holds, and its share.
+  /// What a client or a role holds, and its share, regardless of weights.
   struct standing {
-    scalar_sums allocated;
+    quantities allocated;
     resource_share share;
   };
 
   standing of_client(client_number number) const;
 
-  /// A role that no client is in has nothing.
+  /// With the roles below it. A role that no client is in has nothing.
   standing of_role(const std::string& role) const;
 
   /// The sums of all clients of a framework.
   standing of_framework(const std::vector<client_number>& clients) const;
 
-  /// The names of the roles that have clients, in order.
+  /// The roles that have clients, and those above them, in order.
   std::vector<std::string> roles() const;
 
 private:
-  /// What clients and roles are sorted by.
-  struct rank {
-    resource_share share;
-    uint64_t last_turn = 0;
-    std::string name;
-
-    bool operator<(const rank& other) const;
-  };
+  struct node;
 
   struct by_rank {
-    template <class T>
-    bool operator()(const T* lhs, const T* rhs) const {
-      return lhs->place < rhs->place;
-    }
+    bool operator()(const node* lhs, const node* rhs) const;
   };
 
-  struct role_node;
+  using ranking = std::set<node*, by_rank>;
 
-  struct client_node {
-    client_number number = 0;
-    role_node* role = nullptr;
-    rank place; // by framework id
-    scalar_sums allocated;
-    bool competing = false;
+  /// A role, the group of a role's own frameworks, or a client.
+  struct node {
+    uint64_t weighted = 0;
+    resource_share share;
+    uint64_t last_turn = 0;
+    /// A role's whole path; empty for a group; a client's framework.
+    std::string name;
+    node* parent = nullptr;
+    size_t depth = 0;
+    quantities allocated;
+    int64_t weight_milli = 1000;
+    quota_state quota;
+    /// 0 unless it is a client.
+    client_number client = 0;
+    bool is_competing = false;
+    /// Of a role: the group of its own frameworks, while it has any.
+    std::unique_ptr<node> group;
+    std::set<node*> children;
+    /// The children that lead to a competing client, and those of them that
+    /// lead to one within an entitled role.
+    ranking ready;
+    ranking entitled;
+    /// Where it stands in these two of its parent.
+    std::optional<ranking::iterator> in_ready;
+    std::optional<ranking::iterator> in_entitled;
   };
 
-  struct role_node {
-    rank place;
-    scalar_sums allocated;
-    size_t clients = 0;
-    std::set<client_node*, by_rank> competing;
-  };
+  template <class Predicate>
+  static std::optional<client_number>
+  first_below(const node& at, Predicate& accepts, bool only_entitled) {
+    if (at.client != 0)
+      return accepts(at.client) ? std::optional{at.client} : std::nullopt;
+    only_entitled = only_entitled && !at.quota.entitled;
+    for (const auto* child : only_entitled ? at.entitled : at.ready)
+      if (auto found = first_below(*child, accepts, only_entitled))
+        return found;
+    return std::nullopt;
+  }
 
-  /// How much more than others a role may hold. Weights are not settable yet.
-  static int64_t weight_of(const std::string& role);
+  node& role_node(std::string_view role);
+  void read_settings(node& role) const;
+  static void adopt(node& parent, node& child);
+  static void add_competing_below(const node& at,
+                                  std::vector<client_number>& to);
 
-  client_node& client(client_number number);
-  const client_node& client(client_number number) const;
-
-  /// Changes what a client is sorted by, and keeps the order.
+  /// Applies `change` to a node and all above it, and keeps the order.
   template <class Change>
-  void update(client_node& client, Change change);
+  void update(node& from, Change change);
 
-  /// Sorts everything by new shares, if the total has changed.
+  /// Computes the node's rank, and puts it where it belongs in its parent.
+  void place(node& at, ranking::node_type ready, ranking::node_type entitled);
+
   void sort();
+  void sort_below(node& at);
 
-  resource_share share_of(const role_node& role) const;
-
-  std::map<std::string, std::unique_ptr<role_node>> roles_;
-  std::unordered_map<client_number, client_node> clients_;
-  std::set<role_node*, by_rank> competing_roles_;
+  std::unique_ptr<node> root_ = std::make_unique<node>();
+  std::map<std::string, node, std::less<>> roles_;
+  std::unordered_map<client_number, node> clients_;
   std::vector<client_number> competing_;
-  scalar_sums total_;
-  bool total_changed_ = false;
+  std::map<std::string, int64_t, std::less<>> weights_;
+  std::map<std::string, quota_state, std::less<>> quota_states_;
+  quantities total_;
+  /// The shares or the settings are old; sort() makes them new.
+  bool unsorted_ = false;
   client_number last_number_ = 0;
   uint64_t turns_ = 0;
 };

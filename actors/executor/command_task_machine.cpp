@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/executor/command_task_machine.hpp"
 
+#include "runtime/resources/tag_codec.hpp"
+
 #include <algorithm>
 #include <cstring>
 #include <type_traits>
@@ -62,7 +64,8 @@ void command_task_machine::launch(const v1::TaskInfo& info) {
   by_container_[where.container] = id;
   if (where.reattach) {
     outputs_.push_back(container_reattach{where.container, where.sandbox,
-                                          where.reported == v1::TASK_RUNNING});
+                                          where.reported == v1::TASK_RUNNING,
+                                          volumes_in(info.resources())});
     return;
   }
   report(id, v1::TASK_STARTING, {});
@@ -71,6 +74,7 @@ void command_task_machine::launch(const v1::TaskInfo& info) {
   start.sandbox = where.sandbox;
   start.command = info.command();
   start.limits = info.container().rlimit_info();
+  start.volumes = volumes_in(info.resources());
   start.user
     = info.command().has_user() ? info.command().user() : framework_.user();
   auto sandbox = where.sandbox.string();

@@ -3,10 +3,11 @@
 
 # What a master decides: plain C++.
 agora_library(actors/master_decisions
-  SOURCES agents/agent_book.cpp agents/agent_desk.cpp agents/attachment_line.cpp
-          agents/attachment_sorter.cpp agents/identity_claims.cpp
-          core/master_machine.cpp core/master_outbox.cpp
-          framework_state/framework_state_desk.cpp
+  SOURCES agents/agent_announcements.cpp agents/agent_book.cpp
+          agents/agent_desk.cpp agents/attachment_line.cpp
+          agents/attachment_sorter.cpp agents/drain_handler.cpp
+          agents/identity_claims.cpp core/master_machine.cpp
+          core/master_outbox.cpp framework_state/framework_state_desk.cpp
           framework_state/pending_writes.cpp framework_state/state_listing.cpp
           framework_state_settings.cpp frameworks/call_validator.cpp
           frameworks/framework_book.cpp frameworks/framework_desk.cpp
@@ -14,10 +15,15 @@ agora_library(actors/master_decisions
           leadership/digest_points.cpp leadership/master_standing.cpp
           leadership/waiting_reads.cpp offers/accept_planner.cpp
           offers/check_validator.cpp offers/launch_overlay.cpp
-          offers/offer_book.cpp offers/offer_desk.cpp offers/task_validator.cpp
-          operator/own_view.cpp operator/tool_desk.cpp
-          operator/tool_listings.cpp tasks/task_desk.cpp tasks/task_statuses.cpp
-  DEPENDS agora::proto agora::runtime_base agora::runtime_messaging
+          offers/offer_book.cpp offers/offer_desk.cpp
+          offers/operation_handler.cpp offers/task_validator.cpp
+          operator/operator_table.cpp operator/own_view.cpp
+          operator/sharing_listings.cpp operator/sharing_requests.cpp
+          operator/tool_desk.cpp operator/tool_listings.cpp
+          roles/role_forecast.cpp roles/role_handler.cpp tasks/task_desk.cpp
+          tasks/task_statuses.cpp
+  DEPENDS agora::actors_allocator agora::proto
+          agora::runtime_base agora::runtime_messaging
           agora::runtime_resources agora::runtime_validation
           agora::storage_cluster)
 

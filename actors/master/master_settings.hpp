@@ -5,6 +5,8 @@
 #include "actors/master/framework_state_settings.hpp"
 #include "runtime/messaging/address.hpp"
 
+#include "agora/v1/machines.pb.h"
+
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -79,6 +81,13 @@ struct master_settings {
   /// Further tasks are refused: no master could start again with more of them
   /// than it has room for.
   size_t task_infos_bytes = size_t{4} << 30;
+
+  /// With a fault domain, agents of other regions are offered only to
+  /// frameworks with the capability REGION_AWARE.
+  v1::DomainInfo domain = {};
+
+  /// Agents with gpus are offered only to frameworks with GPU_RESOURCES.
+  bool filter_gpu_resources = false;
 };
 
 /// After so long without a word a session is given up: in time for the agent

@@ -30,7 +30,9 @@ bool has_capability(const v1::FrameworkInfo& info,
                      });
 }
 
-void set_defaults(v1::FrameworkInfo& info) {
+void set_defaults(v1::FrameworkInfo& info, const std::string& user = {}) {
+  if (!info.has_user() && !user.empty())
+    info.set_user(user);
   if (!info.has_failover_timeout())
     info.set_failover_timeout(
       static_cast<double>(default_failover_timeout.count()));
@@ -227,12 +229,14 @@ void driver_machine::refused(const session::CallRefused& call) {
 status driver_machine::call(Call call, time_point now) {
   if (ended_ || teardown_deadline_)
     return fail(errc::shutting_down, "the framework is being torn down");
+  if (call.has_update_framework())
+    set_defaults(*call.mutable_update_framework()->mutable_framework_info(),
+                 wishes_.info.user());
   if (auto bad = check_call(call, options_.limits.call_bytes))
     return bad;
   if (call.type() == Call::TEARDOWN)
     return teardown(now);
-  if (call.type() == Call::UPDATE_FRAMEWORK)
-    set_defaults(*call.mutable_update_framework()->mutable_framework_info());
+
   remember(call, now);
   if (phase_ != phase::subscribed)
     return keep(std::move(call));

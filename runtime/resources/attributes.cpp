@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/resources/attributes.hpp"
 
-#include "runtime/resources/text_reader.hpp"
 #include "runtime/base/utf8.hpp"
+#include "runtime/resources/text_reader.hpp"
 
 #include <algorithm>
 #include <array>
@@ -187,6 +187,26 @@ std::string to_string(const wire_attributes& list) {
       text += to_string(*numbers);
   }
   return text;
+}
+
+result<v1::DomainInfo> parse_domain(std::string_view text) {
+  auto is_name = [](std::string_view name) {
+    return !name.empty() && name.size() <= 255
+           && std::ranges::all_of(name, [](char c) {
+                return c > ' ' && c <= '~' && c != '/';
+              });
+  };
+  auto slash = text.find('/');
+  if (slash == std::string_view::npos || !is_name(text.substr(0, slash))
+      || !is_name(text.substr(slash + 1)))
+    return fail(errc::invalid_config,
+                "domain: expected REGION/ZONE, such as eu-west/a");
+  v1::DomainInfo domain;
+  domain.mutable_fault_domain()->mutable_region()->set_name(
+    std::string{text.substr(0, slash)});
+  domain.mutable_fault_domain()->mutable_zone()->set_name(
+    std::string{text.substr(slash + 1)});
+  return domain;
 }
 
 } // namespace agora

@@ -5,6 +5,7 @@
 #include "runtime/base/result.hpp"
 
 #include "agora/v1/attributes.pb.h"
+#include "agora/v1/machines.pb.h"
 
 #include <cstddef>
 #include <string>
@@ -34,5 +35,8 @@ status check_attributes(const wire_attributes& list);
 /// The same form, in the order of `list`, which must have passed
 /// check_attributes.
 std::string to_string(const wire_attributes& list);
+
+/// Reads a fault domain, `REGION/ZONE`. Fails with invalid_config.
+result<v1::DomainInfo> parse_domain(std::string_view text);
 
 } // namespace agora

@@ -12,9 +12,10 @@ namespace agora {
 namespace {
 
 /// The same error, with the name of the resource before its text.
-status named(std::string_view name, const status& error) {
+status named(std::string_view name, const status& error,
+             const resource_tag& tag = {}) {
   return fail(errc::invalid_resources,
-              std::string{name} + ": " + text_of(error));
+              std::string{name} + to_string(tag) + ": " + text_of(error));
 }
 
 bool is_name_character(char c) {
@@ -76,6 +77,23 @@ result<resources> resources::of(std::string_view name, resource_value value) {
   return made;
 }
 
+result<resources> resources::of(std::string_view name, resource_value value,
+                                resource_tag tag) {
+  auto plain = of(name, value);
+  if (!plain || !tag.is_reserved())
+    return plain;
+  if (const auto* volume = tag.volume();
+      volume != nullptr
+      && (name != "disk" || plain->empty() || plain->disk() != volume->size))
+    return fail(errc::invalid_resources,
+                "a persistent volume must be a disk larger than zero");
+  resources made;
+  if (!plain->empty())
+    made.others_.push_back(
+      {std::string{name}, std::move(value), std::move(tag)});
+  return made;
+}
+
 bool resources::empty() const {
   return size() == 0;
 }
@@ -86,41 +104,35 @@ size_t resources::size() const {
 }
 
 status resources::add(const resources& other) {
-  // Copying the others only if they change keeps the usual sum cheap.
-  resources sum;
-  sum.common_ = common_;
-  if (!other.others_.empty())
-    sum.others_ = others_;
-  for (size_t i = 0; i < common_.size(); ++i) {
-    auto total = scalar_amount::of_milli(common_[i])
-                   .plus(scalar_amount::of_milli(other.common_[i]));
-    if (!total)
+  auto common = common_;
+  for (size_t i = 0; i < common.size(); ++i)
+    if (__builtin_add_overflow(common[i], other.common_[i], &common[i]))
       return fail(errc::invalid_resources,
                   std::string{common_names[i]}
                     + ": the sum is too large to be counted");
-    sum.common_[i] = total->milli();
-  }
-  for (auto& [name, value] : other.others_) {
-    auto position
-      = sum.others_.begin() + (sum.lower_bound(name) - sum.others_.cbegin());
-    if (position == sum.others_.end() || position->name != name) {
-      sum.others_.insert(position, {name, value});
-      continue;
-    }
-    auto total = sum_of(position->value, value);
+  // Sums are checked first, so that nothing has changed if one fails.
+  entry_list changed;
+  for (const auto& item : other.others_) {
+    const auto* here = find_other(item);
+    if (here != nullptr && item.tag.volume() != nullptr)
+      return named(item.name, fail(errc::invalid_resources, "is there already"),
+                   item.tag);
+    auto total = here != nullptr ? sum_of(*here, item.value) : item.value;
     if (!total)
-      return named(name, total.error());
-    position->value = std::move(*total);
+      return named(item.name, total.error(), item.tag);
+    changed.push_back({item.name, std::move(*total), item.tag});
   }
-  if (other.others_.empty())
-    sum.others_.swap(others_); // undone below if the sum is refused
-  if (sum.size() > names_limit) {
-    if (other.others_.empty())
-      sum.others_.swap(others_);
-    return fail(errc::invalid_resources,
-                "more than " + std::to_string(names_limit) + " resources");
+  common_ = common;
+  auto at = others_.begin();
+  for (auto& item : changed) {
+    at = std::partition_point(at, others_.end(), [&](const entry& one) {
+      return one.compare(item.tag, item.name) < 0;
+    });
+    if (at != others_.end() && at->compare(item.tag, item.name) == 0)
+      at->value = std::move(item.value);
+    else
+      at = others_.insert(at, std::move(item));
   }
-  *this = std::move(sum);
   return {};
 }
 
@@ -137,34 +149,25 @@ status resources::subtract(const resources& other) {
     common_ = rest.common_;
     return {};
   }
-  for (auto& [name, value] : other.others_) {
-    if (find_other(name) == nullptr)
-      return named(name, rest_of(nothing_like(value), value).error());
-  }
-  for (auto& [name, value] : others_) {
-    auto taken = other.find_other(name);
-    if (taken == nullptr) {
-      rest.others_.push_back({name, value});
-      continue;
-    }
-    auto left = rest_of(value, *taken);
+  for (const auto& item : other.others_)
+    if (find_other(item) == nullptr)
+      return named(item.name,
+                   rest_of(nothing_like(item.value), item.value).error(),
+                   item.tag);
+  for (const auto& item : others_) {
+    const auto* taken = other.find_other(item);
+    auto left = taken != nullptr ? rest_of(item.value, *taken) : item.value;
     if (!left)
-      return named(name, left.error());
+      return named(item.name, left.error(), item.tag);
     if (!is_empty(*left))
-      rest.others_.push_back({name, std::move(*left)});
+      rest.others_.push_back({item.name, std::move(*left), item.tag});
   }
   *this = std::move(rest);
   return {};
 }
 
 void resources::add_scalars(const resources& other) {
-  auto scalars = other.scalars();
-  if (!add(scalars))
-    return;
-  scalars.for_each([this](std::string_view name, const resource_value& value) {
-    if (auto one = of(name, value))
-      static_cast<void>(add(*one));
-  });
+  static_cast<void>(add(other.flattened().scalars()));
 }
 
 resources& resources::operator+=(const resources& other) {
@@ -183,25 +186,23 @@ bool resources::contains(const resources& other) const {
   for (size_t i = 0; i < common_.size(); ++i)
     if (common_[i] < other.common_[i])
       return false;
-  for (auto& [name, value] : other.others_) {
-    auto here = find_other(name);
-    if (here == nullptr || !agora::contains(*here, value))
-      return false;
-  }
-  return true;
+  return std::ranges::all_of(other.others_, [this](const entry& item) {
+    const auto* here = find_other(item);
+    return here != nullptr && agora::contains(*here, item.value);
+  });
 }
 
 resources resources::intersected(const resources& other) const {
   resources made;
   for (size_t i = 0; i < common_.size(); ++i)
     made.common_[i] = std::min(common_[i], other.common_[i]);
-  for (auto& [name, value] : others_) {
-    auto there = other.find_other(name);
+  for (const auto& item : others_) {
+    const auto* there = other.find_other(item);
     if (there == nullptr)
       continue;
-    auto both = common_of(value, *there);
+    auto both = common_of(item.value, *there);
     if (!is_empty(both))
-      made.others_.push_back({name, std::move(both)});
+      made.others_.push_back({item.name, std::move(both), item.tag});
   }
   return made;
 }
@@ -210,11 +211,11 @@ resources resources::minus_saturated(const resources& other) const {
   resources made;
   for (size_t i = 0; i < common_.size(); ++i)
     made.common_[i] = std::max<int64_t>(common_[i] - other.common_[i], 0);
-  for (auto& [name, value] : others_) {
-    auto taken = other.find_other(name);
-    auto left = taken == nullptr ? value : remains_of(value, *taken);
+  for (const auto& item : others_) {
+    const auto* taken = other.find_other(item);
+    auto left = taken == nullptr ? item.value : remains_of(item.value, *taken);
     if (!is_empty(left))
-      made.others_.push_back({name, std::move(left)});
+      made.others_.push_back({item.name, std::move(left), item.tag});
   }
   return made;
 }
@@ -222,36 +223,74 @@ resources resources::minus_saturated(const resources& other) const {
 resources resources::scalars() const {
   resources made;
   made.common_ = common_;
-  for (auto& item : others_)
-    if (std::holds_alternative<scalar_amount>(item.value))
+  for (const auto& item : others_)
+    if (std::holds_alternative<scalar_amount>(item.value)
+        && item.tag.volume() == nullptr)
       made.others_.push_back(item);
   return made;
 }
 
+resources resources::unreserved() const {
+  return filtered([](const resource_tag& tag) {
+    return !tag.is_reserved();
+  });
+}
+
+result<resources> resources::retagged(
+  const std::function<resource_tag(const resource_tag&)>& change) const {
+  resources made;
+  status failed;
+  for_each_part([&](std::string_view name, const resource_value& value,
+                    const resource_tag& tag) {
+    if (failed)
+      return;
+    auto part = of(name, value, change(tag));
+    failed = part ? made.add(*part) : std::move(part.error());
+  });
+  if (failed)
+    return failed;
+  return made;
+}
+
+resources resources::flattened() const {
+  auto made = unreserved();
+  for (const auto& item : others_)
+    if (item.tag.is_reserved())
+      static_cast<void>(made.add(*of(item.name, item.value)));
+  return made;
+}
+
 std::optional<resource_value> resources::find(std::string_view name) const {
+  if (has_reservations())
+    return flattened().find(name);
   auto index = common_index(name);
   if (index != common_names.size()) {
     if (common_[index] == 0)
       return std::nullopt;
     return scalar_amount::of_milli(common_[index]);
   }
-  auto other = find_other(name);
+  const auto* other = find_other({std::string{name}, {}});
   return other == nullptr ? std::nullopt : std::optional{*other};
 }
 
 scalar_amount resources::scalar(std::string_view name) const {
   auto index = common_index(name);
-  if (index != common_names.size())
-    return scalar_amount::of_milli(common_[index]);
-  auto other = find_other(name);
-  auto amount = other ? std::get_if<scalar_amount>(other) : nullptr;
-  return amount ? *amount : scalar_amount{};
+  auto sum = scalar_amount::of_milli(
+    index != common_names.size() ? common_[index] : 0);
+  for (const auto& item : others_)
+    if (const auto* amount = std::get_if<scalar_amount>(&item.value);
+        amount != nullptr && item.name == name)
+      sum = sum.plus(*amount).value_or(sum);
+  return sum;
 }
 
 ranges resources::ports() const {
-  auto other = find_other("ports");
-  auto ports = other ? std::get_if<ranges>(other) : nullptr;
-  return ports ? *ports : ranges{};
+  ranges all;
+  for (const auto& item : others_)
+    if (const auto* numbers = std::get_if<ranges>(&item.value);
+        numbers != nullptr && item.name == "ports")
+      all = all.empty() ? *numbers : all.united(*numbers);
+  return all;
 }
 
 size_t resources::common_index(std::string_view name) {
@@ -259,18 +298,13 @@ size_t resources::common_index(std::string_view name) {
   return static_cast<size_t>(found - common_names.begin());
 }
 
-resources::entry_list::const_iterator
-resources::lower_bound(std::string_view name) const {
-  return std::lower_bound(others_.begin(), others_.end(), name,
-                          [](const entry& item, std::string_view wanted) {
-                            return item.name < wanted;
-                          });
-}
-
-const resource_value* resources::find_other(std::string_view name) const {
-  auto found = lower_bound(name);
-  return found == others_.end() || found->name != name ? nullptr
-                                                       : &found->value;
+const resource_value* resources::find_other(const entry& like) const {
+  auto found = std::ranges::partition_point(others_, [&](const entry& item) {
+    return item.compare(like.tag, like.name) < 0;
+  });
+  return found == others_.end() || found->compare(like.tag, like.name) != 0
+           ? nullptr
+           : &found->value;
 }
 
 } // namespace agora

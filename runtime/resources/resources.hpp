@@ -3,11 +3,13 @@
 #pragma once
 
 #include "runtime/base/result.hpp"
+#include "runtime/resources/resource_tag.hpp"
 #include "runtime/resources/resource_value.hpp"
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -22,13 +24,13 @@ namespace agora {
 /// cpus, mem and disk, which every task has, are three numbers without further
 /// memory; all else stands in a sorted list. A million tasks have one each.
 ///
-/// It holds unreserved resources. To which role they are allocated is known by
-/// whoever holds the bundle; resources_codec puts it on the wire. When
-/// reservations come, they become part of the key beside the name.
+/// A part is keyed by its name and its tag, so reserved cpus never mix with
+/// unreserved ones. The functions that take only a name sum over all tags. The
+/// role that a bundle is allocated to is known by its holder.
 class resources {
 public:
-  /// Names that a bundle may have.
-  static constexpr size_t names_limit = 64;
+  /// Parts that a bundle from outside may have. Sums may have more.
+  static constexpr size_t names_limit = 1024;
 
   /// Bytes that a name may have.
   static constexpr size_t name_bytes_limit = 128;
@@ -45,14 +47,18 @@ public:
   /// one of `:;,()[]{}"`, or if `value` is of a kind that this name never has.
   static result<resources> of(std::string_view name, resource_value value);
 
+  /// The same with a tag. A volume must be a disk of the volume's size.
+  static result<resources> of(std::string_view name, resource_value value,
+                              resource_tag tag);
+
   bool empty() const;
 
-  /// How many resources there are.
+  /// How many parts there are.
   size_t size() const;
 
   /// Adds all of `other`. Fails with invalid_resources, naming the resource,
   /// and without changing anything, if a sum overflows, a name has two kinds
-  /// or exceeds names_limit, or a port or item would be there twice.
+  /// or a port, item or volume would be there twice.
   status add(const resources& other);
 
   /// Takes all of `other` away. Fails with invalid_resources, naming the
@@ -63,8 +69,7 @@ public:
   /// error is a broken invariant and ends the process.
   resources& operator+=(const resources& other);
 
-  /// Adds the scalars of `other` to a sum for people to look at: what finds no
-  /// room in it, since there are more names than a bundle has, is left out.
+  /// Adds the scalars of `other`, without their tags, to a sum over agents.
   void add_scalars(const resources& other);
 
   /// As subtract, for differences that cannot fail; see operator+=.
@@ -79,9 +84,35 @@ public:
   /// What is left after as much of `other` as is there has gone.
   resources minus_saturated(const resources& other) const;
 
-  /// Only the scalars. Quota and fair shares are about these: numbers of
-  /// ports of different machines cannot be added.
+  /// Only the scalars that can be divided: no ranges, sets or volumes.
   resources scalars() const;
+
+  bool has_reservations() const {
+    return !others_.empty() && others_.back().tag.is_reserved();
+  }
+
+  /// The parts for which `keep(const resource_tag&)` is true.
+  template <class F>
+  resources filtered(F keep) const {
+    resources made;
+    if (keep(resource_tag{}))
+      made.common_ = common_;
+    for (const auto& item : others_)
+      if (keep(item.tag))
+        made.others_.push_back(item);
+    return made;
+  }
+
+  resources unreserved() const;
+
+  /// The same amounts under the tags that `change` gives. Fails as add, and if
+  /// something that is no such disk is tagged as a volume.
+  result<resources> retagged(
+    const std::function<resource_tag(const resource_tag&)>& change) const;
+
+  /// The same amounts without tags. Of parts that contradict each other, which
+  /// no agent has, only the first counts.
+  resources flattened() const;
 
   /// The value called `name`, or nothing if there is none of it.
   std::optional<resource_value> find(std::string_view name) const;
@@ -90,45 +121,69 @@ public:
   scalar_amount scalar(std::string_view name) const;
 
   scalar_amount cpus() const {
-    return scalar_amount::of_milli(common_[cpus_index]);
+    return common_scalar(cpus_index);
   }
 
   /// In MiB.
   scalar_amount mem() const {
-    return scalar_amount::of_milli(common_[mem_index]);
+    return common_scalar(mem_index);
   }
 
   /// In MiB.
   scalar_amount disk() const {
-    return scalar_amount::of_milli(common_[disk_index]);
+    return common_scalar(disk_index);
   }
 
   /// The value called "ports"; empty if there is none.
   ranges ports() const;
 
-  /// Calls `f(std::string_view, const resource_value&)` for each resource, by
-  /// name in ascending order.
+  /// Calls `f(std::string_view, const resource_value&)` for each name, in
+  /// ascending order.
   template <class F>
   void for_each(F f) const {
+    auto untagged = [&f](std::string_view name, const resource_value& value,
+                         const resource_tag&) {
+      f(name, value);
+    };
+    if (has_reservations())
+      flattened().for_each_part(untagged);
+    else
+      for_each_part(untagged);
+  }
+
+  /// Calls `f(std::string_view, const resource_value&, const resource_tag&)`
+  /// for each part, by tag and then by name.
+  template <class F>
+  void for_each_part(F f) const {
+    const resource_tag none;
     auto next = others_.begin();
     for (size_t i = 0; i < common_.size(); ++i) {
-      // Not `<`, which clang 14 does not find here.
-      for (; next != others_.end() && next->name.compare(common_names[i]) < 0;
+      for (; next != others_.end() && next->compare(none, common_names[i]) < 0;
            ++next)
-        f(std::string_view{next->name}, next->value);
+        f(std::string_view{next->name}, next->value, none);
       if (common_[i] != 0)
-        f(common_names[i], resource_value{scalar_amount::of_milli(common_[i])});
+        f(common_names[i], resource_value{scalar_amount::of_milli(common_[i])},
+          none);
     }
     for (; next != others_.end(); ++next)
-      f(std::string_view{next->name}, next->value);
+      f(std::string_view{next->name}, next->value, next->tag);
   }
 
   bool operator==(const resources&) const = default;
 
 private:
+  friend class quantities;
+
   struct entry {
     std::string name;
     resource_value value;
+    resource_tag tag = {};
+
+    int compare(const resource_tag& other_tag,
+                std::string_view other_name) const {
+      auto order = tag.compare(other_tag);
+      return order != 0 ? order : name.compare(other_name);
+    }
 
     bool operator==(const entry&) const = default;
   };
@@ -145,15 +200,18 @@ private:
   /// The position of `name` in common_names, or their number.
   static size_t common_index(std::string_view name);
 
-  entry_list::const_iterator lower_bound(std::string_view name) const;
+  scalar_amount common_scalar(size_t index) const {
+    return has_reservations() ? scalar(common_names[index])
+                              : scalar_amount::of_milli(common_[index]);
+  }
 
-  /// The value of an entry outside common_, or null.
-  const resource_value* find_other(std::string_view name) const;
+  /// The value of the entry with the key of `like`, or null.
+  const resource_value* find_other(const entry& like) const;
 
   /// Thousandths of what common_names says. Never negative.
   std::array<int64_t, 3> common_{};
 
-  /// Everything else: sorted by name, no name twice, no value empty.
+  /// Everything else: sorted by tag and name, no key twice, no value empty.
   entry_list others_;
 };
 

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/resources/resources_codec.hpp"
 
+#include "runtime/resources/tag_codec.hpp"
+
 #include <utility>
 #include <vector>
 
@@ -9,37 +11,12 @@ namespace agora {
 
 namespace {
 
-// Clients of the time before reservations had lists still send and read
-// `role`, so we do too, deprecated or not.
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
-
-bool has_star_role(const v1::Resource& from) {
-  return from.role() == "*"; // also if unset
-}
-
-void set_star_role(v1::Resource& to) {
-  to.set_role("*");
-}
-
-#pragma GCC diagnostic pop
-
 /// The field of `from` that we cannot honour yet, or null.
 const char* unsupported_field(const v1::Resource& from) {
   if (from.has_provider_id())
     return "provider_id";
-  if (from.has_reservation())
-    return "reservation";
-  if (from.reservations_size() > 0)
-    return "reservations";
-  if (from.has_disk())
-    return "disk";
   if (from.has_revocable())
     return "revocable";
-  if (from.has_shared())
-    return "shared";
-  if (!has_star_role(from))
-    return "role other than \"*\"";
   return nullptr;
 }
 
@@ -95,7 +72,10 @@ result<resources> one_from_wire(const v1::Resource& from) {
   auto value = value_from_wire(from);
   if (!value)
     return std::move(value.error());
-  return resources::of(from.name(), std::move(*value));
+  auto tag = tag_from_wire(from);
+  if (!tag)
+    return std::move(tag.error());
+  return resources::of(from.name(), std::move(*value), std::move(*tag));
 }
 
 /// What a client knows the resource by: its place, and its name if it is sane.
@@ -133,11 +113,12 @@ result<resources> resources_from_wire(const wire_resources& list) {
                 "more than " + std::to_string(wire_resources_limit)
                   + " resources in one list");
   resources sum;
+  resources plain;
   for (int i = 0; i < list.size(); ++i) {
     auto one = one_from_wire(list.Get(i));
     auto err = one ? sum.add(*one) : std::move(one.error());
     if (!err)
-      err = check_agent_limits(sum); // here, so that no sum grows far beyond
+      err = check_agent_limits(plain, *one); // so that no sum grows far beyond
     if (err)
       return fail(errc::invalid_resources,
                   shown(list, i) + ": " + text_of(err));
@@ -162,7 +143,8 @@ result<std::string> allocation_role_of(const wire_resources& list) {
 wire_resources resources_to_wire(const resources& what, wire_form form) {
   wire_resources list;
   list.Reserve(static_cast<int>(what.size()));
-  what.for_each([&](std::string_view name, const resource_value& value) {
+  what.for_each_part([&](std::string_view name, const resource_value& value,
+                         const resource_tag& tag) {
     auto to = list.Add();
     to->set_name(name.data(), name.size());
     std::visit(
@@ -170,8 +152,7 @@ wire_resources resources_to_wire(const resources& what, wire_form form) {
         value_to_wire(alternative, *to);
       },
       value);
-    if (form.with_star_role)
-      set_star_role(*to);
+    tag_to_wire(tag, form.with_star_role, *to);
     if (!form.allocation_role.empty())
       to->mutable_allocation_info()->set_role(form.allocation_role.data(),
                                               form.allocation_role.size());
@@ -199,6 +180,13 @@ status check_agent_limits(const resources& what) {
                                               + excess + " an agent");
   });
   return found;
+}
+
+status check_agent_limits(resources& untagged, const resources& part) {
+  if (auto err = part.has_reservations() ? untagged.add(part.flattened())
+                                         : untagged.add(part))
+    return err;
+  return check_agent_limits(untagged);
 }
 
 } // namespace agora

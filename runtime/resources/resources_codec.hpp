@@ -20,11 +20,12 @@ inline constexpr size_t wire_resources_limit = 1024;
 
 /// Adds up what `list` has, and ignores to whom it is allocated: see
 /// allocation_role_of. Fails with invalid_resources, naming the resource, if
-/// - there are more than wire_resources_limit, or more names than a bundle has;
+/// - there are more than wire_resources_limit;
 /// - the value is missing, negative, above the limit of an agent, inverted,
 ///   overlapping or there twice, or of a kind that resources do not have;
-/// - it is reserved, revocable, shared, of a resource provider, or has a
-///   DiskInfo: these are not supported yet.
+/// - its reservations or its volume are malformed;
+/// - it is revocable, of a resource provider, or a disk with a source: these
+///   are not supported yet.
 result<resources> resources_from_wire(const wire_resources& list);
 
 /// The role that all of `list` is allocated to; empty if to none. Fails with
@@ -36,16 +37,20 @@ struct wire_form {
   /// Goes to allocation_info.role; none is written if empty.
   std::string_view allocation_role = {};
 
-  /// Writes the old field `role` too, as "*", for clients which do not have
-  /// the capability RESERVATION_REFINEMENT and may look for it.
+  /// Writes the old format, with "*" as the role of what is unreserved, for
+  /// clients without the capability RESERVATION_REFINEMENT.
   bool with_star_role = false;
 };
 
-/// Writes one v1::Resource a name, in the order of the names.
+/// Writes one v1::Resource a part, in the order of the parts.
 wire_resources resources_to_wire(const resources& what, wire_form form = {});
 
 /// Fails with invalid_resources, naming the resource, if a value is more than
 /// one agent may have. For sums of values that are each within their limits.
 status check_agent_limits(const resources& what);
+
+/// Adds `part`, without its tag, to the parts before it, and checks their sum:
+/// one port cannot be in two reservations.
+status check_agent_limits(resources& untagged, const resources& part);
 
 } // namespace agora

@@ -3,6 +3,7 @@
 #include "runtime/resources/resources_text.hpp"
 
 #include "runtime/resources/resources_codec.hpp"
+#include "runtime/resources/role_name.hpp"
 #include "runtime/resources/text_reader.hpp"
 
 #include <algorithm>
@@ -46,41 +47,45 @@ result<resource_value> read_value(text_reader& reader) {
 }
 
 /// Reads "(role)" if it is there.
-status read_role(text_reader& reader) {
+status read_role(text_reader& reader, resource_tag& tag) {
   if (!reader.skip('('))
     return {};
   auto role = reader.until("();");
+  if (auto err = check_role_path(role))
+    return reader.wrong(text_of(err));
   if (role != "*")
-    return reader.wrong("the role " + quoted(role)
-                        + ": only \"*\" is supported yet");
+    tag = tag.refined({std::string{role}, true});
   return reader.expect(')');
 }
 
-/// Reads one `name:value` into `setting`.
-status read_one(text_reader& reader, resources_setting& setting) {
+/// Reads one `name:value` into `setting`, and without its tag into `untagged`.
+status read_one(text_reader& reader, resources_setting& setting,
+                resources& untagged) {
   auto name = reader.until(":;([{");
   if (name.empty())
     return reader.wrong("expected the name of a resource");
   // Later tokens move the reader on; errors about the name belong here.
   auto at_name = reader;
-  if (auto err = read_role(reader))
+  resource_tag tag;
+  if (auto err = read_role(reader, tag))
     return err;
   if (auto err = reader.expect(':'))
     return err;
   auto value = read_value(reader);
   if (!value)
     return std::move(value.error());
-  auto one = resources::of(name, std::move(*value));
+  auto one = resources::of(name, std::move(*value), std::move(tag));
   auto err = one ? setting.value.add(*one) : std::move(one.error());
   if (!err)
-    err = check_agent_limits(setting.value);
+    err = check_agent_limits(untagged, *one);
   if (err)
     return at_name.wrong(text_of(err));
   auto place
     = std::lower_bound(setting.names.begin(), setting.names.end(), name);
   if (place == setting.names.end() || *place != name)
     setting.names.insert(place, std::string{name});
-  if (setting.names.size() > resources::names_limit)
+  if (std::max(setting.names.size(), setting.value.size())
+      > resources::names_limit)
     return at_name.wrong("more than " + std::to_string(resources::names_limit)
                          + " names");
   return {};
@@ -93,10 +98,11 @@ result<resources_setting> parse_resources_setting(std::string_view text) {
   if (auto err = reader.check_text())
     return err;
   resources_setting setting;
+  resources untagged;
   while (!reader.at_end()) {
     if (reader.skip(';'))
       continue; // "cpus:1;" and "cpus:1;;mem:2" are common, and harmless
-    if (auto err = read_one(reader, setting))
+    if (auto err = read_one(reader, setting, untagged))
       return err;
     if (!reader.at_end())
       if (auto err = reader.expect(';'))
@@ -114,21 +120,30 @@ result<resources> parse_resources(std::string_view text) {
 
 std::string to_string(const resources& what) {
   std::string text;
-  what.for_each([&](std::string_view name, const resource_value& value) {
+  what.for_each_part([&](std::string_view name, const resource_value& value,
+                         const resource_tag& tag) {
     if (!text.empty())
       text += ';';
-    text.append(name).append(":").append(to_string(value));
+    text.append(name)
+      .append(to_string(tag))
+      .append(":")
+      .append(to_string(value));
   });
   return text;
 }
 
-std::string describe_shortfall(const resources& used, const resources& total) {
+std::string describe_shortfall(const resources& used, const resources& total,
+                               std::string_view how) {
   std::string text;
-  used.minus_saturated(total).for_each(
-    [&](std::string_view name, const resource_value&) {
-      auto available = total.find(name);
-      text.append(text.empty() ? "" : "; ").append(name);
-      text += ": " + to_string(*used.find(name)) + " in use, "
+  used.minus_saturated(total).for_each_part(
+    [&](std::string_view name, const resource_value&, const resource_tag& tag) {
+      auto same = [&](const resource_tag& other) {
+        return other == tag;
+      };
+      auto available = total.filtered(same).find(name);
+      text.append(text.empty() ? "" : "; ").append(name).append(to_string(tag));
+      text += ": " + to_string(*used.filtered(same).find(name)) + " "
+              + std::string{how} + ", "
               + (available ? to_string(*available) : "none") + " available";
     });
   return text;

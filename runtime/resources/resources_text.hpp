@@ -24,18 +24,20 @@ struct resources_setting {
 /// Reads `cpus:4;mem:1024;ports:[31000-32000,33000-33010];zones:{a,b}`, as the
 /// setting "resources" takes it; mem and disk are in MiB. A name may stand
 /// several times and is added up; `cpus(*):4` is the same as `cpus:4`. Fails
-/// with invalid_resources, naming the character and what stands there. Roles
-/// other than "*" are not supported yet.
+/// with invalid_resources, naming the character and what stands there.
+/// `cpus(eng):2` is a static reservation.
 result<resources_setting> parse_resources_setting(std::string_view text);
 
 /// As parse_resources_setting, for whom "none" and "not said" are the same.
 result<resources> parse_resources(std::string_view text);
 
-/// The same form, sorted by name; parse_resources reads it back.
+/// The same form, sorted by name; parse_resources reads it back, unless it
+/// has dynamic reservations or volumes.
 std::string to_string(const resources& what);
 
 /// "mem: 1024 in use, 1023 available" for each resource of which `total` lacks
 /// some of `used`.
-std::string describe_shortfall(const resources& used, const resources& total);
+std::string describe_shortfall(const resources& used, const resources& total,
+                               std::string_view how = "in use");
 
 } // namespace agora

@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/resources_text.hpp"
 #include "storage/cluster/cluster_rules.hpp"
@@ -14,7 +15,16 @@ status unknown_agent(const agent_id& id) {
 }
 
 /// Whether `total` is enough for what the agent holds.
-status check_total(const agent_record& agent, const resources& total) {
+status check_total(const agent_record& agent, const resources& configured) {
+  auto converted = converted_part(agent.total);
+  if (auto needed = unconverted(converted); !configured.contains(needed))
+    return fail(
+      errc::invalid_resources,
+      "agent " + agent.id.text()
+        + " comes back with less than its reservations and volumes need ("
+        + describe_shortfall(needed, configured, "reserved")
+        + "); start it with enough, or unreserve them");
+  auto total = total_of(configured, converted);
   auto held = held_by(agent);
   if (!held)
     return std::move(held.error());
@@ -54,6 +64,13 @@ uint32_t since_version(cluster::Entry::EntryCase type) {
       return 3;
     case cluster::Entry::kFrameworkStateChanged:
       return 4;
+    case cluster::Entry::kWeightSet:
+    case cluster::Entry::kQuotaSet:
+    case cluster::Entry::kResourcesChanged:
+    case cluster::Entry::kMaintenanceSet:
+    case cluster::Entry::kOperationAcknowledged:
+    case cluster::Entry::kVolumeRemoved:
+      return sharing_since_version;
     default:
       return oldest_cluster_version;
   }

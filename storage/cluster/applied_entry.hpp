@@ -198,6 +198,12 @@ struct applied_entry {
   /// FrameworkStateChanged, also if its outcome is a conflict or a limit.
   std::optional<framework_state_change> state_changed;
 
+  /// TasksAccepted: of the operations that have an id, in order.
+  std::vector<v1::OperationStatus> operations;
+
+  /// TasksAccepted, ChangeResources.
+  std::vector<session::DestroyedVolume> destroyed;
+
   /// Resources that count as used from now on.
   std::vector<usage_change> acquired;
   /// Resources that do not count as used any more.

@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/base/check.hpp"
+#include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "storage/cluster/cluster_applier.hpp"
 #include "storage/cluster/record_codec.hpp"
@@ -69,7 +70,7 @@ void cluster_applier::attach(agent_record& which,
   };
   auto total = resources_from_wire(what.info().resources());
   AGORA_CHECK(total.engaged());
-  which.total = std::move(*total);
+  which.total = total_of(*total, converted_part(which.total));
   which.incarnation = what.incarnation();
   auto info = what.info();
   info.mutable_id()->set_value(which.id.text());
@@ -130,11 +131,29 @@ status cluster_applier::on(const cluster::AgentGone& what) {
              "agent " + which.hostname + " was marked gone");
   while (!which.executors.empty())
     end_executor(which.executors.begin()->second);
+  which.total = unconverted(which.total);
+  which.destroyed.clear();
+  which.maintenance.reset();
   set_state(which, cluster::AGENT_GONE);
   out_.agent_changed
     = agent_change{id, which.incarnation, agent_change::kind::gone};
   store(which);
   forget_gone_agents();
+  return {};
+}
+
+status cluster_applier::on(const session::SetMaintenance& what) {
+  if (auto err = check_maintenance(state_, what))
+    return err;
+  auto& which = agent(what.agent_id());
+  which.maintenance.reset();
+  if (what.mode() != session::SetMaintenance::ACTIVE)
+    which.maintenance.emplace();
+  if (what.mode() == session::SetMaintenance::DRAINING) {
+    *which.maintenance->mutable_drain() = what.drain();
+    which.maintenance->set_deadline_ns(out_.time_ns + what.deadline_ns());
+  }
+  store(which);
   return {};
 }
 

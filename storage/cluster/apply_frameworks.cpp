@@ -128,6 +128,8 @@ status cluster_applier::on(const cluster::FrameworkEnded& what) {
   out_.ended = framework_end{id, what.reason(), {places.begin(), places.end()}};
   end_tasks(which, what.reason());
   end_executors(which);
+  if (!std::exchange(which.operations, {}).empty())
+    changes_.erase_prefix(state_keys::of_operation(id, {}));
   end_state(which);
   which.end_reason = what.reason();
   remember_end(which);

@@ -17,6 +17,8 @@ status cluster_applier::on(const cluster::TasksAccepted& what) {
     return err;
   if (auto err = check_role_name(what.role()))
     return err;
+  if (auto err = apply_operations(what))
+    return err;
   for (int i = 0; i < what.launches_size(); ++i)
     launch(framework(what.framework_id()), agent(what.agent_id()), what, i);
   return {};

@@ -3,6 +3,7 @@
 #include "storage/cluster/cluster_applier.hpp"
 
 #include "runtime/base/check.hpp"
+#include "runtime/resources/reservations.hpp"
 #include "storage/cluster/digest_chain.hpp"
 #include "storage/cluster/record_codec.hpp"
 #include "storage/cluster/record_links.hpp"
@@ -96,6 +97,18 @@ status cluster_applier::dispatch(const cluster::Entry& entry) {
       return on(entry.cluster_version_raised(), entry.version());
     case cluster::Entry::kFrameworkStateChanged:
       return on(entry.framework_state_changed());
+    case cluster::Entry::kWeightSet:
+      return on(entry.weight_set());
+    case cluster::Entry::kQuotaSet:
+      return on(entry.quota_set());
+    case cluster::Entry::kResourcesChanged:
+      return on(entry.resources_changed());
+    case cluster::Entry::kMaintenanceSet:
+      return on(entry.maintenance_set());
+    case cluster::Entry::kOperationAcknowledged:
+      return on(entry.operation_acknowledged());
+    case cluster::Entry::kVolumeRemoved:
+      return on(entry.volume_removed());
     case cluster::Entry::ENTRY_NOT_SET:
       break;
   }
@@ -149,6 +162,8 @@ void cluster_applier::acquire(agent_record& place, framework_record& owner,
                               const resources& amount) {
   if (amount.empty())
     return;
+  if (has_shared_volume(amount))
+    return acquire(place, owner, role, without_shared(amount));
   // The rules have made sure that it fits.
   AGORA_CHECK(!add_usage(place, owner.id, role, amount));
   note(out_.acquired, acquired_, place.id, owner.id, role, amount);
@@ -159,6 +174,8 @@ void cluster_applier::release(agent_record& place, framework_record& owner,
                               const resources& amount) {
   if (amount.empty() || !place.counted())
     return;
+  if (has_shared_volume(amount))
+    return release(place, owner, role, without_shared(amount));
   remove_usage(place, owner.id, role, amount);
   note(out_.released, released_, place.id, owner.id, role, amount);
 }

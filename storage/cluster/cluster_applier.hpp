@@ -4,6 +4,7 @@
 
 #include "storage/cluster/cluster_rules.hpp"
 #include "storage/cluster/cluster_state.hpp"
+#include "storage/cluster/operation_rules.hpp"
 
 #include <cstdint>
 #include <map>
@@ -58,6 +59,21 @@ private:
   status on(const cluster::KillRequested& what);
   status on(const cluster::ExecutorEndedEntry& what);
   status on(const cluster::FrameworkStateChanged& what);
+  status on(const session::SetWeight& what);
+  status on(const session::SetQuota& what);
+  status on(const session::ChangeResources& what);
+  status on(const session::SetMaintenance& what);
+  status on(const cluster::OperationAcknowledged& what);
+  status on(const cluster::VolumeRemoved& what);
+
+  // -- roles and operations ---------------------------------------------------
+
+  status configure(const std::string& role, result<role_config> config);
+
+  /// The operations of an accept: all of them, or none.
+  status apply_operations(const cluster::TasksAccepted& what);
+
+  void convert(agent_record& place, const agent_conversion& done);
 
   // -- agents -----------------------------------------------------------------
 

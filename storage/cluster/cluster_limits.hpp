@@ -14,11 +14,12 @@ namespace agora {
 /// 3: an entry of its own raises the cluster's version.
 /// 4: a framework's state; which driver subscribes; a digest.
 /// 5: frameworks with a key, and their larger state; transactions.
+/// 6: weights, quota, reservations, volumes and maintenance.
 ///
 /// What a version has brought is written only once the cluster's own version
 /// (cluster_state::version) has been raised to it by an entry: until then a
 /// member that is older must be able to follow.
-inline constexpr uint32_t cluster_version = 5;
+inline constexpr uint32_t cluster_version = 6;
 
 /// The oldest format that is still understood: data of an older one is refused.
 inline constexpr uint32_t oldest_cluster_version = 2;
@@ -32,6 +33,9 @@ inline constexpr uint32_t drivers_since_version = 4;
 /// From this version on frameworks may have a key, and run transactions.
 inline constexpr uint32_t keys_since_version = 5;
 inline constexpr uint32_t transactions_since_version = 5;
+
+/// From this version on resources may be reserved, and have more than 64 names.
+inline constexpr uint32_t sharing_since_version = 6;
 
 /// How much of what the cluster's state keeps. They decide which entries are
 /// rejected and when history is forgotten, so they are a part of the fold:
@@ -86,11 +90,25 @@ struct cluster_limits {
 
   /// In place of state_keys, for a framework with a key.
   size_t keyed_state_keys = 2'000'000;
+
+  /// Roles with a weight or a quota.
+  size_t configured_roles = 10'000;
+
+  /// Parts that reservations and volumes may cut one agent into, and their
+  /// bytes. One list of resources must be able to hold them.
+  size_t agent_parts = 1'000;
+  size_t agent_parts_bytes = size_t{1} << 20;
+
+  /// Finished operations that one framework has not acknowledged.
+  size_t operations = 2'000;
 };
 
 /// Operations of one transaction, and the bytes of their keys and values.
 inline constexpr size_t transaction_operations = 50'000;
 inline constexpr size_t transaction_bytes = size_t{6} << 20;
+
+/// Offer operations other than launches in one entry.
+inline constexpr int operations_per_entry = 256;
 
 /// Bytes that a key of a framework's own state may have.
 inline constexpr size_t state_key_bytes = 255;
@@ -117,7 +135,7 @@ inline constexpr size_t given_status_bytes = 1'536;
 ///  - FrameworkEnded erases what is large as ranges, and moves no more than
 ///    ended_tasks to the history;
 ///  - TasksAccepted writes what its payload holds, once, and at most
-///    agent_tasks records around it;
+///    agent_tasks records around it, and the agent's record;
 ///  - FrameworkStateChanged writes a value, or transaction_bytes at most twice,
 ///    and state_outcomes outcomes of made_message_bytes each;
 ///  - TermStarted, in a new generation, erases a small record per framework;

@@ -89,6 +89,10 @@ private:
       return add_state_value(key, value);
     if (key.starts_with(state_keys::groups))
       return add_group(key, value);
+    if (key.starts_with(state_keys::operations))
+      return add_operation(key, value);
+    if (key.starts_with(state_keys::roles))
+      return add_role(key, value);
     if (key.starts_with(state_keys::tasks))
       return add_task(key, value);
     if (key.starts_with(state_keys::task_states))
@@ -242,6 +246,29 @@ private:
     made.version = from.version();
     space.bytes += bytes_of(position->first, made.value);
     return {};
+  }
+
+  status add_operation(std::string_view key, std::string_view value) {
+    cluster::OperationRecord from;
+    if (auto err = parse(value, from))
+      return err;
+    framework_record* owner = nullptr;
+    if (auto err = find_living(from.framework_id(), owner))
+      return err;
+    const auto& id = from.status().operation_id().value();
+    owner->operations[id] = from.status();
+    return check_key(key, state_keys::of_operation(owner->id, id));
+  }
+
+  status add_role(std::string_view key, std::string_view value) {
+    cluster::RoleRecord from;
+    if (auto err = parse(value, from))
+      return err;
+    auto config = role_from_stored(from);
+    if (!config)
+      return std::move(config.error());
+    state_.roles_[from.role()] = std::move(*config);
+    return check_key(key, state_keys::of_role(from.role()));
   }
 
   /// The two things that a task or executor hangs on.

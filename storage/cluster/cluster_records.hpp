@@ -164,10 +164,11 @@ struct agent_record {
   std::string software;
   std::string boot_id;
 
-  /// What the info's resources add up to.
+  /// The info's resources, with the dynamic reservations and volumes that were
+  /// made of them.
   resources total;
   /// What its tasks that have not ended, and its executors, hold; nothing
-  /// while it is unreachable. Always fits into total.
+  /// while it is unreachable. Without shared volumes. Always fits into total.
   resources used;
   /// The same by framework and role; ordered, none empty.
   std::vector<agent_usage> usage;
@@ -177,6 +178,12 @@ struct agent_record {
   /// By framework, then id.
   std::map<executor_key, executor_record> executors;
 
+  /// Volumes whose data the agent has yet to remove.
+  std::vector<session::DestroyedVolume> destroyed;
+
+  /// Set while it is deactivated or drained.
+  std::optional<cluster::Maintenance> maintenance;
+
   /// As it was attached, with the agent's id.
   v1::AgentInfo info() const;
 
@@ -184,6 +191,16 @@ struct agent_record {
 
   bool attached() const {
     return state == cluster::AGENT_ATTACHED;
+  }
+
+  /// Whether a drain has begun, be it over or not.
+  bool has_drain() const {
+    return maintenance && maintenance->has_drain();
+  }
+
+  /// Whether no task and no executor is left.
+  bool idle() const {
+    return counts.live() == 0 && executors.empty();
   }
 
   /// Whether what it runs counts as used. An unreachable agent's does not.
@@ -215,6 +232,9 @@ struct framework_record {
   framework_space space;
   /// What its schedulers subscribe with in place of the id; may be empty.
   std::string key;
+
+  /// Finished and not acknowledged, by id; empty once it has ended.
+  std::map<std::string, v1::OperationStatus> operations;
 
   bool has_ended() const {
     return state == cluster::FRAMEWORK_ENDED;

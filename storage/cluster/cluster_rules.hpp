@@ -41,6 +41,10 @@ struct pending_launches {
   /// How many tasks of all frameworks on this agent, likewise.
   size_t agent_tasks = 0;
 
+  /// The agent's total after the operations that precede the launch; null if
+  /// there are none.
+  const resources* total = nullptr;
+
   bool has_task(const task_id& id) const {
     return tasks.contains(id) || (proposed && proposed->contains(id));
   }
@@ -58,6 +62,9 @@ struct launch_demand {
   std::vector<std::pair<executor_id, resources>> executors;
   /// All of it.
   resources sum;
+
+  /// The shared volumes, each once. They are not in the sum.
+  resources shared;
 };
 
 /// Whether `text` may name a task or an executor: not empty, at most

@@ -235,6 +235,10 @@ status cluster_state::for_each_record(const record_visitor& visit) const {
       return err;
   if (auto err = for_each_space_record(visit))
     return err;
+  if (auto err = for_each_group_record(visit))
+    return err;
+  if (auto err = for_each_sharing_record(visit))
+    return err;
   return for_each_task_record(visit);
 }
 
@@ -253,7 +257,7 @@ status cluster_state::for_each_space_record(const record_visitor& visit) const {
   return {};
 }
 
-status cluster_state::for_each_task_record(const record_visitor& visit) const {
+status cluster_state::for_each_group_record(const record_visitor& visit) const {
   using agora::to_stored;
   for (auto& [id, framework] : frameworks_) {
     std::map<uint64_t, const task_group*> groups;
@@ -265,6 +269,26 @@ status cluster_state::for_each_task_record(const record_visitor& visit) const {
                            stable_bytes(to_stored(id, *group))))
         return err;
   }
+  return {};
+}
+
+status
+cluster_state::for_each_sharing_record(const record_visitor& visit) const {
+  using agora::to_stored;
+  for (auto& [id, framework] : frameworks_)
+    for (auto& [name, finished] : framework.operations)
+      if (auto err = visit(state_keys::of_operation(id, name),
+                           stable_bytes(to_stored(id, finished))))
+        return err;
+  for (auto& [role, config] : roles_)
+    if (auto err = visit(state_keys::of_role(role),
+                         stable_bytes(to_stored(role, config))))
+      return err;
+  return {};
+}
+
+status cluster_state::for_each_task_record(const record_visitor& visit) const {
+  using agora::to_stored;
   for (auto& [id, framework] : frameworks_)
     for (auto& [name, task] : framework.tasks)
       if (auto err

@@ -5,6 +5,7 @@
 #include "runtime/base/epoch.hpp"
 #include "runtime/base/ids.hpp"
 #include "runtime/base/result.hpp"
+#include "runtime/resources/role_config.hpp"
 #include "storage/cluster/applied_entry.hpp"
 #include "storage/cluster/cluster_limits.hpp"
 #include "storage/cluster/cluster_records.hpp"
@@ -125,6 +126,11 @@ public:
   /// The newest ended task of this name; null if none is remembered.
   const cluster::TaskRecord* find_ended_task(const task_key& key) const;
 
+  /// The weights and quota that operators have set.
+  const role_configs& roles() const {
+    return roles_;
+  }
+
   /// Visitors return false to stop.
   template <class T>
   using visitor = std::function<bool(const T&)>;
@@ -212,6 +218,8 @@ private:
 
   cluster::ClusterRecord to_stored() const;
   status for_each_space_record(const record_visitor& visitor) const;
+  status for_each_group_record(const record_visitor& visitor) const;
+  status for_each_sharing_record(const record_visitor& visitor) const;
   status for_each_task_record(const record_visitor& visitor) const;
 
   using agent_table = std::map<agent_id, agent_record>;
@@ -235,6 +243,7 @@ private:
   uint64_t next_group_ = 0;
   uint64_t chain_digest_ = 0;
 
+  role_configs roles_;
   framework_table frameworks_;
   agent_table agents_;
   std::unordered_map<std::string, agent_record*> agents_by_uid_;

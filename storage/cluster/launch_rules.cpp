@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "storage/cluster/cluster_rules.hpp"
 
@@ -74,7 +75,7 @@ private:
     auto amount = resources_from_wire(task.resources());
     if (!amount)
       return fail(errc::invalid_resources, text_of(amount.error()));
-    if (auto err = demand.sum.add(*amount))
+    if (auto err = need(*amount))
       return err;
     demand.tasks.push_back(std::move(*amount));
     if (in_group || task.executor_id().value().empty())
@@ -97,10 +98,18 @@ private:
     if (!amount)
       return fail(errc::invalid_resources,
                   std::string{field} + ": " + text_of(amount.error()));
-    if (auto err = demand.sum.add(*amount))
+    if (auto err = need(*amount))
       return err;
     demand.executors.emplace_back(key.executor, std::move(*amount));
     return {};
+  }
+
+  status need(const resources& amount) {
+    if (!has_shared_volume(amount))
+      return demand.sum.add(amount);
+    auto own = without_shared(amount);
+    demand.shared += amount.minus_saturated(own).minus_saturated(demand.shared);
+    return demand.sum.add(own);
   }
 
   status check_room() const {
@@ -129,7 +138,8 @@ private:
       return err;
     if (auto err = all.add(demand.sum))
       return err;
-    if (!agent_.total.contains(all))
+    const auto& total = pending_.total ? *pending_.total : agent_.total;
+    if (!total.contains(all) || !total.contains(demand.shared))
       return fail(errc::invalid_resources,
                   "agent " + agent_.id.text()
                     + " does not have these resources left");
@@ -156,7 +166,11 @@ status can_accept(const cluster_state& state, const framework_id& framework,
                   uint64_t incarnation, const agent_id& agent) {
   if (auto err = holds_framework(state, framework, incarnation))
     return err;
-  return check_attached(state, agent);
+  if (auto err = check_attached(state, agent))
+    return err;
+  if (state.find_agent(agent)->maintenance)
+    return fail(errc::conflict, "agent " + agent.text() + " is deactivated");
+  return {};
 }
 
 result<launch_demand> can_launch(const cluster_state& state,
@@ -183,7 +197,9 @@ result<launch_demand> can_adopt(const cluster_state& state,
   auto agent = id_of<agent_id>(orphan.agent_id());
   auto* owner = state.find_framework(framework);
   if (auto err
-      = can_accept(state, framework, owner ? owner->incarnation : 0, agent))
+      = holds_framework(state, framework, owner ? owner->incarnation : 0))
+    return err;
+  if (auto err = check_attached(state, agent))
     return err;
   if (auto err = check_role_name(orphan.role()))
     return err;

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "storage/cluster/record_codec.hpp"
 
+#include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "storage/cluster/cluster_limits.hpp"
 #include "storage/cluster/record_links.hpp"
@@ -34,6 +35,12 @@ cluster::AgentRecord to_stored(const agent_record& agent) {
   to.set_registered_ns(agent.registered_ns);
   to.set_software(agent.software);
   to.set_boot_id(agent.boot_id);
+  if (agent.total.has_reservations())
+    *to.mutable_converted() = resources_to_wire(converted_part(agent.total));
+  to.mutable_destroyed()->Assign(agent.destroyed.begin(),
+                                 agent.destroyed.end());
+  if (agent.maintenance)
+    *to.mutable_maintenance() = *agent.maintenance;
   return to;
 }
 
@@ -169,6 +176,37 @@ cluster::FrameworkValueRecord to_stored(const framework_id& framework,
   return to;
 }
 
+cluster::OperationRecord to_stored(const framework_id& framework,
+                                   const v1::OperationStatus& finished) {
+  cluster::OperationRecord to;
+  to.set_framework_id(framework.text());
+  *to.mutable_status() = finished;
+  return to;
+}
+
+cluster::RoleRecord to_stored(const std::string& role,
+                              const role_config& config) {
+  cluster::RoleRecord to;
+  to.set_role(role);
+  to.set_weight(static_cast<double>(config.weight_milli) / 1000);
+  amounts_to_wire(config.guarantees, *to.mutable_guarantees());
+  amounts_to_wire(config.limits, *to.mutable_limits());
+  return to;
+}
+
+result<role_config> role_from_stored(const cluster::RoleRecord& from) {
+  auto weight = weight_from_wire(from.weight());
+  if (!weight)
+    return std::move(weight.error());
+  auto guarantees = quantities_from_wire(from.guarantees());
+  if (!guarantees)
+    return std::move(guarantees.error());
+  auto limits = limits_from_wire(from.limits());
+  if (!limits)
+    return std::move(limits.error());
+  return role_config{*weight, std::move(*guarantees), std::move(*limits)};
+}
+
 std::string_view cut_text(std::string_view text, size_t bytes) {
   if (text.size() <= bytes)
     return text;
@@ -191,6 +229,13 @@ result<agent_record> agent_from_stored(cluster::AgentRecord from) {
     return fail(errc::invalid_argument, "agent_id or uid is empty");
   if (from.state() == cluster::AGENT_STATE_UNKNOWN)
     return fail(errc::invalid_argument, "state is missing or unknown");
+  auto converted = resources_from_wire(from.converted());
+  if (!converted)
+    return std::move(converted.error());
+  if (!total->contains(unconverted(*converted))
+      || *converted != converted_part(*converted))
+    return fail(errc::invalid_resources,
+                "its reservations are not made of its resources");
   agent_record to;
   to.id = agent_id{from.agent_id()};
   to.uid = std::move(*from.mutable_uid());
@@ -201,7 +246,10 @@ result<agent_record> agent_from_stored(cluster::AgentRecord from) {
   to.registered_ns = from.registered_ns();
   to.software = std::move(*from.mutable_software());
   to.boot_id = std::move(*from.mutable_boot_id());
-  to.total = std::move(*total);
+  to.total = total_of(*total, *converted);
+  to.destroyed.assign(from.destroyed().begin(), from.destroyed().end());
+  if (from.has_maintenance())
+    to.maintenance = from.maintenance();
   return to;
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "runtime/base/result.hpp"
+#include "runtime/resources/role_config.hpp"
 #include "storage/cluster/cluster_records.hpp"
 
 #include "agora/cluster/records.pb.h"
@@ -44,6 +45,15 @@ cluster::ExecutorRecord to_stored(const executor_record& executor);
 cluster::FrameworkValueRecord to_stored(const framework_id& framework,
                                         const std::string& key,
                                         const framework_value& value);
+
+cluster::OperationRecord to_stored(const framework_id& framework,
+                                   const v1::OperationStatus& finished);
+
+cluster::RoleRecord to_stored(const std::string& role,
+                              const role_config& config);
+
+/// @returns errc::invalid_resources, errc::invalid_argument.
+result<role_config> role_from_stored(const cluster::RoleRecord& from);
 
 /// The first `bytes` of a text, or less: no character of UTF-8 is cut in two.
 std::string_view cut_text(std::string_view text, size_t bytes);

@@ -3,6 +3,7 @@
 #include "storage/cluster/record_links.hpp"
 
 #include "runtime/base/check.hpp"
+#include "runtime/resources/reservations.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -28,17 +29,23 @@ auto usage_position(std::vector<agent_usage>& usage, const framework_id& id,
 
 } // namespace
 
+bool is_capable(const v1::FrameworkInfo& info,
+                v1::FrameworkInfo::Capability::Type type) {
+  return std::ranges::count(info.capabilities(), type,
+                            &v1::FrameworkInfo::Capability::type)
+         > 0;
+}
+
 bool is_partition_aware(const v1::FrameworkInfo& info) {
-  auto& all = info.capabilities();
-  return std::any_of(all.begin(), all.end(), [](auto& capability) {
-    return capability.type() == v1::FrameworkInfo::Capability::PARTITION_AWARE;
-  });
+  return is_capable(info, v1::FrameworkInfo::Capability::PARTITION_AWARE);
 }
 
 status add_usage(agent_record& agent, const framework_id& framework,
                  const std::string& role, const resources& amount) {
   if (amount.empty())
     return {};
+  if (has_shared_volume(amount))
+    return add_usage(agent, framework, role, without_shared(amount));
   if (auto err = agent.used.add(amount))
     return err;
   auto position = usage_position(agent.usage, framework, role);
@@ -67,12 +74,24 @@ result<resources> held_by(const agent_record& agent) {
   resources sum;
   for (auto* task : agent.tasks)
     if (!task->terminal())
-      if (auto err = sum.add(task->amount))
+      if (auto err = sum.add(without_shared(task->amount)))
         return err;
   for (auto& [key, executor] : agent.executors)
-    if (auto err = sum.add(executor.amount))
+    if (auto err = sum.add(without_shared(executor.amount)))
       return err;
   return sum;
+}
+
+std::vector<std::string> users_of(const agent_record& agent,
+                                  const resources& volume) {
+  std::vector<std::string> users;
+  for (const auto* task : agent.tasks)
+    if (!task->terminal() && task->amount.contains(volume))
+      users.push_back(*task->id);
+  for (const auto& [key, executor] : agent.executors)
+    if (executor.amount.contains(volume))
+      users.push_back(key.executor.text());
+  return users;
 }
 
 void link_task(task_record& task) {

@@ -34,4 +34,11 @@ void link_task(task_record& task);
 /// Takes a task out of its agent's list.
 void unlink_task(task_record& task);
 
+/// The ids of the tasks and executors that have a volume mounted.
+std::vector<std::string> users_of(const agent_record& agent,
+                                  const resources& volume);
+
+bool is_capable(const v1::FrameworkInfo& info,
+                v1::FrameworkInfo::Capability::Type type);
+
 } // namespace agora

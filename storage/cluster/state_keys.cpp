@@ -86,4 +86,12 @@ std::string of_ended_task(uint64_t end_number) {
   return key;
 }
 
+std::string of_operation(const framework_id& framework, std::string_view id) {
+  return within(operations, framework).append(id);
+}
+
+std::string of_role(std::string_view role) {
+  return std::string{roles}.append(role);
+}
+
 } // namespace agora::state_keys

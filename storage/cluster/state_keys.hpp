@@ -23,6 +23,8 @@ inline constexpr std::string_view frameworks = "framework/";
 inline constexpr std::string_view state_clients = "framework_client/";
 inline constexpr std::string_view state_values = "framework_state/";
 inline constexpr std::string_view groups = "group/";
+inline constexpr std::string_view operations = "operation/";
+inline constexpr std::string_view roles = "role/";
 inline constexpr std::string_view tasks = "task/";
 inline constexpr std::string_view task_states = "task_state/";
 
@@ -67,5 +69,11 @@ std::string of_executor(const agent_id& agent, const executor_key& key);
 
 /// "ended/<end number, 16 hex digits>"
 std::string of_ended_task(uint64_t end_number);
+
+/// "operation/<framework>/<operation>"; without an id, the prefix of all.
+std::string of_operation(const framework_id& framework, std::string_view id);
+
+/// "role/<role>"
+std::string of_role(std::string_view role);
 
 } // namespace agora::state_keys

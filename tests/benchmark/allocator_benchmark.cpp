@@ -36,8 +36,46 @@ framework_active framework(int64_t number) {
           false};
 }
 
-allocation_planner cluster(int64_t agents, int64_t frameworks) {
+/// Each framework in a role of its own, in a tree of three levels. All roles
+/// have a weight and a limit, every other one a guarantee, and every tenth
+/// agent has a reservation. The limits add up to more than the cluster.
+void share(allocation_planner& planner, int64_t agents, int64_t frameworks) {
+  auto role_of = [](int64_t i) {
+    return "org-" + std::to_string(i % 10) + "/team-" + std::to_string(i % 100)
+           + "/role-" + std::to_string(i);
+  };
+  auto fair_cpus_milli = 32'000 * agents / frameworks;
+  role_configs roles;
+  for (int64_t i = 0; i < frameworks; ++i)
+    roles[role_of(i)]
+      = {1000 + i % 3 * 500,
+         quantities{resources::of_milli(i % 2 * fair_cpus_milli / 2)},
+         {{"cpus", fair_cpus_milli * (2 + i % 5) / 3}}};
+  planner.apply(roles_configured{roles}, start);
+  for (int64_t i = 0; i < frameworks; ++i) {
+    auto one = framework(i);
+    one.roles = {role_of(i)};
+    planner.apply(one, start);
+  }
+  for (int64_t i = 0; i < agents; ++i) {
+    auto one = agent(i);
+    if (i % 10 == 0)
+      one.total += *resources::of_milli(2000, 4'000'000)
+                      .retagged([&](const resource_tag& tag) {
+                        return tag.refined({role_of(i / 10 % frameworks)});
+                      });
+    planner.apply(one, start);
+  }
+}
+
+allocation_planner cluster(const benchmark::State& state) {
+  auto agents = state.range(0);
+  auto frameworks = state.range(1);
   allocation_planner planner;
+  if (state.range(2) != 0) {
+    share(planner, agents, frameworks);
+    return planner;
+  }
   for (int64_t i = 0; i < frameworks; ++i)
     planner.apply(framework(i), start);
   for (int64_t i = 0; i < agents; ++i)
@@ -50,7 +88,7 @@ void full_cycle(benchmark::State& state) {
   size_t offers = 0;
   for (auto _ : state) {
     state.PauseTiming();
-    auto planner = cluster(state.range(0), state.range(1));
+    auto planner = cluster(state);
     state.ResumeTiming();
     offers += planner.plan(start).size();
   }
@@ -58,18 +96,19 @@ void full_cycle(benchmark::State& state) {
     static_cast<double>(offers), benchmark::Counter::kAvgIterations);
 }
 BENCHMARK(full_cycle)
-  ->ArgNames({"agents", "frameworks"})
-  ->Args({10'000, 10})
-  ->Args({10'000, 200})
-  ->Args({10'000, 1'000})
-  ->Args({20'000, 2'000})
+  ->ArgNames({"agents", "frameworks", "quota"})
+  ->Args({10'000, 10, 0})
+  ->Args({10'000, 200, 0})
+  ->Args({10'000, 1'000, 0})
+  ->Args({10'000, 1'000, 1})
+  ->Args({20'000, 2'000, 0})
   ->Unit(benchmark::kMillisecond);
 
 /// A cluster in which everything is on offer, and what happens to the offers,
 /// one after the other.
 template <class Answer>
 void answer_offers(benchmark::State& state, Answer answer) {
-  auto planner = cluster(state.range(0), state.range(1));
+  auto planner = cluster(state);
   auto now = start;
   std::deque<planned_offer> offers;
   auto plan = [&] {
@@ -93,10 +132,11 @@ void answer_offers(benchmark::State& state, Answer answer) {
 // Half an offer is used by a task, the rest is offered again; then the task
 // ends, and its half is offered, too.
 void accept_and_end(benchmark::State& state) {
-  auto half = resources::of_milli(16'000, 32'000'000, 50'000'000);
+  auto most = resources::of_milli(16'000, 32'000'000, 50'000'000);
   answer_offers(state, [&](allocation_planner& planner,
                            const planned_offer& offer,
                            allocation_planner::time_point now) {
+    auto half = offer.amount.intersected(most);
     auto rest = offer.amount;
     rest -= half;
     planner.apply(offered_used{offer.framework, offer.role, offer.agent, half},
@@ -114,9 +154,10 @@ void accept_and_end(benchmark::State& state) {
   });
 }
 BENCHMARK(accept_and_end)
-  ->ArgNames({"agents", "frameworks"})
-  ->Args({100, 10})
-  ->Args({10'000, 1'000});
+  ->ArgNames({"agents", "frameworks", "quota"})
+  ->Args({100, 10, 0})
+  ->Args({10'000, 1'000, 0})
+  ->Args({10'000, 1'000, 1});
 
 // A filter keeps the agent from the framework that declined: another gets it.
 void decline(benchmark::State& state) {
@@ -129,9 +170,10 @@ void decline(benchmark::State& state) {
   });
 }
 BENCHMARK(decline)
-  ->ArgNames({"agents", "frameworks"})
-  ->Args({100, 10})
-  ->Args({10'000, 1'000});
+  ->ArgNames({"agents", "frameworks", "quota"})
+  ->Args({100, 10, 0})
+  ->Args({10'000, 1'000, 0})
+  ->Args({10'000, 1'000, 1});
 
 } // namespace
 } // namespace agora

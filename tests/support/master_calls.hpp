@@ -29,6 +29,7 @@ inline session::AgentMessage attach_message(const std::string& uid,
   attach.set_uid(uid);
   attach.set_incarnation(incarnation);
   attach.set_boot_id("boot");
+  attach.set_keeps_volumes(true);
   attach.set_software("agent");
   attach.mutable_info()->set_hostname("host-" + uid);
   attach.mutable_info()->set_port(5051);
@@ -108,6 +109,7 @@ struct framework_kind {
   std::vector<std::string> roles = {"*"};
   double failover_timeout = 0;
   bool partition_aware = true;
+  std::vector<v1::FrameworkInfo::Capability::Type> capabilities = {};
 };
 
 inline v1::scheduler::Call subscribe_call(const framework_kind& kind = {}) {
@@ -121,6 +123,8 @@ inline v1::scheduler::Call subscribe_call(const framework_kind& kind = {}) {
     info.add_roles(role);
   info.set_failover_timeout(kind.failover_timeout);
   info.add_capabilities()->set_type(v1::FrameworkInfo::Capability::MULTI_ROLE);
+  for (auto type : kind.capabilities)
+    info.add_capabilities()->set_type(type);
   if (kind.partition_aware)
     info.add_capabilities()->set_type(
       v1::FrameworkInfo::Capability::PARTITION_AWARE);

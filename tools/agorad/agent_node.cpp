@@ -94,6 +94,10 @@ result<agent_options> make_options(const agent_node_settings& settings,
   if (!fetcher)
     return fetcher.error();
   agent_options options;
+  if (auto domain = parse_domain(settings.domain))
+    *options.info.mutable_domain() = std::move(*domain);
+  else if (!settings.domain.empty())
+    return std::move(domain.error());
   options.fetcher = std::move(*fetcher);
   options.masters = settings.masters;
   options.work_dir = work_dir;
@@ -250,6 +254,7 @@ void add_agent_options(command& cmd, agent_node_settings& settings) {
              "not named is detected");
   cmd.option("--attributes", settings.attributes,
              "what the machine is, as rack:r1;ssd:true");
+  cmd.option("--domain", settings.domain, "its fault domain, as REGION/ZONE");
   cmd.option("--executor-registration-timeout", timeouts.executor_registration,
              "for a custom executor to subscribe after its start");
   cmd.option("--executor-reregistration-timeout",

@@ -20,6 +20,8 @@ struct agent_node_settings {
   std::vector<node_address> masters{{"127.0.0.1", 7050}};
   std::string resources;
   std::string attributes;
+  /// REGION/ZONE, or empty.
+  std::string domain;
   agent_timeouts timeouts;
   sandbox_gc_settings gc;
   byte_size fetcher_cache{fetcher_settings{}.cache_bytes};

@@ -7,6 +7,7 @@
 #include "runtime/messaging/tcp_gate.hpp"
 #include "runtime/node/command_line.hpp"
 #include "runtime/node/descriptor_limit.hpp"
+#include "runtime/resources/attributes.hpp"
 #include "runtime/resources/detect.hpp"
 #include "storage/consensus/configuration.hpp"
 #include "storage/store/rocksdb_store.hpp"
@@ -113,6 +114,9 @@ result<running_node> start(const master_node_settings& settings,
   if (settings.max_connections == 0u)
     return fail(errc::invalid_config, "max-connections: at least 1");
   // Sessions are watched in parts of it.
+  if (auto domain = parse_domain(settings.domain);
+      !domain && !settings.domain.empty())
+    return std::move(domain.error());
   if (settings.master.agent_timeout < std::chrono::seconds{1})
     return fail(errc::invalid_config, "agent-timeout: at least 1s");
   const auto& host = settings.common.listens_at().host;
@@ -138,6 +142,8 @@ result<running_node> start(const master_node_settings& settings,
   options.replica = std::move(*replica);
   options.restored = settings.restored;
   options.settings = settings.master;
+  if (auto domain = parse_domain(settings.domain))
+    options.settings.domain = std::move(*domain);
   options.settings.framework_state = *state_settings;
   options.settings.software = software_name("agorad master");
   options.settings.address = std::move(own);
@@ -204,6 +210,11 @@ void add_master_options(command& cmd, master_node_settings& settings) {
              "for frameworks to come back after a start of the master");
   cmd.option("--unreachable-per-second", master.unreachable_per_second,
              "agents that are marked unreachable in a second, at most");
+  cmd.option("--domain", settings.domain,
+             "this master's REGION/ZONE; agents of other regions go only to "
+             "REGION_AWARE frameworks");
+  cmd.flag("--filter-gpu-resources", master.filter_gpu_resources,
+           "offer agents with gpus only to frameworks with GPU_RESOURCES");
   cmd.option("--default-refuse", master.default_refuse,
              "how long a decline without a filter keeps an agent from a "
              "framework");

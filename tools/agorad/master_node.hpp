@@ -41,6 +41,8 @@ struct master_node_settings {
   byte_size state_value_limit{framework_state_settings{}.value_bytes};
   byte_size state_limit{framework_state_settings{}.total_bytes};
   byte_size keyed_state_limit{framework_state_settings{}.keyed_total_bytes};
+  /// REGION/ZONE, or empty.
+  std::string domain;
   master_settings master;
 };
 

@@ -4,6 +4,7 @@
 
 #include "runtime/base/text_file.hpp"
 #include "runtime/json/json_codec.hpp"
+#include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/resources_text.hpp"
 
@@ -23,6 +24,10 @@ result<std::string> resources_of_json(const std::string& array) {
   auto all = resources_from_wire(holder.resources());
   if (!all)
     return all.error();
+  if (!converted_part(*all).empty())
+    return fail(errc::invalid_config,
+                "only static reservations may be configured; `agora reserve` "
+                "and `agora volume create` make the others");
   auto text = to_string(*all);
   // An amount of zero still keeps the resource from being detected.
   for (const auto& one : holder.resources()) {

@@ -1,5 +1,6 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 agora_library(actors/agent/containerizer ACTORS
-  SOURCES containerizer_actor.cpp process_limits.cpp process_spec.cpp
+  SOURCES containerizer_actor.cpp disk_cleanup.cpp process_limits.cpp
+          process_spec.cpp volume_locks.cpp
   DEPENDS agora::actors_agent_sandbox)

@@ -2,9 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/containerizer/containerizer_actor.hpp"
 
+#include "actors/agent/containerizer/disk_cleanup.hpp"
 #include "actors/agent/containerizer/process_spec.hpp"
-#include "actors/agent/sandbox/sandbox_gc_policy.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
+#include "actors/agent/sandbox/volume_files.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 
@@ -44,7 +45,8 @@ void fail_container(self_ptr self, const container_id& id, std::string text,
     self->send(state.keepers.janitor,
                sandboxes_idle{{which.what.sandbox}, state.options.clock()});
   state.processes->forget(id.text());
-  state.containers.erase(found);
+  state.volumes.release(id);
+  state.containers.erase(id);
 }
 
 void launch(self_ptr self, const container_id& id) {
@@ -83,25 +85,26 @@ void prepared(self_ptr self, const container_id& id,
     unpack(self, id, how.steps);
 }
 
-void start(self_ptr self, container_start what, caf::actor_addr owner) {
+std::vector<volume_link> links_of(self_ptr self,
+                                  const std::vector<resource_tag>& volumes) {
+  std::vector<volume_link> links;
+  links.reserve(volumes.size());
+  for (auto& tag : volumes)
+    links.push_back({volume_directory(self->state.options.work_dir, tag.role(),
+                                      tag.volume()->id),
+                     tag.volume()->container_path, tag.is_shared()});
+  return links;
+}
+
+void prepare(self_ptr self, const container_id& id) {
   auto& state = self->state;
-  auto id = what.container;
-  auto [place, is_new] = state.containers.try_emplace(id);
-  if (!is_new) {
-    spdlog::error("container started twice container={}", id.text());
-    return;
-  }
-  if (what.shares_sandbox) {
-    place->second.owner = std::move(owner);
-    place->second.what = std::move(what);
-    return launch(self, id);
-  }
-  auto user = what.user == state.options.own_user ? "" : what.user;
-  auto& keepers = state.keepers;
-  auto& keeper = what.command.uris().empty() ? keepers.maker : keepers.fetcher;
-  sandbox_prepare files{id, what.sandbox, std::move(user), what.command};
-  place->second.owner = std::move(owner);
-  place->second.what = std::move(what);
+  auto& what = state.containers.at(id).what;
+  auto& keeper
+    = what.command.uris().empty() ? state.keepers.maker : state.keepers.fetcher;
+  sandbox_prepare files{id, what.sandbox,
+                        what.user == state.options.own_user ? "" : what.user,
+                        what.command};
+  files.volumes = links_of(self, what.volumes);
   self->request(keeper, state.options.prepare_timeout, std::move(files))
     .then(
       [self, id](const sandbox_prepared& how) {
@@ -113,6 +116,37 @@ void start(self_ptr self, container_start what, caf::actor_addr owner) {
       });
 }
 
+void start(self_ptr self, container_start what, caf::actor_addr owner) {
+  auto& state = self->state;
+  auto id = what.container;
+  auto [place, is_new] = state.containers.try_emplace(id);
+  if (!is_new) {
+    spdlog::error("container started twice container={}", id.text());
+    return;
+  }
+  auto& which = place->second;
+  which.owner = std::move(owner);
+  which.what = std::move(what);
+  if (which.what.shares_sandbox)
+    return launch(self, id);
+  if (which.what.volumes.empty())
+    return prepare(self, id);
+  state.volumes.acquire(
+    id, links_of(self, which.what.volumes),
+    self->clock().now() + state.options.prepare_timeout,
+    [self, id](bool acquired) {
+      auto found = self->state.containers.find(id);
+      if (found == self->state.containers.end())
+        return;
+      if (acquired)
+        return prepare(self, id);
+      fail_container(self, id,
+                     found->second.cancelled
+                       ? "killed before it was started"
+                       : "cannot start: another task still uses its volume");
+    });
+}
+
 void reattach(self_ptr self, container_reattach what, caf::actor_addr owner) {
   auto& state = self->state;
   auto& which = state.containers[what.container];
@@ -122,6 +156,7 @@ void reattach(self_ptr self, container_reattach what, caf::actor_addr owner) {
   which.at = state_type::phase::launched;
   which.reattached = true;
   which.started = what.started;
+  state.volumes.hold(what.container, links_of(self, what.volumes));
   if (auto err = state.processes->reattach(
         what.container.text(), run_directory(state.options.work_dir)))
     fail_container(self, what.container,
@@ -138,8 +173,11 @@ void signal(self_ptr self, const container_signal& what) {
   auto mode = what.mode;
   if (which.at != state_type::phase::launched)
     which.cancelled = true;
-  if (which.at == state_type::phase::preparing)
-    return; // seen when the files are in place
+  if (which.at == state_type::phase::preparing) {
+    // Otherwise it is seen when the files are in place.
+    state.volumes.cancel(what.container);
+    return;
+  }
   if (which.at == state_type::phase::unpacking) {
     key = unpack_key(what.container);
     mode = kill_mode::kill;
@@ -159,6 +197,8 @@ void forget(self_ptr self, const containers_forget& what) {
     if (what.sandboxes.empty() && !found->second.what.shares_sandbox)
       idle.sandboxes.push_back(std::move(found->second.what.sandbox));
     state.containers.erase(found);
+    state.volumes.cancel(id);
+    state.volumes.release(id);
   }
   if (!idle.sandboxes.empty())
     self->send(state.keepers.janitor, std::move(idle));
@@ -298,63 +338,8 @@ void process_changed(self_ptr self, const process_event& event) {
         tell(self, found->second, container_exited{id, what.status});
     },
     event);
-}
-
-void spare_sandboxes_in_use(state_type& state) {
-  for (auto& [id, which] : state.containers)
-    state.spared.insert(which.what.sandbox.filename());
-}
-
-/// A running task may have renamed its sandbox: if that is missing, everything
-/// beside it stays.
-void spare_renamed_sandboxes(state_type& state,
-                             const sandbox_inventory& inventory) {
-  std::set<std::filesystem::path> missing;
-  for (auto& [id, which] : state.containers)
-    missing.insert(which.what.sandbox);
-  for (auto& sandbox : inventory.sandboxes)
-    missing.erase(sandbox.path);
-  std::set<std::filesystem::path> parents;
-  for (auto& sandbox : missing)
-    parents.insert(sandbox.parent_path());
-  for (auto& sandbox : inventory.sandboxes)
-    if (parents.contains(sandbox.path.parent_path()))
-      state.spared.insert(sandbox.path.filename());
-}
-
-void collect_garbage(self_ptr self, sandbox_inventory inventory) {
-  auto& state = self->state;
-  auto now = state.options.clock();
-  state.jumps.look(now, self->clock().now());
-  for (auto& sandbox : inventory.sandboxes)
-    sandbox.since = state.jumps.corrected(sandbox.since);
-  spare_sandboxes_in_use(state);
-  spare_renamed_sandboxes(state, inventory);
-  auto garbage
-    = sandboxes_to_remove(std::move(inventory), std::exchange(state.spared, {}),
-                          state.options.gc, now);
-  if (!garbage.sandboxes.empty() || !garbage.expendable.empty())
-    self->send(state.keepers.janitor, std::move(garbage));
-}
-
-void look_for_garbage(self_ptr self) {
-  auto& state = self->state;
-  self->delayed_send(self, state.options.gc.interval, caf::tick_atom::value);
-  if (std::exchange(state.listing, true))
-    return;
-  spare_sandboxes_in_use(state);
-  self
-    ->request(state.keepers.janitor, state.options.file_timeout,
-              sandbox_list{sandbox_root(state.options.work_dir)})
-    .then(
-      [self](sandbox_inventory& inventory) {
-        self->state.listing = false;
-        collect_garbage(self, std::move(inventory));
-      },
-      [self](const caf::error& reason) {
-        self->state.listing = false;
-        spdlog::warn("sandboxes not listed reason={}", describe(reason));
-      });
+  if (!std::holds_alternative<process_started>(event))
+    state.volumes.release(id);
 }
 
 void flush(self_ptr self) {
@@ -405,10 +390,14 @@ containerizer(self_ptr self, containerizer_options options,
     [self](sandbox_read& what) {
       return self->delegate(self->state.keepers.janitor, std::move(what));
     },
+    [self](const volume_remove& what) {
+      return destroy_volume(self, what);
+    },
     [self](const process_event& event) {
       process_changed(self, event);
     },
     [self](caf::tick_atom) {
+      self->state.volumes.expire(self->clock().now());
       look_for_garbage(self);
     },
     [self](caf::flush_atom) {

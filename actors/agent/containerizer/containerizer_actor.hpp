@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/agent/agent_options.hpp"
+#include "actors/agent/containerizer/volume_locks.hpp"
 #include "actors/agent/sandbox/clock_jumps.hpp"
 #include "actors/agent/sandbox/sandbox_files.hpp"
 #include "actors/interfaces.hpp"
@@ -75,6 +76,7 @@ struct containerizer_state {
   /// that were in use when the listing began, whose age it may have wrong.
   std::set<std::filesystem::path> spared;
   clock_jumps jumps;
+  volume_locks volumes;
 };
 
 /// Makes the launcher that tells `listener`.

@@ -7,6 +7,7 @@
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/tasks/kill_tasks.hpp"
 #include "actors/agent/tasks/task_statuses.hpp"
+#include "runtime/resources/tag_codec.hpp"
 
 #include <algorithm>
 #include <map>
@@ -63,8 +64,9 @@ void recover_executors(agent_books& books,
       executor.shutdown_requested_ns = record.shutdown_requested_ns();
       if (executor.shutdown_requested_ns != 0)
         begin_end(books, executor, now);
-      out.now.push_back(reattach_process{
-        {executor.container, executor.sandbox, executor.used}});
+      out.now.push_back(
+        reattach_process{{executor.container, executor.sandbox, executor.used,
+                          volumes_in(executor.info.resources())}});
     }
     books.executors.insert(std::move(executor));
   }

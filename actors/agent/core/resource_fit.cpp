@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/core/resource_fit.hpp"
 
+#include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/resources_text.hpp"
 #include "runtime/validation/task_states.hpp"
@@ -30,7 +31,7 @@ status check_tasks_fit(const agent_checkpoint& stored,
   // decides about those.
   auto add = [&](const auto& holder) {
     if (auto amount = resources_from_wire(holder.resources()))
-      static_cast<void>(used.add(*amount));
+      static_cast<void>(used.add(unconverted(without_shared(*amount))));
   };
   for (const auto& task : stored.tasks)
     if (!ended.contains({task.framework_id(), task.info().task_id().value()})

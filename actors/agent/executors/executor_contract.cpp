@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/executors/executor_contract.hpp"
 
+#include "runtime/resources/tag_codec.hpp"
+
 #include <algorithm>
 #include <string>
 
@@ -33,6 +35,7 @@ container_start executor_process(const agent_books& books,
   start.user = start.command.has_user() ? start.command.user()
                                         : framework_of(books, executor).user();
   start.limits = executor.info.container().rlimit_info();
+  start.volumes = volumes_in(executor.info.resources());
   auto& timeouts = books.options.timeouts;
   auto agent = to_string(books.options.own_address);
   auto sandbox = executor.sandbox.string();

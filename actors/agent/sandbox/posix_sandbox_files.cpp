@@ -5,6 +5,7 @@
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/sandbox/thread_rights.hpp"
 #include "actors/agent/sandbox/tree_removal.hpp"
+#include "actors/agent/sandbox/volume_files.hpp"
 #include "runtime/base/directories.hpp"
 #include "runtime/process/unique_fd.hpp"
 #include "runtime/process/user_lookup.hpp"
@@ -137,6 +138,8 @@ public:
       user = std::move(*found);
     }
     if (auto err = make_sandbox(what.sandbox, user))
+      return err;
+    if (auto err = link_volumes(what, user))
       return err;
     if (!plan->copies.empty()) {
       thread_rights rights;

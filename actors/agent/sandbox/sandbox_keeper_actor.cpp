@@ -3,6 +3,7 @@
 #include "actors/agent/sandbox/sandbox_keeper_actor.hpp"
 
 #include "actors/agent/sandbox/sandbox_collection.hpp"
+#include "actors/agent/sandbox/volume_files.hpp"
 
 #include <spdlog/spdlog.h>
 
@@ -34,6 +35,15 @@ sandbox_keeper_actor::behavior_type sandbox_keeper(
     },
     [self](const sandbox_list& what) -> caf::result<sandbox_inventory> {
       return answer(self->state.files->list(what.root));
+    },
+    [](const volume_remove& what) -> caf::result<caf::ok_atom> {
+      if (auto err = remove_volume(what.directory))
+        return err;
+      return caf::ok_atom::value;
+    },
+    [](const volumes_purge& what) {
+      if (auto err = purge_volumes(what.root))
+        spdlog::warn("destroyed volume not deleted reason={}", describe(err));
     },
     [self](const sandbox_remove& what) {
       remove_sandboxes(*self->state.files, what);

@@ -9,6 +9,7 @@
 
 // Where an agent's files are:
 //   <work>/sandboxes/<agent>/<framework>/<task or executor>/<container>/
+//   <work>/volumes/<role>/<id>/   persistent volumes
 //   <work>/fetched/<uid>/   each user's download cache
 //   <work>/run/          the shims' records
 

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/batch/batch_planner.hpp"
 
-#include "actors/scheduler/scheduler_calls.hpp"
+#include "actors/scheduler/offer_pool.hpp"
 
 #include <cmath>
 #include <limits>
@@ -11,10 +11,6 @@
 namespace agora {
 
 namespace {
-
-int64_t milli_of(const v1::Offer& offer, const char* name) {
-  return std::llround(calls::amount_of(offer, name) * 1000);
-}
 
 size_t bytes_of(const job& what) {
   auto bytes = what.command.size();
@@ -33,7 +29,19 @@ bool avoids(const job_table::entry& waiting, const v1::Offer& offer,
 } // namespace
 
 job_size room_of(const v1::Offer& offer) {
-  return {milli_of(offer, "cpus"), milli_of(offer, "mem")};
+  const offer_pool pool{offer};
+  return {pool.left().cpus().milli(), pool.left().mem().milli()};
+}
+
+void describe_job_framework(const std::string& role, v1::FrameworkInfo& info) {
+  using capability = v1::FrameworkInfo::Capability;
+  // A drain lets jobs finish, until its deadline.
+  info.add_capabilities()->set_type(capability::DRAIN_AWARE);
+  if (role.empty())
+    return;
+  info.add_roles(role);
+  info.add_capabilities()->set_type(capability::MULTI_ROLE);
+  info.add_capabilities()->set_type(capability::RESERVATION_REFINEMENT);
 }
 
 std::vector<batch_plan> plan_batch(const std::vector<v1::Offer>& offers,

@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/batch/job_table.hpp"
 
+#include "agora/v1/frameworks.pb.h"
 #include "agora/v1/offers.pb.h"
 
 #include <chrono>
@@ -37,6 +38,10 @@ inline constexpr std::chrono::seconds retry_elsewhere_for{10};
 
 /// How much of cpus and mem `offer` has.
 job_size room_of(const v1::Offer& offer);
+
+/// Adds the role, unless it is empty, and the capabilities of `run` and
+/// `batch`.
+void describe_job_framework(const std::string& role, v1::FrameworkInfo& info);
 
 /// Packs waiting jobs into offers: each offer takes, in the list's order, what
 /// still fits. An offer that gets no job is in the plan, too, with none.

@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/batch/batch_planner.hpp"
 #include "actors/frameworks/batch/batch_steps.hpp"
+#include "actors/scheduler/offer_pool.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 
 #include <cstdio>
@@ -126,8 +127,9 @@ void on_offers(batch_self self, const Event::Offers& event) {
       continue;
     }
     std::vector<v1::TaskInfo> tasks;
+    offer_pool pool{offers[i]};
     for (auto index : plans[i].jobs)
-      tasks.push_back(task_for(self, index, offers[i]));
+      pool.assign(tasks.emplace_back(task_for(self, index, offers[i])));
     calls::refusal refuse_rest_for;
     if (plans[i].is_full)
       refuse_rest_for = 0ms;

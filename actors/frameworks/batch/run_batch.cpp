@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/batch/run_batch.hpp"
 
+#include "actors/frameworks/batch/batch_planner.hpp"
 #include "actors/frameworks/batch/batch_scheduler_actor.hpp"
 #include "actors/scheduler/framework_program.hpp"
 #include "runtime/base/text_file.hpp"
@@ -64,6 +65,7 @@ int run_batch(batch_options options) {
     last(options, program);
   else
     program.driver.info.set_failover_timeout(batch_failover_seconds);
+  describe_job_framework(options.role, program.driver.info);
   program.driver.give_up_after = options.master_timeout;
   auto outcome = std::make_shared<batch_outcome>();
   auto interrupted_by = std::make_shared<std::atomic<int>>(0);

@@ -53,6 +53,9 @@ struct batch_options {
 
   /// Prints failures only.
   bool quiet = false;
+
+  /// Empty: the default role.
+  std::string role;
 };
 
 /// Reads a whole file, or stdin for "-".

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/batch/run_command.hpp"
 
+#include "actors/frameworks/batch/batch_planner.hpp"
 #include "actors/frameworks/batch/exit_code.hpp"
 #include "actors/frameworks/batch/run_scheduler_actor.hpp"
 #include "actors/scheduler/framework_program.hpp"
@@ -53,6 +54,7 @@ int run_command(run_options options) {
   program.masters = options.masters;
   program.driver.info.set_name("run " + options.name);
   program.driver.info.set_failover_timeout(0);
+  describe_job_framework(options.role, program.driver.info);
   program.driver.give_up_after = options.master_timeout;
   program.first_interrupt = [](const scheduler_actor& scheduler, int) {
     caf::anon_send(caf::actor_cast<run_actor>(scheduler),

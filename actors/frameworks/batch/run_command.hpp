@@ -29,6 +29,9 @@ struct run_options {
 
   /// Prints only what the command prints.
   bool quiet = false;
+
+  /// Empty: the default role.
+  std::string role;
 };
 
 /// Runs the command as a framework of its own in this process, with no

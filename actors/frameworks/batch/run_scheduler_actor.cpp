@@ -3,6 +3,7 @@
 #include "actors/frameworks/batch/run_scheduler_actor.hpp"
 
 #include "actors/frameworks/batch/batch_planner.hpp"
+#include "actors/scheduler/offer_pool.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 #include "runtime/base/utf8.hpp"
 
@@ -57,6 +58,7 @@ v1::TaskInfo task_for(run_self self, const v1::Offer& offer) {
                         static_cast<double>(options.size.cpus_milli) / 1000,
                         static_cast<double>(options.size.mem_mib_milli) / 1000);
   task.set_name(options.name);
+  offer_pool{offer}.assign(task);
   auto& command = *task.mutable_command();
   command.set_shell(false);
   command.mutable_arguments()->Assign(options.command.begin(),

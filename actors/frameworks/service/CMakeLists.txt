@@ -7,9 +7,10 @@ agora_library(actors/frameworks/service_names
 
 agora_library(actors/frameworks/service_model ACTORS
   SOURCES model/app_codec.cpp model/app_validator.cpp model/definition_codec.cpp
-          model/instance.cpp model/pod_codec.cpp
+          model/instance.cpp model/pod_codec.cpp model/volume_codec.cpp
   DEPENDS agora::actors_frameworks_service_names agora::proto
-          agora::runtime_json agora::runtime_pattern CAF::core spdlog::spdlog)
+          agora::runtime_json agora::runtime_pattern agora::runtime_resources
+          CAF::core spdlog::spdlog)
 
 # The decisions, apart from the API and the actor.
 agora_library(actors/frameworks/service_decisions ACTORS
@@ -18,9 +19,10 @@ agora_library(actors/frameworks/service_decisions ACTORS
           deployment/instance_tracker.cpp deployment/rollout_planner.cpp
           deployment/service_change.cpp deployment/step_planner.cpp
           placement/constraint_matcher.cpp placement/launch_queue.cpp
-          placement/offer_balance.cpp placement/task_builder.cpp
-          service_machine.cpp state/commit_queue.cpp state/service_context.cpp
-          state/service_table.cpp
+          placement/offer_balance.cpp placement/reservation_handler.cpp
+          placement/reservation_planner.cpp placement/role_subscription.cpp
+          placement/task_builder.cpp service_machine.cpp state/commit_queue.cpp
+          state/service_context.cpp state/service_table.cpp
   DEPENDS agora::actors_frameworks_service_model agora::actors_scheduler)
 
 agora_library(actors/frameworks/service_api ACTORS

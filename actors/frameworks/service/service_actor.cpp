@@ -31,6 +31,8 @@ struct scheduler_state {
   /// The actor's time at the Unix epoch.
   steady_time origin;
   framework_driver_actor driver;
+  /// As it subscribes, without roles.
+  v1::FrameworkInfo info;
   std::optional<api_frontend> api;
   std::optional<service_machine> machine;
   enum class phase : uint8_t { waiting, loading, active } at = phase::waiting;
@@ -109,8 +111,12 @@ void flush(scheduler_ptr self) {
   auto next = state.keep_alive_at;
   if (auto* machine = active_machine(self)) {
     machine->settle();
-    for (auto& call : machine->launches.take_calls())
+    for (auto& call : machine->launches.take_calls()) {
+      if (call.has_update_framework())
+        call.mutable_update_framework()->mutable_framework_info()->MergeFrom(
+          state.info);
       self->send(state.driver, std::move(call));
+    }
     write_commits(self);
     // Far deadlines would overflow the clock's nanoseconds.
     if (auto at = machine->next_deadline();
@@ -156,6 +162,13 @@ void load_state(scheduler_ptr self, std::string after) {
 
 void handle_event(scheduler_ptr self, const Event& event) {
   auto& state = self->state;
+  if (event.type() == Event::SUBSCRIBED)
+    state.machine->context.home_region = event.subscribed()
+                                           .master_info()
+                                           .domain()
+                                           .fault_domain()
+                                           .region()
+                                           .name();
   if (auto* machine = active_machine(self)) {
     if (event.type() == Event::SUBSCRIBED)
       machine->subscribed();
@@ -169,8 +182,10 @@ void handle_event(scheduler_ptr self, const Event& event) {
     self->send(state.driver, calls::suppress());
     load_state(self, {});
   }
+  // The others are few, and come only once.
   if (event.type() == Event::UPDATE
-      && state.early_updates.size() < early_updates_limit)
+        ? state.early_updates.size() < early_updates_limit
+        : !event.has_offers())
     state.early_updates.push_back(event);
   for (const auto& offer : event.offers().offers())
     self->send(state.driver, calls::decline(offer));
@@ -181,6 +196,8 @@ service_actor::behavior_type service_scheduler(scheduler_ptr self,
                                                const service_options& options) {
   auto& state = self->state;
   state.driver = std::move(driver);
+  state.info = service_driver_options(options.node).info;
+  state.info.clear_roles();
   state.origin = self->clock().now() - options.clock().time_since_epoch();
   state.machine.emplace(options.seed);
   state.machine->context.drain_timeout = options.drain_timeout.count();
@@ -229,8 +246,12 @@ driver_options service_driver_options(const node_description& node) {
   options.info.set_webui_url("http://" + node.address);
   options.info.set_failover_timeout(century_seconds);
   options.info.set_checkpoint(true);
-  for (auto type : {capability::PARTITION_AWARE, capability::TASK_KILLING_STATE,
-                    capability::GPU_RESOURCES})
+  options.info.add_roles("*");
+  for (auto type :
+       {capability::PARTITION_AWARE, capability::TASK_KILLING_STATE,
+        capability::GPU_RESOURCES, capability::MULTI_ROLE,
+        capability::RESERVATION_REFINEMENT, capability::SHARED_RESOURCES,
+        capability::REGION_AWARE, capability::DRAIN_AWARE})
     options.info.add_capabilities()->set_type(type);
   options.explicit_acknowledgements = true;
   options.on_role

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/service_machine.hpp"
 
+#include "actors/frameworks/service/model/volume_codec.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 
 #include <algorithm>
@@ -22,11 +23,13 @@ void service_machine::begin() {
     context.changed.insert(entry.first);
   deployments.resume();
   balancers.resume();
+  reservations.resume();
   subscribed();
 }
 
 void service_machine::subscribed() {
   launches.resubscribed();
+  unconfirmed_drains_.merge(std::exchange(drains_, {}));
   // Finds tasks whose instance was forgotten before their kill was sent.
   context.commits.call(calls::reconcile());
   // The driver repeats kills only for tasks that it has seen.
@@ -41,12 +44,23 @@ void service_machine::subscribed() {
 void service_machine::reconcile() {
   reconcile_pause_ = std::min(2 * reconcile_pause_, longest_reconcile_pause);
   reconcile_at_.reset();
+  for (const auto& entry : std::exchange(unconfirmed_drains_, {}))
+    if (!drains_.contains(entry.first))
+      set_draining(entry.second, false);
   if (instances.reconcile())
     reconcile_at_ = context.now + reconcile_pause_;
 }
 
 void service_machine::handle(const v1::scheduler::Event& event) {
-  if (event.type() == v1::scheduler::Event::UPDATE) {
+  for (const auto& offer : event.inverse_offers().inverse_offers())
+    set_draining(drains_[offer.id().value()] = offer.agent_id().value(), true);
+  if (auto over = drains_.extract(
+        event.rescind_inverse_offer().inverse_offer_id().value()))
+    set_draining(over.mapped(), false);
+  if (event.has_update_operation_status())
+    reservations.take_status(event.update_operation_status().status());
+  if (event.type() == v1::scheduler::Event::UPDATE
+      && !reservations.take_update(event.update().status())) {
     // Planning walks all of a service's instances, so a large one is planned
     // once for the updates of some milliseconds.
     constexpr size_t instances_per_millisecond = 250;
@@ -61,12 +75,31 @@ void service_machine::handle(const v1::scheduler::Event& event) {
   }
 }
 
+void service_machine::set_draining(const std::string& agent, bool draining) {
+  for (auto& [id, service] : context.table.services)
+    for (auto& entry : service.instances)
+      if (entry.second.record.agent_id() == agent
+          && std::exchange(entry.second.leaving, draining) != draining)
+        context.changed.insert(id);
+}
+
+void service_machine::wipe(service_entry& service,
+                           const std::string& reservation) {
+  context.commits.atomically([&] {
+    auto user = context.table.reservations.at(reservation).instance();
+    if (service.instances.contains(user))
+      instances.stop(service, user);
+    reservations.release(reservation);
+  });
+}
+
 void service_machine::settle() {
   while (!wakeups_.empty() && wakeups_.begin()->first <= context.now)
     context.changed.insert(wakeups_.extract(wakeups_.begin()).value().second);
   if (reconcile_at_ && *reconcile_at_ <= context.now)
     reconcile();
   balancers.expire();
+  reservations.ask_if_due();
   do {
     while (!context.changed.empty()) {
       auto id = context.changed.extract(context.changed.begin());
@@ -111,6 +144,8 @@ void service_machine::converge(service_entry& service) {
     instances.stop(service, id);
   if (auto next = instances.finish_drains(service))
     wakeups_.emplace(*next, service.id);
+  if (spec != nullptr && is_resident(spec->app()))
+    plan.launch = std::min(plan.launch, reservations.review(service, *spec));
   auto until = delayed_until(service);
   if (until > context.now)
     wakeups_.emplace(until, service.id);
@@ -120,6 +155,8 @@ void service_machine::converge(service_entry& service) {
   if (service.target() == nullptr && service.instances.empty()
       && context.table.lock_of(service) == nullptr) {
     auto id = service.id;
+    for (const auto& reservation : context.table.reservations_of(id))
+      reservations.release(reservation);
     context.table.erase_service(id);
     context.publish("app_terminated_event", {{"appId", id}});
   }
@@ -127,9 +164,10 @@ void service_machine::converge(service_entry& service) {
 
 std::optional<timestamp> service_machine::next_deadline() const {
   auto next = deployments.next_deadline();
-  for (auto other : {reconcile_at_, balancers.next_deadline(),
-                     wakeups_.empty() ? std::nullopt
-                                      : std::optional{wakeups_.begin()->first}})
+  for (auto other :
+       {reconcile_at_, balancers.next_deadline(), reservations.next_deadline(),
+        wakeups_.empty() ? std::nullopt
+                         : std::optional{wakeups_.begin()->first}})
     if (other && (!next || *other < *next))
       next = other;
   return next;

@@ -42,21 +42,30 @@ public:
 
   void reset_delay(service_entry& service);
 
+  /// Stops the instance on a reservation, if there is one, and releases it.
+  void wipe(service_entry& service, const std::string& reservation);
+
   service_context context;
   deployment_handler deployments{context};
   instance_tracker instances{context};
-  launch_queue launches{context};
+  reservation_handler reservations{context};
+  launch_queue launches{context, reservations};
   balancer_handler balancers{context};
   catalog_publisher publisher{context};
 
 private:
   void converge(service_entry& service);
   void reconcile();
+  void set_draining(const std::string& agent, bool draining);
 
   /// Services to look at again; an entry may be outdated.
   std::set<std::pair<timestamp, std::string>> wakeups_;
   std::optional<timestamp> reconcile_at_;
   timestamp reconcile_pause_ = 0;
+  /// The agent of each inverse offer. After a new subscription, those that the
+  /// master does not repeat at once are over.
+  std::map<std::string, std::string> drains_;
+  std::map<std::string, std::string> unconfirmed_drains_;
 };
 
 } // namespace agora::service

@@ -10,6 +10,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -62,6 +63,24 @@ public:
     attached_.at(agent).runs_checks = runs;
   }
 
+  /// Whether the attached agent's version mounts and removes volumes.
+  bool keeps_volumes(const agent_id& agent) const {
+    auto found = attached_.find(agent);
+    return found != attached_.end() && found->second.keeps_volumes;
+  }
+
+  /// @pre The agent is attached.
+  void set_keeps_volumes(const agent_id& agent, bool keeps) {
+    attached_.at(agent).keeps_volumes = keeps;
+  }
+
+  /// Gives an attached agent a new attachment number, which voids the plans
+  /// that are under way for it.
+  void renumber(const agent_id& agent) {
+    if (auto found = attached_.find(agent); found != attached_.end())
+      found->second.number = ++last_attachment_;
+  }
+
   bool attached(const agent_id& agent) const {
     return session_of(agent).has_value();
   }
@@ -73,6 +92,12 @@ public:
   /// Agents that may still come back, and when each is given up. Attaching
   /// takes an agent out.
   deadline_queue<agent_id> awaited;
+
+  /// What attached agents that are logged with more are really configured with.
+  std::map<agent_id, resources> shrinking;
+
+  /// Agents with an operator's changes in flight, once for each.
+  std::multiset<agent_id> changing;
 
   // -- orphans: tasks that an attached agent holds and the log lacks ----------
 
@@ -103,6 +128,7 @@ private:
     std::string process;
     std::string problem;
     bool runs_checks = false;
+    bool keeps_volumes = false;
   };
 
   uint64_t last_attachment_ = 0;

@@ -2,8 +2,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/agents/agent_desk.hpp"
 
+#include "actors/master/agents/agent_announcements.hpp"
 #include "actors/master/agents/attachment_sorter.hpp"
+#include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
+#include "runtime/resources/tag_codec.hpp"
 #include "runtime/validation/required_fields.hpp"
 #include "storage/cluster/record_links.hpp"
 
@@ -17,7 +20,9 @@ namespace {
 constexpr size_t reason_bytes_limit = 1024;
 
 status check_request(const session::AttachAgent& request,
-                     const epoch& own_epoch) {
+                     const epoch& own_epoch, uint32_t version) {
+  // Masters of older versions refuse more.
+  constexpr size_t old_names_limit = 64;
   if (request.uid().empty())
     return fail(errc::invalid_argument, "uid is empty");
   if (auto bad = check_required(request.info(), "info"))
@@ -32,6 +37,15 @@ status check_request(const session::AttachAgent& request,
   if (!total)
     return fail(errc::invalid_resources,
                 "info.resources: " + text_of(total.error()));
+  if (version != 0 && version < sharing_since_version
+      && (has_tag_fields(request.info().resources())
+          || total->size() > old_names_limit))
+    return fail(errc::version_mismatch,
+                "static reservations, and more than 64 resources, need every "
+                "master to be upgraded");
+  if (!converted_part(*total).empty())
+    return fail(errc::invalid_resources,
+                "info.resources: only static reservations may be configured");
   epoch seen{request.epoch().generation(), request.epoch().term()};
   if (seen > own_epoch)
     return fail(errc::stale_epoch,
@@ -45,11 +59,20 @@ status check_request(const session::AttachAgent& request,
   return {};
 }
 
-std::vector<usage> usage_of(const agent_record& agent) {
-  std::vector<usage> result;
-  for (auto& one : agent.usage)
-    result.push_back({one.framework, one.role, one.amount});
-  return result;
+/// The agent checks that its running tasks fit, but knows no idle reservation.
+bool running_tasks_fit(const agent_record& agent,
+                       const session::AttachAgent& request) {
+  auto converted = converted_part(agent.total);
+  auto configured = resources_from_wire(request.info().resources());
+  if (converted.empty() || !configured)
+    return true;
+  resources running;
+  for (const auto& task : request.tasks())
+    if (auto amount = resources_from_wire(task.info().resources());
+        amount && !is_terminal(task.latest_status().state()))
+      static_cast<void>(running.add(without_shared(*amount)));
+  return total_of(*configured, converted)
+    .contains(running.intersected(agent.total));
 }
 
 /// An agent may return with less than the log says it holds, because tasks
@@ -59,8 +82,11 @@ std::vector<usage> usage_of(const agent_record& agent) {
 void cover_held_resources(const agent_record& agent, v1::AgentInfo& info) {
   auto held = held_by(agent);
   auto total = resources_from_wire(info.resources());
-  if (held && total && !total->contains(*held)
-      && !total->add(held->minus_saturated(*total)))
+  if (!held || !total)
+    return;
+  auto lacking
+    = held->minus_saturated(total_of(*total, converted_part(agent.total)));
+  if (!lacking.empty() && !total->add(lacking))
     *info.mutable_resources() = resources_to_wire(*total);
 }
 
@@ -148,13 +174,14 @@ void agent_desk::probe_answered(const agent_id& agent,
 }
 
 void agent_desk::resources_released(const agent_id& agent) {
-  auto real = shrinking_.find(agent);
+  auto real = context_.agents.shrinking.find(agent);
   auto* record = context_.state.find_agent(agent);
-  if (real == shrinking_.end() || record == nullptr)
+  if (real == context_.agents.shrinking.end() || record == nullptr)
     return;
-  if (auto held = held_by(*record); !held || !real->second.contains(*held))
+  if (auto held = held_by(*record);
+      !held || !real_total_of(context_, *record).contains(*held))
     return;
-  shrinking_.erase(real);
+  context_.agents.shrinking.erase(real);
   context_.out.close(
     *context_.agents.session_of(agent),
     fail(errc::session_lost, "attach again to log the smaller resources"));
@@ -165,14 +192,15 @@ void agent_desk::condition_changed(const agent_id& agent,
   auto problem = condition.problem().substr(0, reason_bytes_limit);
   if (problem == context_.agents.problem_of(agent))
     return;
-  context_.agents.set_problem(agent, problem);
-  context_.out.allocate(agent_impaired{agent, std::move(problem)});
+  context_.agents.set_problem(agent, std::move(problem));
+  announce_withheld(context_, *context_.state.find_agent(agent));
   offers_.rescind_agent(agent);
 }
 
 status agent_desk::propose(session_number session,
                            session::AttachAgent& request) {
-  if (auto bad = check_request(request, context_.own_epoch))
+  if (auto bad
+      = check_request(request, context_.own_epoch, context_.state.version()))
     return bad;
   if (auto bad = check_session(session, request.uid()))
     return bad;
@@ -204,7 +232,7 @@ status agent_desk::propose(session_number session,
     attached.set_incarnation(request.incarnation());
     *attached.mutable_info() = request.info();
     // Agents with a token have checked that their running tasks fit.
-    if (!request.process().empty())
+    if (!request.process().empty() && running_tasks_fit(*known, request))
       cover_held_resources(*known, *attached.mutable_info());
     attached.set_software(request.software());
     attached.set_boot_id(request.boot_id());
@@ -249,7 +277,7 @@ status agent_desk::check_session(session_number session,
 void agent_desk::withdraw(const agent_id& agent) {
   offers_.void_agent(agent);
   context_.agents.detach(agent);
-  shrinking_.erase(agent);
+  context_.agents.shrinking.erase(agent);
   context_.out.allocate(agent_withdrawn{agent});
 }
 
@@ -345,14 +373,12 @@ void agent_desk::welcome(const applied_entry& applied,
   if (!is_newest) {
     // Another attachment of the same agent follows in the log. What is offered
     // and said before it would be undone by it: nothing is.
-    context_.out.allocate(agent_offerable{agent, record->hostname,
-                                          record->total, usage_of(*record)});
-    context_.out.allocate(agent_withdrawn{agent});
-    return;
+    return announce_agent(context_, *record);
   }
-  auto attachment = context_.agents.attach(
-    agent, why.session, applied.attached->incarnation, why.request.process());
+  context_.agents.attach(agent, why.session, applied.attached->incarnation,
+                         why.request.process());
   context_.agents.set_runs_checks(agent, why.request.runs_checks());
+  context_.agents.set_keeps_volumes(agent, why.request.keeps_volumes());
   // The answer comes before anything else that the agent is told.
   auto at = context_.out.agents[why.session].size();
   context_.out.to_agent(why.session).mutable_attached();
@@ -371,10 +397,11 @@ void agent_desk::welcome(const applied_entry& applied,
   }
   context_.agents.set_orphans(agent, std::move(orphans));
   auto total = *resources_from_wire(why.request.info().resources());
-  if (total != record->total)
-    shrinking_[agent] = total;
-  context_.out.allocate(agent_offerable{
-    agent, record->hostname, std::move(total), usage_of(*record), attachment});
+  if (total_of(total, converted_part(record->total)) != record->total)
+    context_.agents.shrinking[agent] = std::move(total);
+  announce_agent(context_, *record);
+  for (const auto& volume : record->destroyed)
+    *context_.out.to_agent(why.session).mutable_remove_volume() = volume;
   condition_changed(agent, why.request.host_condition());
   resources_released(agent);
   if (!context_.open_sessions.contains(why.session))

@@ -97,8 +97,6 @@ private:
   offer_desk& offers_;
   attachment_line line_;
   identity_claims claims_;
-  /// The real totals of attached agents that are logged with more.
-  std::map<agent_id, resources> shrinking_;
   /// The newest attachment of each agent, by uid, that is proposed and not yet
   /// applied. Older ones have no effect any more.
   struct attaching {

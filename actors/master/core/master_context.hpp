@@ -44,6 +44,9 @@ struct master_context {
   /// When this leader began.
   std::chrono::steady_clock::time_point started;
   wall_time started_wall;
+
+  /// The last quota_barrier that the allocator was sent.
+  uint64_t barrier = 0;
 };
 
 } // namespace agora

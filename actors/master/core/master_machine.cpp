@@ -107,6 +107,8 @@ void master_machine::handle(const agent_id& agent,
       return agents_.condition_changed(agent, message.host_condition());
     case session::AgentMessage::kIdentityProbe:
       return agents_.probe_answered(agent, message.identity_probe());
+    case session::AgentMessage::kVolumeRemoved:
+      return operations_.volume_removed(agent, message.volume_removed());
     case session::AgentMessage::kDetach:
       if (auto session = context_.agents.session_of(agent))
         context_.out.close(*session,
@@ -172,7 +174,7 @@ void master_machine::handle_subscribed(const framework_id& framework,
     case wire::TEARDOWN:
       return frameworks_.teardown(framework, "torn down by its scheduler");
     case wire::ACCEPT:
-      return offers_.accept(framework, *call.mutable_accept());
+      return offers_.accept(framework, from, *call.mutable_accept());
     case wire::DECLINE:
       return offers_.decline(framework, call.decline());
     case wire::REVIVE:
@@ -192,12 +194,15 @@ void master_machine::handle_subscribed(const framework_id& framework,
     case wire::UPDATE_FRAMEWORK:
       return frameworks_.update(framework, from,
                                 *call.mutable_update_framework());
+    case wire::ACKNOWLEDGE_OPERATION_STATUS:
+      return operations_.acknowledge(framework,
+                                     call.acknowledge_operation_status());
+    case wire::RECONCILE_OPERATIONS:
+      return operations_.reconcile(framework, call.reconcile_operations());
     case wire::ACCEPT_INVERSE_OFFERS:
     case wire::DECLINE_INVERSE_OFFERS:
-    case wire::ACKNOWLEDGE_OPERATION_STATUS:
-    case wire::RECONCILE_OPERATIONS:
     case wire::REQUEST:
-      return; // About what this version never sends, or hints it may ignore.
+      return; // Hints: a drain goes on whatever the framework answers.
     default:
       return context_.out.refuse_call(
         from, call.type(),
@@ -336,6 +341,7 @@ void master_machine::spread(const applied_entry& applied,
     tools_.request_applied(applied, *tool);
   else if (auto* change = std::get_if<proposed_state_change>(&why))
     states_.request_applied(applied, *change);
+  spread_sharing(applied, entry);
   if (applied.rejected)
     return;
   tasks_.transitions_applied(applied,
@@ -363,11 +369,49 @@ void master_machine::spread(const applied_entry& applied,
     agents_.adoption_applied(entry.task_adopted());
 }
 
+void master_machine::spread_sharing(const applied_entry& applied,
+                                    const cluster::Entry& entry) {
+  // All entries of earlier leaders are applied by now.
+  if (entry.has_term_started()) {
+    if (!context_.state.roles().empty())
+      roles_.configure();
+    drains_.begin();
+  }
+  if (entry.has_resources_changed() || entry.has_maintenance_set()) {
+    auto agent = id_of<agent_id>(entry.has_maintenance_set()
+                                   ? entry.maintenance_set().agent_id()
+                                   : entry.resources_changed().agent_id());
+    tools_.agent_change_applied(agent);
+    operations_.remove_volumes(agent, applied.destroyed);
+    drains_.review(agent);
+  }
+  if (entry.has_quota_set() || entry.has_resources_changed())
+    roles_.release_for(entry, applied);
+  if (applied.rejected)
+    return;
+  if (entry.has_weight_set())
+    roles_.configure();
+  if (entry.has_task_adopted())
+    drains_.review(id_of<agent_id>(entry.task_adopted().agent_id()));
+  if (entry.has_agent_gone())
+    drains_.review(applied.agent_changed->agent);
+  if (applied.subscribed)
+    drains_.notify(
+      *context_.state.find_framework(applied.subscribed->framework));
+  if (applied.attached)
+    drains_.advance(applied.attached->agent);
+  for (const auto& change : applied.transitions)
+    drains_.advance(change.agent);
+  for (const auto& ended : applied.executors_ended)
+    drains_.advance(ended.agent);
+}
+
 // -- time ---------------------------------------------------------------------
 
 void master_machine::tick() {
   offers_.rescind_expired();
   agents_.give_up_overdue();
+  drains_.kill_overdue();
   frameworks_.end_overdue();
   frameworks_.promote_standbys();
   tasks_.go_on_reconciling();
@@ -378,7 +422,8 @@ master_machine::next_deadline() const {
   std::optional<time_point> earliest;
   for (auto next :
        {context_.offers.next_deadline(), context_.agents.awaited.next(),
-        context_.frameworks.awaited.next(), frameworks_.next_promotion()})
+        context_.frameworks.awaited.next(), frameworks_.next_promotion(),
+        drains_.next_deadline()})
     if (next && (!earliest || *next < *earliest))
       earliest = next;
   if (tasks_.is_reconciling())

@@ -3,11 +3,13 @@
 #pragma once
 
 #include "actors/master/agents/agent_desk.hpp"
+#include "actors/master/agents/drain_handler.hpp"
 #include "actors/master/core/master_context.hpp"
 #include "actors/master/framework_state/framework_state_desk.hpp"
 #include "actors/master/frameworks/framework_desk.hpp"
 #include "actors/master/offers/offer_desk.hpp"
 #include "actors/master/operator/tool_desk.hpp"
+#include "actors/master/roles/role_handler.hpp"
 #include "actors/master/tasks/task_desk.hpp"
 
 #include <deque>
@@ -157,12 +159,19 @@ private:
   void spread(const applied_entry& applied, const cluster::Entry& entry,
               proposal_context why);
 
+  /// The same for roles, operators' changes of agents, and drains.
+  void spread_sharing(const applied_entry& applied,
+                      const cluster::Entry& entry);
+
   master_context context_;
   offer_desk offers_{context_};
   framework_desk frameworks_{context_, offers_};
   agent_desk agents_{context_, offers_};
   task_desk tasks_{context_};
-  tool_desk tools_{context_, frameworks_};
+  role_handler roles_{context_, offers_};
+  tool_desk tools_{context_, frameworks_, offers_, roles_};
+  operation_handler operations_{context_};
+  drain_handler drains_{context_};
   framework_state_desk states_{context_};
   struct own_proposal {
     proposal_context why;

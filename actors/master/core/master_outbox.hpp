@@ -4,6 +4,7 @@
 
 #include "actors/local_messages.hpp"
 #include "runtime/base/launch_id.hpp"
+#include "runtime/resources/resource_operations.hpp"
 
 #include "agora/cluster/entries.pb.h"
 #include "agora/session/agent.pb.h"
@@ -50,6 +51,7 @@ struct proposed_attach {
 struct proposed_subscription {
   session_number session = 0;
   std::vector<std::string> suppressed_roles;
+  std::shared_ptr<const offer_preferences> preferences = {};
 };
 
 /// Where a call of a scheduler came from.
@@ -68,6 +70,7 @@ struct call_origin {
 struct proposed_update {
   call_origin from;
   std::vector<std::string> suppressed_roles;
+  std::shared_ptr<const offer_preferences> preferences = {};
 };
 
 struct proposed_accept {
@@ -75,10 +78,14 @@ struct proposed_accept {
   std::string role;
   agent_id agent;
   std::vector<proposed_launch> launches;
-  /// What the launches take of what was offered.
+  /// What the launches take of what was offered. With operations, all of it:
+  /// the rest exists only once they are applied.
   resources amount;
   /// Custom executors that start with them.
   std::set<executor_id> executors;
+  /// With operations: what they make of `amount`, and the filter for the rest.
+  std::optional<resources> converted = {};
+  std::optional<std::chrono::nanoseconds> refuse_for = {};
 };
 
 struct proposed_for_tool {

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/frameworks/framework_desk.hpp"
 
+#include "actors/allocator/offer_preferences.hpp"
 #include "actors/master/offers/task_validator.hpp"
 
 #include <algorithm>
@@ -21,6 +22,27 @@ std::chrono::nanoseconds failover_timeout(const framework_record& framework) {
 std::vector<std::string>
 strings_of(const google::protobuf::RepeatedPtrField<std::string>& list) {
   return {list.begin(), list.end()};
+}
+
+/// `Call` is SUBSCRIBE or UPDATE_FRAMEWORK.
+template <class Call>
+auto preferences_in(const Call& call, const master_settings& settings) {
+  return read_offer_preferences(call.framework_info(), call.offer_constraints(),
+                                settings.filter_gpu_resources);
+}
+
+/// @param resolved The call's info, with the framework's id if it has one.
+template <class Call>
+status validate_description(const Call& call, const v1::FrameworkInfo& resolved,
+                            const master_context& context) {
+  auto* known
+    = context.state.find_framework(id_of<framework_id>(resolved.id()));
+  if (auto bad = validate_framework(
+        call.framework_info(), context.settings.roles_per_framework,
+        known != nullptr ? roles_of(known->info) : std::vector<std::string>{}))
+    return bad;
+  auto preferences = preferences_in(call, context.settings);
+  return preferences ? status{} : std::move(preferences.error());
 }
 
 } // namespace
@@ -88,10 +110,10 @@ void framework_desk::subscribe(const call_origin& from,
     if (auto* known = subscribed_by(from.driver))
       info.mutable_id()->set_value(known->id.text());
   }
-  auto bad = validate_framework(info, context_.settings.roles_per_framework);
   auto resolved = info;
+  auto bad = resolve_framework_key(context_.state, from.key, resolved);
   if (!bad)
-    bad = resolve_framework_key(context_.state, from.key, resolved);
+    bad = validate_description(call, resolved, context_);
   if (!bad)
     bad = can_subscribe(context_.state, resolved);
   if (bad)
@@ -125,7 +147,8 @@ void framework_desk::propose_subscription(
   subscribing_.emplace(session, from.driver);
   context_.out.propose(
     std::move(entry),
-    proposed_subscription{session, strings_of(call.suppressed_roles())});
+    proposed_subscription{session, strings_of(call.suppressed_roles()),
+                          *preferences_in(call, context_.settings)});
 }
 
 const framework_record* framework_desk::subscribed_by(uint64_t driver) const {
@@ -145,7 +168,7 @@ void framework_desk::update(const framework_id& framework,
   auto& info = *call.mutable_framework_info();
   if (!info.has_id())
     info.mutable_id()->set_value(framework.text());
-  auto bad = validate_framework(info, context_.settings.roles_per_framework);
+  auto bad = validate_description(call, info, context_);
   if (!bad && info.id().value() != framework.text())
     bad = fail(errc::invalid_argument,
                "framework_info.id is that of another framework");
@@ -158,7 +181,8 @@ void framework_desk::update(const framework_id& framework,
   *entry.mutable_framework_updated()->mutable_info() = info;
   context_.out.propose(
     std::move(entry),
-    proposed_update{from, strings_of(call.suppressed_roles())});
+    proposed_update{from, strings_of(call.suppressed_roles()),
+                    *preferences_in(call, context_.settings)});
 }
 
 void framework_desk::teardown(const framework_id& framework, std::string reason,
@@ -252,6 +276,8 @@ void framework_desk::send_subscribed(session_number session,
   master.set_version(context_.settings.software);
   master.mutable_address()->set_hostname(address.host);
   master.mutable_address()->set_port(address.port);
+  if (context_.settings.domain.has_fault_domain())
+    *master.mutable_domain() = context_.settings.domain;
 }
 
 void framework_desk::send_updates(session_number session,
@@ -287,11 +313,13 @@ void framework_desk::subscription_applied(const applied_entry& applied,
            errc::stale_incarnation);
   offers_.return_framework(framework);
   send_subscribed(why.session, *record);
+  operation_handler{context_}.resend(*record);
   send_updates(why.session, context_.backlog.begin(*record));
   if (!record->key.empty())
     standbys_.request_statuses(*record);
   context_.out.allocate(framework_active{framework, roles_of(record->info),
-                                         why.suppressed_roles, false});
+                                         why.suppressed_roles, false,
+                                         why.preferences});
   if (!context_.open_sessions.contains(why.session))
     session_lost(why.session, fail(errc::session_lost, "it ended at once"));
 }
@@ -306,7 +334,8 @@ void framework_desk::update_applied(const applied_entry& applied,
   if (!context_.frameworks.connected(framework))
     return;
   context_.out.allocate(framework_active{framework, roles_of(record->info),
-                                         why.suppressed_roles, true});
+                                         why.suppressed_roles, true,
+                                         why.preferences});
 }
 
 void framework_desk::end_applied(const framework_end& end) {

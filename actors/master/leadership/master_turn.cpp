@@ -85,8 +85,9 @@ void ask_allocator(master_ptr self, master_outbox::allocator_query query) {
       schedule_flush(self);
     };
     self
-      ->request(leading.allocator, allocator_timeout,
-                explain_framework{framework})
+      ->request(
+        leading.allocator, allocator_timeout,
+        explain_framework{framework, query.request.explain_framework().role()})
       .then(
         [take](session::FrameworkExplanation& answer) {
           take(std::move(answer));

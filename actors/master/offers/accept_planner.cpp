@@ -3,13 +3,23 @@
 #include "actors/master/offers/accept_planner.hpp"
 
 #include "actors/master/offers/task_validator.hpp"
+#include "runtime/resources/reservations.hpp"
+#include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/resources_text.hpp"
+#include "runtime/resources/tag_codec.hpp"
+#include "storage/cluster/operation_rules.hpp"
+#include "storage/cluster/record_links.hpp"
 
 #include <utility>
 
 namespace agora {
 
 namespace {
+
+/// Of all operations of one call but launches; and of one with an id, whose
+/// result is kept until it is acknowledged.
+constexpr size_t operations_bytes_limit = size_t{256} << 10;
+constexpr size_t named_operation_bytes_limit = size_t{16} << 10;
 
 /// Plans one call; a plain loop over its operations with the pool that is
 /// left.
@@ -27,12 +37,24 @@ public:
   accept_plan build() {
     for (auto& operation : request_.operations)
       apply(operation);
-    plan_.remainder = std::move(pool_);
+    if (operation_count_ == 0) {
+      plan_.remainder = std::move(pool_);
+      return std::move(plan_);
+    }
+    auto& context = plan_.parts.front().context;
+    pool_ += context.amount;
+    context.converted = std::move(pool_);
+    context.amount = std::move(request_.offered);
     return std::move(plan_);
   }
 
 private:
   void apply(v1::Offer::Operation& operation) {
+    if (operation.has_id()
+        && (operation.has_launch() || operation.has_launch_group()))
+      plan_.operations.push_back(
+        {operation.id(),
+         "a launch has no operation status; its tasks report their own"});
     switch (operation.type()) {
       case v1::Offer::Operation::LAUNCH:
         for (auto& task : *operation.mutable_launch()->mutable_task_infos())
@@ -42,18 +64,131 @@ private:
         launch_group(*operation.mutable_launch_group());
         break;
       default:
-        plan_.operations.push_back(
-          {operation.id(), v1::Offer::Operation::Type_Name(operation.type())
-                             + " is not supported yet"});
+        if (auto bad = convert(operation))
+          plan_.operations.push_back(
+            {operation.id(), v1::Offer::Operation::Type_Name(operation.type())
+                               + ": " + text_of(bad)});
     }
   }
 
+  status check_operation_room(const v1::Offer::Operation& operation) const {
+    auto bytes = operation.ByteSizeLong();
+    if (state_.version() < sharing_since_version)
+      return fail(errc::version_mismatch,
+                  "every master must be upgraded first");
+    if (attempts_ > operations_per_entry || plan_.parts.size() > 1
+        || operation_bytes_ + bytes > operations_bytes_limit
+        || part_bytes_ + bytes > entry_bytes_limit)
+      return fail(errc::limit_reached,
+                  "the call has too many operations, or too large ones");
+    if (!operation.has_id())
+      return {};
+    if (bytes > named_operation_bytes_limit)
+      return fail(errc::too_large,
+                  "an operation with an id has at most 16 KiB");
+    const auto& id = operation.id().value();
+    const auto* pending = request_.pending_operations;
+    if (operation_ids_.contains(id)
+        || (pending != nullptr && pending->contains(id)))
+      return fail(errc::already_exists, "another operation has this id");
+    return check_operation_id(
+      state_, *state_.find_framework(request_.framework), id,
+      operation_ids_.size() + (pending != nullptr ? pending->size() : 0));
+  }
+
+  /// What an operator may do, and this framework may not.
+  status check_permitted(const v1::Offer::Operation& operation,
+                         const conversion& step) const {
+    using capability = v1::FrameworkInfo::Capability;
+    const auto& info = state_.find_framework(request_.framework)->info;
+    auto reserves = operation.type() == v1::Offer::Operation::RESERVE;
+    auto has_any = [&](auto is_such) {
+      return !step.converted.filtered(is_such).empty();
+    };
+    if (reserves && !operation.reserve().source().empty())
+      return fail(errc::invalid_argument, "source is for operators only");
+    if (reserves && has_any([&](const resource_tag& tag) {
+          return tag.role() != request_.role;
+        }))
+      return fail(errc::invalid_argument,
+                  "it must reserve for the offer's role, " + request_.role);
+    if (reserves && !is_capable(info, capability::RESERVATION_REFINEMENT)
+        && has_any([](const resource_tag& tag) {
+             return tag.reservations().size() > 1;
+           }))
+      return fail(errc::invalid_argument,
+                  "it needs the capability RESERVATION_REFINEMENT");
+    if (has_shared_volume(step.converted)
+        && !is_capable(info, capability::SHARED_RESOURCES))
+      return fail(errc::invalid_argument,
+                  "it needs the capability SHARED_RESOURCES");
+    if (!volumes_of(step.converted).empty() && !request_.agent_keeps_volumes)
+      return needs_upgrade("keep volumes");
+    return {};
+  }
+
+  /// Applies an operation to the pool, and adds it to the entry.
+  status convert(v1::Offer::Operation& operation) {
+    ++attempts_;
+    operation.DiscardUnknownFields();
+    auto step = conversion_of(operation);
+    if (!step)
+      return std::move(step.error());
+    if (auto bad = check_operation_room(operation))
+      return bad;
+    if (auto bad = check_permitted(operation, *step))
+      return bad;
+    if (!pool_.contains(step->consumed))
+      return fail(errc::invalid_resources,
+                  "the offers lack "
+                    + describe_shortfall(step->consumed, pool_, "needed"));
+    if (!mounted_.intersected(step->consumed).empty())
+      return fail(errc::conflict, "a task of this call mounts the volume");
+    // The entry holds the whole offer. Another in flight has a part of it only
+    // if its framework has ended meanwhile.
+    if (auto held = pending_.amount; !agent_ && held.add(pool_))
+      return fail(errc::conflict,
+                  "a launch of an ended framework is in flight");
+    if (!agent_)
+      agent_.emplace(*state_.find_agent(request_.agent), state_.limits());
+    if (auto bad = agent_->apply(*step))
+      return bad;
+    pending_.total = &agent_->total();
+    pool_ -= step->consumed;
+    pool_ += step->converted;
+    if (operation.has_id())
+      operation_ids_.insert(operation.id().value());
+    if (plan_.parts.empty())
+      begin_part();
+    ++operation_count_;
+    operation_bytes_ += operation.ByteSizeLong();
+    part_bytes_ += operation.ByteSizeLong();
+    *plan_.parts.front().entry.add_operations() = std::move(operation);
+    return {};
+  }
+
+  status needs_upgrade(const char* what_for) const {
+    return fail(errc::version_mismatch, "agent " + request_.agent.text()
+                                          + " must be upgraded to " + what_for);
+  }
+
+  status check_versions(const wire_resources& list) const {
+    if (state_.version() < sharing_since_version && has_tag_fields(list))
+      return fail(errc::version_mismatch,
+                  "reserved resources need every master to be upgraded");
+    if (!request_.agent_keeps_volumes && !volumes_in(list).empty())
+      return needs_upgrade("keep volumes");
+    return {};
+  }
+
   status check_agent_version(const v1::TaskInfo& task) const {
+    for (const auto* list : {&task.resources(), &task.executor().resources()})
+      if (auto bad = check_versions(*list))
+        return bad;
     if (request_.agent_runs_checks
         || (!task.has_health_check() && !task.has_check()))
       return {};
-    return fail(errc::version_mismatch, "agent " + request_.agent.text()
-                                          + " must be upgraded to run checks");
+    return needs_upgrade("run checks");
   }
 
   void launch_task(v1::TaskInfo& task) {
@@ -82,6 +217,8 @@ private:
     auto& executor = operation.executor();
     auto bad
       = validate_group(executor, group, request_.framework, request_.agent);
+    if (!bad)
+      bad = check_versions(executor.resources());
     for (auto& task : group.tasks())
       if (!bad)
         bad = check_agent_version(task);
@@ -125,6 +262,10 @@ private:
                     + std::to_string(entry_bytes_limit)
                     + "; are there too many tasks in the group, or too long "
                       "names?");
+    if (operation_count_ > 0
+        && part_bytes_ + launch.ByteSizeLong() > entry_bytes_limit)
+      return fail(errc::too_large,
+                  "a call with operations launches at most 4 MiB of tasks");
     size_t infos = 0;
     for (auto& task : launch.tasks())
       infos += task.task_info().size();
@@ -136,11 +277,15 @@ private:
                              pending_);
     if (!demand)
       return std::move(demand.error());
+    if (!pool_.contains(demand->shared))
+      return fail(errc::invalid_resources,
+                  "resources: the offers lack " + to_string(demand->shared));
     if (pool_.subtract(demand->sum))
       return fail(errc::invalid_resources,
                   "resources: needs " + to_string(demand->sum)
                     + ", the offers have " + to_string(pool_) + " left");
     request_.task_infos_room -= infos;
+    mounted_ += demand->shared.minus_saturated(mounted_);
     pending_.amount += demand->sum;
     for (auto& [id, amount] : demand->executors)
       pending_.executors.insert(id);
@@ -188,6 +333,15 @@ private:
   pending_launches pending_;
   accept_request request_;
   resources pool_;
+  /// The agent after the operations so far.
+  std::optional<agent_conversion> agent_;
+  int operation_count_ = 0;
+  /// Failed operations too: each may cost a walk over the agent.
+  int attempts_ = 0;
+  size_t operation_bytes_ = 0;
+  std::set<std::string> operation_ids_;
+  /// The shared volumes that the launches so far use.
+  resources mounted_;
   /// What the newest launch needs.
   launch_demand taken_;
   /// Of the launches in the newest part.

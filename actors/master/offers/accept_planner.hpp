@@ -28,18 +28,23 @@ struct accept_request {
   /// Bytes that the tasks' TaskInfos may have together.
   size_t task_infos_room = SIZE_MAX;
   bool agent_runs_checks = true;
+  bool agent_keeps_volumes = true;
+  /// The ids of the framework's operations that are proposed; may be null.
+  const std::set<std::string>* pending_operations = nullptr;
 };
 
 /// What becomes of an ACCEPT call.
 struct accept_plan {
-  /// One entry to be proposed, with at least one launch.
+  /// One entry to be proposed, with at least one launch or operation.
   struct part {
     cluster::TasksAccepted entry;
     proposed_accept context;
   };
-  /// More than one if the tasks do not fit into entry_bytes_limit.
+  /// More than one if the tasks do not fit into entry_bytes_limit; never
+  /// more than one with operations.
   std::vector<part> parts;
-  /// What the launches leave; goes back to the allocator.
+  /// What the launches leave; goes back to the allocator. Empty with
+  /// operations, whose entry holds all until it is applied.
   resources remainder;
 
   struct refusal {
@@ -55,7 +60,7 @@ struct accept_plan {
     v1::OperationID id;
     std::string text;
   };
-  /// Operations that this version does not do.
+  /// Operations other than launches that are refused.
   std::vector<refused_operation> operations;
 };
 

@@ -41,6 +41,13 @@ bool launch_overlay::contains(const task_key& key) const {
   return found != tasks_.end() && found->second.contains(key.task);
 }
 
+const std::set<std::string>&
+launch_overlay::operations_of(const framework_id& framework) const {
+  static const std::set<std::string> none;
+  auto found = operations_.find(framework);
+  return found != operations_.end() ? found->second : none;
+}
+
 void launch_overlay::add(const cluster::TasksAccepted& entry,
                          const resources& amount,
                          const std::set<executor_id>& executors) {
@@ -48,6 +55,10 @@ void launch_overlay::add(const cluster::TasksAccepted& entry,
   auto framework = id_of<framework_id>(entry.framework_id());
   auto& on_agent = agents_[agent];
   on_agent.amount += amount;
+  ++on_agent.entries;
+  for (auto& operation : entry.operations())
+    if (operation.has_id())
+      operations_[framework].insert(operation.id().value());
   auto& tasks = tasks_[framework];
   for_each_task(entry, [&](const cluster::AcceptedTask& task) {
     tasks.insert(id_of<task_id>(task.task_id()));
@@ -69,14 +80,18 @@ void launch_overlay::remove(const cluster::TasksAccepted& entry,
     if (--found->second == 0)
       executors_.erase(found);
   }
-  auto tasks = tasks_.find(framework);
-  AGORA_CHECK(tasks != tasks_.end());
+  for (auto& operation : entry.operations())
+    if (operation.has_id()
+        && operations_[framework].erase(operation.id().value()) > 0
+        && operations_[framework].empty())
+      operations_.erase(framework);
+  auto tasks = tasks_.try_emplace(framework).first;
   for_each_task(entry, [&](const cluster::AcceptedTask& task) {
     tasks->second.erase(id_of<task_id>(task.task_id()));
     --agent->second.tasks;
   });
   agent->second.amount -= amount;
-  if (agent->second.tasks == 0)
+  if (--agent->second.entries == 0)
     agents_.erase(agent);
   if (tasks->second.empty())
     tasks_.erase(tasks);

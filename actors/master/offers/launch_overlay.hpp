@@ -26,6 +26,10 @@ public:
   /// Whether a launch of this task is proposed and not yet applied.
   bool contains(const task_key& key) const;
 
+  /// The ids of the framework's operations that are proposed.
+  const std::set<std::string>&
+  operations_of(const framework_id& framework) const;
+
   /// `entry` was proposed.
   /// @param amount All that it takes.
   /// @param executors Those that start with it.
@@ -44,10 +48,12 @@ private:
   struct agent_part {
     resources amount;
     size_t tasks = 0;
+    size_t entries = 0;
   };
 
   std::map<agent_id, agent_part> agents_;
   std::map<framework_id, std::set<task_id>> tasks_;
+  std::map<framework_id, std::set<std::string>> operations_;
   /// How many proposals start each executor.
   std::map<std::pair<agent_id, executor_key>, size_t> executors_;
 };

@@ -2,8 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/offers/offer_desk.hpp"
 
+#include "actors/master/agents/agent_announcements.hpp"
 #include "actors/master/tasks/task_statuses.hpp"
 #include "runtime/resources/resources_codec.hpp"
+#include "storage/cluster/record_links.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -18,7 +20,10 @@ constexpr size_t run_tasks_bytes = size_t{1} << 20;
 /// As in the field: a year.
 constexpr double refuse_seconds_limit = 365.0 * 24 * 3600;
 
-v1::Offer to_wire(const outstanding_offer& offer, const agent_record& agent) {
+v1::Offer to_wire(const outstanding_offer& offer, const agent_record& agent,
+                  const framework_record& framework) {
+  auto refines = is_capable(
+    framework.info, v1::FrameworkInfo::Capability::RESERVATION_REFINEMENT);
   v1::Offer wire;
   wire.mutable_id()->set_value(offer.id.text());
   wire.mutable_framework_id()->set_value(offer.framework.text());
@@ -27,7 +32,7 @@ v1::Offer to_wire(const outstanding_offer& offer, const agent_record& agent) {
   wire.set_hostname(agent.hostname);
   wire.mutable_attributes()->Swap(info.mutable_attributes());
   *wire.mutable_resources() = resources_to_wire(
-    offer.amount, {.allocation_role = offer.role, .with_star_role = true});
+    offer.amount, {.allocation_role = offer.role, .with_star_role = !refines});
   wire.mutable_allocation_info()->set_role(offer.role);
   if (info.has_domain())
     *wire.mutable_domain() = info.domain();
@@ -88,8 +93,8 @@ void offer_desk::send_offers(planned_offers planned) {
       continue;
     auto session = context_.frameworks.session_of(plan.framework);
     auto* agent = context_.state.find_agent(plan.agent);
-    if (!session || agent == nullptr
-        || !context_.agents.problem_of(plan.agent).empty()) {
+    if (!session || agent == nullptr || is_withheld(context_, *agent)
+        || plan.barrier != context_.barrier) {
       context_.out.allocate(offered_returned{
         plan.framework, plan.role, plan.agent, plan.amount, std::nullopt});
       continue;
@@ -99,7 +104,8 @@ void offer_desk::send_offers(planned_offers planned) {
        std::move(plan.agent), std::move(plan.amount), context_.now, deadline});
     auto& event
       = context_.out.to_scheduler(*session, v1::scheduler::Event::OFFERS);
-    *event.mutable_offers()->add_offers() = to_wire(offer, *agent);
+    *event.mutable_offers()->add_offers()
+      = to_wire(offer, *agent, *context_.state.find_framework(offer.framework));
   }
 }
 
@@ -154,7 +160,7 @@ void offer_desk::decline(const framework_id& framework,
     give_back(offer, refuse);
 }
 
-void offer_desk::accept(const framework_id& framework,
+void offer_desk::accept(const framework_id& framework, const call_origin& from,
                         v1::scheduler::Call::Accept& call) {
   auto& settings = context_.settings;
   auto taken = take(framework, call.offer_ids());
@@ -182,6 +188,8 @@ void offer_desk::accept(const framework_id& framework,
   request.agent = first.agent;
   request.role = first.role;
   request.agent_runs_checks = context_.agents.runs_checks(first.agent);
+  request.agent_keeps_volumes = context_.agents.keeps_volumes(first.agent);
+  request.pending_operations = &context_.overlay.operations_of(framework);
   for (auto& offer : taken.offers)
     request.offered += offer.amount;
   request.operations.assign(
@@ -193,20 +201,20 @@ void offer_desk::accept(const framework_id& framework,
   auto plan = plan_accept(context_.state,
                           context_.overlay.pending(framework, first.agent),
                           std::move(request));
-  answer_refusals(framework, first.agent, plan);
-  if (!plan.remainder.empty()) {
-    // Offered again at once, unless the framework asks for a pause. One whose
-    // tasks were all refused has declined: it must not spin.
-    auto pause = plan.parts.empty()
-                 || (filters != nullptr && filters->has_refuse_seconds()
-                     && filters->refuse_seconds() != 0);
-    std::optional<std::chrono::nanoseconds> refuse;
-    if (pause)
-      refuse = refusal_of(filters, settings.default_refuse);
+  answer_refusals(framework, from, first.agent, plan);
+  // The rest is offered again at once, unless the framework asks for a pause.
+  // One whose tasks were all refused has declined: it must not spin.
+  std::optional<std::chrono::nanoseconds> refuse;
+  if (plan.parts.empty()
+      || (filters != nullptr && filters->has_refuse_seconds()
+          && filters->refuse_seconds() != 0))
+    refuse = refusal_of(filters, settings.default_refuse);
+  if (!plan.remainder.empty())
     context_.out.allocate(offered_returned{framework, first.role, first.agent,
                                            std::move(plan.remainder), refuse});
-  }
   for (auto& part : plan.parts) {
+    if (part.context.converted)
+      part.context.refuse_for = refuse;
     context_.overlay.add(part.entry, part.context.amount,
                          part.context.executors);
     cluster::Entry entry;
@@ -247,10 +255,13 @@ void offer_desk::refuse_all(const framework_id& framework,
                                        id_of<agent_id>(task.agent_id()),
                                        verdict, context_.wall));
   });
+  for (auto& operation : call.operations())
+    operations_.report_failure(framework, operation.id(), {},
+                               v1::OPERATION_ERROR, text_of(why));
 }
 
 void offer_desk::answer_refusals(const framework_id& framework,
-                                 const agent_id& agent,
+                                 const call_origin& from, const agent_id& agent,
                                  const accept_plan& plan) {
   for (auto& refused : plan.refused) {
     auto update = make_status(id_of<task_id>(refused.task), agent,
@@ -260,17 +271,26 @@ void offer_desk::answer_refusals(const framework_id& framework,
       *update.mutable_executor_id() = refused.executor;
     send_status(framework, std::move(update));
   }
-  auto session = context_.frameworks.session_of(framework);
   for (auto& refused : plan.operations) {
-    if (!session || refused.id.value().empty())
-      continue;
-    auto& event = context_.out.to_scheduler(
-      *session, v1::scheduler::Event::UPDATE_OPERATION_STATUS);
-    auto& update = *event.mutable_update_operation_status()->mutable_status();
-    *update.mutable_operation_id() = refused.id;
-    update.set_state(v1::OPERATION_ERROR);
-    update.set_message(refused.text);
-    update.mutable_agent_id()->set_value(agent.text());
+    if (refused.id.value().empty())
+      context_.out.refuse_call(from, v1::scheduler::Call::ACCEPT,
+                               fail(errc::invalid_argument, refused.text));
+    operations_.report_failure(framework, refused.id, agent,
+                               v1::OPERATION_ERROR, refused.text);
+  }
+}
+
+void offer_desk::rescind_for_quota(
+  const std::function<bool(const outstanding_offer&)>& which) {
+  context_.out.allocate(quota_barrier{++context_.barrier});
+  std::vector<outstanding_offer> chosen;
+  for (auto& [id, offer] : context_.offers.offers())
+    if (which(offer))
+      chosen.push_back(offer);
+  for (auto& offer : chosen) {
+    static_cast<void>(context_.offers.take(offer.id, offer.framework));
+    tell_rescinded(offer);
+    give_back(offer, std::nullopt);
   }
 }
 
@@ -312,7 +332,13 @@ void offer_desk::settle_resources(const applied_entry& applied,
   // An agent that went away took its offers with it; what its tasks use counts
   // for their framework all the same.
   auto attached = context_.agents.attached(why.agent);
-  auto left = why.amount;
+  auto converts = why.converted && !applied.rejected;
+  if (converts && !attached)
+    return announce_agent(context_, *context_.state.find_agent(why.agent));
+  if (converts)
+    context_.out.allocate(offered_converted{why.framework, why.role, why.agent,
+                                            why.amount, *why.converted});
+  auto left = converts ? *why.converted : why.amount;
   for (auto& change : applied.acquired) {
     // More than was planned if an executor that ran then has ended since, and
     // starts again.
@@ -331,7 +357,7 @@ void offer_desk::settle_resources(const applied_entry& applied,
   }
   if (attached && !left.empty())
     context_.out.allocate(offered_returned{why.framework, why.role, why.agent,
-                                           std::move(left), std::nullopt});
+                                           std::move(left), why.refuse_for});
 }
 
 void offer_desk::launch_applied(const applied_entry& applied,
@@ -339,7 +365,15 @@ void offer_desk::launch_applied(const applied_entry& applied,
                                 proposed_accept why) {
   context_.overlay.remove(entry, why.amount, why.executors);
   settle_resources(applied, why);
+  // Before anything is heard of the tasks that use what they have made.
+  for (auto& finished : applied.operations)
+    operations_.report(why.framework, finished);
+  operations_.remove_volumes(why.agent, applied.destroyed);
   if (applied.rejected) {
+    for (auto& operation : entry.operations())
+      operations_.report_failure(why.framework, operation.id(), why.agent,
+                                 v1::OPERATION_DROPPED,
+                                 text_of(applied.rejected));
     auto* record = context_.state.find_framework(why.framework);
     auto aware = record != nullptr && record->partition_aware;
     auto attached = context_.agents.attached(why.agent);

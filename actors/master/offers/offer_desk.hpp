@@ -4,7 +4,9 @@
 
 #include "actors/master/core/master_context.hpp"
 #include "actors/master/offers/accept_planner.hpp"
+#include "actors/master/offers/operation_handler.hpp"
 
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -21,7 +23,8 @@ public:
   void send_offers(planned_offers planned);
 
   /// ACCEPT of a connected framework.
-  void accept(const framework_id& framework, v1::scheduler::Call::Accept& call);
+  void accept(const framework_id& framework, const call_origin& from,
+              v1::scheduler::Call::Accept& call);
 
   /// An ACCEPT that is wrong as a whole: its tasks are answered, and its offers
   /// taken back.
@@ -42,6 +45,11 @@ public:
   /// The framework's scheduler is not there, or another one: its offers go
   /// back to the allocator.
   void return_framework(const framework_id& framework);
+
+  /// Takes back the offers that `which` selects, in the order of their ids, and
+  /// the plans that are under way.
+  void
+  rescind_for_quota(const std::function<bool(const outstanding_offer&)>& which);
 
   /// Rescinds what has run out.
   void rescind_expired();
@@ -75,8 +83,8 @@ private:
                   const v1::scheduler::Call::Accept& call,
                   v1::TaskStatus::Reason reason, const status& why);
 
-  void answer_refusals(const framework_id& framework, const agent_id& agent,
-                       const accept_plan& plan);
+  void answer_refusals(const framework_id& framework, const call_origin& from,
+                       const agent_id& agent, const accept_plan& plan);
 
   void send_status(const framework_id& framework, v1::TaskStatus update);
 
@@ -85,6 +93,7 @@ private:
                         const proposed_accept& why);
 
   master_context& context_;
+  operation_handler operations_{context_};
 };
 
 /// How long `filters` refuse an agent for; the field's default if they do not

@@ -4,6 +4,8 @@
 
 #include "actors/master/offers/check_validator.hpp"
 #include "runtime/resources/resources_codec.hpp"
+#include "runtime/resources/role_name.hpp"
+#include "runtime/resources/tag_codec.hpp"
 #include "runtime/validation/required_fields.hpp"
 #include "storage/cluster/cluster_rules.hpp"
 
@@ -61,6 +63,19 @@ status check_container(const char* field, const v1::ContainerInfo& container) {
   return {};
 }
 
+/// @param why_not Set where no volume can be mounted.
+status check_volumes(const wire_resources& list, const char* why_not) {
+  auto volumes = volumes_in(list);
+  if (!volumes.empty() && why_not != nullptr)
+    return fail(errc::invalid_resources, std::string{"resources: "} + why_not);
+  for (size_t i = 0; i < volumes.size(); ++i)
+    for (size_t j = 0; j < i; ++j)
+      if (auto bad = check_paths_apart(volumes[j].volume()->container_path,
+                                       volumes[i].volume()->container_path))
+        return bad;
+  return {};
+}
+
 status check_executor(const char* field, const v1::ExecutorInfo& executor,
                       const framework_id& framework) {
   auto name = std::string{field};
@@ -83,7 +98,11 @@ status check_executor(const char* field, const v1::ExecutorInfo& executor,
   if (!amount)
     return fail(errc::invalid_resources,
                 name + ".resources: " + text_of(amount.error()));
-  return {};
+  return check_volumes(
+    executor.resources(),
+    executor.type() == v1::ExecutorInfo::DEFAULT
+      ? "the default executor has no sandbox; give the volume to its tasks"
+      : nullptr);
 }
 
 status check_custom_executor(const char* field,
@@ -97,7 +116,8 @@ status check_custom_executor(const char* field,
 }
 
 /// What tasks alone and in groups have in common.
-status check_common(const v1::TaskInfo& task, const agent_id& agent) {
+status check_common(const v1::TaskInfo& task, const agent_id& agent,
+                    bool in_custom_executor) {
   if (auto bad = check_required(task, "task"))
     return bad;
   if (auto bad = check_object_id("task_id", task.task_id().value()))
@@ -118,6 +138,12 @@ status check_common(const v1::TaskInfo& task, const agent_id& agent) {
                 "resources: " + text_of(amount.error()));
   if (amount->empty())
     return fail(errc::invalid_resources, "resources is empty");
+  if (auto bad = check_volumes(task.resources(),
+                               in_custom_executor
+                                 ? "a custom executor's task has no sandbox; "
+                                   "give the volume to the executor"
+                                 : nullptr))
+    return bad;
   if (task.has_container())
     if (auto bad = check_container("container", task.container()))
       return bad;
@@ -134,29 +160,11 @@ status check_common(const v1::TaskInfo& task, const agent_id& agent) {
   return {};
 }
 
-status check_role(const std::string& role) {
-  if (auto bad = check_role_name(role))
-    return bad;
-  auto quoted = "role \"" + role + "\"";
-  if (role == "*")
-    return {};
-  if (role.empty() || role == "." || role == "..")
-    return fail(errc::invalid_argument, quoted + " is not allowed");
-  if (role.front() == '-' || role.front() == '/' || role.back() == '/')
-    return fail(errc::invalid_argument,
-                quoted + " begins or ends with a character it may not");
-  for (auto c : role)
-    if (static_cast<unsigned char>(c) <= ' ' || c == '*' || c == 0x7f)
-      return fail(errc::invalid_argument,
-                  quoted + " has a space, a star or a control character");
-  return {};
-}
-
 } // namespace
 
 status validate_task(const v1::TaskInfo& task, const framework_id& framework,
                      const agent_id& agent) {
-  if (auto bad = check_common(task, agent))
+  if (auto bad = check_common(task, agent, task.has_executor()))
     return bad;
   if (task.has_executor() == task.has_command())
     return fail(errc::invalid_argument,
@@ -191,7 +199,8 @@ status validate_group(const v1::ExecutorInfo& executor,
       return bad;
   for (auto& task : group.tasks()) {
     auto name = "task " + task.task_id().value() + ": ";
-    if (auto bad = check_common(task, agent))
+    if (auto bad = check_common(task, agent,
+                                executor.type() != v1::ExecutorInfo::DEFAULT))
       return fail(code_of(bad), name + text_of(bad));
     if (task.has_executor())
       return fail(errc::invalid_argument,
@@ -230,7 +239,8 @@ std::vector<std::string> roles_of(const v1::FrameworkInfo& info) {
   return {roles.begin(), roles.end()};
 }
 
-status validate_framework(const v1::FrameworkInfo& info, size_t roles_limit) {
+status validate_framework(const v1::FrameworkInfo& info, size_t roles_limit,
+                          const std::vector<std::string>& stored_roles) {
   if (auto bad = check_required(info, "framework_info"))
     return bad;
   if (info.ByteSizeLong() > framework_info_bytes_limit)
@@ -251,7 +261,8 @@ status validate_framework(const v1::FrameworkInfo& info, size_t roles_limit) {
                 "framework_info.roles has " + std::to_string(roles.size())
                   + " roles; the limit is " + std::to_string(roles_limit));
   for (auto& role : roles)
-    if (auto bad = check_role(role))
+    if (auto bad = check_role_path(role);
+        bad && std::ranges::count(stored_roles, role) == 0)
       return fail(errc::invalid_argument, "framework_info: " + text_of(bad));
   return {};
 }

@@ -39,7 +39,11 @@ status validate_group(const v1::ExecutorInfo& executor,
 
 /// Whether `info` may subscribe: required fields, roles, failover timeout.
 /// @returns errc::invalid_argument; the text names the field.
-status validate_framework(const v1::FrameworkInfo& info, size_t roles_limit);
+/// @param stored_roles Those that it has already: older versions took names
+/// that
+///        are malformed.
+status validate_framework(const v1::FrameworkInfo& info, size_t roles_limit,
+                          const std::vector<std::string>& stored_roles = {});
 
 /// The roles that a framework asks offers for: FrameworkInfo.roles for
 /// multi-role frameworks, the one old role otherwise; without duplicates.

@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/operator/master_tools.hpp"
 
-#include "actors/client/tool_reads.hpp"
 #include "actors/master/leadership/master_turn.hpp"
+#include "actors/master/operator/operator_table.hpp"
 #include "actors/master/operator/own_view.hpp"
 #include "storage/cluster/stored_state.hpp"
 
@@ -130,7 +130,7 @@ status answer_from_own_view(master_ptr self, session_number number,
   return {};
 }
 
-// -- masters ------------------------------------------------------------------
+// -- the log ------------------------------------------------------------------
 
 /// Asks the log on behalf of a tool; its answer becomes a response by `take`.
 template <class Answer, class Question, class Take>
@@ -159,29 +159,6 @@ void ask_log(master_ptr self, session_number number, uint64_t id,
       });
 }
 
-void list_masters(master_ptr self, session_number number, uint64_t id) {
-  ask_log<session::MasterList>(
-    self, number, id, members_timeout, get_log_members{},
-    "this master's log is busy and does not answer",
-    [](session::ToolResponse& response, session::MasterList& masters) {
-      response.mutable_masters()->Swap(&masters);
-    });
-}
-
-void change_masters(master_ptr self, session_number number,
-                    session::ToolRequest& request) {
-  ask_log<session::Done>(
-    self, number, request.id(), change_timeout,
-    std::move(*request.mutable_change_masters()),
-    "the change of masters was not confirmed in time: whether it is or will "
-    "be done is not known; list the masters to see",
-    [](session::ToolResponse& response, session::Done&) {
-      response.mutable_done();
-    });
-}
-
-// -- this master's copy of the log --------------------------------------------
-
 constexpr const char* silent_log
   = "this master's log is busy and does not answer";
 
@@ -207,65 +184,93 @@ void add_epoch(master_ptr self, session::BackupPart& part) {
   part.mutable_epoch()->set_term(newest.term);
 }
 
-void ask_own_log(master_ptr self, session_number number,
-                 session::ToolRequest& request) {
-  using wire = session::ToolRequest;
+class log_questions final : public log_requests {
+public:
+  using request_type = session::ToolRequest;
   using response_type = session::ToolResponse;
-  auto id = request.id();
-  switch (request.request_case()) {
-    case wire::kGetLogStatus:
-      return ask_log<session::LogStatus>(
-        self, number, id, own_log_timeout, request.get_log_status(), silent_log,
-        [self](response_type& response, session::LogStatus& status) {
-          add_state(self, status);
-          response.mutable_log_status()->Swap(&status);
-        });
-    case wire::kGetLogEntries:
-      return ask_log<session::LogEntryList>(
-        self, number, id, own_log_timeout, request.get_log_entries(),
-        silent_log, [](response_type& response, session::LogEntryList& list) {
-          response.mutable_log_entries()->Swap(&list);
-        });
-    case wire::kCompactLog:
-      return ask_log<session::Done>(self, number, id, own_log_timeout,
-                                    request.compact_log(), silent_log,
-                                    [](response_type& response, auto&) {
-                                      response.mutable_done();
-                                    });
-    case wire::kReadBackup:
-      return ask_log<session::BackupPart>(
-        self, number, id, own_log_timeout, request.read_backup(), silent_log,
-        [self](response_type& response, session::BackupPart& part) {
-          add_epoch(self, part);
-          response.mutable_backup_part()->Swap(&part);
-        });
-    default:
-      return list_masters(self, number, id);
+
+  explicit log_questions(master_ptr self) : self_(self) {
+    // nop
   }
-}
+
+  void list_masters(session_number number, request_type& request) override {
+    ask_log<session::MasterList>(
+      self_, number, request.id(), members_timeout, get_log_members{},
+      silent_log, [](response_type& response, session::MasterList& masters) {
+        response.mutable_masters()->Swap(&masters);
+      });
+  }
+
+  void change_masters(session_number number, request_type& request) override {
+    ask_log<session::Done>(
+      self_, number, request.id(), change_timeout,
+      std::move(*request.mutable_change_masters()),
+      "the change of masters was not confirmed in time: whether it is or will "
+      "be done is not known; list the masters to see",
+      done);
+  }
+
+  void log_status(session_number number, request_type& request) override {
+    ask_log<session::LogStatus>(
+      self_, number, request.id(), own_log_timeout, request.get_log_status(),
+      silent_log,
+      [self = self_](response_type& response, session::LogStatus& status) {
+        add_state(self, status);
+        response.mutable_log_status()->Swap(&status);
+      });
+  }
+
+  void log_entries(session_number number, request_type& request) override {
+    ask_log<session::LogEntryList>(
+      self_, number, request.id(), own_log_timeout, request.get_log_entries(),
+      silent_log, [](response_type& response, session::LogEntryList& list) {
+        response.mutable_log_entries()->Swap(&list);
+      });
+  }
+
+  void compact_log(session_number number, request_type& request) override {
+    ask_log<session::Done>(self_, number, request.id(), own_log_timeout,
+                           request.compact_log(), silent_log, done);
+  }
+
+  void read_backup(session_number number, request_type& request) override {
+    ask_log<session::BackupPart>(
+      self_, number, request.id(), own_log_timeout, request.read_backup(),
+      silent_log,
+      [self = self_](response_type& response, session::BackupPart& part) {
+        add_epoch(self, part);
+        response.mutable_backup_part()->Swap(&part);
+      });
+  }
+
+private:
+  static void done(response_type& response, session::Done&) {
+    response.mutable_done();
+  }
+
+  master_ptr self_;
+};
 
 /// @returns what is wrong with the request at once.
 status take(master_ptr self, session_number number,
             session::ToolRequest& request) {
+  const auto* row = row_of(request);
   auto kind = class_of(request);
-  if (kind == tool_request_class::members) {
-    ask_own_log(self, number, request);
-    return {};
-  }
+  if (request.dry_run() && row != nullptr && !row->has_forecast)
+    return fail(errc::invalid_argument,
+                std::string{row->name} + " has no dry run");
   if (kind == tool_request_class::read && request.may_be_old())
     return answer_from_own_view(self, number, request);
-  if (!is_acting(self))
+  if (kind != tool_request_class::members && !is_acting(self))
     return self->state.standing.refusal();
-  switch (kind) {
-    case tool_request_class::order:
-    case tool_request_class::read:
-      return self->state.leading->reads.add(number, std::move(request));
-    case tool_request_class::change_members:
-      change_masters(self, number, request);
-      return {};
-    default:
-      break;
+  if (const auto* handler = std::get_if<operator_row::log_handler>(
+        row != nullptr ? &row->handler : nullptr)) {
+    log_questions log{self};
+    (log.**handler)(number, request);
+    return {};
   }
+  if (kind != tool_request_class::change)
+    return self->state.leading->reads.add(number, std::move(request));
   session::ToolRequests one;
   one.add_requests()->Swap(&request);
   machine_at_now(self).from_tool(number, one);

@@ -3,6 +3,7 @@
 #include "actors/master/operator/tool_desk.hpp"
 
 #include "actors/master/operator/list_page.hpp"
+#include "actors/master/operator/operator_table.hpp"
 #include "actors/master/operator/tool_listings.hpp"
 #include "runtime/resources/resources_codec.hpp"
 
@@ -46,8 +47,9 @@ orphan_place parse_orphan_token(const std::string& token) {
 
 } // namespace
 
-tool_desk::tool_desk(master_context& context, framework_desk& frameworks)
-  : context_(context), frameworks_(frameworks) {
+tool_desk::tool_desk(master_context& context, framework_desk& frameworks,
+                     offer_desk& offers, role_handler& roles)
+  : context_(context), frameworks_(frameworks), offers_(offers), roles_(roles) {
   // nop
 }
 
@@ -59,56 +61,28 @@ void tool_desk::failed(session_number session, uint64_t request_id,
 }
 
 void tool_desk::handle(session_number session, session::ToolRequest& request) {
-  using wire = session::ToolRequest;
-  auto id = request.id();
-  auto& out = context_.out;
-  tool_listings lists{context_};
-  switch (request.request_case()) {
-    case wire::kGetStatus:
-      return lists.status(*out.to_tool(session, id).mutable_status());
-    case wire::kGetAgents:
-      return lists.agents(request.get_agents(),
-                          *out.to_tool(session, id).mutable_agents());
-    case wire::kGetOffers:
-      return list_offers(request.get_offers(),
-                         *out.to_tool(session, id).mutable_offers());
-    case wire::kGetTasks:
-      return lists.tasks(request.get_tasks(),
-                         *out.to_tool(session, id).mutable_tasks());
-    case wire::kGetOrphans:
-      return list_orphans(request.get_orphans(),
-                          *out.to_tool(session, id).mutable_orphans());
-    case wire::kGetFrameworkState:
-      return list_state(session, request);
-    case wire::kGetFrameworks:
-    case wire::kGetRoles:
-    case wire::kExplainFramework:
-      out.queries.push_back({session, std::move(request)});
-      return;
-    case wire::kKillTask:
-      return kill(session, request);
-    case wire::kTeardownFramework:
-      return teardown(session, request);
-    case wire::kResolveOrphan:
-      return resolve_orphan(session, request);
-    case wire::kMarkAgentGone:
-      return mark_gone(session, request);
-    default:
-      return failed(session, id,
-                    fail(errc::invalid_argument,
-                         "the master does not know this request; is the tool "
-                         "newer than the master?"));
-  }
+  const auto* row = row_of(request);
+  const auto* handler = row != nullptr ? &row->handler : nullptr;
+  if (const auto* own = std::get_if<operator_row::leader_handler>(handler))
+    return (this->**own)(session, request);
+  if (std::get_if<operator_row::share_listing>(handler) != nullptr)
+    return ask_allocator(session, request);
+  const auto* listing = std::get_if<operator_row::listing>(handler);
+  session::ToolResponse response;
+  auto bad
+    = listing != nullptr
+        ? (*listing)(tool_listings{context_}, request, response)
+        : fail(errc::invalid_argument, "the master does not know this request; "
+                                       "is the tool newer than the master?");
+  if (bad)
+    return failed(session, request.id(), bad);
+  response.set_id(request.id());
+  context_.out.to_tool(session, request.id()) = std::move(response);
 }
 
-void tool_desk::list_state(session_number session,
-                           const session::ToolRequest& request) {
-  auto list
-    = tool_listings{context_}.framework_state(request.get_framework_state());
-  if (!list)
-    return failed(session, request.id(), list.error());
-  *context_.out.to_tool(session, request.id()).mutable_framework_state()
-    = std::move(*list);
+void tool_desk::ask_allocator(session_number session,
+                              const session::ToolRequest& request) {
+  context_.out.queries.push_back({session, request});
 }
 
 int64_t tool_desk::wall_ns(offer_book::time_point at) const {
@@ -118,8 +92,10 @@ int64_t tool_desk::wall_ns(offer_book::time_point at) const {
              .count();
 }
 
-void tool_desk::list_offers(const session::GetOffers& query,
-                            session::OfferList& out) {
+void tool_desk::list_offers(session_number session,
+                            const session::ToolRequest& request) {
+  const auto& query = request.get_offers();
+  auto& out = *context_.out.to_tool(session, request.id()).mutable_offers();
   list_page page{out, query.page(), query.page().after(), context_.settings};
   auto& offers = context_.offers.offers();
   for (auto at = offers.upper_bound(offer_id{query.page().after()});
@@ -141,8 +117,10 @@ void tool_desk::list_offers(const session::GetOffers& query,
   }
 }
 
-void tool_desk::list_orphans(const session::GetOrphans& query,
-                             session::OrphanList& out) {
+void tool_desk::list_orphans(session_number session,
+                             const session::ToolRequest& request) {
+  const auto& query = request.get_orphans();
+  auto& out = *context_.out.to_tool(session, request.id()).mutable_orphans();
   list_page page{out, query.page(), parse_orphan_token(query.page().after()),
                  context_.settings};
   for (auto& [agent, held] : context_.agents.orphans())
@@ -279,12 +257,9 @@ void tool_desk::explained(session_number session, uint64_t request_id,
 void tool_desk::shares_known(session_number session,
                              const session::ToolRequest& request,
                              const share_report& shares) {
-  auto& response = context_.out.to_tool(session, request.id());
-  tool_listings lists{context_};
-  if (request.has_get_roles())
-    return lists.roles(request.get_roles(), shares, *response.mutable_roles());
-  lists.frameworks(request.get_frameworks(), shares,
-                   *response.mutable_frameworks());
+  std::get<operator_row::share_listing>(row_of(request)->handler)(
+    tool_listings{context_}, shares, request,
+    context_.out.to_tool(session, request.id()));
 }
 
 } // namespace agora

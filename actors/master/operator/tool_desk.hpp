@@ -4,6 +4,7 @@
 
 #include "actors/master/core/master_context.hpp"
 #include "actors/master/frameworks/framework_desk.hpp"
+#include "actors/master/roles/role_handler.hpp"
 #include "actors/master/tasks/task_desk.hpp"
 
 namespace agora {
@@ -12,7 +13,8 @@ namespace agora {
 /// Owned by the master machine.
 class tool_desk {
 public:
-  tool_desk(master_context& context, framework_desk& frameworks);
+  tool_desk(master_context& context, framework_desk& frameworks,
+            offer_desk& offers, role_handler& roles);
 
   /// Answers at once, or proposes what was asked for, or hands the request on
   /// to the allocator. Every request gets exactly one response.
@@ -33,24 +35,49 @@ public:
   void request_applied(const applied_entry& applied,
                        const proposed_for_tool& why);
 
-private:
-  void list_offers(const session::GetOffers& query, session::OfferList& out);
-  void list_orphans(const session::GetOrphans& query, session::OrphanList& out);
+  /// An operator's change of an agent was applied or rejected: it is offered
+  /// again, with what it has now.
+  void agent_change_applied(const agent_id& agent);
 
-  /// What a framework has stored for itself.
-  void list_state(session_number session, const session::ToolRequest& request);
+  // -- the handlers of the operator table -------------------------------------
 
+  void list_offers(session_number session, const session::ToolRequest& request);
+  void list_orphans(session_number session,
+                    const session::ToolRequest& request);
+  void ask_allocator(session_number session,
+                     const session::ToolRequest& request);
   void kill(session_number session, const session::ToolRequest& request);
   void teardown(session_number session, const session::ToolRequest& request);
   void resolve_orphan(session_number session,
                       const session::ToolRequest& request);
   void mark_gone(session_number session, const session::ToolRequest& request);
 
+  void set_weight(session_number session, const session::ToolRequest& request);
+  void set_quota(session_number session, const session::ToolRequest& request);
+  void change_resources(session_number session,
+                        const session::ToolRequest& request);
+  void set_maintenance(session_number session,
+                       const session::ToolRequest& request);
+
+private:
+  /// Proposes an entry of the version that brought roles and reservations.
+  /// @param agent Withheld from offers until the entry is applied; may be
+  /// empty.
+  void propose_change(session_number session,
+                      const session::ToolRequest& request, cluster::Entry entry,
+                      const agent_id& agent = {});
+
+  void answer_forecast(session_number session,
+                       const session::ToolRequest& request,
+                       session::Forecast forecast);
+
   /// Steady time as people read it.
   int64_t wall_ns(offer_book::time_point at) const;
 
   master_context& context_;
   framework_desk& frameworks_;
+  offer_desk& offers_;
+  role_handler& roles_;
 };
 
 } // namespace agora

@@ -7,6 +7,7 @@
 #include "actors/master/operator/list_page.hpp"
 #include "runtime/resources/dominant_share.hpp"
 #include "runtime/resources/resources_codec.hpp"
+#include "runtime/resources/role_name.hpp"
 
 #include <algorithm>
 #include <map>
@@ -180,6 +181,10 @@ void tool_listings::agents(const session::GetAgents& query,
         one.set_problem(std::string{problem});
     }
     one.set_tasks(static_cast<uint32_t>(agent.counts.live()));
+    if (agent.maintenance)
+      one.set_maintenance(!agent.has_drain() ? "deactivated"
+                          : agent.idle()     ? "drained"
+                                             : "draining");
     page.added(agent.id.text(), one);
     return true;
   };
@@ -290,32 +295,6 @@ void tool_listings::frameworks(const session::GetFrameworks& query,
   });
 }
 
-void tool_listings::roles(const session::GetRoles& query,
-                          const share_report& shares,
-                          session::RoleList& out) const {
-  std::map<std::string, std::vector<const framework_id*>> members;
-  state_.for_each_framework([&](const framework_record& framework) {
-    if (!framework.has_ended())
-      for (auto& role : roles_of(framework.info))
-        members[role].push_back(&framework.id);
-    return true;
-  });
-  list_page page{out, query.page(), query.page().after(), settings_};
-  for (auto& share : shares.roles) {
-    if (page.was_sent(share.name))
-      continue;
-    if (page.is_full())
-      return;
-    auto& one = *out.add_roles();
-    one.set_name(share.name);
-    one.set_dominant_share(share.dominant_share);
-    put(share.allocated, *one.mutable_allocated());
-    for (auto* framework : members[share.name])
-      one.add_frameworks()->set_value(framework->text());
-    page.added(share.name, one);
-  }
-}
-
 result<session::StateList>
 tool_listings::framework_state(const session::GetFrameworkState& query) const {
   auto id = id_of<framework_id>(query.framework_id());
@@ -338,8 +317,9 @@ share_report tool_listings::logged_shares() const {
     if (framework.has_ended())
       return true;
     of_frameworks.try_emplace(framework.id.text());
-    for (auto& role : roles_of(framework.info))
-      of_roles.try_emplace(role);
+    for (auto& own : roles_of(framework.info))
+      for (std::string_view role = own; !role.empty(); role = parent_role(role))
+        of_roles.try_emplace(std::string{role});
     return true;
   });
   state_.for_each_agent([&](const agent_record& agent) {
@@ -347,7 +327,9 @@ share_report tool_listings::logged_shares() const {
       return true;
     total.add_scalars(agent.total);
     for (auto& part : agent.usage) {
-      of_roles[part.role].add_scalars(part.amount);
+      for (std::string_view role = part.role; !role.empty();
+           role = parent_role(role))
+        of_roles[std::string{role}].add_scalars(part.amount);
       of_frameworks[part.framework.text()].add_scalars(part.amount);
     }
     return true;

@@ -40,6 +40,11 @@ public:
   void roles(const session::GetRoles& query, const share_report& shares,
              session::RoleList& out) const;
 
+  void reservations(const session::GetReservations& query,
+                    session::ReservationList& out) const;
+  void volumes(const session::GetReservations& query,
+               session::VolumeList& out) const;
+
   /// What a framework has stored for itself.
   /// @returns errc::not_found, errc::conflict: it has ended.
   result<session::StateList>

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/tasks/task_desk.hpp"
 
+#include "actors/master/agents/drain_handler.hpp"
 #include "actors/master/tasks/task_statuses.hpp"
 #include "storage/cluster/cluster_rules.hpp"
 
@@ -106,6 +107,11 @@ void task_desk::take_status(const agent_id& agent,
   if (!is_terminal(update.state()) && is_terminal(reported.latest_state())
       && is_long_away(key.framework))
     return acknowledge_to_agent(agent, key, update.uuid());
+  if (update.state() == v1::TASK_KILLED && task->kill_requested
+      && task->agent->has_drain()) {
+    update.set_reason(v1::TaskStatus::REASON_AGENT_DRAINING);
+    update.set_message("its agent is drained: " + update.message());
+  }
   cluster::Entry entry;
   auto& logged = *entry.mutable_task_status();
   copy_id(logged.mutable_framework_id(), reported.framework_id());
@@ -258,6 +264,7 @@ void task_desk::request_kill(const framework_id& framework,
       policy.mutable_grace_period()->set_nanoseconds(
         call.kill_policy().grace_period().nanoseconds());
   }
+  cap_grace_period(context_.state, wanted);
   context_.out.propose(std::move(entry));
 }
 

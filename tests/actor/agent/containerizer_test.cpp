@@ -231,6 +231,42 @@ TEST_F(ContainerizerTest, SandboxOfAnUnknownContainerIsIdleFromNowOn) {
   EXPECT_FALSE(fs::exists(what.sandbox));
 }
 
+TEST_F(ContainerizerTest, AVolumeWaitsUntilItsLastUserHasExited) {
+  auto using_volume = [&](const std::string& id) {
+    auto what = command(id);
+    what.volumes = {resource_tag{
+      {{"db"}}, persistent_volume{"v", scalar_amount::of_milli(1000), "data"}}};
+    return what;
+  };
+  auto data = fs::canonical(start(using_volume("old")) / "data");
+  auto waiting = start(using_volume("new"));
+  start(using_volume("killed"));
+  tell(containers_, container_signal{container_id{"killed"}});
+  EXPECT_TRUE(last<container_failed>().cancelled);
+  EXPECT_FALSE(fs::exists(waiting));
+  end("old");
+  EXPECT_TRUE(fs::exists(waiting / "data"));
+  tell(containers_, volume_remove{data});
+  settle();
+  EXPECT_TRUE(fs::exists(data));
+  end("new");
+  EXPECT_FALSE(fs::exists(data));
+}
+
+TEST_F(ContainerizerTest, CollectionOfASandboxLeavesItsVolume) {
+  auto what = command("c");
+  what.volumes = {resource_tag{
+    {{"db"}}, persistent_volume{"v", scalar_amount::of_milli(1000), "data"}}};
+  auto sandbox = start(what);
+  std::ofstream{sandbox / "data/file"} << "kept";
+  auto file = fs::canonical(sandbox / "data/file");
+  end("c");
+  files_->used = 1;
+  advance(1h);
+  EXPECT_FALSE(fs::exists(sandbox));
+  EXPECT_TRUE(fs::exists(file));
+}
+
 TEST_F(ContainerizerTest, UnpacksFirstAndThenRunsTheCommand) {
   std::ofstream(work_.file("a.tgz")) << "bytes";
   auto what = command("c");

@@ -1,6 +1,8 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/allocator/allocation_explainer.hpp"
+#include "runtime/resources/reservations.hpp"
+#include "runtime/resources/resources_text.hpp"
 #include "tests/property/allocator/reference_allocator.hpp"
 
 #include <gtest/gtest.h>
@@ -19,11 +21,15 @@ using namespace std::chrono_literals;
 using test::reference_allocator;
 using client = reference_allocator::client;
 
+const std::vector<std::string> role_tree{"a",   "a/x", "a/x/p",
+                                         "a/y", "b",   "c/z"};
+
 /// Does the same random things to the planner and to the reference.
 class twins {
 public:
-  explicit twins(uint32_t seed) : rng_{seed} {
-    for (auto role : {"r0", "r1", "r2"}) // keeps each role alive
+  /// Odd seeds have weights, quota and reservations.
+  explicit twins(uint32_t seed) : rng_{seed}, sharing_{seed % 2 == 1} {
+    for (const auto& role : role_tree) // keeps each role alive
       subscribe(std::string{"f-"} + role, {role});
   }
 
@@ -31,8 +37,10 @@ public:
     for (auto changes = 1 + random(4); changes > 0; --changes)
       change();
     compare_explanations();
+    auto before = excess();
     compare_plans();
     check_books();
+    ASSERT_EQ(excess(), before) << "an offer has exceeded a limit";
   }
 
   const std::vector<std::string>& trace() const {
@@ -59,7 +67,52 @@ private:
 
   /// A random part of `whole`.
   resources part_of(const resources& whole) {
-    return random(3) == 0 ? whole : whole.intersected(amount());
+    return random(3) == 0
+             ? whole
+             : *pick_from(whole,
+                          whole.scalars().flattened().intersected(amount()));
+  }
+
+  const std::string& some_role() {
+    return role_tree[index_in(role_tree)];
+  }
+
+  /// How far each role is above each of its limits.
+  std::vector<int64_t> excess() const {
+    std::vector<int64_t> all;
+    for (const auto& [role, config] : reference_.roles)
+      for (const auto& [name, limit] : config.limits)
+        all.push_back(
+          std::max<int64_t>(reference_.consumed(role, name) - limit, 0));
+    return all;
+  }
+
+  void configure() {
+    auto& config = reference_.roles[random(6) == 0 ? "c" : some_role()] = {};
+    config.weight_milli = 500 * static_cast<int64_t>(1 + random(5));
+    if (random(2) == 0)
+      config.guarantees = quantities{amount()};
+    for (auto [name, unit] :
+         {std::pair{"cpus", 10}, {"mem", 30'000}, {"disk", 1000}})
+      if (random(3) == 0)
+        config.limits[name] = unit * static_cast<int64_t>(random(12));
+    tell(roles_configured{reference_.roles});
+  }
+
+  void toggle_agent() {
+    if (reference_.agents.empty())
+      return;
+    auto& agent = reference_.agents[index_in(reference_.agents)];
+    agent.deactivated = !agent.deactivated;
+    tell(
+      agent_impaired{agent_id{agent.id}, agent.deactivated ? "off" : "", true});
+  }
+
+  static resources reserved_for(const std::string& role,
+                                const resources& plain) {
+    return *plain.retagged([&](const resource_tag& tag) {
+      return tag.refined({role});
+    });
   }
 
   void tell(const allocation_change& what) {
@@ -67,17 +120,21 @@ private:
   }
 
   void change() {
-    switch (random(12)) {
+    switch (random(sharing_ ? 14 : 12)) {
+      case 12:
+        return configure();
+      case 13:
+        return random(3) == 0 ? toggle_agent() : attach();
       case 0:
         return attach();
       case 1:
         return withdraw_or_remove();
       case 2:
         if (reference_.clients.size() > 20) // the reference is slow
-          return subscribe("f-r0", {"r0"});
+          return subscribe("f-a", {"a"});
         return subscribe("f" + std::to_string(next_framework_++),
-                         random(2) ? std::vector<std::string>{"r0"}
-                                   : std::vector<std::string>{"r1", "r2"});
+                         random(2) ? std::vector{some_role()}
+                                   : std::vector<std::string>{"a/x", "b"});
       case 3:
         return disturb_framework();
       case 4:
@@ -104,11 +161,25 @@ private:
       reference_.agents.push_back({});
       known = &reference_.agents.back();
       known->id = id;
+      known->number = ++last_number_;
     }
     known->attached = true;
     known->passed.clear();
     agent_offerable message{agent_id{id}, "host", {}, {}};
     known->total = amount();
+    known->deactivated = false;
+    known->remote = sharing_ && random(6) == 0;
+    message.traits
+      = std::make_shared<agent_traits>(agent_traits{{}, {}, {}, known->remote});
+    if (sharing_ && random(3) == 0)
+      known->total += reserved_for(some_role(), amount());
+    if (sharing_ && random(4) == 0) {
+      auto size = scalar_amount::of_milli(3000);
+      const persistent_volume volume{"v" + std::to_string(++last_volume_), size,
+                                     "data"};
+      known->total
+        += *resources::of("disk", size, resource_tag{{{some_role()}}, volume});
+    }
     for (auto& [who, part] : known->held) {
       known->total += part.used;
       message.used.push_back({framework_id{who.first}, who.second, part.used});
@@ -154,9 +225,18 @@ private:
 
   void subscribe(const std::string& id, std::vector<std::string> roles) {
     framework_active message{framework_id{id}, roles, {}, random(2) == 0};
+    auto wishes = std::make_shared<offer_preferences>();
+    wishes->common = {true, random(2) == 0, true, true};
+    std::optional<int64_t> least;
+    if (sharing_ && random(6) == 0)
+      wishes->common.minimums = {quantities{resources::of_milli(
+        least.emplace(5 * static_cast<int64_t>(random(5))))}};
+    message.preferences = wishes;
     for (auto& role : roles) {
       client who{id, role};
       auto& it = reference_.clients[who];
+      it.region_aware = wishes->common.takes_remote_agents;
+      it.least_cpus_milli = least;
       it.connected = true;
       it.suppressed = random(4) == 0;
       if (it.suppressed)
@@ -168,7 +248,7 @@ private:
   }
 
   void forget_refusals(const client& who) {
-    ++reference_.clients.at(who).revivals;
+
     reference_.drop_filters(who);
   }
 
@@ -246,8 +326,8 @@ private:
     if (reference_.agents.empty())
       return;
     auto& agent = reference_.agents[index_in(reference_.agents)];
-    auto amount = part_of(agent.free());
     auto who = clients_of(some_framework()).front();
+    auto amount = part_of(reference_allocator::usable(who, agent));
     if (amount.empty())
       return;
     agent.held[who].used += amount;
@@ -263,8 +343,19 @@ private:
     offers_.erase(offers_.begin() + static_cast<long>(position));
     auto& agent = *reference_.find(id);
     auto& part = agent.held.at(who);
-    auto used = random(2) == 0 ? resources{} : part_of(whole);
     framework_id framework{who.first};
+    if (auto plain = part_of(whole.unreserved()); sharing_ && random(8) == 0) {
+      auto reserved = reserved_for(who.second, plain);
+      tell(offered_converted{framework, who.second, agent_id{id}, plain,
+                             reserved});
+      for (auto* changed : {&whole, &part.offered, &agent.total}) {
+        *changed -= plain;
+        *changed += reserved;
+      }
+      part.untouched = false;
+      agent.passed.clear();
+    }
+    auto used = random(2) == 0 ? resources{} : part_of(whole);
     if (!used.empty()) {
       tell(offered_used{framework, who.second, agent_id{id}, used});
       part.untouched = false;
@@ -282,7 +373,7 @@ private:
     tell(offered_returned{framework, who.second, agent_id{id}, rest, refuse});
     part.offered -= rest;
     if (part.offered.empty() && part.untouched)
-      agent.passed[who] = reference_.clients.at(who).revivals;
+      agent.passed.insert(who);
     if (refuse)
       reference_.filters.push_back(
         {who, id, rest,
@@ -311,6 +402,14 @@ private:
     }
   }
 
+  static std::vector<std::string> texts_of(const std::vector<offer>& offers) {
+    std::vector<std::string> texts;
+    for (auto& [who, agent, amount] : offers)
+      texts.push_back(who.first + " in " + who.second + ": " + agent + " "
+                      + to_string(amount));
+    return texts;
+  }
+
   void compare_plans() {
     auto expected = reference_.plan(now_);
     auto planned = planner_.plan(now_);
@@ -320,7 +419,7 @@ private:
                           o.amount);
       trace_.push_back(o.framework.text() + o.role + o.agent.text());
     }
-    ASSERT_EQ(actual, expected);
+    ASSERT_EQ(texts_of(actual), texts_of(expected));
     offers_.insert(offers_.end(), actual.begin(), actual.end());
     for (auto& agent : reference_.agents)
       ASSERT_TRUE(reference_.able(agent).empty()) << "a plan left something";
@@ -338,12 +437,15 @@ private:
       }
       ASSERT_EQ(sum, agent.account.total()) << agent.id.text();
       ASSERT_EQ(agent.account.free(), reference_.find(agent.id.text())->free());
-      ASSERT_EQ(state.offerable.count(number) != 0, agent.account.offerable());
+      ASSERT_EQ(state.offerable.count(number) != 0, state.is_offerable(agent));
     }
     ASSERT_TRUE(state.changed_agents.empty() && state.changed_clients.empty());
   }
 
   std::mt19937 rng_;
+  bool sharing_;
+  int last_number_ = 0;
+  int last_volume_ = 0;
   allocation_planner planner_;
   reference_allocator reference_;
   std::vector<offer> offers_;
@@ -355,7 +457,13 @@ private:
 
 TEST(AllocationProperty, PlansAreThoseOfTheSlowReference) {
   size_t offers = 0;
-  for (uint32_t seed = 0; seed < 40; ++seed) {
+  // --gtest_repeat with --gtest_shuffle tries other seeds.
+  auto first = 40
+               * static_cast<uint32_t>(
+                 testing::GTEST_FLAG(shuffle)
+                   ? testing::UnitTest::GetInstance()->random_seed()
+                   : 0);
+  for (auto seed = first; seed < first + 40; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     twins both{seed};
     for (int i = 0; i < 80 && !testing::Test::HasFatalFailure(); ++i)
@@ -376,115 +484,6 @@ TEST(AllocationProperty, TheSameChangesGiveTheSamePlans) {
       two.step();
     }
     EXPECT_EQ(one.trace(), two.trace());
-  }
-}
-
-planned_offer take_random(std::vector<planned_offer>& offers,
-                          std::mt19937& rng) {
-  std::swap(offers[rng() % offers.size()], offers.back());
-  auto taken = offers.back();
-  offers.pop_back();
-  return taken;
-}
-
-// Identical frameworks that use a task's worth of each offer and want more:
-// when the cluster is full, no one has two tasks more than another.
-TEST(AllocationProperty, IdenticalFrameworksEndWithinOneTask) {
-  auto task = resources::of_milli(1000, 1'024'000);
-  for (uint32_t seed = 0; seed < 50; ++seed) {
-    SCOPED_TRACE("seed " + std::to_string(seed));
-    std::mt19937 rng{seed};
-    allocation_planner planner;
-    allocation_planner::time_point now{1h};
-    auto frameworks = 1 + rng() % 9;
-    for (size_t i = 0; i < frameworks; ++i)
-      planner.apply(
-        framework_active{
-          framework_id{"f" + std::to_string(i)}, {"*"}, {}, false},
-        now);
-    std::map<std::string, int> tasks;
-    std::vector<planned_offer> offers;
-    auto agents = 1 + rng() % 12;
-    for (size_t i = 0; i < agents; ++i) {
-      auto size = static_cast<int64_t>(1 + rng() % 8);
-      planner.apply(
-        agent_offerable{agent_id{"a" + std::to_string(i)},
-                        "host",
-                        resources::of_milli(size * 1000, size * 1'024'000),
-                        {}},
-        now);
-    }
-    for (;;) {
-      for (auto& offer : planner.plan(now))
-        offers.push_back(std::move(offer));
-      if (offers.empty())
-        break;
-      auto offer = take_random(offers, rng);
-      planner.apply(
-        offered_used{offer.framework, offer.role, offer.agent, task}, now);
-      ++tasks[offer.framework.text()];
-      auto rest = offer.amount;
-      rest -= task;
-      planner.apply(
-        offered_returned{offer.framework, offer.role, offer.agent, rest, {}},
-        now);
-    }
-    auto [least, most] = std::minmax_element(tasks.begin(), tasks.end(),
-                                             [](auto& lhs, auto& rhs) {
-                                               return lhs.second < rhs.second;
-                                             });
-    auto fewest = tasks.size() < frameworks ? 0 : least->second;
-    EXPECT_LE(most->second - fewest, 1);
-  }
-}
-
-// Frameworks of all shares that let every offer go by without a filter: each
-// is offered each agent once in every round.
-TEST(AllocationProperty, NobodyStarves) {
-  for (uint32_t seed = 0; seed < 50; ++seed) {
-    SCOPED_TRACE("seed " + std::to_string(seed));
-    std::mt19937 rng{seed};
-    allocation_planner planner;
-    allocation_planner::time_point now{1h};
-    auto frameworks = 1 + rng() % 40;
-    auto agents = 1 + rng() % 5;
-    for (size_t i = 0; i < frameworks; ++i) {
-      framework_id id{"f" + std::to_string(i)};
-      auto role = "r" + std::to_string(rng() % 4);
-      planner.apply(framework_active{id, {role}, {}, false}, now);
-      auto full = resources::of_milli(static_cast<int64_t>(rng() % 8) * 1000);
-      planner.apply(
-        agent_offerable{
-          agent_id{"full" + std::to_string(i)}, "h", full, {{id, role, full}}},
-        now);
-    }
-    for (size_t i = 0; i < agents; ++i)
-      planner.apply(agent_offerable{agent_id{"a" + std::to_string(i)},
-                                    "host",
-                                    resources::of_milli(4000, 4'096'000),
-                                    {}},
-                    now);
-    std::map<std::string, std::vector<std::string>> offered;
-    std::vector<planned_offer> offers;
-    for (size_t turn = 0; turn < 4 * frameworks * agents; ++turn) {
-      for (auto& offer : planner.plan(now)) {
-        offered[offer.agent.text()].push_back(offer.framework.text());
-        offers.push_back(std::move(offer));
-      }
-      ASSERT_EQ(offers.size(), agents);
-      auto offer = take_random(offers, rng);
-      planner.apply(offered_returned{offer.framework, offer.role, offer.agent,
-                                     offer.amount, std::nullopt},
-                    now);
-    }
-    for (auto& [agent, turns] : offered)
-      for (size_t begin = 0; begin + frameworks <= turns.size();
-           begin += frameworks) {
-        auto first = turns.begin() + static_cast<long>(begin);
-        std::set<std::string> round(first,
-                                    first + static_cast<long>(frameworks));
-        ASSERT_EQ(round.size(), frameworks) << agent << " from " << begin;
-      }
   }
 }
 

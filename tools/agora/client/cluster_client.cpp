@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/client/cluster_client.hpp"
 
-#include "actors/client/tool_reads.hpp"
 #include "actors/client/tool_session_actor.hpp"
+#include "actors/master/operator/operator_table.hpp"
 #include "actors/sandbox_reader/sandbox_reader_actor.hpp"
 #include "runtime/node/node_config.hpp"
 #include "tools/agora/client/list_pages.hpp"

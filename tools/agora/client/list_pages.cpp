@@ -19,6 +19,10 @@ session::Page* page_of(session::ToolRequest& request) {
       return request.mutable_get_frameworks()->mutable_page();
     case wire::kGetRoles:
       return request.mutable_get_roles()->mutable_page();
+    case wire::kGetReservations:
+      return request.mutable_get_reservations()->mutable_page();
+    case wire::kGetVolumes:
+      return request.mutable_get_volumes()->mutable_page();
     case wire::kGetOffers:
       return request.mutable_get_offers()->mutable_page();
     case wire::kGetOrphans:
@@ -61,6 +65,10 @@ std::string take_next(session::ToolResponse& answer) {
       return take_next(*answer.mutable_frameworks());
     case wire::kRoles:
       return take_next(*answer.mutable_roles());
+    case wire::kReservations:
+      return take_next(*answer.mutable_reservations());
+    case wire::kVolumes:
+      return take_next(*answer.mutable_volumes());
     case wire::kOffers:
       return take_next(*answer.mutable_offers());
     case wire::kOrphans:

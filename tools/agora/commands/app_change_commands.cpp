@@ -214,4 +214,27 @@ tool_exit destroy_app(const tool_settings& tool, const app_settings& app) {
                      (is_pod(*found) ? "/v2/pods" : "/v2/apps") + app.path());
 }
 
+tool_exit wipe_instance(const tool_settings& tool, const app_settings& app) {
+  services_client api{tool, app.services};
+  auto found = find_app_or_pod(api, app);
+  if (!found)
+    return report(found.error());
+  if ((is_pod(*found) ? (*found)["spec"]
+                      : (*found)["app"]["container"])["volumes"]
+        .items()
+        .empty())
+    return report(fail(errc::conflict, app.id + " has no persistent volumes"));
+  if (app.instance.empty())
+    return report(fail(errc::invalid_config, "INSTANCE is empty"));
+  auto path = is_pod(*found) ? "/v2/pods" + app.path() + "::instances/"
+                             : "/v2/apps" + app.path() + "/tasks/";
+  auto answer
+    = api.ask("DELETE", path + percent_encode(app.instance) + "?wipe=true");
+  if (!answer)
+    return report(answer.error());
+  return tool.json()
+           ? print_json(answer->body)
+           : print_text(printable(app.instance) + " is being wiped\n");
+}
+
 } // namespace agora

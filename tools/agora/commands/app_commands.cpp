@@ -62,9 +62,15 @@ void add_app_commands(command& line, command& explain,
   changes(of_app(add(apps, "rollback", roll_back_app,
                      "Returns to the version before the present one.")))
     .option("--to", app.version, "return to this version instead");
-  changes(of_app(add(apps, "destroy", destroy_app,
-                     "Stops all instances and deletes the definition.")))
+  changes(
+    of_app(
+      add(apps, "destroy", destroy_app,
+          "Stops all instances, and deletes the definition and its volumes.")))
     .flag("--group", app.group, "ID is a group: destroy all that it holds");
+  of_app(add(apps, "wipe", wipe_instance,
+             "Replaces a resident instance, and destroys its volumes."))
+    .argument("INSTANCE", app.instance,
+              "the id of its task, instance or reservation");
   auto& logs = of_app(add(apps, "logs", show_app_logs,
                           "Copies what the instances have written."));
   logs.flag("-f,--follow", app.follow, "go on while they run");

@@ -20,6 +20,7 @@ struct app_settings {
   /// A name or a URL; see services_client.
   std::string services;
   std::string id;
+  std::string instance;
   std::string file;
   uint32_t instances = 0;
   std::string version;
@@ -50,6 +51,7 @@ tool_exit scale_app(const tool_settings& tool, const app_settings& app);
 tool_exit restart_app(const tool_settings& tool, const app_settings& app);
 tool_exit roll_back_app(const tool_settings& tool, const app_settings& app);
 tool_exit destroy_app(const tool_settings& tool, const app_settings& app);
+tool_exit wipe_instance(const tool_settings& tool, const app_settings& app);
 
 // app_inspect_commands.cpp
 tool_exit list_apps(const tool_settings& tool, const app_settings& app);

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
+#include "tools/agora/client/cluster_client.hpp"
 #include "tools/agora/client/services_client.hpp"
 #include "tools/agora/commands/app_commands.hpp"
 #include "tools/agora/commands/inspect_commands.hpp"
@@ -25,6 +26,49 @@ tool_exit show_answer(const tool_settings& tool,
     return report(answer.error());
   return tool.json() ? print_json(*answer)
                      : print_text(view(*answer, style_of(tool)));
+}
+
+/// Adds what only the master knows: the quota, reservations and maintenance
+/// that keep agents from an app's role. Without a master, the rest is still
+/// shown.
+void add_master_reasons(const tool_settings& tool, json_value& explanation) {
+  session::ToolRequest request;
+  request.mutable_explain_framework()->mutable_framework_id()->set_value(
+    explanation["frameworkId"].text());
+  request.mutable_explain_framework()->set_role(explanation["role"].text());
+  auto answer
+    = cluster_client{tool.masters, tool.timeout}.ask(std::move(request));
+  if (!answer)
+    return;
+  auto reasons = explanation["reasons"].items();
+  auto agents = explanation["agents"].items();
+  for (const auto& reason : answer->explanation().general())
+    reasons.emplace_back("The master says: " + reason + ".");
+  for (const auto& agent : answer->explanation().agents()) {
+    auto known = std::ranges::find(agents, agent.agent_id().value(),
+                                   [](const json_value& one) {
+                                     return one["agentId"].text();
+                                   });
+    const std::string_view verdict = agent.verdict();
+    auto is_own_refusal
+      = verdict == "filtered"
+        && agent.detail().find("not offered") == std::string::npos;
+    if (is_own_refusal || verdict == "offered" || verdict == "offerable")
+      continue;
+    auto& entry
+      = known != agents.end()
+          ? *known
+          : agents.emplace_back(json_object{
+            {"agentId", agent.agent_id().value()}, {"host", agent.hostname()}});
+    auto why = entry["reasons"].items();
+    why.emplace_back(
+      verdict == "filtered"
+        ? agent.detail().substr(agent.detail().find("not offered"))
+        : agent.verdict() + ": " + agent.detail());
+    entry.set("reasons", std::move(why));
+  }
+  explanation.set("reasons", std::move(reasons))
+    .set("agents", std::move(agents));
 }
 
 /// Without a task that has started, the one that failed last.
@@ -176,10 +220,11 @@ tool_exit show_app_logs(const tool_settings& tool, const app_settings& app) {
 }
 
 tool_exit explain_app(const tool_settings& tool, const app_settings& app) {
-  return show_answer(
-    tool,
-    services_client{tool, app.services}.get("/agora/explain" + app.path()),
-    explanation_view);
+  auto explanation
+    = services_client{tool, app.services}.get("/agora/explain" + app.path());
+  if (explanation && (*explanation)["waitsForOffers"].is_true())
+    add_master_reasons(tool, *explanation);
+  return show_answer(tool, explanation, explanation_view);
 }
 
 tool_exit show_deployments(const tool_settings& tool, const app_settings& app) {

@@ -6,6 +6,7 @@
 #include "actors/frameworks/batch/job.hpp"
 #include "actors/frameworks/batch/run_batch.hpp"
 #include "actors/frameworks/batch/run_command.hpp"
+#include "runtime/resources/role_name.hpp"
 #include "tools/agora/client/cluster_client.hpp"
 #include "tools/agora/client/lookup.hpp"
 
@@ -77,9 +78,9 @@ result<std::vector<job>> jobs_of(const batch_settings& batch) {
 
 /// Whether a durable batch lies there, or had begun to when its process died.
 /// Another framework's scheduler would be thrown out, and its tasks ended.
-/// @returns the framework's whole id.
-result<std::string> batch_to_resume(const tool_settings& settings,
-                                    const batch_settings& batch) {
+/// @returns how the framework has subscribed.
+result<v1::FrameworkInfo> batch_to_resume(const tool_settings& settings,
+                                          const batch_settings& batch) {
   cluster_client cluster{settings.masters, settings.timeout};
   auto framework = find_framework(cluster, batch.resume);
   if (!framework)
@@ -115,7 +116,12 @@ result<std::string> batch_to_resume(const tool_settings& settings,
   if (!has_list && batch.file.empty())
     return fail(errc::conflict,
                 named + " has no list yet: name the FILE that it shall run");
-  return id.value();
+  return framework->info();
+}
+
+status check_role_flag(const work_settings& work) {
+  auto bad = work.role.empty() ? status{} : check_role_path(work.role);
+  return bad ? fail(errc::invalid_config, "--role: " + text_of(bad)) : bad;
 }
 
 int refuse(const status& why) {
@@ -141,7 +147,10 @@ int run_in_cluster(const tool_settings& settings, const work_settings& work,
   auto variables = environment_of(work.env);
   if (!variables)
     return refuse(variables.error());
+  if (auto bad = check_role_flag(work))
+    return refuse(bad);
   run_options options;
+  options.role = work.role;
   options.masters = settings.masters;
   options.master_timeout = settings.timeout;
   options.command = words;
@@ -160,7 +169,10 @@ int run_batch_in_cluster(const tool_settings& settings,
                        "batch: which jobs? Name a FILE with one a line, or - "
                        "for standard input, or a batch to go on with: --resume "
                        "FRAMEWORK"));
+  if (auto bad = check_role_flag(batch.each))
+    return refuse(bad);
   batch_options options;
+  options.role = batch.each.role;
   if (!batch.file.empty()) {
     auto jobs = jobs_of(batch);
     if (!jobs)
@@ -171,10 +183,12 @@ int run_batch_in_cluster(const tool_settings& settings,
   options.master_timeout = settings.timeout;
   options.durable = batch.durable;
   if (!batch.resume.empty()) {
-    auto id = batch_to_resume(settings, batch);
-    if (!id)
-      return static_cast<int>(report(id.error()));
-    options.resume = std::move(*id);
+    auto resumed = batch_to_resume(settings, batch);
+    if (!resumed)
+      return static_cast<int>(report(resumed.error()));
+    options.resume = resumed->id().value();
+    if (options.role.empty() && !resumed->roles().empty())
+      options.role = resumed->roles(0);
   }
   options.parallelism = batch.parallelism;
   options.output_folder = batch.output_folder;

@@ -18,6 +18,8 @@ struct work_settings {
   double cpus = 0.1;
   memory_size mem{{size_t{32} << 20}};
   std::string name;
+  /// Empty: the default role.
+  std::string role;
   /// NAME=VALUE, or NAME to hand on the tool's own.
   std::vector<std::string> env;
 };

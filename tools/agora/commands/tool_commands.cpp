@@ -32,6 +32,7 @@ tool_commands::tool_commands() {
   add_inspection();
   add_state();
   add_changes();
+  add_sharing_commands(line, settings, sharing);
   add_masters();
   add_log();
   add_backup();
@@ -65,9 +66,11 @@ void tool_commands::add_inspection() {
     return show_frameworks(settings, ended);
   });
 
-  act(line.subcommand("roles", "Lists the roles and their shares."), [this] {
-    return show_roles(settings);
-  });
+  act(line.subcommand("roles",
+                      "Lists the roles, with their shares, weights and quota."),
+      [this] {
+        return show_roles(settings);
+      });
   act(line.subcommand("offers", "Lists the offers that are not answered yet."),
       [this] {
         return show_offers(settings);
@@ -253,6 +256,8 @@ void tool_commands::add_work_options(command& cmd, work_settings& into) {
   cmd.flags_only();
   cmd.option("--cpus", into.cpus, "cpus of each task");
   cmd.option("--mem", into.mem, "memory of each task; MiB without a unit");
+  cmd.option("--role", into.role,
+             "the role whose share, quota and reservations the tasks use");
   cmd.repeated("--env", into.env, "NAME=VALUE",
                "a variable of each task; NAME alone hands on the tool's own");
 }

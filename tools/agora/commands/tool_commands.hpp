@@ -8,6 +8,7 @@
 #include "tools/agora/commands/inspect_commands.hpp"
 #include "tools/agora/commands/log_commands.hpp"
 #include "tools/agora/commands/run_commands.hpp"
+#include "tools/agora/commands/sharing_commands.hpp"
 #include "tools/agora/output/console.hpp"
 
 #include <cstdint>
@@ -25,6 +26,7 @@ struct tool_commands {
   work_settings work;
   batch_settings batch;
   app_settings app;
+  sharing_settings sharing;
   log_query log;
   backup_query backup;
   std::vector<std::string> words;

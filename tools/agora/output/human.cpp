@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/output/human.hpp"
 
+#include "runtime/resources/tag_codec.hpp"
+
 #include <array>
 #include <cmath>
 #include <cstdio>
@@ -126,7 +128,11 @@ std::string human_resources(const resource_list& list) {
   std::string text;
   for (const auto& resource : list) {
     text += text.empty() ? "" : ", ";
-    text += resource.name() + " " + value_text(resource);
+    text += resource.name();
+    if (auto tag = tag_from_wire(resource); tag && tag->is_reserved())
+      text += "(" + std::string{tag->role()}
+              + (tag->volume() != nullptr ? " volume)" : ")");
+    text += " " + value_text(resource);
   }
   return text.empty() ? "-" : text;
 }

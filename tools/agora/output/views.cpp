@@ -49,6 +49,15 @@ table_cell state_cell(const std::string& state) {
   return {state, tone::bad};
 }
 
+table_cell agent_state_cell(const session::AgentSummary& agent) {
+  auto cell = state_cell(agent.has_problem() ? "impaired" : agent.state());
+  if (!agent.has_maintenance())
+    return cell;
+  if (cell.text == "attached")
+    return {agent.maintenance(), tone::warning};
+  return {cell.text + "," + agent.maintenance(), cell.what};
+}
+
 std::string share_text(double share) {
   return human_number(share * 100) + "%";
 }
@@ -203,8 +212,7 @@ std::string view_of(const session::AgentList& list, const view_style& style) {
     rows.add(
       {agent.info().id().value(),
        agent.info().hostname() + ":" + std::to_string(agent.info().port()),
-       state_cell(agent.has_problem() ? "impaired" : agent.state()),
-       human_age(agent.state_since_ns(), style.now_ns),
+       agent_state_cell(agent), human_age(agent.state_since_ns(), style.now_ns),
        count_cell(agent.tasks(), tone::plain),
        used_of(agent.used(), total, "cpus"),
        used_mib_of(agent.used(), total, "mem"),
@@ -236,20 +244,6 @@ std::string view_of(const session::FrameworkList& list,
               human_number(scalar_of(framework.used(), "cpus")),
               human_mib(scalar_of(framework.used(), "mem")),
               share_text(framework.dominant_share())});
-  return rows.render(style.colour);
-}
-
-std::string view_of(const session::RoleList& list, const view_style& style) {
-  table rows{{{"ROLE"},
-              {"FRAMEWORKS", true},
-              {"CPUS", true},
-              {"MEM", true},
-              {"SHARE", true}}};
-  for (const auto& role : list.roles())
-    rows.add({role.name(), std::to_string(role.frameworks_size()),
-              human_number(scalar_of(role.allocated(), "cpus")),
-              human_mib(scalar_of(role.allocated(), "mem")),
-              share_text(role.dominant_share())});
   return rows.render(style.colour);
 }
 

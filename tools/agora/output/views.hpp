@@ -52,4 +52,9 @@ std::string state_text(v1::TaskState state);
 /// there is none.
 std::optional<v1::TaskState> parse_state(std::string_view text);
 
+std::string view_of(const session::ReservationList& list,
+                    const view_style& style);
+std::string view_of(const session::VolumeList& list, const view_style& style);
+std::string view_of(const session::Forecast& forecast, const view_style& style);
+
 } // namespace agora

@@ -3,6 +3,7 @@
 #include "actors/frameworks/service/api/app_views.hpp"
 
 #include "actors/frameworks/service/model/app_codec.hpp"
+#include "actors/frameworks/service/model/volume_codec.hpp"
 
 #include <algorithm>
 #include <numeric>
@@ -158,6 +159,19 @@ json_value task_view(const service_entry& service,
   if (record.has_started_at())
     view.set("startedAt", format_time(record.started_at()));
   const auto* spec = service.find_version(record.version());
+  if (spec != nullptr)
+    view.set("role", spec->app().role());
+  if (record.has_reservation()) {
+    json_array volumes;
+    for (const auto& volume :
+         service.record.target().app().container().volumes())
+      volumes.emplace_back(json_object{
+        {"runSpecId", service.id},
+        {"containerPath", volume.container_path()},
+        {"persistenceId", volume_id_of(record.reservation(),
+                                       static_cast<int>(volumes.size()))}});
+    view.set("localVolumes", std::move(volumes));
+  }
   if (spec != nullptr && spec->app().has_check() && task.has_check_result())
     view.set("checkResult",
              check_result(spec->app().check(), task.check_result()));

@@ -20,10 +20,13 @@ std::string amount_text(int64_t thousandths) {
 json_array offer_reasons(const Spec& spec, const unused_offer& unused) {
   const auto& app = spec.app();
   json_array reasons;
-  if (unused.constraint >= 0)
+  if (unused.constraint >= app.constraints_size())
+    reasons.emplace_back(
+      "it is in another region, and the app has no constraint on @region");
+  else if (unused.constraint >= 0)
     reasons.emplace_back(
       "constraint " + describe_constraint(app.constraints(unused.constraint)));
-  auto needed = scalars_of(spec);
+  const auto& needed = unused.needed;
   for (size_t i = 0; i < needed.size(); ++i)
     if (unused.offered.at(i) < needed.at(i))
       reasons.emplace_back(std::string{scalar_names.at(i)} + ": needs "
@@ -47,6 +50,8 @@ std::string waiting_reason(const service_table& table, const std::string& id,
     return "stopping";
   if (which.is_unreachable())
     return "on an unreachable agent";
+  if (which.leaving)
+    return "on a draining agent, until the upgrade strategy lets it stop";
   if (!which.confirmed)
     return "not confirmed by the master since the failover";
   if (!which.is_running())
@@ -75,6 +80,30 @@ void explain_deployment(const service_entry& service, const deployment& lock,
                        + format_time(lock.record.deadline()) + ".");
 }
 
+void explain_reservations(const api_call& call, const service_entry& service,
+                          json_array& lines) {
+  constexpr size_t listed_limit = 20;
+  size_t listed = 0;
+  for (const auto& id : call.table().reservations_of(service.id)) {
+    const auto& record = call.table().reservations.at(id);
+    if (service.instances.contains(record.instance())
+        || ++listed > listed_limit)
+      continue;
+    const auto* what = record.state() == ReservationRecord::ACTIVE
+                         ? "waits for its volumes to be offered; `agora app "
+                           "wipe` gives them up"
+                       : record.state() == ReservationRecord::SUSPENDED
+                         ? "keeps its volumes for a scale-up"
+                         : "is released when its agent is offered";
+    lines.emplace_back("Reservation " + id + " on agent "
+                       + record.place().agent_id().value() + " ("
+                       + record.place().hostname() + ") " + what + ".");
+  }
+  if (listed > listed_limit)
+    lines.emplace_back(counted(listed - listed_limit, "more reservation")
+                       + " without an instance.");
+}
+
 void explain_launches(const api_call& call, const service_entry& service,
                       const launch_demand& demand, json_array& lines) {
   auto left = call.machine.delayed_until(service) - call.machine.context.now;
@@ -84,9 +113,10 @@ void explain_launches(const api_call& call, const service_entry& service,
                        + std::to_string((left + 999) / 1000)
                        + " s more after a failure.");
   else if (demand.last_unused.empty())
-    lines.emplace_back(text
-                       + "no agent has been on offer; `agora explain framework "
-                       + call.node.name + "` says why.");
+    lines.emplace_back(
+      text
+      + "no agent that it can use has been on offer; `agora explain framework "
+      + call.node.name + "` says why.");
   else
     lines.emplace_back(text + counted(demand.unused_offers, "offer")
                        + " did not fit.");
@@ -105,9 +135,10 @@ http_response explain_service(api_call& call) {
   if (const auto* lock = call.table().lock_of(*service))
     explain_deployment(*service, *lock, lines);
   std::map<std::string, size_t> waiting;
+  // Those that go for another reason than an upgrade.
   size_t stopping = 0;
   for (const auto& [id, which] : service->instances) {
-    stopping += which.record.stopping() ? 1 : 0;
+    stopping += which.record.stopping() || which.leaving ? 1 : 0;
     if (auto reason = waiting_reason(call.table(), id, which); !reason.empty())
       ++waiting[reason];
   }
@@ -132,6 +163,7 @@ http_response explain_service(api_call& call) {
                     {"host", unused.host},
                     {"reasons", offer_reasons(*spec, unused)}});
   }
+  explain_reservations(call, *service, lines);
   if (const auto& failure = service->failure; failure.has_task_id())
     lines.emplace_back("Last failure, at " + format_time(failure.at()) + " on "
                        + failure.host() + ": " + failure.message());
@@ -141,10 +173,16 @@ http_response explain_service(api_call& call) {
     = std::to_string(plan.available) + " of "
       + counted(service->record.target().app().instances(), "instance")
       + " available.";
-  return json_response(json_object{{"id", service->id},
-                                   {"summary", summary},
-                                   {"reasons", std::move(lines)},
-                                   {"agents", std::move(agents)}});
+  return json_response(json_object{
+    {"id", service->id},
+    {"summary", summary},
+    {"role", spec != nullptr ? spec->app().role() : "*"},
+    {"frameworkId", call.node.framework_id},
+    {"waitsForOffers",
+     call.machine.launches.demands().contains(service->id)
+       && call.machine.delayed_until(*service) <= call.machine.context.now},
+    {"reasons", std::move(lines)},
+    {"agents", std::move(agents)}});
 }
 
 } // namespace agora::service

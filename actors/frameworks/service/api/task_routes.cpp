@@ -14,9 +14,57 @@ namespace {
 using kill_list = std::map<std::string, std::set<std::string>>;
 
 void stop_all(const api_call& call, const kill_list& victims) {
-  for (const auto& [id, instances] : victims)
-    for (const auto& instance_id : instances)
-      call.machine.instances.stop(*call.table().find(id), instance_id);
+  for (const auto& [id, instances] : victims) {
+    auto& service = *call.table().find(id);
+    for (const auto& instance_id : instances) {
+      auto reservation = service.instances.at(instance_id).record.reservation();
+      if (call.flag("wipe") && call.table().reservations.contains(reservation))
+        call.machine.wipe(service, reservation);
+      else
+        call.machine.instances.stop(service, instance_id);
+    }
+  }
+}
+
+/// With `wipe`, releases the reservations without an instance for which
+/// `which(id, record)` is true.
+/// @returns them as tasks.
+template <class Which>
+json_array wipe_idle(const api_call& call, const service_entry& service,
+                     Which which) {
+  json_array wiped;
+  if (!call.flag("wipe") || call.flag("scale"))
+    return wiped;
+  for (const auto& id : call.table().reservations_of(service.id)) {
+    const auto& record = call.table().reservations.at(id);
+    if (service.instances.contains(record.instance()) || !which(id, record))
+      continue;
+    wiped.emplace_back(
+      json_object{{"appId", service.id},
+                  {"id", record.instance()},
+                  {"host", record.place().hostname()},
+                  {"slaveId", record.place().agent_id().value()}});
+    if (!call.flag("dryRun"))
+      call.machine.reservations.release(id);
+  }
+  return wiped;
+}
+
+/// The same for the reservation with this id, or with this last instance.
+json_array wipe_idle_named(const api_call& call, const service_entry& service,
+                           const std::string& name) {
+  return wipe_idle(call, service,
+                   [&](const std::string& id, const ReservationRecord& record) {
+                     return name == id || name == record.instance();
+                   });
+}
+
+/// A wipe may name an instance by its reservation, whose id stays the same.
+std::string instance_named(const api_call& call, const std::string& name) {
+  auto found = call.table().reservations.find(name);
+  return call.flag("wipe") && found != call.table().reservations.end()
+           ? found->second.instance()
+           : name;
 }
 
 http_response kill_and_scale(api_call& call, const kill_list& victims) {
@@ -39,14 +87,14 @@ http_response kill_and_scale(api_call& call, const kill_list& victims) {
 }
 
 /// @param single Answers with "task" in place of "tasks".
+/// @param tasks What else the request has wiped.
 http_response kill_instances(api_call& call, const kill_list& victims,
-                             bool single) {
+                             bool single, json_array tasks = {}) {
   if (call.flag("scale") && call.flag("wipe"))
     return message_response(400,
                             "You cannot use scale and wipe at the same time.");
   if (call.flag("scale"))
     return kill_and_scale(call, victims);
-  json_array tasks;
   for (const auto& [id, instances] : victims) {
     const auto& service = *call.table().find(id);
     for (const auto& instance_id : instances)
@@ -117,7 +165,12 @@ http_response kill_app_tasks(api_call& call) {
   for (const auto& [id, which] : service->instances)
     if (host.empty() || host == "*" || host == which.record.host())
       victims[service->id].insert(id);
-  return kill_instances(call, victims, false);
+  return kill_instances(
+    call, victims, false,
+    wipe_idle(
+      call, *service, [&](const std::string&, const ReservationRecord& record) {
+        return host.empty() || host == "*" || host == record.place().hostname();
+      }));
 }
 
 http_response kill_app_task(api_call& call) {
@@ -125,6 +178,10 @@ http_response kill_app_task(api_call& call) {
   auto name = parse_task_id(call.captures.at(1));
   if (service == nullptr)
     return not_found("App", call.id());
+  if (auto wiped = wipe_idle_named(call, *service, name.instance);
+      !wiped.empty())
+    return json_response(json_object{{"task", wiped.front()}});
+  name.instance = instance_named(call, name.instance);
   if (!service->instances.contains(name.instance))
     return not_found("Task", call.captures.at(1));
   return kill_instances(call, {{service->id, {name.instance}}}, true);
@@ -140,10 +197,18 @@ http_response kill_tasks(api_call& call) {
     if (name.instance.empty())
       return message_response(400, "Invalid task id '" + id.text() + "'.");
     const auto* service = find_app(call, name.service);
+    name.instance = instance_named(call, name.instance);
     if (service != nullptr && service->instances.contains(name.instance))
       victims[name.service].insert(name.instance);
   }
-  return kill_instances(call, victims, false);
+  json_array wiped;
+  for (const auto& id : call.body["ids"].items())
+    if (auto name = parse_task_id(id.text());
+        find_app(call, name.service) != nullptr)
+      for (auto& one : wipe_idle_named(call, *call.table().find(name.service),
+                                       name.instance))
+        wiped.push_back(std::move(one));
+  return kill_instances(call, victims, false, std::move(wiped));
 }
 
 http_response kill_pod_instances(api_call& call) {
@@ -156,9 +221,15 @@ http_response kill_pod_instances(api_call& call) {
     return call.invalid();
   kill_list victims;
   json_array killed;
+  if (auto wiped = single ? wipe_idle_named(
+                     call, *service, parse_task_id(call.captures[1]).instance)
+                          : json_array{};
+      !wiped.empty())
+    return json_response(wiped.front());
   for (const auto& id :
        single ? json_array{call.captures[1]} : call.body.items()) {
-    auto found = service->instances.find(id.text());
+    auto found = service->instances.find(
+      instance_named(call, parse_task_id(id.text()).instance));
     if (found == service->instances.end())
       return not_found("Instance", id.text());
     if (victims[service->id].insert(found->first).second)

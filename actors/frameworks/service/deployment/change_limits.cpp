@@ -13,6 +13,10 @@ constexpr size_t spec_bytes_limit = size_t{100} << 10;
 constexpr size_t group_change_bytes_limit = size_t{200} << 10;
 constexpr size_t change_bytes_limit = size_t{5632} << 10;
 constexpr size_t change_writes_limit = 45'000;
+/// Below what a master allows a framework, which also needs the roles of
+/// services that are being deleted.
+constexpr size_t roles_limit = 64;
+
 constexpr size_t objects_limit = 50'000;
 constexpr size_t all_instances_limit = 250'000;
 constexpr size_t all_bytes_limit = size_t{256} << 20;
@@ -104,6 +108,7 @@ size_t stored_group_bytes(const service_table& table) {
 void check_change_limits(const service_change& change,
                          const service_table& table, findings& found) {
   change_estimate estimate{table};
+  auto roles = table.role_users();
   auto grows = false;
   auto adds_dependencies = false;
   for (const auto& [id, spec] : change.services) {
@@ -111,6 +116,8 @@ void check_change_limits(const service_change& change,
                   "the definition of '" + id + "' is larger than 100 KiB");
     estimate.add_service(id, spec ? &*spec : nullptr);
     grows = grows || spec;
+    if (spec)
+      roles.try_emplace(spec->app().role());
   }
   for (const auto& [id, dependencies] : change.groups) {
     estimate.add_group(id, dependencies.value_or(std::vector<std::string>{}));
@@ -122,6 +129,9 @@ void check_change_limits(const service_change& change,
                   && estimate.writes <= change_writes_limit
                   && estimate.group_bytes <= group_change_bytes_limit,
                 "/", "the change is too large for one request; split it");
+  found.require(roles.size() <= roles_limit, "/role",
+                "all services together may have " + std::to_string(roles_limit)
+                  + " roles");
   found.require(estimate.instances
                   <= std::max(all_instances_limit, table.total().instances),
                 "/instances",

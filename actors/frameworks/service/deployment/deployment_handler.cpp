@@ -172,16 +172,26 @@ change_outcome deployment_handler::roll_back(const std::string& id,
   const auto& which = context_.table.deployments.at(id);
   service_change change;
   change.force = true;
+  std::vector<std::string> kept;
   for (const auto& step : which.steps) {
     for (const auto& member : step) {
       const auto& record = context_.table.find(member)->record;
       auto& spec = change.services[member];
-      if (record.has_original())
+      if (record.has_original()) {
         spec = record.original();
+      } else if (record.has_target()
+                 && !context_.table.reservations_of(member).empty()) {
+        // Only a deletion destroys data.
+        set_instances(spec.emplace(record.target()), 0);
+        kept.push_back(member);
+      }
     }
   }
   for (const auto& group : which.record.created_groups())
-    change.groups[group].reset();
+    if (std::ranges::none_of(kept, [&](const std::string& member) {
+          return member.starts_with(group + "/");
+        }))
+      change.groups[group].reset();
   for (const auto& entry : which.record.original_groups())
     change.groups[entry.first].emplace(entry.second.dependencies().begin(),
                                        entry.second.dependencies().end());

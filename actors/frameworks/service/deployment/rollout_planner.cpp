@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/deployment/rollout_planner.hpp"
 
+#include "actors/frameworks/service/model/volume_codec.hpp"
+
 #include <algorithm>
 #include <cmath>
 #include <tuple>
@@ -63,6 +65,9 @@ capacity capacity_of(const App& app) {
     0.0));
   auto maximum = static_cast<size_t>(
     app.instances() * (1 + strategy.maximum_over_capacity()) + rounding);
+  // A resident instance must stop before its successor gets the volume.
+  if (is_resident(app))
+    return {std::min(minimum, excess(app.instances(), 1)), app.instances()};
   return {minimum, std::max(maximum, minimum + 1)};
 }
 
@@ -85,8 +90,11 @@ rollout_plan plan_rollout(const Spec* spec, const instance_map& instances,
   size_t stopping = 0;
   size_t old_stopping = 0;
   auto all_confirmed = true;
+  auto only_leaving = true;
   for (const auto& [id, one] : instances) {
-    auto is_old = replace && one.record.config() != spec->config();
+    auto is_outdated = replace && one.record.config() != spec->config();
+    auto is_old = is_outdated || one.leaving;
+    only_leaving = only_leaving && !is_outdated;
     if (one.record.stopping()) {
       ++stopping;
       old_stopping += is_old ? 1 : 0;
@@ -98,6 +106,9 @@ rollout_plan plan_rollout(const Spec* spec, const instance_map& instances,
     }
   }
   auto [minimum, maximum] = capacity_of(app);
+  // A drain gives up no capacity where the strategy leaves room for more.
+  if (only_leaving && maximum > app.instances())
+    minimum = app.instances();
   if (auto surplus = excess(current.size(), app.instances()); surplus > 0) {
     sort_victims(current, app);
     for (size_t i = 0; i < surplus; ++i)

@@ -27,7 +27,8 @@ struct rollout_plan {
 /// Of `upgradeStrategy`, both limits refer to the spec's number of instances.
 /// No kill takes the available instances below the minimum, and no launch takes
 /// all instances above the maximum. Where the two limits are equal, one more
-/// instance is allowed, or nothing could move.
+/// instance is allowed, or nothing could move; with persistent volumes, one
+/// less. Instances on a draining agent are replaced like those of an upgrade.
 ///
 /// @param spec Null stops every instance.
 /// @param replace Whether instances of another configuration are replaced, or

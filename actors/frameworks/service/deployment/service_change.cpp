@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/service/deployment/change_limits.hpp"
 #include "actors/frameworks/service/deployment/rollout_planner.hpp"
+#include "actors/frameworks/service/model/volume_codec.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 
@@ -213,6 +214,12 @@ void prepare_change(service_change& change, const service_table& table,
       continue;
     if (!spec->has_pod())
       ports.assign(*spec->mutable_app(), table.target_of(id), found);
+    if (const auto* service = table.find(id))
+      validate_resident_change((service->target() != nullptr
+                                  ? *service->target()
+                                  : service->record.original())
+                                 .app(),
+                               spec->app(), found);
     stamp(*spec, table.find(id), change.restart, version);
   }
   std::erase_if(change.services, [&](const auto& entry) {

@@ -5,6 +5,7 @@
 #include "actors/frameworks/service/model/app_validator.hpp"
 #include "actors/frameworks/service/model/definition_codec.hpp"
 #include "actors/frameworks/service/model/service_id.hpp"
+#include "actors/frameworks/service/model/volume_codec.hpp"
 #include "runtime/base/text_file.hpp"
 
 #include <algorithm>
@@ -32,7 +33,12 @@ void remove_unsupported(json_value& app, const std::string& path,
   forbid(app, path, "executor", "custom executors");
   forbid(app, path, "executorResources", "custom executors");
   forbid(app, path, "ipAddress", "container networks");
-  forbid(app, path, "residency", "persistent volumes");
+  if (auto residency = app.take("residency");
+      !is_blank(residency)
+      && residency["taskLostBehavior"].text() != "WAIT_FOREVER")
+    found.warn(path + "/residency",
+               "has no effect: an instance with persistent volumes always "
+               "waits for its agent");
   forbid(app, path, "resourceLimits", "resource limits");
   forbid(app, path, "secrets", "secrets");
   forbid(app, path, "storeUrls", "the artifact store");
@@ -51,14 +57,11 @@ void remove_unsupported(json_value& app, const std::string& path,
     forbid(container, place, key, "container images");
   forbid(container, place, "portMappings", "container networks");
   forbid(container, place, "linuxInfo", "container isolation");
-  auto volumes = container.take("volumes");
-  found.require(volumes.is_null() || volumes.is<json_array>(),
-                place + "/volumes", "must be an array");
-  for (size_t i = 0; i < volumes.items().size(); ++i) {
-    const auto& volume = volumes.items()[i];
-    found.forbid(true, item_path(place + "/volumes", i),
-                 is_blank(volume["hostPath"]) ? "persistent volumes"
-                                              : "host volumes");
+  if (auto volumes = persistent_volumes(container.take("volumes"),
+                                        place + "/volumes", found);
+      !volumes.empty()) {
+    app.set("container", json_object{{"volumes", std::move(volumes)}});
+    set_resident_defaults(app, app, "upgradeStrategy");
   }
   for (const auto& member : container.members())
     found.warn(place + "/" + member.first, "unknown key, ignored");
@@ -236,6 +239,7 @@ Spec read_app(json_value definition, const std::string& group,
   complete_app(app);
   resolve_ids(app, group, path, found);
   validate_scheduling(app, path, found);
+  validate_residency(app, path, path + "/container/volumes", found);
   if (is_supported)
     validate_process(app, path, found);
   return spec;

@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/service/model/service_id.hpp"
 #include "runtime/pattern/text_pattern.hpp"
+#include "runtime/resources/role_name.hpp"
 
 #include <algorithm>
 #include <set>
@@ -28,8 +29,7 @@ void validate_constraint(const Constraint& constraint, const std::string& path,
   const auto& value = constraint.value();
   found.require(!field.empty() && constraint.has_operator_(), path,
                 "needs a field and an operator");
-  found.forbid(field == "@zone" || field == "@region", path,
-               "zones and regions");
+
   switch (constraint.operator_()) {
     case Constraint::UNIQUE:
       found.require(value.empty(), path, "UNIQUE takes no value");
@@ -173,9 +173,20 @@ void validate_plain_check(const App& app, const std::string& path,
 void validate_roles_and_networks(const App& app, const std::string& path,
                                  findings& found) {
   const auto& roles = app.accepted_resource_roles();
-  found.forbid(!roles.empty() && std::ranges::count(roles, "*") == 0,
-               path + "/acceptedResourceRoles", "reserved roles");
-  found.forbid(app.role() != "*", path + "/role", "reserved roles");
+  if (auto bad = check_role_path(app.role()))
+    found.require(false, path + "/role", text_of(bad));
+  auto is_offered = [&](const std::string& role) {
+    return role == "*" || (!role.empty() && is_within_role(app.role(), role));
+  };
+  found.require(roles.empty() || std::ranges::any_of(roles, is_offered),
+                path + "/acceptedResourceRoles",
+                "must have \"*\", the app's role or a role above it; set "
+                "\"role\" to use another role's reservations");
+  for (const auto& role : roles)
+    if (!is_offered(role))
+      found.warn(path + "/acceptedResourceRoles",
+                 "role " + app.role()
+                   + " is never offered what is reserved for " + role);
   for (const auto& network : app.networks()) {
     found.forbid(network.mode() != "host", path + "/networks",
                  "container networks");

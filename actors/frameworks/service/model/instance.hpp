@@ -16,6 +16,8 @@ struct instance {
   InstanceRecord record;
   /// False from a failover until the master has answered for it.
   bool confirmed = true;
+  /// Its agent is being drained.
+  bool leaving = false;
 
   bool is_unreachable() const {
     return record.has_unreachable_at();

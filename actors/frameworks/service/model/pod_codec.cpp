@@ -6,6 +6,7 @@
 #include "actors/frameworks/service/model/app_validator.hpp"
 #include "actors/frameworks/service/model/definition_codec.hpp"
 #include "actors/frameworks/service/model/service_id.hpp"
+#include "actors/frameworks/service/model/volume_codec.hpp"
 
 #include <algorithm>
 #include <set>
@@ -23,10 +24,13 @@ bool normalize_pod(json_value& pod, const std::string& path, findings& found) {
   pod.take("version");
   pod.take("legacySharedCgroups");
   found.forbid(!is_blank(pod.take("secrets")), path + "/secrets", "secrets");
-  found.forbid(!is_blank(pod.take("volumes")), path + "/volumes", "volumes");
+  pod.set("volumes",
+          persistent_volumes(pod.take("volumes"), path + "/volumes", found));
   found.forbid(!is_blank(pod.take("linuxInfo")), path + "/linuxInfo",
                "container isolation");
   auto scheduling = pod.take("scheduling");
+  if (!is_blank(pod["volumes"]))
+    set_resident_defaults(pod, scheduling, "upgrade");
   normalize_unreachable_strategy(scheduling);
   pod.set("scheduling", std::move(scheduling));
   auto containers = pod.take("containers");
@@ -36,7 +40,7 @@ bool normalize_pod(json_value& pod, const std::string& path, findings& found) {
                    item_path(path + "/containers", i) + "/" + key, feature);
     };
     forbid("image", "container images");
-    forbid("volumeMounts", "volumes");
+
     forbid("linuxInfo", "container isolation");
     forbid("resourceLimits", "resource limits");
     forbid("tty", "terminals");
@@ -89,6 +93,11 @@ App scheduling_view(const Pod& pod) {
   app.set_max_launch_delay_seconds(scheduling.backoff().max_launch_delay());
   app.set_kill_selection(scheduling.kill_selection());
   app.set_role(pod.role());
+  for (const auto& volume : pod.volumes()) {
+    auto& added = *app.mutable_container()->add_volumes();
+    added.set_container_path(volume.name());
+    *added.mutable_persistent() = volume.persistent();
+  }
   *app.mutable_labels() = pod.labels();
   *app.mutable_networks() = pod.networks();
   *app.mutable_upgrade_strategy() = scheduling.upgrade();
@@ -231,6 +240,7 @@ Spec read_pod(json_value definition, const std::string& group,
   pod.set_id(read_service_id(pod.id(), group, path + "/id", found));
   *spec.mutable_app() = scheduling_view(pod);
   validate_scheduling(spec.app(), path, found);
+  validate_residency(spec.app(), path, path + "/volumes", found);
   const auto& scaling = pod.scaling();
   found.require(scaling.kind() == "fixed", path + "/scaling/kind",
                 "must be fixed");
@@ -254,6 +264,7 @@ Spec read_pod(json_value definition, const std::string& group,
     found.require(names.insert(pod.containers(i).name()).second,
                   place + "/name", "must be unique");
     validate_container(spec, pod.containers(i), place, found);
+    validate_mounts(pod, pod.containers(i), place, found);
   }
   return spec;
 }

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/placement/constraint_matcher.hpp"
 
+#include "actors/frameworks/service/model/volume_codec.hpp"
 #include "runtime/resources/attributes.hpp"
 
 #include <algorithm>
@@ -16,6 +17,10 @@ std::optional<std::string> field_of(const v1::Offer& offer,
                                     const std::string& field) {
   if (field == "hostname" || field == "@hostname")
     return offer.hostname();
+  if (const auto& domain = offer.domain();
+      domain.has_fault_domain() && (field == "@region" || field == "@zone"))
+    return field == "@zone" ? domain.fault_domain().zone().name()
+                            : domain.fault_domain().region().name();
   for (const auto& attribute : offer.attributes()) {
     if (attribute.name() != field)
       continue;
@@ -41,9 +46,12 @@ bool is_same_value(const std::string& left, const std::string& right) {
 } // namespace
 
 constraint_matcher::constraint_matcher(const Spec& spec,
-                                       const instance_map& instances,
-                                       timestamp now) {
+                                       const service_context& context,
+                                       const service_entry& service)
+  : only_region_(context.home_region) {
   for (const auto& constraint : spec.app().constraints()) {
+    if (constraint.field_name() == "@region")
+      only_region_.clear();
     auto& added = rules_.emplace_back(rule{&constraint});
     const auto& value = constraint.value();
     std::from_chars(value.data(), value.data() + value.size(), added.number);
@@ -54,9 +62,18 @@ constraint_matcher::constraint_matcher(const Spec& spec,
   }
   if (rules_.empty())
     return;
-  for (const auto& [id, one] : instances)
-    if (one.record.config() == spec.config()
-        && one.is_active(spec.app().unreachable_strategy(), now))
+  if (is_resident(spec.app())) {
+    for (const auto& id : context.table.reservations_of(service.id)) {
+      InstanceRecord unused;
+      if (const auto& record = context.table.reservations.at(id);
+          record.state() != ReservationRecord::RELEASING)
+        place(record.place(), unused);
+    }
+    return;
+  }
+  for (const auto& [id, one] : service.instances)
+    if (one.record.config() == spec.config() && !one.leaving
+        && one.is_active(spec.app().unreachable_strategy(), context.now))
       count(one.record);
 }
 
@@ -96,7 +113,10 @@ int constraint_matcher::first_violated(const v1::Offer& offer) const {
               : constraint.operator_() != Constraint::UNLIKE)
       return static_cast<int>(i);
   }
-  return -1;
+  auto is_remote
+    = !only_region_.empty()
+      && field_of(offer, "@region").value_or(only_region_) != only_region_;
+  return is_remote ? static_cast<int>(rules_.size()) : -1;
 }
 
 void constraint_matcher::place(const v1::Offer& offer, InstanceRecord& record) {

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/frameworks/service/model/instance.hpp"
+#include "actors/frameworks/service/state/service_context.hpp"
 #include "runtime/pattern/text_pattern.hpp"
 
 #include "agora/v1/offers.pb.h"
@@ -14,13 +14,15 @@ namespace agora::service {
 
 /// Judges offers by a spec's constraints. As in Marathon, only instances of the
 /// same configuration count, so that an upgrade can start beside the old one.
+/// For a resident service, its reservations count in their place.
 class constraint_matcher {
 public:
-  constraint_matcher(const Spec& spec, const instance_map& instances,
-                     timestamp now);
+  constraint_matcher(const Spec& spec, const service_context& context,
+                     const service_entry& service);
 
   /// The index of the first constraint that the offer's agent violates; -1 if
-  /// there is none.
+  /// there is none. One more than the last: the agent is in another region,
+  /// which takes a constraint on @region.
   int first_violated(const v1::Offer& offer) const;
 
   /// Counts an instance on the offer's agent, and notes its place in `record`.
@@ -40,6 +42,8 @@ private:
   void count(const InstanceRecord& record);
 
   std::vector<rule> rules_;
+  /// Empty if any region will do.
+  std::string only_region_;
 };
 
 /// "hostname:UNIQUE", "rack:LIKE:r[12]".

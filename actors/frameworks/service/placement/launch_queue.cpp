@@ -2,9 +2,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/placement/launch_queue.hpp"
 
+#include "actors/frameworks/service/model/volume_codec.hpp"
 #include "actors/frameworks/service/placement/constraint_matcher.hpp"
+#include "actors/frameworks/service/placement/reservation_planner.hpp"
 #include "actors/frameworks/service/placement/task_builder.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
+#include "runtime/resources/resources_codec.hpp"
 
 #include <algorithm>
 #include <list>
@@ -20,11 +23,37 @@ constexpr size_t unused_offers_kept = 32;
 constexpr size_t accept_bytes = size_t{2} << 20;
 constexpr size_t backlog_bytes = size_t{4} << 20;
 
+/// Of the operations in an ACCEPT that are no launches.
+constexpr size_t reserving_bytes = size_t{64} << 10;
+constexpr size_t reserving_operations = 128;
+
 struct open_offer {
   const v1::Offer* offer;
   offer_balance balance;
+  /// What it has of each of the framework's reservations.
+  std::map<std::string, resources> own = {};
   std::vector<v1::Offer::Operation> launches = {};
   size_t bytes = 0;
+  size_t other_operations = 0;
+  size_t other_bytes = 0;
+
+  void add_operations(std::vector<v1::Offer::Operation> operations) {
+    for (auto& operation : operations) {
+      ++other_operations;
+      other_bytes += launches.emplace_back(std::move(operation)).ByteSizeLong();
+    }
+  }
+
+  bool is_for(const App& app) const {
+    return offer->allocation_info().role() == app.role();
+  }
+
+  bool has_room_for(const App& app) const {
+    return bytes < accept_bytes
+           && (!is_resident(app)
+               || (other_bytes < reserving_bytes
+                   && other_operations < reserving_operations));
+  }
 };
 
 /// One service during one round of offers.
@@ -35,6 +64,10 @@ struct contender {
   scalar_amounts needed;
   constraint_matcher constraints;
   size_t next_offer;
+  /// Of a resident service: its reservations without an instance, and how many
+  /// more it may make.
+  std::vector<std::string> idle = {};
+  size_t room = 0;
 };
 
 /// Places instances on one batch of offers.
@@ -43,8 +76,11 @@ public:
   placement_round(service_context& context,
                   const v1::scheduler::Event::Offers& batch)
     : context_(context), backlog_(context.commits.bytes()) {
-    for (const auto& offer : batch.offers())
-      offers.push_back({&offer, offer_balance{offer}});
+    for (const auto& offer : batch.offers()) {
+      auto& open
+        = offers.emplace_back(open_offer{&offer, offer_balance{offer}});
+      open.own = own_reservations(offer, open.balance);
+    }
   }
 
   bool is_full() const {
@@ -55,23 +91,89 @@ public:
   bool place_one(contender& who) {
     for (size_t tried = 0; tried < offers.size(); ++tried) {
       auto& open = offers[who.next_offer++ % offers.size()];
-      if (open.bytes < accept_bytes
-          && open.balance.missing(who.spec.app(), who.needed).none()
-          && who.constraints.first_violated(*open.offer) < 0) {
-        launch(who, open);
+      const auto& app = who.spec.app();
+      if (open.is_for(app) && open.has_room_for(app)
+          && (is_resident(app) ? try_resident(who, open)
+                               : try_plain(who, open)))
         return true;
-      }
     }
     for (size_t i = 0; i < offers.size(); ++i)
-      note_unused(who, offers[i], i < unused_offers_kept);
+      if (offers[i].is_for(who.spec.app()))
+        note_unused(who, offers[i], i < unused_offers_kept);
     return false;
   }
 
   std::vector<open_offer> offers;
 
 private:
-  void launch(contender& who, open_offer& on) {
-    auto id = make_instance_id(who.service.id, context_.new_uuid());
+  static bool fits_anew(const contender& who, const open_offer& on) {
+    return on.balance.missing(who.spec.app(), who.needed).none()
+           && who.constraints.first_violated(*on.offer) < 0;
+  }
+
+  std::string new_id(const contender& who) {
+    return make_instance_id(who.service.id, context_.new_uuid());
+  }
+
+  bool try_plain(contender& who, open_offer& on) {
+    if (!fits_anew(who, on))
+      return false;
+    auto id = new_id(who);
+    who.constraints.place(*on.offer, who.service.instances[id].record);
+    launch(who, on, id,
+           on.balance.take(who.spec.app(), who.needed, context_.random));
+    return true;
+  }
+
+  bool try_resident(contender& who, open_offer& on) {
+    auto id = new_id(who);
+    const resident_request request{who.spec, *on.offer, id, context_.random};
+    for (auto idle = who.idle.begin(); idle != who.idle.end(); ++idle) {
+      auto parts = on.own.find(*idle);
+      const auto& record = context_.table.reservations.at(*idle);
+      if (parts == on.own.end())
+        continue;
+      if (auto plan
+          = plan_return(request, *idle, record, parts->second, on.balance)) {
+        who.constraints.place(*on.offer, who.service.instances[id].record);
+        launch_resident(who, on, id, *idle, std::move(*plan));
+        who.idle.erase(idle);
+        return true;
+      }
+    }
+    auto plan = who.room > 0 && fits_anew(who, on)
+                  ? plan_new_reservation(request, on.balance)
+                  : std::nullopt;
+    if (!plan)
+      return false;
+    --who.room;
+    who.constraints.place(*on.offer, who.service.instances[id].record);
+    context_.table.reservations[id].set_created_at(context_.now);
+    launch_resident(who, on, id, id, std::move(*plan));
+    return true;
+  }
+
+  void launch_resident(contender& who, open_offer& on, const std::string& id,
+                       const std::string& reservation, reservation_plan plan) {
+    auto& record = context_.table.reservations.at(reservation);
+    record.set_role(who.spec.app().role());
+    record.set_instance(id);
+    record.mutable_ports()->Assign(plan.given.ports.begin(),
+                                   plan.given.ports.end());
+    auto& place = *record.mutable_place() = *on.offer;
+    place.clear_resources();
+    place.clear_executor_ids();
+    *(plan.operations.empty() ? record.mutable_resources()
+                              : record.mutable_planned())
+      = resources_to_wire(plan.given.amount);
+    context_.table.save_reservation(reservation);
+    who.service.instances[id].record.set_reservation(reservation);
+    on.add_operations(std::move(plan.operations));
+    launch(who, on, id, plan.given);
+  }
+
+  void launch(contender& who, open_offer& on, const std::string& id,
+              const allotment& given) {
     auto& placed = who.service.instances[id];
     auto& record = placed.record;
     record.set_agent_id(on.offer->agent_id().value());
@@ -79,12 +181,11 @@ private:
     record.set_version(who.spec.version());
     record.set_config(who.spec.config());
     record.set_staged_at(context_.now);
-    for (auto port :
-         on.balance.take(who.spec.app(), who.needed, context_.random))
-      record.add_ports(port);
-    who.constraints.place(*on.offer, record);
-    auto bytes = on.launches.emplace_back(build_launch(who.spec, id, record))
-                   .ByteSizeLong();
+    record.mutable_ports()->Assign(given.ports.begin(), given.ports.end());
+    auto bytes
+      = on.launches
+          .emplace_back(build_launch(who.spec, id, given.amount, record))
+          .ByteSizeLong();
     on.bytes += bytes;
     backlog_ += bytes;
     context_.table.save_instance(id, placed);
@@ -97,8 +198,21 @@ private:
   void note_unused(contender& who, const open_offer& open,
                    bool in_detail) const {
     const auto& offer = *open.offer;
-    auto reasons = open.balance.missing(who.spec.app(), who.needed);
+    const auto& app = who.spec.app();
+    auto needed = who.needed;
     auto violated = who.constraints.first_violated(offer);
+    if (is_resident(app) && who.room == 0) {
+      // Only a reservation here that cannot be resized says anything.
+      auto here = std::ranges::find_if(who.idle, [&](const std::string& id) {
+        return open.own.contains(id);
+      });
+      if (here == who.idle.end())
+        return;
+      for (size_t i = 0; i < needed.size(); ++i)
+        needed.at(i) -= open.own.at(*here).scalar(scalar_names.at(i)).milli();
+      violated = -1;
+    }
+    auto reasons = open.balance.missing(app, needed);
     reasons[static_cast<size_t>(shortage::constraint)] = violated >= 0;
     auto& demand = who.demand;
     ++demand.processed_offers;
@@ -112,9 +226,9 @@ private:
     });
     if (demand.last_unused.size() == unused_offers_kept)
       demand.last_unused.pop_front();
-    demand.last_unused.push_back({offer.id().value(), offer.agent_id().value(),
-                                  offer.hostname(), reasons, violated,
-                                  open.balance.scalars(), context_.now});
+    demand.last_unused.push_back(
+      {offer.id().value(), offer.agent_id().value(), offer.hostname(), reasons,
+       violated, open.balance.scalars(app), needed, context_.now});
   }
 
   service_context& context_;
@@ -135,22 +249,29 @@ void launch_queue::set_demand(const std::string& id, const Spec* spec,
   if (demand.config != spec->config()) {
     demand = {};
     demand.config = spec->config();
+    demand.role = spec->app().role();
     demand.since = context_.now;
   }
   // Offers that were declined before may be wanted now.
   if (!delayed && (ready_.insert(id).second || count > demand.count))
-    revive_ = true;
+    roles_.revive(demand.role);
   demand.count = count;
 }
 
 void launch_queue::take_offers(const v1::scheduler::Event::Offers& offers) {
   placement_round round{context_, offers};
+  for (auto& open : round.offers) {
+    roles_.offered(open.offer->allocation_info().role());
+    reservations_.drop_partial(*open.offer, open.own);
+    open.add_operations(reservations_.take_releases(*open.offer, open.own));
+  }
   std::list<contender> again;
   auto take_turn = [&](contender& who) {
     if (!round.place_one(who))
       return false;
     // An agent that GROUP_BY ruled out may be the right one now.
-    revive_ |= who.demand.count > 0 && !who.spec.app().constraints().empty();
+    if (who.demand.count > 0 && !who.spec.app().constraints().empty())
+      roles_.revive(who.demand.role);
     if (who.demand.count == 0)
       ready_.erase(who.service.id);
     return who.demand.count > 0;
@@ -163,9 +284,13 @@ void launch_queue::take_offers(const v1::scheduler::Event::Offers& offers) {
     contender who{service,
                   spec,
                   demands_.at(service.id),
-                  scalars_of(spec),
-                  {spec, service.instances, context_.now},
+                  with_volumes(scalars_of(spec), spec.app()),
+                  {spec, context_, service},
                   next_offer_++};
+    if (is_resident(spec.app())) {
+      who.idle = reservations_.idle_of(service);
+      who.room = reservations_.room_of(service, spec);
+    }
     if (take_turn(who))
       again.push_back(std::move(who));
   }
@@ -186,18 +311,23 @@ void launch_queue::take_offers(const v1::scheduler::Event::Offers& offers) {
 }
 
 void launch_queue::resubscribed() {
-  suppressed_ = false;
-  revive_ = true;
+  roles_.resubscribed();
 }
 
 std::vector<v1::scheduler::Call> launch_queue::take_calls() {
-  auto wanted = !ready_.empty();
-  if (wanted && (revive_ || suppressed_))
-    calls_.push_back(calls::revive());
-  else if (!wanted && !suppressed_)
-    calls_.insert(calls_.begin(), calls::suppress());
-  suppressed_ = !wanted;
-  revive_ = false;
+  role_subscription::role_set all;
+  for (const auto& entry : context_.table.role_users())
+    all.insert(entry.first);
+  auto wanted = reservations_.releasing_roles();
+  for (const auto& id : ready_)
+    wanted.insert(demands_.at(id).role);
+  // A SUPPRESS goes before the declines, and a REVIVE ends their filters.
+  for (auto& call : roles_.take_calls(std::move(all), wanted))
+    calls_.insert(call.has_revive()
+                    ? calls_.end()
+                    : std::ranges::find(calls_, v1::scheduler::Call::DECLINE,
+                                        &v1::scheduler::Call::type),
+                  std::move(call));
   return std::exchange(calls_, {});
 }
 

@@ -3,6 +3,8 @@
 #pragma once
 
 #include "actors/frameworks/service/placement/offer_balance.hpp"
+#include "actors/frameworks/service/placement/reservation_handler.hpp"
+#include "actors/frameworks/service/placement/role_subscription.hpp"
 #include "actors/frameworks/service/state/service_context.hpp"
 
 #include <deque>
@@ -18,6 +20,7 @@ struct unused_offer {
   /// The index of the violated constraint; -1 for none.
   int constraint = -1;
   scalar_amounts offered{};
+  scalar_amounts needed{};
   timestamp at = 0;
 };
 
@@ -25,6 +28,7 @@ struct unused_offer {
 struct launch_demand {
   size_t count = 0;
   timestamp config = 0;
+  std::string role;
   timestamp since = 0;
   size_t processed_offers = 0;
   size_t unused_offers = 0;
@@ -38,7 +42,8 @@ struct launch_demand {
 /// wait. Services take turns, and each spreads over the agents on offer.
 class launch_queue {
 public:
-  explicit launch_queue(service_context& context) : context_(context) {
+  launch_queue(service_context& context, reservation_handler& reservations)
+    : context_(context), reservations_(reservations) {
     // nop
   }
 
@@ -50,7 +55,8 @@ public:
   /// Accepts or declines each offer. Instances are stored before they launch.
   void take_offers(const v1::scheduler::Event::Offers& offers);
 
-  /// The DECLINE, SUPPRESS and REVIVE calls, which wait for no commit.
+  /// The DECLINE calls and those of role_subscription, which wait for no
+  /// commit.
   std::vector<v1::scheduler::Call> take_calls();
 
   /// The master may have forgotten or ignored what was asked for.
@@ -62,14 +68,14 @@ public:
 
 private:
   service_context& context_;
+  reservation_handler& reservations_;
   std::map<std::string, launch_demand> demands_;
   /// The demands that are not delayed.
   std::set<std::string> ready_;
   /// Where the next round begins, among services and among offers.
   std::string last_served_;
   size_t next_offer_ = 0;
-  bool revive_ = false;
-  bool suppressed_ = false;
+  role_subscription roles_;
   std::vector<v1::scheduler::Call> calls_;
 };
 

@@ -2,6 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/placement/offer_balance.hpp"
 
+#include "runtime/resources/reservations.hpp"
+#include "runtime/resources/resources_codec.hpp"
+
 #include <algorithm>
 #include <cmath>
 
@@ -27,6 +30,21 @@ uint32_t required_port(const App& app, const PortDefinition& port) {
   return app.require_ports() ? port.port() : 0;
 }
 
+ranges single_port(uint64_t port) {
+  return *ranges::from_intervals({{port, port}});
+}
+
+ranges host_ports_in(const resources& pool) {
+  return pool.ports().intersected(*ranges::from_intervals({{1, UINT16_MAX}}));
+}
+
+scalar_amounts scalars_in(const resources& pool) {
+  scalar_amounts amounts{};
+  for (size_t i = 0; i < amounts.size(); ++i)
+    amounts.at(i) = pool.scalar(scalar_names.at(i)).milli();
+  return amounts;
+}
+
 } // namespace
 
 scalar_amounts scalars_of(const Spec& spec) {
@@ -40,74 +58,103 @@ scalar_amounts scalars_of(const Spec& spec) {
   return sum;
 }
 
+scalar_amounts with_volumes(scalar_amounts needed, const App& app) {
+  for (const auto& volume : app.container().volumes())
+    needed[2] += thousandths(volume.persistent().size());
+  return needed;
+}
+
+resources bundle_of(const scalar_amounts& needed,
+                    const std::vector<uint32_t>& ports) {
+  resources made;
+  for (size_t i = 0; i < needed.size(); ++i)
+    made += *resources::of(scalar_names.at(i),
+                           scalar_amount::of_milli(needed.at(i)));
+  ranges numbers;
+  for (auto port : ports)
+    numbers = numbers.united(single_port(port));
+  made += *resources::of("ports", std::move(numbers));
+  return made;
+}
+
+bool ports_fit(const App& app, const std::vector<uint32_t>& ports) {
+  return std::ranges::equal(app.port_definitions(), ports,
+                            [&](const PortDefinition& wanted, uint32_t port) {
+                              return required_port(app, wanted) == 0
+                                     || wanted.port() == port;
+                            });
+}
+
 offer_balance::offer_balance(const v1::Offer& offer) {
-  for (const auto& resource : offer.resources()) {
-    for (size_t i = 0; i < scalar_names.size(); ++i)
-      if (resource.name() == scalar_names.at(i))
-        scalars_.at(i) += thousandths(resource.scalar().value());
-    if (resource.name() != "ports")
-      continue;
-    for (const auto& range : resource.ranges().range()) {
-      const port_range usable{std::max<uint64_t>(range.begin(), 1),
-                              std::min<uint64_t>(range.end(), UINT16_MAX)};
-      if (usable.first > usable.last)
-        continue;
-      ports_.push_back(usable);
-      port_count_ += usable.last - usable.first + 1;
-    }
+  if (auto all = resources_from_wire(offer.resources())) {
+    common_ = all->filtered(is_common_property);
+    owned_ = all->minus_saturated(common_);
   }
 }
 
-bool offer_balance::has_port(uint64_t port) const {
-  return std::ranges::any_of(ports_, [port](const port_range& range) {
-    return range.first <= port && port <= range.last;
+resources offer_balance::usable(const App& app) const {
+  const auto& accepted = app.accepted_resource_roles();
+  return common_.filtered([&](const resource_tag& tag) {
+    return accepted.empty()
+           || std::ranges::count(accepted, tag.is_reserved() ? tag.role() : "*")
+                > 0;
   });
+}
+
+scalar_amounts offer_balance::scalars(const App& app) const {
+  return scalars_in(usable(app));
 }
 
 shortages offer_balance::missing(const App& app,
                                  const scalar_amounts& needed) const {
+  auto pool = usable(app);
+  auto offered = scalars_in(pool);
+  auto ports = host_ports_in(pool);
   shortages lacking;
   for (size_t i = 0; i < needed.size(); ++i)
-    lacking[static_cast<size_t>(shortage::cpus) + i] = scalars_[i] < needed[i];
+    lacking[static_cast<size_t>(shortage::cpus) + i] = offered[i] < needed[i];
   lacking[static_cast<size_t>(shortage::ports)]
-    = port_count_ < static_cast<size_t>(app.port_definitions_size())
+    = ports.count() < static_cast<size_t>(app.port_definitions_size())
       || std::ranges::any_of(app.port_definitions(), [&](const auto& port) {
-           return required_port(app, port) != 0 && !has_port(port.port());
+           return required_port(app, port) != 0 && !ports.contains(port.port());
          });
   return lacking;
 }
 
-void offer_balance::take_port(uint64_t port) {
-  auto range = std::ranges::find_if(ports_, [port](const port_range& one) {
-    return one.first <= port && port <= one.last;
-  });
-  auto whole = *range;
-  ports_.erase(range);
-  if (whole.first < port)
-    ports_.push_back({whole.first, port - 1});
-  if (port < whole.last)
-    ports_.push_back({port + 1, whole.last});
-  --port_count_;
-}
-
-std::vector<uint32_t> offer_balance::take(const App& app,
-                                          const scalar_amounts& needed,
-                                          std::mt19937_64& random) {
-  for (size_t i = 0; i < needed.size(); ++i)
-    scalars_[i] -= needed[i];
-  std::vector<uint32_t> taken;
+allotment offer_balance::take(const App& app, const scalar_amounts& needed,
+                              std::mt19937_64& random) {
+  auto pool = usable(app);
+  auto free = host_ports_in(pool);
+  allotment made;
   for (const auto& port : app.port_definitions())
-    if (taken.emplace_back(required_port(app, port)) != 0)
-      take_port(port.port());
-  for (auto& port : taken) {
+    if (made.ports.emplace_back(required_port(app, port)) != 0)
+      free = free.without(single_port(port.port()));
+  for (auto& port : made.ports) {
     if (port != 0)
       continue;
-    const auto& range = ports_[random() % ports_.size()];
+    auto range = free.intervals()[random() % free.intervals().size()];
     port = static_cast<uint32_t>(range.first
                                  + random() % (range.last - range.first + 1));
-    take_port(port);
+    free = free.without(single_port(port));
   }
-  return taken;
+  made.amount
+    = pick_from(pool, bundle_of(needed, made.ports)).value_or(resources{});
+  common_ -= made.amount;
+  return made;
+}
+
+std::optional<resource_tag> offer_balance::take_disk(const App& app,
+                                                     scalar_amount size) {
+  std::optional<resource_tag> found;
+  usable(app).for_each_part([&](std::string_view name,
+                                const resource_value& value,
+                                const resource_tag& tag) {
+    if (name == "disk" && contains(value, size))
+      found = tag;
+  });
+  if (found)
+    common_ -= *resources::of("disk", size, *found);
+  return found;
 }
 
 } // namespace agora::service

@@ -2,12 +2,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "runtime/resources/resources.hpp"
+
 #include "agora/service/state.pb.h"
 #include "agora/v1/offers.pb.h"
 
 #include <array>
 #include <bitset>
 #include <cstdint>
+#include <optional>
 #include <random>
 #include <vector>
 
@@ -31,35 +34,57 @@ using scalar_amounts = std::array<int64_t, scalar_names.size()>;
 /// rounds them.
 scalar_amounts scalars_of(const Spec& spec);
 
-/// What is left of an offer while instances are placed on it.
+/// `needed`, and the disk of the app's persistent volumes.
+scalar_amounts with_volumes(scalar_amounts needed, const App& app);
+
+/// What one instance gets of an offer.
+struct allotment {
+  resources amount;
+  /// Its host ports, in the order of their definitions.
+  std::vector<uint32_t> ports;
+};
+
+/// What is left of an offer while instances are placed on it. An app gets what
+/// its acceptedResourceRoles allow, reserved resources first.
 class offer_balance {
 public:
   explicit offer_balance(const v1::Offer& offer);
 
   shortages missing(const App& app, const scalar_amounts& needed) const;
 
-  /// Takes an instance's resources, and returns its host ports. They are chosen
-  /// at random, so that a port is not reused while clients still know it.
+  /// Takes an instance's resources. Host ports are chosen at random, so that a
+  /// port is not reused while clients still know it.
   /// @pre Nothing is missing.
-  std::vector<uint32_t> take(const App& app, const scalar_amounts& needed,
-                             std::mt19937_64& random);
+  allotment take(const App& app, const scalar_amounts& needed,
+                 std::mt19937_64& random);
 
-  const scalar_amounts& scalars() const {
-    return scalars_;
+  /// Takes disk of one reservation, as a volume needs, and returns its tag.
+  std::optional<resource_tag> take_disk(const App& app, scalar_amount size);
+
+  /// Adds what an UNRESERVE sets free.
+  void add(const resources& amount) {
+    common_ += amount;
+  }
+
+  scalar_amounts scalars(const App& app) const;
+
+  /// The volumes and the reservations with labels.
+  const resources& owned() const {
+    return owned_;
   }
 
 private:
-  struct port_range {
-    uint64_t first;
-    uint64_t last;
-  };
+  resources usable(const App& app) const;
 
-  bool has_port(uint64_t port) const;
-  void take_port(uint64_t port);
-
-  scalar_amounts scalars_{};
-  std::vector<port_range> ports_;
-  size_t port_count_ = 0;
+  resources common_;
+  resources owned_;
 };
+
+/// The untagged bundle of `needed` and `ports`.
+resources bundle_of(const scalar_amounts& needed,
+                    const std::vector<uint32_t>& ports);
+
+/// Whether these host ports serve the app's port definitions.
+bool ports_fit(const App& app, const std::vector<uint32_t>& ports);
 
 } // namespace agora::service

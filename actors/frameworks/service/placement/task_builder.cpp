@@ -6,6 +6,8 @@
 #include "actors/frameworks/service/model/pod_codec.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 #include "runtime/json/json_value.hpp"
+#include "runtime/resources/reservations.hpp"
+#include "runtime/resources/resources_codec.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -281,9 +283,33 @@ std::string reversed_name(const std::string& id) {
                               : name + "." + reversed_name(parent_of(id));
 }
 
+/// Writes a task's or an executor's resources with the reservations that they
+/// have in `pool`, and takes them out.
+template <class Holder>
+void draw_reserved(Holder& holder, resources& pool) {
+  if (!pool.has_reservations())
+    return;
+  auto wanted = resources_from_wire(holder.resources());
+  if (auto picked = wanted ? pick_from(pool, *wanted) : std::nullopt) {
+    pool -= *picked;
+    *holder.mutable_resources() = resources_to_wire(*picked);
+  }
+}
+
+/// @param name The path that the volume was created with.
+void mount_volume(v1::TaskInfo& task, const resources& pool,
+                  const std::string& name, const std::string& path) {
+  for (auto& part : resources_to_wire(pool)) {
+    if (!part.has_disk() || part.disk().volume().container_path() != name)
+      continue;
+    part.mutable_disk()->mutable_volume()->set_container_path(path);
+    *task.add_resources() = std::move(part);
+  }
+}
+
 v1::Offer::Operation build_pod_launch(const Spec& spec,
                                       const std::string& instance_id,
-                                      InstanceRecord& record) {
+                                      resources pool, InstanceRecord& record) {
   std::vector<v1::TaskInfo> tasks;
   int first_port = 0;
   for (const auto& container : spec.pod().containers()) {
@@ -296,6 +322,9 @@ v1::Offer::Operation build_pod_launch(const Spec& spec,
     add_ports(tasks.back(), app, record, first_port,
               container.endpoints_size());
     first_port += container.endpoints_size();
+    draw_reserved(tasks.back(), pool);
+    for (const auto& mount : container.volume_mounts())
+      mount_volume(tasks.back(), pool, mount.name(), mount.mount_path());
   }
   const auto& resources = spec.pod().executor_resources();
   v1::ExecutorInfo executor;
@@ -304,6 +333,7 @@ v1::Offer::Operation build_pod_launch(const Spec& spec,
   add_scalar(executor, "cpus", resources.cpus());
   add_scalar(executor, "mem", resources.mem());
   add_scalar(executor, "disk", resources.disk());
+  draw_reserved(executor, pool);
   return calls::launch_group(std::move(executor), std::move(tasks));
 }
 
@@ -311,15 +341,20 @@ v1::Offer::Operation build_pod_launch(const Spec& spec,
 
 v1::Offer::Operation build_launch(const Spec& spec,
                                   const std::string& instance_id,
+                                  const resources& amount,
                                   InstanceRecord& record) {
   if (spec.has_pod())
-    return build_pod_launch(spec, instance_id, record);
+    return build_pod_launch(spec, instance_id, amount, record);
   std::vector<v1::TaskInfo> tasks;
   auto& task = tasks.emplace_back(build_task(spec.app(), instance_id, "_app.1",
                                              instance_environment(spec, record),
                                              record));
   task.set_name(reversed_name(spec.app().id()));
   add_ports(task, spec.app(), record, 0, record.ports_size());
+  auto pool = amount;
+  draw_reserved(task, pool);
+  for (const auto& volume : spec.app().container().volumes())
+    mount_volume(task, pool, volume.container_path(), volume.container_path());
   return calls::launch(std::move(tasks));
 }
 

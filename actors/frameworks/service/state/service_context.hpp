@@ -28,6 +28,8 @@ struct service_context {
   /// The services whose instances must be compared with their spec again.
   std::set<std::string> changed;
   std::mt19937_64 random;
+  /// The leading master's; empty if it has no fault domain.
+  std::string home_region;
   /// How long a kill waits for the balancers, at most.
   timestamp drain_timeout = default_drain_timeout.count();
 };

@@ -69,6 +69,8 @@ status service_table::load(const std::string& key, const std::string& value) {
     record = &balancers[id.substr(1)].record;
   else if (kind == "rule")
     record = &rules[id];
+  else if (kind == "reserved")
+    record = &reservations[id.substr(1)];
   else
     return fail(errc::version_mismatch,
                 "key \"" + key + "\" was stored by a newer version of Agora");
@@ -143,6 +145,9 @@ void service_table::account(const service_entry& service, int sign) {
   if (service.target() == nullptr)
     return;
   add(total_.instances, target.app().instances());
+  add(role_users_[target.app().role()], 1);
+  if (role_users_[target.app().role()] == 0)
+    role_users_.erase(target.app().role());
   if (!target.has_pod())
     for (const auto& port : target.app().port_definitions())
       add(port_users_.at(port.port()), 1);
@@ -248,6 +253,28 @@ void service_table::save_rule(const std::string& id) {
                  found != rules.end()
                    ? std::optional{found->second.SerializeAsString()}
                    : std::nullopt);
+}
+
+void service_table::save_reservation(const std::string& id) {
+  auto found = reservations.find(id);
+  commits_.write("reserved/" + id,
+                 found != reservations.end()
+                   ? std::optional{found->second.SerializeAsString()}
+                   : std::nullopt);
+}
+
+std::vector<std::string>
+service_table::reservations_of(const std::string& service) const {
+  std::vector<std::string> ids;
+  auto prefix = make_instance_id(service, "");
+  for (auto at = reservations.lower_bound(prefix);
+       at != reservations.end() && at->first.starts_with(prefix); ++at)
+    if (parse_task_id(at->first).service == service)
+      ids.push_back(at->first);
+  std::ranges::stable_sort(ids, {}, [this](const std::string& id) {
+    return reservations.at(id).created_at();
+  });
+  return ids;
 }
 
 } // namespace agora::service

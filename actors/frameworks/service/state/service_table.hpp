@@ -137,6 +137,15 @@ public:
   /// These write the entry of that name, or erase its key if there is none.
   void save_balancer(const std::string& name);
   void save_rule(const std::string& id);
+  void save_reservation(const std::string& id);
+
+  /// The ids of a service's reservations, oldest first.
+  std::vector<std::string> reservations_of(const std::string& service) const;
+
+  /// How many targets have each role.
+  const std::map<std::string, size_t>& role_users() const {
+    return role_users_;
+  }
 
   /// How many targets have each service port.
   const std::vector<uint32_t>& port_users() const {
@@ -161,6 +170,8 @@ public:
   std::map<std::string, balancer> balancers;
   /// By app id.
   std::map<std::string, RuleRecord> rules;
+  /// By id. They outlive their service until they are released.
+  std::map<std::string, ReservationRecord> reservations;
   timestamp newest_version = 0;
 
 private:
@@ -170,6 +181,7 @@ private:
   commit_queue& commits_;
   std::set<std::pair<timestamp, std::string>> ended_order_;
   std::vector<uint32_t> port_users_;
+  std::map<std::string, size_t> role_users_;
   totals total_;
 };
 

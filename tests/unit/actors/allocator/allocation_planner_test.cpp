@@ -195,13 +195,16 @@ TEST_F(AllocationPlannerTest, ReviveEndsFilters) {
   EXPECT_EQ(plan().size(), 1u);
 }
 
-TEST_F(AllocationPlannerTest, WhoRevivesNeedNotWaitForAnotherRound) {
+TEST_F(AllocationPlannerTest, ReviveDoesNotTakeTheTurnOfOthers) {
   attach("big", bundle(8, 8), {{framework_id{"f2"}, "*", bundle(8, 8)}});
   attach("a1", bundle(4, 4));
   subscribe("f1");
   subscribe("f2");
   decline(plan().at(0), 1h);
   tell(roles_revived{framework_id{"f1"}, {}});
+  auto offers = plan();
+  ASSERT_EQ(test::texts_of(offers), strings{"f2/*:a1"});
+  decline(offers[0], 1h);
   EXPECT_EQ(planned(), strings{"f1/*:a1"});
 }
 

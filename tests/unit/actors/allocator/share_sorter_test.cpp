@@ -9,8 +9,8 @@ namespace {
 
 class ShareSorterTest : public ::testing::Test {
 protected:
-  scalar_sums sums(int64_t cpus, int64_t mem) {
-    return names_.sums_of(resources::of_milli(cpus, mem));
+  static quantities sums(int64_t cpus, int64_t mem) {
+    return quantities{resources::of_milli(cpus, mem)};
   }
 
   client_number add(const std::string& framework, const std::string& role) {
@@ -27,7 +27,6 @@ protected:
       .value_or(0);
   }
 
-  scalar_names names_;
   share_sorter sorter_;
 };
 
@@ -73,9 +72,9 @@ TEST_F(ShareSorterTest, EqualSharesTakeTurnsThenGoByName) {
   auto b = add("b", "*");
   auto a = add("a", "*");
   EXPECT_EQ(first(), a);
-  sorter_.had_turn(a);
+  sorter_.allocate(a, {}, true);
   EXPECT_EQ(first(), b);
-  sorter_.had_turn(b);
+  sorter_.allocate(b, {}, true);
   EXPECT_EQ(first(), a);
 }
 
@@ -110,15 +109,27 @@ TEST_F(ShareSorterTest, OnlyCompetitorsAreFound) {
   EXPECT_EQ(sorter_.roles(), std::vector<std::string>{"*"});
 }
 
-TEST_F(ShareSorterTest, NamesBeyondTheLimitDoNotCountForAnybody) {
-  for (int i = 0; i < 400; ++i) {
-    auto one
-      = resources::of("r" + std::to_string(i), scalar_amount::of_milli(1000));
-    auto first_time = names_.sums_of(*one);
-    auto counts = i < 253; // and cpus, mem, disk
-    EXPECT_EQ(!first_time.empty(), counts) << i;
-    EXPECT_EQ(!names_.sums_of(*one).empty(), counts) << i;
-  }
+TEST_F(ShareSorterTest, SubtreesCompeteBeforeTheRolesInThem) {
+  sorter_.add_total(sums(10000, 0));
+  auto search = add("a", "eng/search");
+  auto db = add("b", "eng/db");
+  auto ops = add("c", "ops");
+  sorter_.allocate(search, sums(3000, 0));
+  sorter_.allocate(ops, sums(2000, 0));
+  EXPECT_EQ(first(), ops); // eng/db has nothing, but eng has more
+  EXPECT_TRUE(sorter_.precedes(db, search));
+  sorter_.configure({{"eng", 2000}});
+  EXPECT_EQ(first(), db);
+}
+
+TEST_F(ShareSorterTest, OwnFrameworksOfARoleCompeteWithItsChildrenAsOne) {
+  sorter_.add_total(sums(10000, 0));
+  auto own = add("a", "eng");
+  add("b", "eng");
+  auto child = add("c", "eng/db");
+  sorter_.allocate(own, sums(2000, 0));
+  sorter_.allocate(child, sums(1000, 0));
+  EXPECT_EQ(first(), child);
 }
 
 } // namespace

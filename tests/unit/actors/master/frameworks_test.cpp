@@ -278,7 +278,7 @@ TEST_F(frameworks, that_make_no_sense_are_refused) {
   EXPECT_THAT(refused([&](auto& what) {
                 info(what).add_roles("a b");
               }),
-              HasSubstr("role \"a b\""));
+              HasSubstr("role 'a b'"));
   EXPECT_THAT(refused([&](auto& what) {
                 for (int i = 0; i < 200; ++i)
                   info(what).add_roles("r" + std::to_string(i));

@@ -53,7 +53,7 @@ protected:
 TEST_F(refused_calls, update_with_wrong_fields) {
   auto what = update();
   info(what).add_roles("a b");
-  EXPECT_THAT(refusal(what), HasSubstr("role \"a b\""));
+  EXPECT_THAT(refusal(what), HasSubstr("role 'a b'"));
   what = update();
   info(what).mutable_id()->set_value("another");
   EXPECT_THAT(refusal(what), HasSubstr("framework_info.id"));

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/client/tool_reads.hpp"
+#include "actors/master/operator/operator_table.hpp"
 
 #include <gtest/gtest.h>
 

@@ -142,18 +142,13 @@ TEST(ResourcesCodec, RefusesShapesThatContradictTheirType) {
 }
 
 TEST(ResourcesCodec, NamesWhatIsNotSupportedYet) {
-  for (std::string field :
-       {"provider_id { value: 'p' }", "reservation {}", "reservations {}",
-        "disk {}", "revocable {}", "shared {}"}) {
+  for (std::string field : {"provider_id { value: 'p' }", "revocable {}"}) {
     auto error = refusal(
       listed("name: 'disk' type: SCALAR scalar { value: 1 } " + field));
     auto name = field.substr(0, field.find(' '));
     EXPECT_EQ(error,
               "resources[0] disk: field " + name + " is not supported yet");
   }
-  EXPECT_EQ(refusal(listed("name: 'x' type: SCALAR scalar { value: 1 } "
-                           "role: 'ops'")),
-            "resources[0] x: field role other than \"*\" is not supported yet");
 }
 
 TEST(ResourcesCodec, OneNameHasOneKindAndEachPortStandsOnce) {

@@ -96,11 +96,10 @@ TEST(Resources, NamesAreFewAndSane) {
   };
   for (size_t i = 0; i < resources::names_limit; ++i)
     ASSERT_FALSE(many.add(parse(name(i) + ":1")));
-  auto before = many;
-  EXPECT_EQ(many.add(parse("one-more:1")), errc::invalid_resources);
-  EXPECT_EQ(many.add(parse("cpus:1")), errc::invalid_resources);
-  EXPECT_EQ(many, before);
-  EXPECT_FALSE(many.add(parse("r0:1")));
+  // The limit is on input only: a sum may have more.
+  EXPECT_TRUE(parse_resources(to_string(many)));
+  many += parse("one-more:1");
+  EXPECT_FALSE(parse_resources(to_string(many)));
   std::vector<std::string> wrong{"",   "a b",  "a:b",     "a\n",
                                  "a;", "a(b)", "\xc3\xa4"};
   wrong.emplace_back(resources::name_bytes_limit + 1, 'x');

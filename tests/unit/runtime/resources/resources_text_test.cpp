@@ -79,8 +79,7 @@ TEST(ResourcesText, ErrorsSayWhereAndWhat) {
             "! character 10: expected an item, found '}'");
   EXPECT_EQ(round_trip("zones:{a,a}"),
             "! character 7: the item a stands twice");
-  EXPECT_EQ(round_trip("cpus(ops):1"),
-            "! character 6: the role 'ops': only \"*\" is supported yet");
+  EXPECT_EQ(round_trip("cpus(ops):1"), "cpus(ops):1");
   EXPECT_EQ(round_trip("mem:1;cpus:[1-2]"),
             "! character 7: cpus: is a scalar, not ranges");
   EXPECT_EQ(round_trip("a b:1"),

@@ -33,7 +33,7 @@ TEST(ResourcesFlag, NoFieldIsIgnored) {
               testing::HasSubstr("rol: no such field"));
   EXPECT_THAT(expanded(R"([{"name": "cpus", "type": "SCALAR", "role": "a",
                             "scalar": {"value": 2}}])"),
-              testing::HasSubstr("role"));
+              testing::Eq("cpus(a):2"));
   EXPECT_THAT(expanded(R"({"cpus": 2})"), testing::HasSubstr("an array"));
   EXPECT_THAT(expanded("file:///nonexistent"),
               testing::HasSubstr("cannot read"));

@@ -81,13 +81,16 @@ TEST_F(ApiTest, RefusesBadDefinitionsByPathAndStoresNothing) {
     {"'ports':[70000]", "/portDefinitions(0)/port"},
     {"'ports':[1,1]", "/portDefinitions"},
     {"'constraints':[['a','LIKE','(a{1000}){1000}']]", "/constraints(0)"},
-    {"'constraints':[['@zone','UNIQUE']]", "/constraints(0)"},
+    {"'role':'a//b'", "/role"},
     {"'healthChecks':[{'portIndex':1}]", "/healthChecks(0)/portIndex"},
     {"'healthChecks':[{'path':'/a\\r\\nb'}]", "/healthChecks(0)/path"},
     {"'readinessChecks':[{}]", "/readinessChecks(0)/portName"},
     {"'dependencies':['/web']", "/dependencies"},
     {"'container':{'docker':{'image':'i'}}", "/container/docker"},
-    {"'container':{'volumes':[{'persistent':{}}]}", "/container/volumes(0)"},
+    {"'container':{'volumes':[{'hostPath':'/a'}]}", "/container/volumes(0)"},
+    {"'container':{'volumes':[{'containerPath':'../"
+     "a','persistent':{'size':1}}]}",
+     "/container/volumes(0)/containerPath"},
     {"'networks':[{'mode':'container'}]", "/networks"},
     {"'acceptedResourceRoles':['public']", "/acceptedResourceRoles"}};
   for (const auto& [field, path] : cases) {

@@ -177,12 +177,14 @@ private:
     made.mutable_id()->set_value("offer-" + one.host);
     made.mutable_agent_id()->set_value(one.host);
     made.set_hostname(one.host);
+    made.mutable_allocation_info()->set_role("*");
     *made.mutable_attributes() = *parse_attributes(one.attributes);
     *made.add_resources() = calls::scalar("cpus", cpus);
     *made.add_resources() = calls::scalar("mem", 65'536);
     *made.add_resources() = calls::scalar("disk", 1024);
     auto& ports = *made.add_resources();
     ports.set_name("ports");
+    ports.set_type(v1::Value::RANGES);
     ports.mutable_ranges()->add_range()->set_begin(31'000);
     ports.mutable_ranges()->mutable_range(0)->set_end(31'999);
     return made;
@@ -192,8 +194,8 @@ private:
     machine->context.now = now;
     machine->settle();
     for (const auto& call : machine->launches.take_calls())
-      if (call.type() != v1::scheduler::Call::DECLINE)
-        suppressed = call.type() == v1::scheduler::Call::SUPPRESS;
+      if (call.has_suppress() || call.has_revive())
+        suppressed = call.has_suppress();
     while (auto next = machine->context.commits.take()) {
       for (auto& [key, value] : next->writes) {
         stored.erase(key);

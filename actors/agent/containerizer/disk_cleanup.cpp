@@ -1,0 +1,115 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/agent/containerizer/disk_cleanup.hpp"
+
+#include "actors/agent/sandbox/sandbox_gc_policy.hpp"
+#include "actors/agent/sandbox/sandbox_layout.hpp"
+#include "actors/agent/sandbox/volume_files.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include <set>
+#include <utility>
+
+namespace agora {
+
+namespace {
+
+void purge_destroyed_volumes(containerizer_ptr self) {
+  self->send(self->state.keepers.janitor,
+             volumes_purge{volume_root(self->state.options.work_dir)});
+}
+
+void spare_sandboxes_in_use(containerizer_state& state) {
+  for (auto& [id, which] : state.containers)
+    state.spared.insert(which.what.sandbox.filename());
+}
+
+/// A running task may have renamed its sandbox: if that is missing, everything
+/// beside it stays.
+void spare_renamed_sandboxes(containerizer_state& state,
+                             const sandbox_inventory& inventory) {
+  std::set<std::filesystem::path> missing;
+  for (auto& [id, which] : state.containers)
+    missing.insert(which.what.sandbox);
+  for (auto& sandbox : inventory.sandboxes)
+    missing.erase(sandbox.path);
+  std::set<std::filesystem::path> parents;
+  for (auto& sandbox : missing)
+    parents.insert(sandbox.parent_path());
+  for (auto& sandbox : inventory.sandboxes)
+    if (parents.contains(sandbox.path.parent_path()))
+      state.spared.insert(sandbox.path.filename());
+}
+
+void collect_garbage(containerizer_ptr self, sandbox_inventory inventory) {
+  auto& state = self->state;
+  auto now = state.options.clock();
+  state.jumps.look(now, self->clock().now());
+  for (auto& sandbox : inventory.sandboxes)
+    sandbox.since = state.jumps.corrected(sandbox.since);
+  spare_sandboxes_in_use(state);
+  spare_renamed_sandboxes(state, inventory);
+  auto garbage
+    = sandboxes_to_remove(std::move(inventory), std::exchange(state.spared, {}),
+                          state.options.gc, now);
+  if (!garbage.sandboxes.empty() || !garbage.expendable.empty())
+    self->send(state.keepers.janitor, std::move(garbage));
+}
+
+} // namespace
+
+caf::typed_response_promise<caf::ok_atom>
+destroy_volume(containerizer_ptr self, const volume_remove& what) {
+  auto& state = self->state;
+  auto answer = self->make_response_promise<caf::ok_atom>();
+  // No container has a path for its id.
+  const container_id remover{what.directory.string()};
+  state.volumes.cancel(remover);
+  state.volumes.acquire(
+    remover, {{what.directory, {}, false}},
+    self->clock().now() + state.options.prepare_timeout,
+    [self, what, answer, remover](bool acquired) mutable {
+      if (!acquired) {
+        answer.deliver(fail(errc::conflict, "a task still uses it"));
+        return;
+      }
+      self
+        ->request(self->state.keepers.maker, self->state.options.file_timeout,
+                  what)
+        .then(
+          [self, answer, remover](caf::ok_atom done) mutable {
+            self->state.volumes.release(remover);
+            purge_destroyed_volumes(self);
+            answer.deliver(done);
+          },
+          [self, answer, remover](caf::error& reason) mutable {
+            self->state.volumes.release(remover);
+            answer.deliver(std::move(reason));
+          });
+    });
+  return answer;
+}
+
+void look_for_garbage(containerizer_ptr self) {
+  auto& state = self->state;
+  self->delayed_send(self, state.options.gc.interval, caf::tick_atom::value);
+  if (std::exchange(state.listing, true))
+    return;
+  purge_destroyed_volumes(self); // What a crash has left.
+  spare_sandboxes_in_use(state);
+  self
+    ->request(state.keepers.janitor, state.options.file_timeout,
+              sandbox_list{sandbox_root(state.options.work_dir)})
+    .then(
+      [self](sandbox_inventory& inventory) {
+        self->state.listing = false;
+        collect_garbage(self, std::move(inventory));
+      },
+      [self](const caf::error& reason) {
+        self->state.listing = false;
+        spdlog::warn("sandboxes not listed reason={}", describe(reason));
+      });
+}
+
+} // namespace agora

@@ -1,0 +1,21 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/agent/containerizer/containerizer_actor.hpp"
+
+namespace agora {
+
+// What the containerizer removes from the agent's disk.
+
+using containerizer_ptr
+  = containerizer_actor::stateful_pointer<containerizer_state>;
+
+/// Removes the volume once no container uses it.
+caf::typed_response_promise<caf::ok_atom>
+destroy_volume(containerizer_ptr self, const volume_remove& what);
+
+/// Removes the sandboxes that are due, and schedules the next tick.
+void look_for_garbage(containerizer_ptr self);
+
+} // namespace agora

@@ -1,0 +1,129 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/agent/sandbox/volume_files.hpp"
+
+#include "actors/agent/sandbox/sandbox_layout.hpp"
+#include "actors/agent/sandbox/thread_rights.hpp"
+#include "actors/agent/sandbox/tree_removal.hpp"
+#include "runtime/base/directories.hpp"
+#include "runtime/process/unique_fd.hpp"
+
+#include <sys/stat.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <fcntl.h>
+#include <system_error>
+#include <unistd.h>
+
+namespace agora {
+
+namespace {
+
+/// No role has this directory: path_element escapes a leading dot.
+constexpr auto trash_element = ".trash";
+
+status volume_error(const char* what, const std::filesystem::path& path,
+                    int number) {
+  return fail(errc::io_failed,
+              std::string{"cannot "} + what + " '" + path.string()
+                + "': " + std::generic_category().message(number));
+}
+
+unique_fd open_directory(const std::filesystem::path& path, int flags = 0) {
+  return unique_fd{
+    ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC | flags)};
+}
+
+status sync_entries(const std::filesystem::path& directory) {
+  auto opened = open_directory(directory);
+  if (!opened || ::fsync(opened.get()) != 0)
+    return volume_error("sync", directory, errno);
+  return {};
+}
+
+status make_volume(const volume_link& volume,
+                   const std::optional<user_ids>& user) {
+  auto parent = volume.directory.parent_path();
+  if (auto code = make_directories(parent, 0755))
+    return volume_error("make", parent, code.value());
+  auto is_new = ::mkdir(volume.directory.c_str(), 0750) == 0;
+  if (!is_new && errno != EEXIST)
+    return volume_error("make volume", volume.directory, errno);
+  if (user && (is_new || !volume.shared)
+      && ::lchown(volume.directory.c_str(), user->uid, user->gid) != 0)
+    return volume_error("change the owner of volume", volume.directory, errno);
+  // What a task syncs in its volume must not be lost with the way to it.
+  for (int level = 0; is_new && level < 3;
+       ++level, parent = parent.parent_path())
+    if (auto err = sync_entries(parent))
+      return err;
+  return {};
+}
+
+} // namespace
+
+std::filesystem::path volume_root(const std::filesystem::path& work_dir) {
+  return work_dir / "volumes";
+}
+
+std::filesystem::path volume_directory(const std::filesystem::path& work_dir,
+                                       std::string_view role,
+                                       std::string_view id) {
+  return volume_root(work_dir) / path_element(role) / path_element(id);
+}
+
+status link_volumes(const sandbox_prepare& what,
+                    const std::optional<user_ids>& user) {
+  if (what.volumes.empty())
+    return {};
+  for (const auto& volume : what.volumes)
+    if (auto err = make_volume(volume, user))
+      return err;
+  thread_rights rights;
+  if (user)
+    if (auto err = rights.take(*user))
+      return err;
+  for (const auto& volume : what.volumes) {
+    auto link = (what.sandbox / volume.container_path).lexically_normal();
+    link = link.has_filename() ? link : link.parent_path();
+    auto code = make_directories(link.parent_path(), 0755);
+    if (!code)
+      std::filesystem::create_directory_symlink(volume.directory, link, code);
+    if (code)
+      return volume_error("link a volume at", link, code.value());
+  }
+  return {};
+}
+
+status remove_volume(const std::filesystem::path& directory) {
+  struct stat info {};
+  if (::lstat(directory.c_str(), &info) != 0)
+    return errno == ENOENT ? status{}
+                           : volume_error("look at volume", directory, errno);
+  auto trash = directory.parent_path().parent_path() / trash_element;
+  if (auto code = make_directories(trash, 0700))
+    return volume_error("make", trash, code.value());
+  // Renaming a directory needs the right to write in it.
+  if (S_ISDIR(info.st_mode))
+    ::chmod(directory.c_str(), S_IRWXU);
+  if (std::rename(directory.c_str(),
+                  (trash / std::to_string(info.st_ino)).c_str())
+      != 0)
+    return volume_error("remove volume", directory, errno);
+  return sync_entries(directory.parent_path());
+}
+
+status purge_volumes(const std::filesystem::path& root) {
+  auto trash = open_directory(root / trash_element, O_NOFOLLOW);
+  status failed;
+  std::error_code code;
+  for (std::filesystem::directory_iterator at{root / trash_element, code};
+       trash && !code && at != std::filesystem::directory_iterator{};
+       at.increment(code))
+    if (auto left = remove_tree(trash.get(), at->path().filename()))
+      failed = volume_error("delete", at->path(), left.value());
+  return failed;
+}
+
+} // namespace agora

@@ -1,0 +1,37 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/agent/agent_messages.hpp"
+#include "runtime/base/result.hpp"
+#include "runtime/process/user_lookup.hpp"
+
+#include <filesystem>
+#include <optional>
+#include <string_view>
+
+namespace agora {
+
+/// Beside the sandboxes, which hold only links to volumes. Their collection
+/// follows no link, so it cannot reach the data.
+std::filesystem::path volume_root(const std::filesystem::path& work_dir);
+
+std::filesystem::path volume_directory(const std::filesystem::path& work_dir,
+                                       std::string_view role,
+                                       std::string_view id);
+
+/// Makes each volume's directory if this is its first use, gives it to `user`,
+/// and links it into the sandbox. A shared one stays with its first user.
+/// @returns errc::io_failed, naming the volume.
+status link_volumes(const sandbox_prepare& what,
+                    const std::optional<user_ids>& user);
+
+/// Moves the volume to the trash, durably. One that is not there is no error.
+/// @returns errc::io_failed.
+status remove_volume(const std::filesystem::path& directory);
+
+/// Empties the trash below a volume_root.
+/// @returns errc::io_failed; what can be removed is gone.
+status purge_volumes(const std::filesystem::path& root);
+
+} // namespace agora

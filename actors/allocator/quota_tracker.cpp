@@ -1,0 +1,276 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/allocator/quota_tracker.hpp"
+
+#include "runtime/resources/role_name.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace agora {
+
+namespace {
+
+/// No task runs without these.
+constexpr std::array<std::string_view, 2> vital_names{"cpus", "mem"};
+
+/// What the role's limit leaves of a resource.
+int64_t room_below_limit(const quota_tracker::node& role,
+                         std::string_view name) {
+  auto limit = role.config.limits.find(name);
+  if (limit == role.config.limits.end())
+    return INT64_MAX;
+  return std::max<int64_t>(limit->second - role.consumed.milli(name), 0);
+}
+
+int64_t slack_of_path(const quota_tracker::node* role, std::string_view name) {
+  int64_t sum = 0;
+  for (; role != nullptr; role = role->parent)
+    sum += role->slack.milli(name);
+  return sum;
+}
+
+/// Calls `f(role, quantities)` for the scalars of each reserved role, and of
+/// the empty one for what is unreserved.
+template <class F>
+void for_each_reserved_role(const resources& what, F f) {
+  if (!what.has_reservations())
+    return f(std::string_view{}, quantities{what});
+  std::map<std::string_view, quantities> by_role;
+  what.for_each_part([&](std::string_view name, const resource_value& value,
+                         const resource_tag& tag) {
+    if (const auto* amount = std::get_if<scalar_amount>(&value))
+      by_role[tag.role()].add(name, amount->milli());
+  });
+  for (const auto& [role, amount] : by_role)
+    f(role, amount);
+}
+
+} // namespace
+
+quota_tracker::node& quota_tracker::make_node(std::string_view role) {
+  auto [entry, is_new]
+    = nodes_.try_emplace(std::string{role}, node{std::string{role}});
+  if (auto above = parent_role(role); is_new && !above.empty())
+    entry->second.parent = &make_node(above);
+  return entry->second;
+}
+
+void quota_tracker::configure(const role_configs& roles, share_sorter& sorter) {
+  *this = {};
+  for (const auto& [name, config] : roles) {
+    if (!config.has_quota())
+      continue;
+    auto& role = make_node(name);
+    role.config = config;
+    consume(&role, 0, {}, 1, sorter);
+  }
+}
+
+quota_tracker::node* quota_tracker::find(std::string_view role) {
+  for (; enabled() && !role.empty(); role = parent_role(role))
+    if (auto found = nodes_.find(role); found != nodes_.end())
+      return &found->second;
+  return nullptr;
+}
+
+void quota_tracker::consume(node* role, size_t stop, const quantities& amount,
+                            int sign, share_sorter& sorter) {
+  // The slack of the roles on the path so far, before and after.
+  quantities before;
+  quantities after;
+  for (; role != nullptr; role = role->parent) {
+    if (!role->planned) {
+      role->planned.emplace(role->consumed, role->slack);
+      changed_.push_back(role);
+    }
+    if (role->name.size() > stop && sign > 0)
+      role->consumed += amount;
+    else if (role->name.size() > stop)
+      role->consumed -= amount;
+    role->below -= before;
+    role->below += after;
+    before += role->slack;
+    role->slack = role->config.guarantees.minus_saturated(role->consumed)
+                    .minus_saturated(role->below);
+    after += role->slack;
+    const share_sorter::quota_state state{
+      !role->slack.empty(), std::ranges::any_of(vital_names, [&](auto name) {
+        return room_below_limit(*role, name) == 0;
+      })};
+    if (std::exchange(role->state, state) != state)
+      sorter.set_quota_state(role->name, state);
+  }
+  headroom_ -= before;
+  headroom_ += after;
+}
+
+void quota_tracker::count_held(node* role, const resources& amount, int sign,
+                               share_sorter& sorter) {
+  if (role == nullptr)
+    return;
+  // The role that it is reserved for, and those above, count it already.
+  for_each_reserved_role(amount,
+                         [&](std::string_view owner, const quantities& part) {
+                           consume(role, owner.size(), part, sign, sorter);
+                         });
+}
+
+void quota_tracker::count_total(const resources& total, int sign,
+                                share_sorter& sorter) {
+  if (!enabled())
+    return;
+  largest_ += quantities{total}.minus_saturated(largest_);
+  for_each_reserved_role(total,
+                         [&](std::string_view owner, const quantities& part) {
+                           consume(find(owner), 0, part, sign, sorter);
+                         });
+}
+
+void quota_tracker::count_free(const quantities& before,
+                               const quantities& after) {
+  free_ -= before;
+  free_ += after;
+}
+
+int64_t quota_tracker::surplus(std::string_view name) const {
+  return std::max<int64_t>(free_.milli(name) - headroom_.milli(name), 0);
+}
+
+int64_t quota_tracker::planned_surplus(std::string_view name) const {
+  return std::max<int64_t>(
+    planned_free_.milli(name) - planned_headroom_.milli(name), 0);
+}
+
+int64_t quota_tracker::beside_headroom(const node* role,
+                                       std::string_view name) const {
+  return headroom_.milli(name) == 0 ? INT64_MAX
+                                    : surplus(name) + slack_of_path(role, name);
+}
+
+bool quota_tracker::has_no_surplus() const {
+  return is_exhausted(nullptr);
+}
+
+bool quota_tracker::is_exhausted(const node* role) const {
+  return std::ranges::any_of(vital_names, [&](auto name) {
+    return beside_headroom(role, name) == 0;
+  });
+}
+
+quota_tracker::grant quota_tracker::cut(const node* role,
+                                        const resources& usable) const {
+  grant made;
+  if (!usable.has_reservations()) {
+    for (const auto* at = role; at != nullptr; at = at->parent)
+      if (at->state.exhausted)
+        made.limited_by = at;
+    made.cut_for_headroom = is_exhausted(role);
+    if (made.limited_by != nullptr || made.cut_for_headroom)
+      return made;
+  }
+  struct part {
+    std::string_view name;
+    int64_t milli;
+    resource_tag tag;
+  };
+  std::vector<part> parts;
+  usable.for_each_part([&](std::string_view name, const resource_value& value,
+                           const resource_tag& tag) {
+    if (const auto* amount = std::get_if<scalar_amount>(&value))
+      parts.push_back({name, amount->milli(), tag});
+  });
+  // The innermost reservations first: they count against the fewest limits, and
+  // whatever counts against those is counted by all later parts too.
+  if (usable.has_reservations())
+    std::ranges::stable_sort(parts, {}, [](const part& one) {
+      return ~one.tag.role().size();
+    });
+  made.amount = usable;
+  for (auto one = parts.begin(); one != parts.end(); ++one) {
+    auto allowed = one->milli;
+    for (const auto* at = role;
+         at != nullptr && at->name.size() > one->tag.role().size();
+         at = at->parent) {
+      auto room = room_below_limit(*at, one->name);
+      for (auto earlier = parts.begin(); earlier != one; ++earlier)
+        if (earlier->name == one->name
+            && at->name.size() > earlier->tag.role().size())
+          room -= earlier->milli;
+      if (room < allowed) {
+        allowed = room;
+        made.limited_by = at;
+      }
+    }
+    if (!one->tag.is_reserved()) {
+      auto left = beside_headroom(role, one->name);
+      made.cut_for_headroom = made.cut_for_headroom || left < allowed;
+      allowed = std::min(allowed, left);
+      made.guaranteed = made.guaranteed
+                        || (allowed > 0 && slack_of_path(role, one->name) > 0);
+    }
+    if (allowed == one->milli)
+      continue;
+    allowed = one->tag.volume() != nullptr ? 0 : allowed;
+    made.amount -= *resources::of(
+      one->name, scalar_amount::of_milli(one->milli - allowed), one->tag);
+    one->milli = allowed;
+  }
+  return made;
+}
+
+std::vector<std::string> quota_tracker::entitled_roles() const {
+  std::vector<std::string> names;
+  for (const auto& [name, role] : nodes_)
+    if (role.state.entitled)
+      names.push_back(name);
+  return names;
+}
+
+bool quota_tracker::has_surplus_grown() const {
+  auto grown = false;
+  planned_headroom_.for_each([&](std::string_view name, int64_t) {
+    auto before = planned_surplus(name);
+    grown = grown
+            || (before <= largest_.milli(name)
+                && (surplus(name) > before || headroom_.milli(name) == 0));
+  });
+  return grown;
+}
+
+bool quota_tracker::has_grown(const node& role) const {
+  if (!role.planned)
+    return false;
+  const auto& before = *role.planned;
+  auto grown = std::ranges::any_of(role.config.limits, [&](const auto& limit) {
+    auto room
+      = std::max<int64_t>(limit.second - before.first.milli(limit.first), 0);
+    return room <= largest_.milli(limit.first)
+           && room_below_limit(role, limit.first) > room;
+  });
+  role.slack.for_each([&](std::string_view name, int64_t slack) {
+    auto earlier = before.second.milli(name);
+    grown = grown
+            || (slack > earlier
+                && earlier + planned_surplus(name) <= largest_.milli(name));
+  });
+  return grown;
+}
+
+std::vector<const quota_tracker::node*> quota_tracker::grown_roles() const {
+  std::vector<const node*> grown;
+  for (const auto* role : changed_)
+    if (has_grown(*role))
+      grown.push_back(role);
+  return grown;
+}
+
+void quota_tracker::mark_planned() {
+  for (auto* role : changed_)
+    role->planned.reset();
+  changed_.clear();
+  planned_headroom_ = headroom_;
+  planned_free_ = free_;
+}
+
+} // namespace agora

@@ -1,0 +1,143 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/model/volume_codec.hpp"
+
+#include "actors/frameworks/service/model/definition_codec.hpp"
+#include "actors/frameworks/service/model/service_id.hpp"
+#include "runtime/resources/tag_codec.hpp"
+
+#include <google/protobuf/util/message_differencer.h>
+
+#include <algorithm>
+
+namespace agora::service {
+
+namespace {
+
+constexpr int volumes_limit = 16;
+
+void validate_paths(const std::vector<std::string>& paths,
+                    const std::string& list, const char* key, findings& found) {
+  if (!found.require(paths.size() <= volumes_limit, list,
+                     "has more than " + std::to_string(volumes_limit)
+                       + " items"))
+    return;
+  for (size_t i = 0; i < paths.size(); ++i) {
+    auto bad = check_container_path(paths[i]);
+    for (size_t j = 0; j < i && !bad; ++j)
+      bad = check_paths_apart(paths[j], paths[i]);
+    if (bad)
+      found.require(false, item_path(list, i) + "/" + key, text_of(bad));
+  }
+}
+
+} // namespace
+
+json_array persistent_volumes(const json_value& volumes,
+                              const std::string& path, findings& found) {
+  found.require(volumes.is_null() || volumes.is<json_array>(), path,
+                "must be an array");
+  json_array kept;
+  for (size_t i = 0; i < volumes.items().size(); ++i) {
+    auto volume = volumes.items()[i];
+    auto place = item_path(path, i);
+    auto persistent = volume.take("persistent");
+    auto is_host
+      = !is_blank(volume.take("hostPath")) || !is_blank(volume.take("host"));
+    found.forbid(is_host || persistent.is_null(), place,
+                 is_host ? "host volumes" : "volumes that are not persistent");
+    if (is_host || persistent.is_null())
+      continue;
+    for (const auto* key : {"constraints", "maxSize", "profileName"})
+      found.forbid(!is_blank(persistent.take(key)),
+                   place + "/persistent/" + key,
+                   "disks other than the root disk");
+    kept.push_back(volume.set("persistent", std::move(persistent)));
+  }
+  return kept;
+}
+
+void set_resident_defaults(json_value& definition, json_value& scheduling,
+                           const char* upgrade_key) {
+  if (definition["role"].is_null() || definition["role"].text() == "*")
+    definition.set("role", default_resident_role);
+  if (scheduling.is_null())
+    scheduling = json_object{};
+  if (scheduling["unreachableStrategy"].is_null())
+    scheduling.set("unreachableStrategy", "disabled");
+  auto upgrade = scheduling.take(upgrade_key);
+  if (upgrade.is_null())
+    upgrade = json_object{};
+  if (upgrade.is<json_object>())
+    for (auto [key, value] : {std::pair{"minimumHealthCapacity", 0.5},
+                              std::pair{"maximumOverCapacity", 0.0}})
+      if (upgrade[key].is_null())
+        upgrade.set(key, value);
+  scheduling.set(upgrade_key, std::move(upgrade));
+}
+
+void validate_residency(const App& app, const std::string& path,
+                        const std::string& volumes_path, findings& found) {
+  if (!is_resident(app))
+    return;
+  std::vector<std::string> paths;
+  for (const auto& volume : app.container().volumes()) {
+    auto place = item_path(volumes_path, paths.size());
+    paths.push_back(volume.container_path());
+    found.require(volume.persistent().size() > 0, place + "/persistent/size",
+                  "must be at least 1 (MiB)");
+    found.forbid(volume.persistent().type() != "root",
+                 place + "/persistent/type", "disks other than the root disk");
+    found.require(volume.mode() == "RW", place + "/mode", "must be RW");
+  }
+  validate_paths(paths, volumes_path,
+                 volumes_path == path + "/volumes" ? "name" : "containerPath",
+                 found);
+  found.require(
+    app.upgrade_strategy().maximum_over_capacity() == 0,
+    path + "/upgradeStrategy/maximumOverCapacity",
+    "must be 0 with persistent volumes: one volume serves one instance");
+  found.require(app.unreachable_strategy().disabled(),
+                path + "/unreachableStrategy",
+                "must be \"disabled\" with persistent volumes: an instance "
+                "waits for its data");
+}
+
+void validate_mounts(const Pod& pod, const Container& container,
+                     const std::string& path, findings& found) {
+  std::vector<std::string> paths;
+  for (const auto& mount : container.volume_mounts()) {
+    auto place = item_path(path + "/volumeMounts", paths.size());
+    paths.push_back(mount.mount_path());
+    found.require(
+      std::ranges::count(pod.volumes(), mount.name(), &Pod::Volume::name) > 0
+        && std::ranges::count(container.volume_mounts(), mount.name(),
+                              &Container::VolumeMount::name)
+             == 1,
+      place + "/name", "must name a persistent volume of the pod, once");
+    found.forbid(mount.read_only(), place + "/readOnly", "read-only volumes");
+  }
+  validate_paths(paths, path + "/volumeMounts", "mountPath", found);
+}
+
+void validate_resident_change(const App& before, const App& after,
+                              findings& found) {
+  if (!is_resident(before) && !is_resident(after))
+    return;
+  found.require(google::protobuf::util::MessageDifferencer::Equivalent(
+                  before.container(), after.container()),
+                "/container/volumes",
+                "the persistent volumes of '" + after.id()
+                  + "' cannot be added, changed or removed");
+  found.require(!is_resident(before) || !is_resident(after)
+                  || before.role() == after.role(),
+                "/role",
+                "'" + after.id() + "' has reservations for role "
+                  + before.role() + ", and must keep that role");
+}
+
+std::string volume_id_of(const std::string& reservation, int index) {
+  return reservation + "." + std::to_string(index);
+}
+
+} // namespace agora::service

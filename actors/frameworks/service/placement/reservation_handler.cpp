@@ -1,0 +1,286 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/placement/reservation_handler.hpp"
+
+#include "actors/frameworks/service/placement/reservation_planner.hpp"
+#include "actors/scheduler/scheduler_calls.hpp"
+#include "runtime/resources/resources_codec.hpp"
+#include "runtime/resources/tag_codec.hpp"
+
+#include <algorithm>
+
+namespace agora::service {
+
+namespace {
+
+constexpr timestamp agent_question_pause = 5'000;
+
+/// A release is given up when its agent has been on offer for so long without
+/// any of it: an operator has removed it by hand.
+constexpr timestamp release_timeout = 600'000;
+constexpr timestamp offer_gap = 60'000;
+
+/// Shorter than the pause between two offers of a declined agent.
+constexpr timestamp partial_timeout = 3'000;
+
+/// Keeps an ACCEPT below the master's limits.
+constexpr size_t release_operations_limit = 32;
+
+/// Ends the id of a task that does not exist. Reconciling it tells what has
+/// become of its agent.
+constexpr auto probe_name = "_probe";
+constexpr auto release_name = "_free";
+
+} // namespace
+
+void reservation_handler::resume() {
+  for (const auto& [id, record] : context_.table.reservations) {
+    if (record.state() == ReservationRecord::RELEASING) {
+      releasing_.try_emplace(id);
+      waiting_.insert(id);
+    }
+  }
+}
+
+void reservation_handler::save(const std::string& id) {
+  context_.table.save_reservation(id);
+  if (auto service = parse_task_id(id).service;
+      context_.table.find(service) != nullptr)
+    context_.changed.insert(std::move(service));
+}
+
+void reservation_handler::forget(const std::string& id) {
+  waiting_.erase(id);
+  releasing_.erase(id);
+  partial_since_.erase(id);
+  context_.table.reservations.erase(id);
+  save(id);
+}
+
+bool reservation_handler::is_in_use(const ReservationRecord& record) const {
+  const auto* service
+    = context_.table.find(parse_task_id(record.instance()).service);
+  return service != nullptr && service->instances.contains(record.instance());
+}
+
+void reservation_handler::confirm(const v1::OperationStatus& update) {
+  auto reserved = resources_from_wire(update.converted_resources());
+  auto tag = update.converted_resources().empty()
+               ? result<resource_tag>{resource_tag{}}
+               : tag_from_wire(update.converted_resources(0));
+  if (!reserved || !tag || !tag->is_reserved())
+    return;
+  auto id = reservation_id_of(*tag);
+  auto [place, is_new] = context_.table.reservations.try_emplace(id);
+  auto& record = place->second;
+  if (is_new) {
+    // Its launch was refused before the RESERVE was logged.
+    record.set_role(std::string{tag->role()});
+    record.set_instance(id);
+    *record.mutable_place()->mutable_agent_id() = update.agent_id();
+    *record.mutable_resources() = resources_to_wire(*reserved);
+    release(id);
+  } else if (record.instance() == update.operation_id().value()
+             && !record.planned().empty()) {
+    *record.mutable_resources() = record.planned();
+    record.clear_planned();
+    save(id);
+  }
+}
+
+void reservation_handler::take_status(const v1::OperationStatus& update) {
+  auto name = parse_task_id(update.operation_id().value());
+  if (update.state() == v1::OPERATION_FINISHED && name.task == release_name)
+    forget(name.instance);
+  else if (update.state() == v1::OPERATION_FINISHED)
+    confirm(update);
+  if (update.has_uuid())
+    context_.commits.call(calls::acknowledge(update));
+}
+
+bool reservation_handler::take_update(const v1::TaskStatus& update) {
+  if (context_.table.reservations.empty())
+    return update.task_id().value().ends_with(probe_name);
+  auto name = parse_task_id(update.task_id().value());
+  auto is_probe = name.task == probe_name;
+  const auto* service = context_.table.find(name.service);
+  auto is_known = !is_probe && service != nullptr
+                  && service->instances.contains(name.instance);
+  auto id = is_known ? service->instances.at(name.instance).record.reservation()
+                     : name.instance;
+  auto found = context_.table.reservations.find(id);
+  if (found == context_.table.reservations.end() || (!is_probe && !is_known))
+    return is_probe;
+  auto& record = found->second;
+  auto is_forgotten
+    = is_probe && update.state() == v1::TASK_UNKNOWN
+      && update.agent_id().value() == record.place().agent_id().value();
+  if (update.state() == v1::TASK_GONE_BY_OPERATOR || is_forgotten) {
+    forget(id);
+  } else if (update.state() == v1::TASK_ERROR && id == name.instance
+             && !record.resources().empty()) {
+    // Nothing ever ran on it, and its volumes may not have been made.
+    record.clear_resources();
+    release(id);
+  }
+  return is_probe;
+}
+
+size_t reservation_handler::review(const service_entry& service,
+                                   const Spec& spec) {
+  auto& records = context_.table.reservations;
+  std::vector<std::string> active;
+  std::vector<std::string> suspended;
+  for (const auto& id : context_.table.reservations_of(service.id)) {
+    auto& record = records.at(id);
+    // If the RESERVE finishes after all, confirm() hears of it.
+    if (!record.planned().empty() && !is_in_use(record)) {
+      record.clear_planned();
+      if (record.resources().empty()) {
+        forget(id);
+        continue;
+      }
+      save(id);
+    }
+    if (record.state() == ReservationRecord::RELEASING)
+      continue;
+    (record.state() == ReservationRecord::ACTIVE ? active : suspended)
+      .push_back(id);
+    waiting_.erase(id);
+  }
+  auto count = active.size();
+  for (auto id = active.rbegin();
+       id != active.rend() && count > spec.app().instances(); ++id) {
+    if (is_in_use(records.at(*id)))
+      continue;
+    records.at(*id).set_state(ReservationRecord::SUSPENDED);
+    save(*id);
+    --count;
+  }
+  for (auto id = suspended.begin();
+       id != suspended.end() && count < spec.app().instances(); ++id, ++count) {
+    records.at(*id).set_state(ReservationRecord::ACTIVE);
+    save(*id);
+  }
+  auto idle = idle_of(service);
+  if (waiting_.empty())
+    ask_at_ = context_.now + agent_question_pause;
+  waiting_.insert(idle.begin(), idle.end());
+  return idle.size() + room_of(service, spec);
+}
+
+std::vector<std::string>
+reservation_handler::idle_of(const service_entry& service) const {
+  auto ids = context_.table.reservations_of(service.id);
+  std::erase_if(ids, [&](const std::string& id) {
+    const auto& record = context_.table.reservations.at(id);
+    return record.state() != ReservationRecord::ACTIVE
+           || service.instances.contains(record.instance());
+  });
+  return ids;
+}
+
+size_t reservation_handler::room_of(const service_entry& service,
+                                    const Spec& spec) const {
+  auto kept = std::ranges::count_if(
+    context_.table.reservations_of(service.id), [this](const std::string& id) {
+      return context_.table.reservations.at(id).state()
+             != ReservationRecord::RELEASING;
+    });
+  return spec.app().instances()
+         - std::min<size_t>(kept, spec.app().instances());
+}
+
+void reservation_handler::release(const std::string& id) {
+  auto found = context_.table.reservations.find(id);
+  if (found == context_.table.reservations.end())
+    return;
+  if (found->second.resources().empty() && !found->second.planned().empty()
+      && !is_in_use(found->second))
+    return forget(id);
+  found->second.set_state(ReservationRecord::RELEASING);
+  releasing_.try_emplace(id);
+  waiting_.insert(id);
+  save(id);
+}
+
+void reservation_handler::drop_partial(const v1::Offer& offer,
+                                       std::map<std::string, resources>& own) {
+  std::erase_if(own, [&](const auto& entry) {
+    auto found = context_.table.reservations.find(entry.first);
+    if (found == context_.table.reservations.end() || is_in_use(found->second))
+      return false;
+    const auto& record = found->second;
+    auto since
+      = partial_since_.try_emplace(entry.first, context_.now).first->second;
+    auto is_partial
+      = !entry.second.contains(*resources_from_wire(record.resources()))
+        && (context_.now - since < partial_timeout
+            || std::ranges::count(offer.executor_ids(), record.instance(),
+                                  &v1::ExecutorID::value)
+                 > 0);
+    if (!is_partial)
+      partial_since_.erase(entry.first);
+    return is_partial;
+  });
+}
+
+std::vector<v1::Offer::Operation> reservation_handler::take_releases(
+  const v1::Offer& offer, const std::map<std::string, resources>& own) {
+  auto& records = context_.table.reservations;
+  std::vector<v1::Offer::Operation> operations;
+  for (const auto& [id, parts] : own) {
+    auto found = records.find(id);
+    if (operations.size() >= release_operations_limit
+        || (found != records.end()
+            && (found->second.state() != ReservationRecord::RELEASING
+                || is_in_use(found->second))))
+      continue;
+    for (auto& operation : plan_release(parts))
+      operations.push_back(std::move(operation));
+    if (found != records.end())
+      operations.back().mutable_id()->set_value(id + "." + release_name);
+  }
+  std::vector<std::string> overdue;
+  for (auto& [id, offered] : releasing_) {
+    const auto& record = records.at(id);
+    if (record.place().agent_id().value() != offer.agent_id().value()
+        || record.role() != offer.allocation_info().role() || is_in_use(record))
+      continue;
+    if (context_.now - std::exchange(offered.last, context_.now) > offer_gap)
+      offered.first = context_.now;
+    if (context_.now - offered.first >= release_timeout && !own.contains(id))
+      overdue.push_back(id);
+  }
+  for (const auto& id : overdue)
+    forget(id);
+  return operations;
+}
+
+std::set<std::string> reservation_handler::releasing_roles() const {
+  std::set<std::string> roles;
+  for (const auto& entry : releasing_)
+    if (const auto& record = context_.table.reservations.at(entry.first);
+        !is_in_use(record))
+      roles.insert(record.role());
+  return roles;
+}
+
+void reservation_handler::ask_if_due() {
+  constexpr int tasks_per_call = 1000;
+  if (waiting_.empty() || context_.now < ask_at_)
+    return;
+  ask_at_ = context_.now + agent_question_pause;
+  auto call = calls::reconcile();
+  for (const auto& id : waiting_) {
+    if (call.reconcile().tasks_size() >= tasks_per_call)
+      context_.commits.call(std::exchange(call, calls::reconcile()));
+    auto& question = *call.mutable_reconcile()->add_tasks();
+    question.mutable_task_id()->set_value(id + "." + probe_name);
+    *question.mutable_agent_id()
+      = context_.table.reservations.at(id).place().agent_id();
+  }
+  context_.commits.call(std::move(call));
+}
+
+} // namespace agora::service

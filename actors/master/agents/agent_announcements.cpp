@@ -1,0 +1,53 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/master/agents/agent_announcements.hpp"
+
+#include "actors/allocator/offer_preferences.hpp"
+#include "runtime/resources/reservations.hpp"
+
+namespace agora {
+
+resources real_total_of(const master_context& context,
+                        const agent_record& agent) {
+  auto configured = context.agents.shrinking.find(agent.id);
+  if (configured == context.agents.shrinking.end())
+    return agent.total;
+  return total_of(configured->second, converted_part(agent.total));
+}
+
+void announce_agent(master_context& context, const agent_record& agent) {
+  agent_offerable news{agent.id,
+                       agent.hostname,
+                       real_total_of(context, agent),
+                       {},
+                       context.agents.attachment_of(agent.id),
+                       traits_of(agent.info(), context.settings.domain)};
+  for (const auto& one : agent.usage)
+    news.used.push_back({one.framework, one.role, one.amount});
+  context.out.allocate(std::move(news));
+  if (!context.agents.attached(agent.id))
+    context.out.allocate(agent_withdrawn{agent.id});
+  else if (is_withheld(context, agent))
+    announce_withheld(context, agent);
+}
+
+bool is_withheld(const master_context& context, const agent_record& agent) {
+  return agent.maintenance || context.agents.changing.contains(agent.id)
+         || !context.agents.problem_of(agent.id).empty();
+}
+
+void announce_withheld(master_context& context, const agent_record& agent) {
+  agent_impaired news{agent.id,
+                      std::string{context.agents.problem_of(agent.id)}};
+  if (agent.maintenance)
+    news = {agent.id,
+            std::string{"an operator has "}
+              + (agent.has_drain() ? "drained" : "deactivated")
+              + " it; `agora reactivate " + agent.id.text() + "` ends that",
+            true};
+  else if (context.agents.changing.contains(agent.id))
+    news = {agent.id, "an operator is changing it", true};
+  context.out.allocate(std::move(news));
+}
+
+} // namespace agora

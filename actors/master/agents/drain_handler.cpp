@@ -1,0 +1,177 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/master/agents/drain_handler.hpp"
+
+#include "storage/cluster/record_links.hpp"
+
+#include <algorithm>
+
+namespace agora {
+
+namespace {
+
+/// What agents give a task without a kill policy, unless configured otherwise.
+constexpr int64_t usual_grace_ns = 5'000'000'000;
+
+int64_t grace_of(const task_record& task) {
+  if (task.kill_policy && task.kill_policy->has_grace_period())
+    return task.kill_policy->grace_period().nanoseconds();
+  v1::TaskInfo info;
+  info.ParseFromString(task.task_info);
+  return info.kill_policy().has_grace_period()
+           ? info.kill_policy().grace_period().nanoseconds()
+           : usual_grace_ns;
+}
+
+std::string inverse_offer_id(const agent_id& agent) {
+  return "drain-" + agent.text();
+}
+
+bool runs_on(const framework_record& framework, const agent_record& agent) {
+  return std::ranges::any_of(agent.tasks, [&](const task_record* task) {
+    return task->framework == &framework && !task->terminal();
+  });
+}
+
+} // namespace
+
+bool is_drain_aware(const framework_record& framework) {
+  return is_capable(framework.info, v1::FrameworkInfo::Capability::DRAIN_AWARE);
+}
+
+void cap_grace_period(const cluster_state& state,
+                      cluster::KillRequested& kill) {
+  const auto* task = state.find_task(
+    {id_of<framework_id>(kill.framework_id()), id_of<task_id>(kill.task_id())});
+  if (task == nullptr || task->terminal() || !task->agent->has_drain())
+    return;
+  const auto& drain = task->agent->maintenance->drain();
+  auto grace = kill.kill_policy().has_grace_period()
+                 ? kill.kill_policy().grace_period().nanoseconds()
+                 : grace_of(*task);
+  if (drain.has_max_grace_period()
+      && drain.max_grace_period().nanoseconds() < grace)
+    *kill.mutable_kill_policy()->mutable_grace_period()
+      = drain.max_grace_period();
+}
+
+void drain_handler::begin() {
+  context_.state.for_each_agent([this](const agent_record& agent) {
+    if (agent.has_drain())
+      review(agent.id);
+    return true;
+  });
+}
+
+void drain_handler::review(const agent_id& id) {
+  const auto* agent = context_.state.find_agent(id);
+  draining_.erase(id);
+  deadlines_.erase(id);
+  if (agent == nullptr || agent->state == cluster::AGENT_GONE
+      || !agent->has_drain())
+    return rescind(id);
+  std::set<framework_id> told;
+  for (const auto* task : agent->tasks)
+    if (!task->terminal() && told.insert(task->framework->id).second)
+      tell(*task->framework, *agent);
+  draining_.insert(id);
+  const std::chrono::nanoseconds left{agent->maintenance->deadline_ns()
+                                      - to_nanoseconds(context_.wall)};
+  if (left.count() > 0)
+    deadlines_.set(id, context_.now + left);
+  kill_tasks(*agent, left.count() <= 0);
+  advance(id);
+}
+
+void drain_handler::tell(const framework_record& framework,
+                         const agent_record& agent) {
+  using event = v1::scheduler::Event;
+  auto session = context_.frameworks.session_of(framework.id);
+  if (!session || !is_drain_aware(framework))
+    return;
+  notified_[agent.id].insert(framework.id);
+  auto& offer = *context_.out.to_scheduler(*session, event::INVERSE_OFFERS)
+                   .mutable_inverse_offers()
+                   ->add_inverse_offers();
+  offer.mutable_id()->set_value(inverse_offer_id(agent.id));
+  offer.mutable_framework_id()->set_value(framework.id.text());
+  offer.mutable_agent_id()->set_value(agent.id.text());
+  offer.mutable_unavailability()->mutable_start()->set_nanoseconds(
+    agent.maintenance->deadline_ns());
+}
+
+void drain_handler::rescind(const agent_id& agent) {
+  auto notified = notified_.extract(agent);
+  if (notified.empty())
+    return;
+  for (const auto& framework : notified.mapped())
+    if (auto session = context_.frameworks.session_of(framework))
+      context_.out
+        .to_scheduler(*session, v1::scheduler::Event::RESCIND_INVERSE_OFFER)
+        .mutable_rescind_inverse_offer()
+        ->mutable_inverse_offer_id()
+        ->set_value(inverse_offer_id(agent));
+}
+
+void drain_handler::notify(const framework_record& framework) {
+  for (const auto& id : draining_)
+    if (const auto* agent = context_.state.find_agent(id);
+        agent != nullptr && agent->has_drain() && runs_on(framework, *agent))
+      tell(framework, *agent);
+}
+
+void drain_handler::kill_tasks(const agent_record& agent, bool overdue) {
+  const auto& drain = agent.maintenance->drain();
+  for (const auto* task : agent.tasks) {
+    if (task->terminal() || (!overdue && is_drain_aware(*task->framework)))
+      continue;
+    auto shortens = drain.has_max_grace_period()
+                    && drain.max_grace_period().nanoseconds() < grace_of(*task);
+    if (task->kill_requested && !shortens)
+      continue;
+    cluster::Entry entry;
+    auto& kill = *entry.mutable_kill_requested();
+    kill.mutable_framework_id()->set_value(task->framework->id.text());
+    kill.mutable_task_id()->set_value(*task->id);
+    if (shortens)
+      *kill.mutable_kill_policy()->mutable_grace_period()
+        = drain.max_grace_period();
+    context_.out.propose(std::move(entry));
+  }
+}
+
+void drain_handler::kill_overdue() {
+  for (const auto& id : deadlines_.take_due(context_.now))
+    if (const auto* agent = context_.state.find_agent(id);
+        agent != nullptr && agent->has_drain())
+      kill_tasks(*agent, true);
+}
+
+void drain_handler::advance(const agent_id& id) {
+  if (!draining_.contains(id))
+    return;
+  const auto* agent = context_.state.find_agent(id);
+  // A change in flight may be the one that cancels the drain.
+  if (agent == nullptr || !agent->has_drain() || agent->counts.live() > 0
+      || context_.agents.changing.contains(id))
+    return;
+  if (auto session = context_.agents.session_of(id)) {
+    for (const auto& [key, executor] : agent->executors) {
+      auto& order
+        = *context_.out.to_agent(*session).mutable_shutdown_executor();
+      order.mutable_framework_id()->set_value(key.framework.text());
+      order.mutable_executor_id()->set_value(key.executor.text());
+    }
+  }
+  if (!agent->idle())
+    return;
+  draining_.erase(id);
+  deadlines_.erase(id);
+  if (!agent->maintenance->drain().mark_gone())
+    return;
+  cluster::Entry entry;
+  entry.mutable_agent_gone()->mutable_agent_id()->set_value(id.text());
+  context_.out.propose(std::move(entry));
+}
+
+} // namespace agora

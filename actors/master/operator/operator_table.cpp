@@ -1,0 +1,138 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/master/operator/operator_table.hpp"
+
+#include "actors/master/operator/tool_desk.hpp"
+#include "actors/master/operator/tool_listings.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace agora {
+
+namespace {
+
+using session::ToolRequest;
+using session::ToolResponse;
+
+status list_status(const tool_listings& lists, const ToolRequest&,
+                   ToolResponse& out) {
+  lists.status(*out.mutable_status());
+  return {};
+}
+
+status list_agents(const tool_listings& lists, const ToolRequest& request,
+                   ToolResponse& out) {
+  lists.agents(request.get_agents(), *out.mutable_agents());
+  return {};
+}
+
+status list_tasks(const tool_listings& lists, const ToolRequest& request,
+                  ToolResponse& out) {
+  lists.tasks(request.get_tasks(), *out.mutable_tasks());
+  return {};
+}
+
+status list_reservations(const tool_listings& lists, const ToolRequest& request,
+                         ToolResponse& out) {
+  lists.reservations(request.get_reservations(), *out.mutable_reservations());
+  return {};
+}
+
+status list_volumes(const tool_listings& lists, const ToolRequest& request,
+                    ToolResponse& out) {
+  lists.volumes(request.get_volumes(), *out.mutable_volumes());
+  return {};
+}
+
+status list_framework_state(const tool_listings& lists,
+                            const ToolRequest& request, ToolResponse& out) {
+  auto list = lists.framework_state(request.get_framework_state());
+  if (!list)
+    return std::move(list.error());
+  *out.mutable_framework_state() = std::move(*list);
+  return {};
+}
+
+void list_frameworks(const tool_listings& lists, const share_report& shares,
+                     const ToolRequest& request, ToolResponse& out) {
+  lists.frameworks(request.get_frameworks(), shares, *out.mutable_frameworks());
+}
+
+void list_roles(const tool_listings& lists, const share_report& shares,
+                const ToolRequest& request, ToolResponse& out) {
+  lists.roles(request.get_roles(), shares, *out.mutable_roles());
+}
+
+} // namespace
+
+std::span<const operator_row> operator_table() {
+  using kind = tool_request_class;
+  using action = operator_action;
+  static const auto rows = std::to_array<operator_row>({
+    {"get_status", kind::read, action::view_cluster, &list_status},
+    {"get_agents", kind::read, action::view_cluster, &list_agents},
+    {"get_frameworks", kind::read, action::view_cluster, &list_frameworks},
+    {"get_roles", kind::read, action::view_cluster, &list_roles},
+    {"get_tasks", kind::read, action::view_cluster, &list_tasks},
+    {"get_reservations", kind::read, action::view_cluster, &list_reservations},
+    {"get_volumes", kind::read, action::view_cluster, &list_volumes},
+    {"get_framework_state", kind::read, action::view_framework_state,
+     &list_framework_state},
+    {"get_offers", kind::read, action::view_cluster, &tool_desk::list_offers},
+    {"get_orphans", kind::read, action::view_cluster, &tool_desk::list_orphans},
+    {"explain_framework", kind::read, action::view_cluster,
+     &tool_desk::ask_allocator},
+    {"kill_task", kind::change, action::kill_tasks, &tool_desk::kill},
+    {"teardown_framework", kind::change, action::kill_tasks,
+     &tool_desk::teardown},
+    {"resolve_orphan", kind::change, action::kill_tasks,
+     &tool_desk::resolve_orphan},
+    {"mark_agent_gone", kind::change, action::maintain_agents,
+     &tool_desk::mark_gone},
+    {"set_maintenance", kind::change, action::maintain_agents,
+     &tool_desk::set_maintenance, true},
+    {"set_weight", kind::change, action::configure_roles,
+     &tool_desk::set_weight, true},
+    {"set_quota", kind::change, action::configure_roles, &tool_desk::set_quota,
+     true},
+    {"change_resources", kind::change, action::change_resources,
+     &tool_desk::change_resources},
+    {"get_masters", kind::members, action::view_cluster,
+     &log_requests::list_masters},
+    {"change_masters", kind::change_members, action::administer_log,
+     &log_requests::change_masters},
+    {"get_log_status", kind::members, action::view_cluster,
+     &log_requests::log_status},
+    {"get_log_entries", kind::members, action::administer_log,
+     &log_requests::log_entries},
+    {"compact_log", kind::members, action::administer_log,
+     &log_requests::compact_log},
+    {"read_backup", kind::members, action::administer_log,
+     &log_requests::read_backup},
+  });
+  return rows;
+}
+
+const operator_row* row_of(const ToolRequest& request) {
+  const auto* field
+    = ToolRequest::descriptor()->FindFieldByNumber(request.request_case());
+  auto rows = operator_table();
+  auto found = field != nullptr
+                 ? std::ranges::find(rows, field->name(), &operator_row::name)
+                 : rows.end();
+  return found != rows.end() ? &*found : nullptr;
+}
+
+tool_request_class class_of(const ToolRequest& request) {
+  const auto* row = row_of(request);
+  if (row == nullptr)
+    return tool_request_class::change;
+  if (row->has_forecast && request.dry_run())
+    return tool_request_class::read;
+  if (request.resolve_orphan().decision() == session::ResolveOrphan::KILL)
+    return tool_request_class::order;
+  return row->kind;
+}
+
+} // namespace agora

@@ -1,0 +1,48 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/master/core/master_context.hpp"
+#include "actors/master/offers/offer_desk.hpp"
+
+#include <deque>
+#include <map>
+#include <string>
+
+namespace agora {
+
+/// Keeps the allocator up to date with weights and quota, and takes back the
+/// offers that a change makes too large.
+class role_handler {
+public:
+  role_handler(master_context& context, offer_desk& offers)
+    : context_(context), offers_(offers) {
+    // nop
+  }
+
+  /// Gives the allocator all weights and quota.
+  void configure();
+
+  /// Before an operator's change of quota or of reservations is proposed. The
+  /// roles whose limits it affects get no offers until it is applied, so no
+  /// launch that follows it in the log can exceed them.
+  void hold_for(const cluster::Entry& entry);
+
+  /// After such an entry was applied or rejected.
+  void release_for(const cluster::Entry& entry, const applied_entry& applied);
+
+private:
+  /// By role, its limited resources, all at zero.
+  using hold = std::map<std::string, quota_limits>;
+
+  hold hold_of(const cluster::Entry& entry) const;
+  role_configs held_configs() const;
+  void rescind_for_guarantee(const std::string& role);
+
+  master_context& context_;
+  offer_desk& offers_;
+  /// One for each entry in flight, in the order of the log.
+  std::deque<hold> holds_;
+};
+
+} // namespace agora

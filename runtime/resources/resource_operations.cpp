@@ -1,0 +1,171 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/resources/resource_operations.hpp"
+
+#include "runtime/base/check.hpp"
+#include "runtime/resources/reservations.hpp"
+#include "runtime/resources/resources_codec.hpp"
+#include "runtime/resources/resources_text.hpp"
+
+namespace agora {
+
+namespace {
+
+using wire_operation = v1::Offer::Operation;
+
+status bad_operation(const std::string& text) {
+  return fail(errc::invalid_resources, text);
+}
+
+/// @param volumes Whether all must be volumes; otherwise none may be.
+result<resources> read_operands(const wire_resources& list, bool volumes) {
+  auto all = resources_from_wire(list);
+  if (!all)
+    return all;
+  if (all->empty())
+    return bad_operation("it names no resources");
+  auto wrong = all->filtered([volumes](const resource_tag& tag) {
+    return (tag.volume() != nullptr) != volumes;
+  });
+  if (!wrong.empty())
+    return bad_operation(to_string(wrong)
+                         + (volumes
+                              ? " is not a persistent volume"
+                              : " is a persistent volume; destroy it first"));
+  return all;
+}
+
+result<resources> read_operand(const v1::Resource& one, bool volume) {
+  wire_resources list;
+  *list.Add() = one;
+  return read_operands(list, volume);
+}
+
+/// From what `list` is without its innermost reservations, to `list`.
+result<conversion> reserving(const wire_resources& list) {
+  auto reserved = read_operands(list, false);
+  if (!reserved)
+    return std::move(reserved.error());
+  if (auto wrong = reserved->minus_saturated(converted_part(*reserved));
+      !wrong.empty())
+    return bad_operation(to_string(wrong) + " is not dynamically reserved");
+  auto before = reserved->retagged([](const resource_tag& tag) {
+    return tag.truncated(tag.reservations().size() - 1);
+  });
+  if (!before)
+    return std::move(before.error());
+  return conversion{std::move(*before), std::move(*reserved)};
+}
+
+result<conversion> reserving_from(const wire_operation::Reserve& operation) {
+  auto made = reserving(operation.resources());
+  if (!made || operation.source().empty())
+    return made;
+  auto source = read_operands(operation.source(), false);
+  if (!source)
+    return std::move(source.error());
+  if (unconverted(*source) != unconverted(made->converted))
+    return bad_operation("source and resources must be the same amounts, with "
+                         "the same static reservations");
+  return conversion{std::move(*source), std::move(made->converted)};
+}
+
+resource_tag without_volume(const resource_tag& tag) {
+  return tag.truncated(tag.reservations().size());
+}
+
+/// From the reserved disk that the volumes are made of, to them.
+result<conversion> creating(const wire_resources& list) {
+  auto volumes = read_operands(list, true);
+  if (!volumes)
+    return std::move(volumes.error());
+  return conversion{*volumes->retagged(without_volume), std::move(*volumes)};
+}
+
+result<conversion> reversed(result<conversion> what) {
+  if (what)
+    std::swap(what->consumed, what->converted);
+  return what;
+}
+
+/// From a volume and the disk that it gains, to the larger volume; or back.
+/// @param change_milli Negative to shrink it.
+result<conversion> resizing(const v1::Resource& wire, int64_t change_milli) {
+  auto before = read_operand(wire, true);
+  if (!before)
+    return std::move(before.error());
+  auto tag = volumes_of(*before).front();
+  auto volume = *tag.volume();
+  if (volume.shared)
+    return bad_operation("a shared volume cannot be resized");
+  if (change_milli == 0 || volume.size.milli() + change_milli <= 0)
+    return bad_operation(
+      "the change, and the volume after it, must be larger than zero");
+  volume.size = scalar_amount::of_milli(volume.size.milli() + change_milli);
+  conversion made{std::move(*before),
+                  *resources::of("disk", volume.size,
+                                 resource_tag{tag.reservations(), volume})};
+  (change_milli > 0 ? made.consumed : made.converted)
+    += *resources::of("disk", scalar_amount::of_milli(std::abs(change_milli)),
+                      without_volume(tag));
+  return made;
+}
+
+result<conversion> growing(const wire_operation::GrowVolume& operation) {
+  auto addition = read_operand(operation.addition(), false);
+  if (!addition)
+    return std::move(addition.error());
+  auto made = resizing(operation.volume(), addition->disk().milli());
+  if (made && !made->consumed.contains(*addition))
+    return bad_operation(
+      "addition must be disk with the volume's reservations");
+  return made;
+}
+
+result<conversion> shrinking(const wire_operation::ShrinkVolume& operation) {
+  auto amount = scalar_amount::from_double(operation.subtract().value());
+  if (!amount)
+    return std::move(amount.error());
+  return resizing(operation.volume(), -amount->milli());
+}
+
+} // namespace
+
+result<conversion> conversion_of(const v1::Offer::Operation& operation) {
+  switch (operation.type()) {
+    case wire_operation::RESERVE:
+      return reserving_from(operation.reserve());
+    case wire_operation::UNRESERVE:
+      return reversed(reserving(operation.unreserve().resources()));
+    case wire_operation::CREATE:
+      return creating(operation.create().volumes());
+    case wire_operation::DESTROY:
+      return reversed(creating(operation.destroy().volumes()));
+    case wire_operation::GROW_VOLUME:
+      return growing(operation.grow_volume());
+    case wire_operation::SHRINK_VOLUME:
+      return shrinking(operation.shrink_volume());
+    default:
+      return fail(errc::invalid_argument, "this operation is not supported");
+  }
+}
+
+v1::Offer::Operation make_operation(v1::Offer::Operation::Type type,
+                                    const resources& what) {
+  wire_operation made;
+  made.set_type(type);
+  auto* list = type == wire_operation::RESERVE
+                 ? made.mutable_reserve()->mutable_resources()
+               : type == wire_operation::UNRESERVE
+                 ? made.mutable_unreserve()->mutable_resources()
+               : type == wire_operation::CREATE
+                 ? made.mutable_create()->mutable_volumes()
+               : type == wire_operation::DESTROY
+                 ? made.mutable_destroy()->mutable_volumes()
+                 : nullptr;
+  AGORA_CHECK(list != nullptr);
+  *list = resources_to_wire(what);
+  return made;
+}
+
+} // namespace agora

@@ -1,0 +1,325 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/resources/resource_operations.hpp"
+#include "runtime/resources/resources_codec.hpp"
+#include "runtime/resources/resources_text.hpp"
+#include "runtime/resources/role_name.hpp"
+#include "runtime/resources/tag_codec.hpp"
+#include "tools/agora/client/cluster_client.hpp"
+#include "tools/agora/client/lookup.hpp"
+#include "tools/agora/client/observer.hpp"
+#include "tools/agora/commands/sharing_commands.hpp"
+
+#include <algorithm>
+#include <functional>
+
+namespace agora {
+
+namespace {
+
+using label_list = std::vector<reservation::label>;
+using wire_operation = v1::Offer::Operation;
+
+result<label_list> read_labels(const std::vector<std::string>& words) {
+  label_list labels;
+  for (const auto& word : words) {
+    auto equals = word.find('=');
+    if (equals == 0 || equals == std::string::npos)
+      return fail(errc::invalid_config,
+                  "--label: \"" + word + "\" is not of the form KEY=VALUE");
+    labels.emplace_back(word.substr(0, equals), word.substr(equals + 1));
+  }
+  std::sort(labels.begin(), labels.end());
+  return labels;
+}
+
+result<resources> read_amount(const std::string& text,
+                              const resource_tag& tag) {
+  auto amount = parse_resources(text);
+  if (!amount)
+    return fail(errc::invalid_config, "RESOURCES: " + text_of(amount.error()));
+  if (amount->has_reservations())
+    return fail(errc::invalid_config, "RESOURCES: name the role with --role");
+  return amount->retagged([&](const resource_tag&) {
+    return tag;
+  });
+}
+
+result<scalar_amount> read_size(const sharing_settings& what) {
+  if (!what.size || what.size->bytes < size_t{1} << 20)
+    return fail(errc::invalid_config, "--size: give at least 1 MiB");
+  return scalar_amount::from_double(static_cast<double>(what.size->bytes)
+                                    / (1 << 20));
+}
+
+/// Builds one operation from what an agent has, and asks for it.
+class resource_request {
+public:
+  resource_request(const tool_settings& tool, const sharing_settings& what)
+    : tool_(tool), what_(what), cluster_(tool.masters, tool.timeout) {
+    // nop
+  }
+
+  tool_exit
+  run(const std::string& done,
+      const std::function<result<wire_operation>(resource_request&)>& build) {
+    auto agent = find_agent(cluster_, what_.agent);
+    if (!agent)
+      return report(agent.error());
+    agent_ = agent->info().id();
+    auto operation = build(*this);
+    if (!operation)
+      return report(operation.error());
+    session::ToolRequest request;
+    *request.mutable_change_resources()->mutable_agent_id() = agent_;
+    *request.mutable_change_resources()->add_operations()
+      = std::move(*operation);
+    return request_change(tool_, cluster_, std::move(request),
+                          done + " on agent " + agent_.value());
+  }
+
+  struct found_reservation {
+    resource_tag tag;
+    /// Without tags.
+    resources amount;
+  };
+
+  /// The one reservation of `role` that has these labels, or none if there are
+  /// none. Of several, it prefers a dynamic one, one with exactly these labels,
+  /// and
+  /// one that refines no other.
+  /// @param parent If set, the role of the reservation that it refines.
+  result<found_reservation>
+  find_reservation(const std::string& role,
+                   const std::vector<std::string>& label_words,
+                   const std::string& parent = {}) {
+    auto labels = read_labels(label_words);
+    if (!labels || role.empty())
+      return labels ? fail(errc::invalid_config, "--role is required")
+                    : std::move(labels.error());
+    session::ToolRequest request;
+    *request.mutable_get_reservations()->mutable_agent_id() = agent_;
+    auto answer = cluster_.ask(std::move(request));
+    if (!answer)
+      return std::move(answer.error());
+    std::vector<found_reservation> found;
+    for (const auto& one : answer->reservations().reservations()) {
+      v1::Resource tagged;
+      *tagged.mutable_reservations() = one.stack();
+      auto tag = tag_from_wire(tagged);
+      auto amount = resources_from_wire(one.resources());
+      if (!tag || !amount || tag->role() != role
+          || (!parent.empty()
+              && tag->truncated(tag->reservations().size() - 1).role()
+                   != parent))
+        continue;
+      const auto& own = tag->reservations().back().labels;
+      if (own.empty() == labels->empty()
+          && std::includes(own.begin(), own.end(), labels->begin(),
+                           labels->end()))
+        found.push_back({std::move(*tag), std::move(*amount)});
+    }
+    auto prefer = [&](auto is_better) {
+      if (std::ranges::any_of(found, is_better, &found_reservation::tag))
+        std::erase_if(found, [&](const found_reservation& one) {
+          return !is_better(one.tag);
+        });
+    };
+    prefer([](const resource_tag& tag) {
+      return !tag.reservations().back().is_static;
+    });
+    prefer([&](const resource_tag& tag) {
+      return tag.reservations().back().labels == *labels;
+    });
+    prefer([](const resource_tag& tag) {
+      return tag.reservations().size() == 1;
+    });
+    if (found.size() == 1)
+      return std::move(found.front());
+    return fail(found.empty() ? errc::not_found : errc::conflict,
+                "agent " + agent_.value() + " has "
+                  + (found.empty() ? "no reservation" : "several reservations")
+                  + " for role " + role
+                  + (labels->empty() ? " without labels" : " with these labels")
+                  + "; `agora reservations` lists them");
+  }
+
+  result<v1::Resource> find_volume() {
+    session::ToolRequest request;
+    *request.mutable_get_volumes()->mutable_agent_id() = agent_;
+    auto answer = cluster_.ask(std::move(request));
+    if (!answer)
+      return std::move(answer.error());
+    std::vector<v1::Resource> found;
+    for (const auto& one : answer->volumes().volumes())
+      if (auto tag = tag_from_wire(one.resource());
+          tag && tag->volume()->id == what_.volume
+          && (what_.role.empty() || tag->role() == what_.role))
+        found.push_back(one.resource());
+    if (found.empty())
+      return fail(errc::not_found,
+                  "agent " + agent_.value() + " has no volume " + what_.volume);
+    if (found.size() > 1)
+      return fail(errc::conflict, "several roles have a volume " + what_.volume
+                                    + "; name one with --role");
+    return std::move(found.front());
+  }
+
+private:
+  const tool_settings& tool_;
+  const sharing_settings& what_;
+  cluster_client cluster_;
+  v1::AgentID agent_;
+};
+
+/// @param pick Gives the list in the answer.
+template <class Pick>
+tool_exit
+show_by_agent(const tool_settings& tool, const sharing_settings& what,
+              session::GetReservations* (session::ToolRequest::*select)(),
+              Pick pick) {
+  auto cluster = observer(tool);
+  session::ToolRequest request;
+  auto& query = *(request.*select)();
+  if (!what.agent.empty()) {
+    auto agent = find_agent(cluster, what.agent);
+    if (!agent)
+      return report(agent.error());
+    *query.mutable_agent_id() = agent->info().id();
+  }
+  auto answer = cluster.ask(std::move(request));
+  if (!answer)
+    return report(answer.error());
+  const auto& list = std::invoke(pick, *answer);
+  return observed(cluster, tool.json()
+                             ? print_json(list)
+                             : print_text(view_of(list, style_of(tool))));
+}
+
+result<wire_operation> operation_on(wire_operation::Type type,
+                                    result<resources> amount) {
+  if (!amount)
+    return std::move(amount.error());
+  return make_operation(type, *amount);
+}
+
+} // namespace
+
+tool_exit show_reservations(const tool_settings& tool,
+                            const sharing_settings& what) {
+  return show_by_agent(tool, what,
+                       &session::ToolRequest::mutable_get_reservations,
+                       &session::ToolResponse::reservations);
+}
+
+tool_exit show_volumes(const tool_settings& tool,
+                       const sharing_settings& what) {
+  return show_by_agent(tool, what, &session::ToolRequest::mutable_get_volumes,
+                       &session::ToolResponse::volumes);
+}
+
+tool_exit reserve(const tool_settings& tool, const sharing_settings& what) {
+  auto labels = read_labels(what.labels);
+  if (!labels || what.role.empty())
+    return report(labels ? fail(errc::invalid_config, "--role is required")
+                         : labels.error());
+  if (auto bad = check_role_path(what.role))
+    return report(fail(errc::invalid_config, "--role: " + text_of(bad)));
+  return resource_request{tool, what}.run(
+    "reserved " + what.amount + " for role " + what.role,
+    [&](resource_request& change) -> result<wire_operation> {
+      auto source = what.from.empty() ? resource_request::found_reservation{}
+                                      : change.find_reservation(what.from, {});
+      if (!source)
+        return std::move(source.error());
+      return operation_on(
+        wire_operation::RESERVE,
+        read_amount(what.amount,
+                    source->tag.refined({what.role, false, {}, *labels})));
+    });
+}
+
+tool_exit unreserve(const tool_settings& tool, const sharing_settings& what) {
+  return resource_request{tool, what}.run(
+    "unreserved " + what.amount + " of role " + what.role,
+    [&](resource_request& change) -> result<wire_operation> {
+      auto found = change.find_reservation(what.role, what.labels, what.from);
+      if (!found)
+        return std::move(found.error());
+      return operation_on(wire_operation::UNRESERVE,
+                          read_amount(what.amount == "all"
+                                        ? to_string(found->amount)
+                                        : what.amount,
+                                      found->tag));
+    });
+}
+
+tool_exit create_volume(const tool_settings& tool,
+                        const sharing_settings& what) {
+  auto size = read_size(what);
+  if (!size)
+    return report(size.error());
+  return resource_request{tool, what}.run(
+    "created volume " + what.volume,
+    [&](resource_request& change) -> result<wire_operation> {
+      auto found = change.find_reservation(what.role, what.labels, what.from);
+      if (!found)
+        return std::move(found.error());
+      const persistent_volume volume{what.volume, *size, what.path,
+                                     what.shared};
+      return operation_on(
+        wire_operation::CREATE,
+        resources::of("disk", *size,
+                      resource_tag{found->tag.reservations(), volume}));
+    });
+}
+
+tool_exit resize_volume(const tool_settings& tool,
+                        const sharing_settings& what) {
+  auto size = read_size(what);
+  if (!size)
+    return report(size.error());
+  return resource_request{tool, what}.run(
+    "resized volume " + what.volume,
+    [&](resource_request& change) -> result<wire_operation> {
+      auto volume = change.find_volume();
+      if (!volume)
+        return std::move(volume.error());
+      auto more = size->to_double() - volume->scalar().value();
+      if (more == 0)
+        return fail(errc::conflict, "the volume has this size already");
+      wire_operation operation;
+      operation.set_type(more > 0 ? wire_operation::GROW_VOLUME
+                                  : wire_operation::SHRINK_VOLUME);
+      if (more > 0) {
+        *operation.mutable_grow_volume()->mutable_volume() = *volume;
+        auto& addition = *operation.mutable_grow_volume()->mutable_addition()
+          = *volume;
+        addition.clear_disk();
+        addition.clear_shared();
+        addition.mutable_scalar()->set_value(more);
+      } else {
+        *operation.mutable_shrink_volume()->mutable_volume() = *volume;
+        operation.mutable_shrink_volume()->mutable_subtract()->set_value(
+          std::abs(more));
+      }
+      return operation;
+    });
+}
+
+tool_exit destroy_volume(const tool_settings& tool,
+                         const sharing_settings& what) {
+  return resource_request{tool, what}.run(
+    "destroyed volume " + what.volume,
+    [](resource_request& change) -> result<wire_operation> {
+      auto volume = change.find_volume();
+      if (!volume)
+        return std::move(volume.error());
+      wire_operation operation;
+      operation.set_type(wire_operation::DESTROY);
+      *operation.mutable_destroy()->add_volumes() = std::move(*volume);
+      return operation;
+    });
+}
+
+} // namespace agora
