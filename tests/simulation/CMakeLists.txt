@@ -3,11 +3,11 @@
 
 # Whole clusters on virtual time: see README.md.
 agora_library(tests/simulation ACTORS
-  SOURCES fault_injector.cpp framework_ledger.cpp
-          leader_checker.cpp log_checker.cpp
-          master_operator.cpp profile.cpp seed_run.cpp settling.cpp
+  SOURCES ../seeds/seed_processes.cpp ../seeds/seed_program.cpp
+          fault_injector.cpp framework_ledger.cpp leader_checker.cpp
+          log_checker.cpp master_operator.cpp profile.cpp random_operations.cpp
+          seed_run.cpp settling.cpp sharing_checker.cpp sharing_operator.cpp
           simulated_scheduler.cpp stale_leader.cpp tested_cluster.cpp
-          ../seeds/seed_processes.cpp ../seeds/seed_program.cpp
   DEPENDS agora::actors_testing agora::runtime_node)
 agora_program(cluster_simulation ACTORS
   SOURCES main.cpp

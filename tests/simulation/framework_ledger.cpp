@@ -47,6 +47,10 @@ v1::FrameworkInfo framework_character::info() const {
   made.add_capabilities()->set_type(capability::MULTI_ROLE);
   if (partition_aware)
     made.add_capabilities()->set_type(capability::PARTITION_AWARE);
+  if (reserves > 0)
+    for (auto type :
+         {capability::RESERVATION_REFINEMENT, capability::SHARED_RESOURCES})
+      made.add_capabilities()->set_type(type);
   if (tells_killing)
     made.add_capabilities()->set_type(capability::TASK_KILLING_STATE);
   return made;

@@ -41,6 +41,9 @@ struct framework_character {
   double suppresses = 0;
   /// For each launch: that it is a LAUNCH_GROUP.
   double groups = 0;
+  /// For each offer: that it reserves, changes volumes, and runs a task on
+  /// reserved resources.
+  double reserves = 0;
   /// For each task: that its program fails, is missing, heeds no SIGTERM.
   double fails = 0.05;
   double missing = 0.02;

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/simulation/log_checker.hpp"
 
+#include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/resources_text.hpp"
 
@@ -34,6 +35,10 @@ void log_checker::take(const log_entry& raw, const cluster::Entry& entry,
     return;
   }
   check(entry, applied);
+  if (auto wrong = sharing_.check(state(), entry, applied); !wrong.empty())
+    violated(wrong);
+  if (entry.has_resources_changed())
+    touched_.insert(id_of<agent_id>(entry.resources_changed().agent_id()));
   for (auto& agent : std::exchange(touched_, {}))
     check_amounts(agent);
 }
@@ -111,7 +116,7 @@ void log_checker::check_attachment(const applied_entry& applied) {
              + std::to_string(news.incarnation));
   place.incarnation = news.incarnation;
   place.attached = true;
-  place.total = record->total;
+
   if (!std::exchange(place.counted, true)) {
     place.used = {};
     for (auto& key : place.tasks)
@@ -152,7 +157,7 @@ void log_checker::check_launch(const cluster::TasksAccepted& entry,
     for (auto& task : entry.launches(static_cast<int>(started.place)).tasks())
       if (id_of<task_id>(task.task_id()) == started.key.task)
         if (auto amount = resources_from_wire(task.resources()))
-          story.amount = *amount;
+          story.amount = without_shared(*amount);
     place.tasks.insert(started.key);
     place.used += story.amount;
     touched_.insert(started.agent);
@@ -201,10 +206,10 @@ void log_checker::check_amounts(const agent_id& agent) {
   auto& place = agents_[agent];
   if (!place.counted)
     place.used = {};
-  if (!place.total.contains(place.used))
-    violated("agent " + agent.text() + " has " + to_string(place.total)
-             + ", and its tasks use " + to_string(place.used));
   auto* record = state().find_agent(agent);
+  if (record != nullptr && !record->total.contains(place.used))
+    violated("agent " + agent.text() + " has " + to_string(record->total)
+             + ", and its tasks use " + to_string(place.used));
   if (record != nullptr && record->used != place.used)
     violated("agent " + agent.text() + "'s tasks use " + to_string(place.used)
              + ", and the state says " + to_string(record->used));

@@ -8,6 +8,7 @@
 #include "runtime/base/ids.hpp"
 #include "runtime/resources/resources.hpp"
 #include "storage/cluster/cluster_state.hpp"
+#include "tests/simulation/sharing_checker.hpp"
 
 #include <cstdint>
 #include <map>
@@ -61,11 +62,14 @@ public:
     return rejected_;
   }
 
+  uint64_t operations() const {
+    return sharing_.operations();
+  }
+
 private:
   struct agent_book {
     std::string uid;
     uint64_t incarnation = 0;
-    resources total;
     resources used;
     bool attached = false;
     /// False while it is unreachable: what it has is not counted.
@@ -94,6 +98,7 @@ private:
 
   world& sim_;
   log_follower log_;
+  sharing_checker sharing_;
   uint64_t rejected_ = 0;
   bool agents_may_forget_ = false;
   bool founded_ = false;

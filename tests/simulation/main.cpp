@@ -43,6 +43,7 @@ seeds::seed_result run_one(const seeds::seed_order& order) {
     line_of(outcome),
     {{"steps", outcome.steps},
      {"faults", outcome.faults},
+     {"operations", outcome.operations},
      {"tasks", outcome.tasks},
      {"virtual-seconds", static_cast<uint64_t>(outcome.virtual_seconds)}}};
 }

@@ -91,6 +91,13 @@ plan make_plan(random_source& random, std::optional<profile> wanted) {
     made.masters = 3;
   if (random.chance(0.5))
     made.retained_entries = static_cast<uint64_t>(random.between(5, 100));
+  made.shares = random.chance(0.5);
+  for (auto& character : made.frameworks)
+    if (made.shares && random.chance(0.8)) {
+      character.reserves = 0.4;
+      if (character.roles[0] == character.name)
+        character.roles[0] = "team/" + character.name;
+    }
   if (made.how == profile::calm)
     return made;
   made.weights = {.reset = 4,

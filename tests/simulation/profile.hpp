@@ -72,6 +72,8 @@ struct plan {
   std::chrono::milliseconds fault_most{8'000};
   fault_weights weights;
 
+  /// An operator and the frameworks use roles, quota, reservations and volumes.
+  bool shares = false;
   uint32_t masters = 1;
   /// Members that lack older ones are sent a snapshot.
   uint64_t retained_entries = 10'000;

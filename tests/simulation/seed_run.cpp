@@ -6,6 +6,7 @@
 #include "tests/simulation/fault_injector.hpp"
 #include "tests/simulation/leader_checker.hpp"
 #include "tests/simulation/settling.hpp"
+#include "tests/simulation/sharing_operator.hpp"
 #include "tests/simulation/tested_cluster.hpp"
 
 namespace agora::simulation {
@@ -23,17 +24,32 @@ void run(world& sim, tested_cluster& cluster, const plan& how,
   });
   cluster.start();
   faults.begin();
-  sim.run(sim.now() + how.turbulence);
+  sharing_operator sharing{sim, cluster};
+  for (auto end = sim.now() + how.turbulence;
+       sim.now() < end && !sim.failed();) {
+    sim.run(
+      sim.now()
+      + sim.random().between(std::chrono::milliseconds{1}, look_interval));
+    if (how.shares)
+      sharing.change_something();
+  }
   faults.heal();
   auto limit = sim.now() + how.settle_limit;
+  auto shared_until = sim.now();
   for (;;) {
     sim.run(sim.now() + look_interval);
     if (sim.failed())
       break;
-    auto left = unsettled(cluster, leader);
+    auto left = sharing.undo();
+    // Quota, maintenance and reservations may rightly keep offers away.
+    if (!left.empty())
+      shared_until = sim.now();
+    else
+      left = unsettled(cluster, leader);
     if (left.empty())
       break;
-    auto hungry = starved(sim, cluster, faults.healthy_since());
+    auto hungry
+      = starved(sim, cluster, std::max(shared_until, faults.healthy_since()));
     if (!hungry.empty())
       sim.violated(hungry);
     if (sim.now() >= limit)
@@ -64,6 +80,7 @@ seed_outcome run_seed(const seed_options& options) {
   outcome.hash = sim.hash();
   outcome.steps = sim.steps();
   outcome.frames = cluster.net().frames();
+  outcome.operations = cluster.log().operations();
   outcome.entries = cluster.log().index();
   outcome.tasks = cluster.log().stories().size();
   outcome.virtual_seconds = std::chrono::duration<double>(sim.passed()).count();

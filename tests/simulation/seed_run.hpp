@@ -29,6 +29,7 @@ struct seed_outcome {
   uint64_t steps = 0;
   uint64_t frames = 0;
   uint64_t entries = 0;
+  uint64_t operations = 0;
   uint64_t tasks = 0;
   uint64_t faults = 0;
   /// Until everything had settled.

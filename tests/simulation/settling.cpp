@@ -151,6 +151,10 @@ std::string unsettled(tested_cluster& cluster, const leader_checker& leader) {
     if (framework->lives.size() > 1)
       return ledger.character().name + " has "
              + std::to_string(framework->lives.size()) + " schedulers";
+    if (auto* record = cluster.log().state().find_framework(ledger.id());
+        record != nullptr && !record->has_ended()
+        && !record->operations.empty())
+      return ledger.character().name + " has not acknowledged an operation";
     if (!ledger.done())
       return ledger.character().name + " has finished "
              + std::to_string(ledger.finished()) + " of "

@@ -3,6 +3,9 @@
 #include "tests/simulation/simulated_scheduler.hpp"
 
 #include "actors/scheduler/scheduler_calls.hpp"
+#include "runtime/resources/reservations.hpp"
+#include "runtime/resources/resources_codec.hpp"
+#include "tests/simulation/random_operations.hpp"
 
 #include <utility>
 
@@ -25,6 +28,9 @@ constexpr uint64_t ticks_between_questions = 6;
 /// the log: masters whose states are to be compared would never come to rest.
 constexpr uint32_t kills_limit = 20;
 
+/// Afterwards nothing is reserved, so that the operator can undo it all.
+constexpr std::chrono::seconds reserving_time{60};
+
 void send(self_ptr self, Call call) {
   self->send(self->state.driver, std::move(call));
 }
@@ -42,13 +48,44 @@ v1::TaskInfo make_task(self_ptr self, const v1::Offer& offer, double cpus,
   return task;
 }
 
+/// Converts parts of `pool`, and launches a task on reserved resources.
+std::vector<v1::Offer::Operation>
+use_reservations(self_ptr self, const v1::Offer& offer, resources& pool) {
+  auto& state = self->state;
+  std::vector<v1::Offer::Operation> operations;
+  for (int i = 0; i < 3 && state.sim->passed() < reserving_time; ++i) {
+    auto operation
+      = random_operation(state.random, pool, offer.allocation_info().role());
+    if (!operation)
+      continue;
+    if (state.random.chance(0.5))
+      operation->mutable_id()->set_value("op." + std::to_string(state.process)
+                                         + "."
+                                         + std::to_string(++state.operations));
+    operations.push_back(std::move(*operation));
+  }
+  auto amount = pick_from(pool, resources::of_milli(250, 64'000));
+  if (!amount)
+    return operations;
+  if (auto volumes = volumes_of(pool); !volumes.empty())
+    *amount += *resources::of("disk", volumes[0].volume()->size, volumes[0]);
+  pool -= *amount;
+  auto task = make_task(self, offer, 0.25, 64);
+  *task.mutable_resources() = resources_to_wire(*amount);
+  operations.push_back(calls::launch({std::move(task)}));
+  return operations;
+}
+
 /// The operations that use the offer, as far as it goes.
 std::vector<v1::Offer::Operation> use(self_ptr self, const v1::Offer& offer) {
   auto& state = self->state;
   auto& character = state.ledger->character();
-  auto cpus = calls::amount_of(offer, "cpus");
-  auto mem = calls::amount_of(offer, "mem");
+  auto pool = *resources_from_wire(offer.resources());
   std::vector<v1::Offer::Operation> operations;
+  if (state.random.chance(character.reserves))
+    operations = use_reservations(self, offer, pool);
+  auto cpus = static_cast<double>(pool.unreserved().cpus().milli()) / 1000;
+  auto mem = static_cast<double>(pool.unreserved().mem().milli()) / 1000;
   while (state.ledger->wanted() > 0) {
     auto group = state.random.chance(character.groups);
     auto count = group ? state.random.between(2, 3) : 1;
@@ -250,6 +287,12 @@ simulated_scheduler(self_ptr self, world* sim, framework_ledger* ledger,
           return;
         case Event::UPDATE:
           return update(self, event.update().status());
+        case Event::UPDATE_OPERATION_STATUS:
+          if (auto& status = event.update_operation_status().status();
+              status.has_uuid()
+              && self->state.ledger->character().explicit_acknowledgements)
+            send(self, calls::acknowledge(status));
+          return;
         case Event::ERROR:
           return self->state.sim->say(self->state.ledger->character().name
                                       + " gets an error: "

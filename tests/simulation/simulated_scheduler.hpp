@@ -34,6 +34,7 @@ struct simulated_scheduler_state {
   uint64_t ticks = 0;
   std::map<task_id, uint32_t> kills;
   uint64_t groups = 0;
+  uint64_t operations = 0;
 };
 
 using simulated_scheduler_actor

@@ -20,11 +20,11 @@ constexpr milliseconds restart_pause{500};
 const char* resources_of(size_t number) {
   switch (number % 3) {
     case 0:
-      return "cpus:4;mem:4096";
+      return "cpus:4;mem:4096;disk:1000";
     case 1:
-      return "cpus:8;mem:2048";
+      return "cpus:8;mem:2048;disk:1000";
     default:
-      return "cpus:2;mem:1024";
+      return "cpus:2;mem:1024;disk:1000";
   }
 }
 

@@ -9,6 +9,7 @@
 #include "tests/simulation/fault_injector.hpp"
 #include "tests/simulation/leader_checker.hpp"
 #include "tests/simulation/services/service_user.hpp"
+#include "tests/simulation/sharing_operator.hpp"
 
 namespace agora::simulation {
 
@@ -16,14 +17,12 @@ namespace {
 
 using namespace std::chrono_literals;
 
-void settle(world& sim, tested_cluster& cluster, const service_checker& checker,
-            service_user& user) {
-  // Requests that were sent under the faults are over by then.
-  sim.run(sim.now() + 15s);
-  auto limit = sim.now() + cluster.how().settle_limit;
+/// Runs until `unsettled` is empty.
+void settle(world& sim, const plan& how,
+            const std::function<std::string()>& unsettled) {
+  auto limit = sim.now() + how.settle_limit;
   while (!sim.failed()) {
-    auto left
-      = user.repair() ? checker.unsettled(cluster) : "a change is refused";
+    auto left = unsettled();
     if (left.empty())
       return;
     if (sim.now() >= limit)
@@ -53,15 +52,31 @@ seeds::seed_result run_services(const seeds::seed_order& order) {
   sim.on_rest([&leader] {
     leader.check();
   });
+  sharing_operator sharing{sim, cluster};
   cluster.start();
   faults.begin();
   for (auto end = sim.now() + how.turbulence;
        sim.now() < end && !sim.failed();) {
     sim.run(sim.now() + random.between(100ms, 3s));
     user.change_something();
+    if (how.shares && random.chance(0.3))
+      sharing.change_maintenance(10min);
   }
   faults.heal();
-  settle(sim, cluster, checker, user);
+  // Requests that were sent under the faults are over by then.
+  sim.run(sim.now() + 15s);
+  settle(sim, how, [&] {
+    sharing.remove_wiped_agents();
+    if (auto left = sharing.undo(true); !left.empty())
+      return left;
+    return user.repair() ? checker.unsettled(cluster) : "a change is refused";
+  });
+  settle(sim, how, [&] {
+    user.delete_resident_app();
+    sharing.remove_wiped_agents();
+    auto left = sharing.undo(true);
+    return left.empty() ? checker.unsettled(cluster) : left;
+  });
   sim.on_rest({});
   return {sim.violation(),
           "profile=" + std::string{to_string(how.how)}
@@ -69,6 +84,7 @@ seeds::seed_result run_services(const seeds::seed_order& order) {
           {{"faults", faults.faults()},
            {"changes", user.acknowledged()},
            {"checked-kills", checker.checked_kills()},
+           {"operations", cluster.log().operations()},
            {"tasks", cluster.log().stories().size()}}};
 }
 

@@ -11,6 +11,21 @@ namespace agora::simulation {
 
 using namespace std::chrono_literals;
 
+namespace {
+
+std::set<std::string> reservations_on(const agent_record& agent) {
+  std::set<std::string> ids;
+  if (agent.state != cluster::AGENT_GONE)
+    agent.total.for_each_part([&](std::string_view, const resource_value&,
+                                  const resource_tag& tag) {
+      if (tag.is_reserved())
+        ids.insert(tag.reservations().back().labels.back().second.value_or(""));
+    });
+  return ids;
+}
+
+} // namespace
+
 task_behavior service_checker::behavior_of(const launch_spec& process) {
   // A task needs some time before it passes its check.
   constexpr int checks_until_healthy = 3;
@@ -33,6 +48,17 @@ task_behavior service_checker::behavior_of(const launch_spec& process) {
   return run;
 }
 
+void service_checker::check_reservations(const cluster_state& log) {
+  log.for_each_agent([&](const agent_record& agent) {
+    if (!agent.destroyed.empty() && !deleting_)
+      sim_.violated("volume " + agent.destroyed[0].id() + " is destroyed");
+    for (const auto& id : reservations_on(agent))
+      if (!stored_->table.reservations.contains(id))
+        sim_.violated("reservation " + id + " has no record");
+    return true;
+  });
+}
+
 void service_checker::look(const cluster_state& log) {
   const auto* framework = find_keyed_framework(log, "services:sim");
   if (framework == nullptr) {
@@ -42,7 +68,7 @@ void service_checker::look(const cluster_state& log) {
   }
   const auto& outcomes = framework->space.client.outcomes();
   if (outcomes.empty() || outcomes.rbegin()->version() <= stored_version_)
-    return;
+    return check_reservations(log);
   stored_version_ = outcomes.rbegin()->version();
   auto before = std::exchange(stored_, std::make_unique<stored_state>());
   auto& table = stored_->table;
@@ -50,6 +76,7 @@ void service_checker::look(const cluster_state& log) {
     if (auto bad = table.load(key, stored.value))
       sim_.violated(describe(bad));
   table.finish_loading();
+  check_reservations(log);
   for (const auto& [id, was] : before->table.services) {
     const auto* now = table.target_of(id);
     if (was.target() == nullptr)
@@ -59,7 +86,9 @@ void service_checker::look(const cluster_state& log) {
       continue;
     if (now == nullptr || now->version() < was.target()->version())
       sim_.violated("a stored change of " + id + " is lost");
-    else if (const auto* spec = table.effective_spec(*table.find(id)))
+    // A drain stops a resident instance, which cannot be replaced elsewhere.
+    else if (const auto* spec = table.effective_spec(*table.find(id));
+             spec != nullptr && id != resident_app)
       check_capacity(was, *table.find(id), *spec);
   }
 }
@@ -115,6 +144,9 @@ std::string service_checker::unsettled(tested_cluster& cluster) const {
   if (!table.deployments.empty())
     return "a deployment of "
            + *table.deployments.begin()->second.steps.at(0).begin() + " runs";
+  if (deleting_
+      && (table.find(resident_app) != nullptr || !table.reservations.empty()))
+    return "the resident app or its reservations are left";
   std::map<std::string, uint32_t> running;
   for (const auto& task : started_) {
     auto runs = std::ranges::any_of(cluster.agents(), [&](const auto& agent) {
@@ -123,6 +155,8 @@ std::string service_checker::unsettled(tested_cluster& cluster) const {
     if (!runs)
       continue;
     auto name = service::parse_task_id(task);
+    if (table.find(name.service) == nullptr)
+      return "task " + task + " of a deleted app runs";
     const auto& service = *table.find(name.service);
     auto known = service.instances.find(name.instance);
     if (known == service.instances.end() || !known->second.is_available()
@@ -132,8 +166,10 @@ std::string service_checker::unsettled(tested_cluster& cluster) const {
     ++running[name.service];
   }
   for (const auto& [id, service] : table.services)
-    if (running[id] != service.target()->app().instances()
-        || running[id] != service.instances.size())
+    if (service.target() == nullptr)
+      return id + " is being deleted";
+    else if (running[id] != service.target()->app().instances()
+             || running[id] != service.instances.size())
       return id + " has " + std::to_string(running[id]) + " processes and "
              + std::to_string(service.instances.size()) + " instances, not "
              + std::to_string(service.target()->app().instances());

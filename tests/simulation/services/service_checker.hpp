@@ -9,6 +9,9 @@
 
 namespace agora::simulation {
 
+/// The app that has a persistent volume.
+inline constexpr auto resident_app = "/vault";
+
 /// Plays the processes of apps, and holds the service framework's state, as the
 /// log has it, against what those processes really did.
 ///
@@ -32,6 +35,11 @@ public:
   /// configuration.
   std::string unsettled(tested_cluster& cluster) const;
 
+  /// From now on, volumes may be destroyed.
+  void expect_deletion() {
+    deleting_ = true;
+  }
+
   /// Kills of available instances that were checked against the minimum.
   uint64_t checked_kills() const {
     return checked_kills_;
@@ -43,6 +51,7 @@ private:
     service::service_table table{unused};
   };
 
+  void check_reservations(const cluster_state& log);
   void check_capacity(const service::service_entry& before,
                       const service::service_entry& after,
                       const service::Spec& spec);
@@ -54,6 +63,7 @@ private:
   std::map<std::string, int> checks_;
   std::set<std::string> passed_;
   uint64_t checked_kills_ = 0;
+  bool deleting_ = false;
 };
 
 } // namespace agora::simulation

@@ -10,7 +10,7 @@ namespace agora::simulation {
 
 namespace {
 
-constexpr std::array app_ids{"/db", "/shop/api", "/shop/web"};
+constexpr std::array app_ids{"/db", "/shop/api", "/shop/web", resident_app};
 
 class simulated_reply : public http_reply {
 public:
@@ -97,26 +97,53 @@ void service_user::put(const std::string& app, const std::string& kind,
     return static_cast<double>(random_.below(3)) / 2;
   };
   auto inactive = random_.below(2) * 3;
-  send(
-    app,
-    json_object{
-      {"cmd", kind + " " + std::to_string(++revision_)},
-      {"instances", 1 + random_.below(5)},
-      {"cpus", 0.1},
-      {"mem", 16},
-      {"portDefinitions", json_array{}},
-      {"maxLaunchDelaySeconds", 4},
-      {"upgradeStrategy", json_object{{"minimumHealthCapacity", half_steps()},
-                                      {"maximumOverCapacity", half_steps()}}},
-      {"unreachableStrategy",
-       json_object{{"inactiveAfterSeconds", inactive},
-                   {"expungeAfterSeconds", 3 * inactive}}},
-      {"healthChecks", json_array(1, json_object{{"protocol", "COMMAND"},
-                                                 {"command", "check " + kind},
-                                                 {"delaySeconds", 0},
-                                                 {"intervalSeconds", 0.5},
-                                                 {"gracePeriodSeconds", 5}})}},
-    is_last);
+  json_value body = json_object{
+    {"cmd", kind + " " + std::to_string(++revision_)},
+    {"instances", 1 + random_.below(5)},
+    {"cpus", 0.1},
+    {"mem", 16},
+    {"portDefinitions", json_array{}},
+    {"maxLaunchDelaySeconds", 4},
+    {"upgradeStrategy", json_object{{"minimumHealthCapacity", half_steps()},
+                                    {"maximumOverCapacity", half_steps()}}},
+    {"unreachableStrategy", json_object{{"inactiveAfterSeconds", inactive},
+                                        {"expungeAfterSeconds", 3 * inactive}}},
+    {"healthChecks", json_array(1, json_object{{"protocol", "COMMAND"},
+                                               {"command", "check " + kind},
+                                               {"delaySeconds", 0},
+                                               {"intervalSeconds", 0.5},
+                                               {"gracePeriodSeconds", 5}})}};
+  if (app == resident_app) {
+    body.take("upgradeStrategy");
+    body.take("unreachableStrategy");
+    body.set("mem", 16 + 16 * random_.below(2));
+    body.set(
+      "container",
+      *parse_json(
+        R"({"volumes": [{"containerPath": "data", "persistent": {"size": 10}}]})"));
+  }
+  send(app, body, is_last);
+}
+
+void service_user::delete_resident_app() {
+  checker_.expect_deletion();
+  request({"DELETE",
+           std::string{"/v2/apps"} + resident_app + "?force=true",
+           {},
+           {},
+           {}},
+          [](const http_response&) {});
+}
+
+void service_user::request(
+  const http_request& what,
+  const std::function<void(const http_response&)>& done) {
+  sim_.say(what.method + " " + what.target + " " + what.body);
+  for (const auto& [process, scheduler] : schedulers_)
+    if (sim_.lives(process) && !sim_.stopped(process))
+      caf::anon_send(
+        scheduler,
+        service::api_request{what, std::make_shared<simulated_reply>(done)});
 }
 
 void service_user::send(const std::string& app, const json_value& body,
@@ -134,15 +161,10 @@ void service_user::send(const std::string& app, const json_value& body,
     if (is_last)
       repaired_.insert(app);
   };
-  auto query = !is_last && random_.chance(0.3) ? "?force=true&rollbackAfter=6"
-                                               : "?force=true";
-  sim_.say("request for " + app + query + ": " + to_json(body));
-  for (const auto& [process, scheduler] : schedulers_)
-    if (sim_.lives(process) && !sim_.stopped(process))
-      caf::anon_send(scheduler,
-                     service::api_request{
-                       {"PUT", "/v2/apps" + app + query, {}, to_json(body), {}},
-                       std::make_shared<simulated_reply>(done)});
+  auto query = !is_last && app != resident_app && random_.chance(0.3)
+                 ? "?force=true&rollbackAfter=6"
+                 : "?force=true";
+  request({"PUT", "/v2/apps" + app + query, {}, to_json(body), {}}, done);
 }
 
 } // namespace agora::simulation

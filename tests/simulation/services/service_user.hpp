@@ -20,12 +20,16 @@ public:
   /// @returns whether all have one.
   bool repair();
 
+  void delete_resident_app();
+
   uint64_t acknowledged() const {
     return acknowledged_;
   }
 
 private:
   void start_scheduler(tested_framework& machine);
+  void request(const http_request& what,
+               const std::function<void(const http_response&)>& done);
   void put(const std::string& app, const std::string& kind, bool is_last);
   void send(const std::string& app, const json_value& body, bool is_last);
 

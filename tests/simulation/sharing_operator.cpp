@@ -1,0 +1,161 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/simulation/sharing_operator.hpp"
+
+#include "actors/master/leadership/master_turn.hpp"
+#include "runtime/resources/reservations.hpp"
+#include "runtime/resources/resources_text.hpp"
+#include "tests/simulation/random_operations.hpp"
+
+#include <array>
+
+namespace agora::simulation {
+
+namespace {
+
+/// No session has it, so the answers are dropped.
+constexpr session_number no_tool_session = UINT64_MAX;
+
+constexpr std::array sharing_roles{"team",   "team/fw0", "team/fw1", "team/fw2",
+                                   "shared", "second",   "absent"};
+
+} // namespace
+
+void sharing_operator::ask(session::ToolRequest request) {
+  auto* leader = cluster_.leading_master();
+  if (leader == nullptr || sim_.stopped(leader->process))
+    return;
+  // All runs on one thread, so an actor may be used between messages.
+  auto* self = dynamic_cast<master_ptr>(
+    caf::actor_cast<caf::abstract_actor*>(leader->node->master));
+  if (!is_acting(self))
+    return;
+  if (sim_.is_verbose())
+    sim_.say("the operator asks: " + request.ShortDebugString());
+  session::ToolRequests body;
+  *body.add_requests() = std::move(request);
+  machine_at_now(self).from_tool(no_tool_session, body);
+  caf::anon_send(leader->node->master, caf::flush_atom::value);
+}
+
+const agent_record* sharing_operator::some_agent() {
+  std::vector<const agent_record*> all;
+  cluster_.log().state().for_each_agent([&](const agent_record& agent) {
+    all.push_back(&agent);
+    return true;
+  });
+  return all.empty() ? nullptr : all[random_.below(all.size())];
+}
+
+session::SetQuota sharing_operator::some_quota(const std::string& role) {
+  session::SetQuota quota;
+  quota.set_role(role);
+  quota.set_force(random_.chance(0.3));
+  auto guarantee = static_cast<double>(random_.below(5));
+  (*quota.mutable_guarantees())["cpus"] = guarantee;
+  if (random_.chance(0.7))
+    (*quota.mutable_limits())["cpus"]
+      = guarantee + static_cast<double>(random_.below(6));
+  return quota;
+}
+
+void sharing_operator::change_something() {
+  const std::string role
+    = sharing_roles.at(random_.below(sharing_roles.size()));
+  session::ToolRequest request;
+  if (random_.chance(0.2))
+    return change_maintenance(
+      random_.between(std::chrono::seconds{0}, std::chrono::seconds{3}));
+  if (random_.chance(0.1)) {
+    request.mutable_set_weight()->set_role(role);
+    request.mutable_set_weight()->set_weight(
+      static_cast<double>(random_.between(1, 4)));
+  } else if (random_.chance(0.3)) {
+    *request.mutable_set_quota() = some_quota(role);
+  } else if (const auto* agent = some_agent()) {
+    auto& change = *request.mutable_change_resources();
+    change.mutable_agent_id()->set_value(agent->id.text());
+    auto pool = agent->total;
+    for (int i = 0; i < 3; ++i)
+      if (auto operation = random_operation(random_, pool, role))
+        *change.add_operations() = *operation;
+  }
+  ask(std::move(request));
+}
+
+void sharing_operator::change_maintenance(std::chrono::nanoseconds deadline) {
+  const auto* agent = some_agent();
+  if (agent == nullptr)
+    return;
+  session::ToolRequest request;
+  auto& change = *request.mutable_set_maintenance();
+  change.mutable_agent_id()->set_value(agent->id.text());
+  change.set_deadline_ns(deadline.count());
+  if (!agent->maintenance && random_.chance(0.6))
+    change.set_mode(random_.chance(0.7) ? session::SetMaintenance::DRAINING
+                                        : session::SetMaintenance::DEACTIVATED);
+  ask(std::move(request));
+}
+
+std::string sharing_operator::undo(bool keep_reservations) {
+  const auto& state = cluster_.log().state();
+  std::string left;
+  for (const auto& [role, config] : state.roles()) {
+    if (!config.has_quota())
+      continue;
+    left = role + " has a quota";
+    session::ToolRequest request;
+    request.mutable_set_quota()->set_role(role);
+    ask(std::move(request));
+  }
+  state.for_each_agent([&](const agent_record& agent) {
+    if (!agent.counted())
+      return true;
+    session::ToolRequest request;
+    auto name = "agent " + agent.id.text();
+    if (agent.maintenance) {
+      left = name + " is in maintenance";
+      request.mutable_set_maintenance()->mutable_agent_id()->set_value(
+        agent.id.text());
+    } else if (!keep_reservations && !converted_part(agent.total).empty()) {
+      left = name + " has " + to_string(converted_part(agent.total));
+      // Only then, for each request rescinds the agent's offers.
+      if (!agent.idle())
+        return true;
+      auto& change = *request.mutable_change_resources();
+      change.mutable_agent_id()->set_value(agent.id.text());
+      for (auto& operation : undoing_operations(agent.total))
+        *change.add_operations() = std::move(operation);
+    } else {
+      if (!agent.destroyed.empty())
+        left = name + " has not removed a destroyed volume";
+      return true;
+    }
+    ask(std::move(request));
+    return true;
+  });
+  return left;
+}
+
+void sharing_operator::remove_wiped_agents() {
+  const auto* leader = cluster_.leader();
+  auto machines
+    = std::ranges::count_if(cluster_.agents(), [](const auto& agent) {
+        return !agent->is_clone;
+      });
+  if (leader == nullptr
+      || leader->context().agents.attached_count()
+           < static_cast<size_t>(machines))
+    return;
+  cluster_.log().state().for_each_agent([&](const agent_record& agent) {
+    if (agent.state == cluster::AGENT_UNREACHABLE) {
+      session::ToolRequest request;
+      request.mutable_mark_agent_gone()->mutable_agent_id()->set_value(
+        agent.id.text());
+      ask(std::move(request));
+    }
+    return true;
+  });
+}
+
+} // namespace agora::simulation

@@ -1,0 +1,45 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "tests/simulation/tested_cluster.hpp"
+
+#include "agora/session/tool.pb.h"
+
+#include <string>
+
+namespace agora::simulation {
+
+/// Changes weights, quota, reservations, volumes and maintenance at random, and
+/// undoes it all in the end. Its requests may be lost or refused.
+class sharing_operator {
+public:
+  sharing_operator(world& sim, tested_cluster& cluster)
+    : sim_(sim), cluster_(cluster), random_(sim.random().fork()) {
+    // nop
+  }
+
+  /// Sends one request of any kind.
+  void change_something();
+
+  /// Drains, deactivates or reactivates an agent.
+  void change_maintenance(std::chrono::nanoseconds deadline);
+
+  /// Asks to undo what is left, except reservations if `keep_reservations`.
+  /// @returns one thing that is left; empty if there is none.
+  std::string undo(bool keep_reservations = false);
+
+  /// Marks the agents gone whose machines were wiped.
+  void remove_wiped_agents();
+
+private:
+  void ask(session::ToolRequest request);
+  const agent_record* some_agent();
+  session::SetQuota some_quota(const std::string& role);
+
+  world& sim_;
+  tested_cluster& cluster_;
+  random_source random_;
+};
+
+} // namespace agora::simulation
