@@ -36,6 +36,22 @@ TEST_P(ProxyTest, PlannedChangesLoseNoRequest) {
   }));
 }
 
+TEST_P(ProxyTest, DrainOfAnAgentLosesNoRequest) {
+  ASSERT_EQ(agora({"deactivate", id_of_agent("two")}).code, 0);
+  ASSERT_TRUE(deploys(main_app("v1", 3)));
+  auto before = ports_of("/web");
+  ASSERT_TRUE(routes_to(http.text(), before));
+  ASSERT_EQ(agora({"reactivate", id_of_agent("two")}).code, 0);
+  http_load load{http.text()};
+  ASSERT_EQ(agora({"drain", id_of_agent("one"), "--wait"}).code, 0);
+  EXPECT_TRUE(reaches("/web", "tasksHealthy", 3));
+  auto after = ports_of("/web");
+  EXPECT_THAT(after, testing::Each(testing::Not(testing::AnyOfArray(before))));
+  EXPECT_TRUE(routes_to(http.text(), after));
+  EXPECT_TRUE(load.lost_nothing());
+  EXPECT_EQ(drain_timeouts(), 0);
+}
+
 TEST_P(ProxyTest, KillOfDiscoveryOrTheSchedulerLosesNoRequest) {
   auto before = proxy_pid(GetParam());
   expect_control_plane_faults_lose_nothing(http.text());

@@ -9,6 +9,7 @@
 #include <gmock/gmock.h>
 
 #include <array>
+#include <regex>
 #include <set>
 
 namespace agora {
@@ -103,6 +104,15 @@ protected:
              return seen[count].is<double>() && seen[count].number() == wanted;
            })}
            << to_json(seen);
+  }
+
+  /// The id of the agent of this name.
+  std::string id_of_agent(const std::string& name) const {
+    std::smatch found;
+    auto log = contents(file(name + ".log"));
+    return std::regex_search(log, found, std::regex{R"(\w+-S\d+)"})
+             ? found.str()
+             : "";
   }
 
   void touch(const std::string& name) const {
