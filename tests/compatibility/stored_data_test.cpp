@@ -37,6 +37,8 @@ protected:
     EXPECT_THAT(agora({"task", "slow.1"}).out, HasSubstr("running"));
     start_agent("agent");
     EXPECT_THAT(contents(file("agent.log")), HasSubstr("-S0 "));
+    if (has_volumes())
+      expect_sharing();
     EXPECT_EQ(run_shell("echo new").out, "new\n");
     std::smatch id;
     auto listed = agora({"frameworks"}).out;
@@ -51,6 +53,30 @@ protected:
     EXPECT_THAT(batch.err, HasSubstr("2 of 2 jobs finished"));
     if (GetParam() != "cluster-4.tar.xz")
       expect_services();
+  }
+
+  bool has_volumes() const {
+    return fs::exists(file("agent/volumes"));
+  }
+
+  void expect_sharing() {
+    EXPECT_THAT(agora({"roles"}).out,
+                testing::ContainsRegex("eng .*cpus 0.5 .*cpus 2"));
+    EXPECT_THAT(agora({"roles"}).out,
+                testing::ContainsRegex("eng/search .* 3 "));
+    EXPECT_THAT(agora({"reservations"}).out, HasSubstr("owner=fixture"));
+    EXPECT_THAT(agora({"volumes"}).out, HasSubstr("kept"));
+    EXPECT_THAT(agora({"agents"}).out, HasSubstr("deactivated"));
+    EXPECT_EQ(agora({"reactivate", "S0"}).code, 0);
+  }
+
+  /// The resident app returns to what it wrote before.
+  void expect_resident_app() {
+    EXPECT_TRUE(eventually([&] {
+      return agora({"app", "logs", "/vault"}).out.find("start\nstart\n")
+             != std::string::npos;
+    }));
+    EXPECT_EQ(agora({"app", "destroy", "/vault", "--wait"}).code, 0);
   }
 
   static std::string fetch(const std::string& url) {
@@ -84,6 +110,8 @@ protected:
        services_address_.text(), "--drain-timeout", "0s"}};
     if (fs::exists(file("discovery")))
       expect_balancing();
+    if (has_volumes())
+      expect_resident_app();
     EXPECT_THAT(agora({"deployments"}).out,
                 HasSubstr("RestartApplication  /shop/db"));
     EXPECT_THAT(agora({"app", "list"}).out, HasSubstr("/shop/pod (pod)"));
