@@ -157,6 +157,22 @@ private:
            + (more > 0 ? " and " + counted(more, "more role") : "");
   }
 
+  /// Without labels, which would make it unreadable.
+  static std::string reserved_text(const resources& what) {
+    std::map<std::string_view, resources> by_role;
+    what.for_each_part([&](std::string_view name, const resource_value& value,
+                           const resource_tag& tag) {
+      by_role[tag.role()] += *resources::of(name, value);
+    });
+    std::vector<std::string> parts;
+    for (const auto& [role, amount] : by_role)
+      if (parts.size() < allocation_limits::explained_holders)
+        parts.push_back(to_string(amount) + " for " + std::string{role});
+    if (by_role.size() > parts.size())
+      parts.push_back(counted(by_role.size() - parts.size(), "more role"));
+    return join(parts, ", ");
+  }
+
   /// Why a filter lasts although the framework wanted none, or a short one.
   static std::string shortest_refusal() {
     return " (a refusal lasts at least "
@@ -175,8 +191,9 @@ private:
     auto usable = allocation_state::usable_part(agent, client);
     if (!client.wants->is_enough(usable)) {
       if (client.wants->is_enough(free))
-        return {verdict::reserved, to_string(free.minus_saturated(usable))
-                                     + " is not offered" + in_role};
+        return {verdict::reserved,
+                "not offered" + in_role + ", because it is reserved: "
+                  + reserved_text(free.minus_saturated(usable))};
       if (client.wants->minimums)
         return {verdict::below_minimum,
                 "only " + to_string(usable)
@@ -199,13 +216,14 @@ private:
     if (filter == nullptr || filter->end <= now_)
       return {verdict::offerable, next_in_line(agent)};
     auto text = "for another " + duration_text(filter->end - now_) + in_role
-                + ", because it refused " + to_string(*filter->amount)
+                + ", because it refused "
+                + to_string(filter->amount->flattened())
                 + (filter->prolonged ? shortest_refusal() : "");
     if (state_.paced.contains(number))
       text += "; its REVIVE calls come too often, and are paced";
     if (usable != free)
       text += "; not offered, because it is reserved: "
-              + to_string(free.minus_saturated(usable));
+              + reserved_text(free.minus_saturated(usable));
     // What it refused was cut, so quota is what stands in the way.
     if (!cause.name.empty())
       return {cause.name, cause.detail + "; filtered " + text};

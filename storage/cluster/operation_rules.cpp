@@ -78,9 +78,9 @@ status agent_conversion::check_unused(const resources& consumed) const {
     for (const auto& tag : volumes_of(total_))
       if (is_in_volume(tag))
         return fail(errc::conflict,
-                    "not that much disk is left beside volume "
-                      + tag.volume()->id + ": "
-                      + describe_shortfall(consumed, total_, "needed"));
+                    describe_shortfall(consumed, total_, "needed") + "; volume "
+                      + tag.volume()->id
+                      + " has some of it, until it is destroyed");
   if (!total_.contains(consumed))
     return fail(errc::invalid_resources,
                 "agent " + agent_.id.text() + " does not have that: "

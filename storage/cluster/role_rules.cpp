@@ -186,10 +186,9 @@ result<role_config> config_after(const cluster_state& state,
   auto limits = limits_from_wire(change.limits());
   if (!guarantees || !limits)
     return std::move(guarantees ? limits.error() : guarantees.error());
-  const role_config after{before->weight_milli,
-                          change.keep_guarantees() ? before->guarantees
-                                                   : *guarantees,
-                          change.keep_limits() ? before->limits : *limits};
+  role_config after{before->weight_milli,
+                    change.keep_guarantees() ? before->guarantees : *guarantees,
+                    change.keep_limits() ? before->limits : *limits};
   auto roles = state.roles();
   roles[change.role()] = after;
   auto err = check_quota_tree(roles, change.role());

@@ -147,6 +147,9 @@ session::Forecast forecast_role_change(const cluster_state& state,
     }
   }
   session::Forecast forecast;
+  for (const auto& limit : config.limits)
+    if (capacity.milli(limit.first) == 0)
+      forecast.add_warnings("no agent has unreserved \"" + limit.first + "\"");
   for (const auto& other : changed)
     (*forecast.add_roles() = std::move(all[other])).set_role(other);
   return forecast;

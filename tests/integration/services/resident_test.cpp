@@ -156,6 +156,16 @@ TEST_F(ResidentTest, OnlyWipeAndDeletionRemoveData) {
   }));
 }
 
+TEST_F(ResidentTest, ExplainSaysThatAnOperatorDestroyedItsVolume) {
+  ASSERT_EQ(agora({"app", "scale", "/db", "0", "--wait"}).code, 0);
+  ASSERT_EQ(agora({"volume", "destroy", id_of_agent(home), volume}).code, 0);
+  ASSERT_EQ(agora({"app", "scale", "/db", "1"}).code, 0);
+  EXPECT_TRUE(eventually([&] {
+    return agora({"explain", "app", "/db"}).out.find("has lost a volume")
+           != std::string::npos;
+  }));
+}
+
 TEST_F(ResidentTest, RollbackOfTheCreationKeepsTheVolumes) {
   // The longest id that an app may have.
   auto id = "/g/" + std::string(63, 'a') + "/" + std::string(63, 'b') + "/"

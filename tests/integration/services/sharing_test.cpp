@@ -26,6 +26,8 @@ protected:
 };
 
 TEST_F(SharingCommandsTest, ALimitHoldsAnAppBackUntilItIsRaised) {
+  EXPECT_THAT(agora({"quota", "set", "eng", "--limit", "cpu:1"}).err,
+              HasSubstr("no agent has"));
   run({"quota", "set", "eng", "--limit", "cpus:0.2"});
   ASSERT_EQ(
     deploy(app("web", "exec sleep 600") + "instances: 3\nrole: eng/search", {})
@@ -44,7 +46,7 @@ TEST_F(SharingCommandsTest, ReservationsServeOnlyTheirRole) {
   for (const auto* name : {"one", "two"})
     run({"reserve", id_of_agent(name), "--role", "eng", "cpus:4"});
   ASSERT_EQ(deploy(app("web", "exec sleep 600"), {}).code, 0);
-  EXPECT_TRUE(explains("/web", "it is reserved: cpus(eng"));
+  EXPECT_TRUE(explains("/web", "it is reserved: cpus:4 for eng"));
   EXPECT_EQ(agora({"run", "--role", "eng/db", "--", "echo", "in"}).out, "in\n");
   std::ofstream{file("jobs")} << "echo batch\n";
   EXPECT_EQ(agora({"batch", "--role", "eng", file("jobs")}).out, "batch\n");

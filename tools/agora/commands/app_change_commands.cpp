@@ -97,7 +97,7 @@ tool_exit report_outcome(services_client& api, const tool_settings& tool,
   if (state == "FAILED")
     return report(
       fail(errc::conflict, name + " failed: " + deployment["reason"].text()));
-  if (auto why = api.get("/agora/explain" + deployment["waitingFor"].text()))
+  if (auto why = explanation_of(api, tool, deployment["waitingFor"].text()))
     std::fputs(explanation_view(*why, {}).c_str(), stderr);
   return report(
     fail(errc::timeout, name + " is still running after --wait-timeout"));

@@ -66,6 +66,11 @@ tool_exit show_events(const tool_settings& tool, const app_settings& app);
 result<json_value> find_app_or_pod(services_client& api,
                                    const app_settings& app);
 
+/// What a service waits for, with the master's reasons.
+result<json_value> explanation_of(services_client& api,
+                                  const tool_settings& tool,
+                                  const std::string& path);
+
 tool_exit print_json(const json_value& answer);
 
 } // namespace agora

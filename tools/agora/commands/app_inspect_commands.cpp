@@ -219,12 +219,19 @@ tool_exit show_app_logs(const tool_settings& tool, const app_settings& app) {
   return worst;
 }
 
-tool_exit explain_app(const tool_settings& tool, const app_settings& app) {
-  auto explanation
-    = services_client{tool, app.services}.get("/agora/explain" + app.path());
+result<json_value> explanation_of(services_client& api,
+                                  const tool_settings& tool,
+                                  const std::string& path) {
+  auto explanation = api.get("/agora/explain" + path);
   if (explanation && (*explanation)["waitsForOffers"].is_true())
     add_master_reasons(tool, *explanation);
-  return show_answer(tool, explanation, explanation_view);
+  return explanation;
+}
+
+tool_exit explain_app(const tool_settings& tool, const app_settings& app) {
+  services_client api{tool, app.services};
+  return show_answer(tool, explanation_of(api, tool, app.path()),
+                     explanation_view);
 }
 
 tool_exit show_deployments(const tool_settings& tool, const app_settings& app) {

@@ -6,6 +6,8 @@
 #include "tools/agora/commands/sharing_commands.hpp"
 #include "tools/agora/output/human.hpp"
 
+#include <cstdio>
+
 namespace agora {
 
 namespace {
@@ -29,6 +31,12 @@ status read_quota_amounts(const std::string& flag, const std::string& text,
 tool_exit change_role(const tool_settings& tool, const sharing_settings& what,
                       session::ToolRequest request, const std::string& done) {
   cluster_client cluster{tool.masters, tool.timeout};
+  // Only a forecast has warnings, such as for a misspelt resource.
+  request.set_dry_run(true);
+  if (!what.dry_run && !request.set_quota().limits().empty())
+    if (auto answer = cluster.ask(request))
+      for (const auto& warning : answer->forecast().warnings())
+        std::fputs(("warning: " + printable(warning) + "\n").c_str(), stderr);
   request.set_dry_run(what.dry_run);
   return request_change(tool, cluster, std::move(request),
                         "role " + what.role + " " + done);

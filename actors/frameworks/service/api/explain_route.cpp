@@ -89,12 +89,14 @@ void explain_reservations(const api_call& call, const service_entry& service,
     if (service.instances.contains(record.instance())
         || ++listed > listed_limit)
       continue;
-    const auto* what = record.state() == ReservationRecord::ACTIVE
-                         ? "waits for its volumes to be offered; `agora app "
-                           "wipe` gives them up"
-                       : record.state() == ReservationRecord::SUSPENDED
-                         ? "keeps its volumes for a scale-up"
-                         : "is released when its agent is offered";
+    const auto* what
+      = record.state() == ReservationRecord::ACTIVE
+          ? (call.machine.reservations.lacks_volumes(id)
+               ? "has lost a volume; `agora app wipe` starts it anew"
+               : "waits until that agent is offered with room for it")
+        : record.state() == ReservationRecord::SUSPENDED
+          ? "keeps its volumes for a scale-up"
+          : "is released when its agent is offered";
     lines.emplace_back("Reservation " + id + " on agent "
                        + record.place().agent_id().value() + " ("
                        + record.place().hostname() + ") " + what + ".");
@@ -157,6 +159,11 @@ http_response explain_service(api_call& call) {
   if (auto demand = call.machine.launches.demands().find(service->id);
       demand != call.machine.launches.demands().end()) {
     explain_launches(call, *service, demand->second, lines);
+    if (const auto& roles = spec->app().accepted_resource_roles();
+        !roles.empty() && !demand->second.last_unused.empty())
+      lines.emplace_back(
+        "Only resources of its acceptedResourceRoles count as offered: "
+        + to_json(json_array(roles.begin(), roles.end())) + ".");
     for (const auto& unused : demand->second.last_unused)
       agents.emplace_back(
         json_object{{"agentId", unused.agent_id},

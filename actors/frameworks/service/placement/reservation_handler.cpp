@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/service/placement/reservation_planner.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
+#include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/tag_codec.hpp"
 
@@ -53,6 +54,7 @@ void reservation_handler::forget(const std::string& id) {
   waiting_.erase(id);
   releasing_.erase(id);
   partial_since_.erase(id);
+  lacking_volumes_.erase(id);
   context_.table.reservations.erase(id);
   save(id);
 }
@@ -213,15 +215,20 @@ void reservation_handler::drop_partial(const v1::Offer& offer,
     const auto& record = found->second;
     auto since
       = partial_since_.try_emplace(entry.first, context_.now).first->second;
+    auto recorded = *resources_from_wire(record.resources());
     auto is_partial
-      = !entry.second.contains(*resources_from_wire(record.resources()))
+      = !entry.second.contains(recorded)
         && (context_.now - since < partial_timeout
             || std::ranges::count(offer.executor_ids(), record.instance(),
                                   &v1::ExecutorID::value)
                  > 0);
-    if (!is_partial)
-      partial_since_.erase(entry.first);
-    return is_partial;
+    if (is_partial)
+      return true;
+    partial_since_.erase(entry.first);
+    lacking_volumes_.erase(entry.first);
+    if (volumes_of(entry.second).size() < volumes_of(recorded).size())
+      lacking_volumes_.insert(entry.first);
+    return false;
   });
 }
 

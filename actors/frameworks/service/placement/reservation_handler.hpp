@@ -78,6 +78,11 @@ public:
 
   bool is_in_use(const ReservationRecord& record) const;
 
+  /// Whether its agent was last offered without one of its volumes.
+  bool lacks_volumes(const std::string& id) const {
+    return lacking_volumes_.contains(id);
+  }
+
 private:
   /// A RESERVE has finished.
   void confirm(const v1::OperationStatus& update);
@@ -95,6 +100,7 @@ private:
 
   std::map<std::string, offer_span> releasing_;
   std::map<std::string, timestamp> partial_since_;
+  std::set<std::string> lacking_volumes_;
   timestamp ask_at_ = 0;
 };
 
