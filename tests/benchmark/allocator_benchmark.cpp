@@ -9,6 +9,7 @@
 
 #include <chrono>
 #include <deque>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -86,11 +87,13 @@ allocation_planner cluster(const benchmark::State& state) {
 // Agents and frameworks are known; none has been offered yet.
 void full_cycle(benchmark::State& state) {
   size_t offers = 0;
+  // Outside the loop, so that freeing the last one is not timed.
+  std::optional<allocation_planner> planner;
   for (auto _ : state) {
     state.PauseTiming();
-    auto planner = cluster(state);
+    planner.emplace(cluster(state));
     state.ResumeTiming();
-    offers += planner.plan(start).size();
+    offers += planner->plan(start).size();
   }
   state.counters["offers"] = benchmark::Counter(
     static_cast<double>(offers), benchmark::Counter::kAvgIterations);

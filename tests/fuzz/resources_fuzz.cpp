@@ -5,6 +5,7 @@
 // read is the same after a round trip, and its algebra holds.
 #include "runtime/base/check.hpp"
 #include "runtime/resources/attributes.hpp"
+#include "runtime/resources/resource_operations.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/resources_text.hpp"
 #include "tests/fuzz/fuzz_target.hpp"
@@ -12,9 +13,14 @@
 namespace agora {
 namespace {
 
-void check_amount(const resources& amount) {
+void check_text(const resources& amount) {
   auto from_text = parse_resources(to_string(amount));
   AGORA_CHECK(from_text && *from_text == amount);
+}
+
+void check_amount(const resources& amount) {
+  // Text has no syntax for labels, volumes or roles with a parenthesis.
+  check_text(amount.unreserved());
   auto from_wire = resources_from_wire(resources_to_wire(amount));
   AGORA_CHECK(from_wire && *from_wire == amount);
   AGORA_CHECK(amount.contains(amount));
@@ -35,8 +41,10 @@ void check_amount(const resources& amount) {
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace agora;
   auto text = fuzz::text_of(data, size);
-  if (auto amount = parse_resources(text))
+  if (auto amount = parse_resources(text)) {
+    check_text(*amount);
     check_amount(*amount);
+  }
   if (auto setting = parse_resources_setting(text))
     check_amount(setting->value);
   if (auto attributes = parse_attributes(text)) {
@@ -49,5 +57,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       wire.RemoveLast();
   if (auto amount = resources_from_wire(wire))
     check_amount(*amount);
+  if (v1::Offer::Operation operation;
+      operation.ParseFromString(std::string{text}))
+    if (auto step = conversion_of(operation)) {
+      AGORA_CHECK(step->consumed.flattened() == step->converted.flattened());
+      check_amount(step->converted);
+    }
   return 0;
 }
