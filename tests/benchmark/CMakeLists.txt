@@ -5,7 +5,7 @@
 # see that it still works; a benchmark whose name says `full` is left out there.
 agora_benchmark(allocator_benchmark
   SOURCES allocator_benchmark.cpp
-  DEPENDS agora::actors_allocator)
+  DEPENDS agora::actors_allocator agora_allocator)
 agora_benchmark(log_benchmark
   SOURCES log_benchmark.cpp
   DEPENDS agora::storage_log agora::storage_store)

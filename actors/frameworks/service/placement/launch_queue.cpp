@@ -237,10 +237,16 @@ private:
 
 } // namespace
 
+bool launch_queue::unready(const std::string& id) {
+  auto was = ready_.extract(id);
+  if (!was.empty() && --ready_roles_.at(was.mapped()) == 0)
+    ready_roles_.erase(was.mapped());
+  return !was.empty();
+}
+
 void launch_queue::set_demand(const std::string& id, const Spec* spec,
                               size_t count, bool delayed) {
-  if (count == 0 || delayed)
-    ready_.erase(id);
+  auto was_ready = unready(id);
   if (count == 0) {
     demands_.erase(id);
     return;
@@ -252,8 +258,12 @@ void launch_queue::set_demand(const std::string& id, const Spec* spec,
     demand.role = spec->app().role();
     demand.since = context_.now;
   }
+  if (!delayed) {
+    ready_.emplace(id, demand.role);
+    ++ready_roles_[demand.role];
+  }
   // Offers that were declined before may be wanted now.
-  if (!delayed && (ready_.insert(id).second || count > demand.count))
+  if (!delayed && (!was_ready || count > demand.count))
     roles_.revive(demand.role);
   demand.count = count;
 }
@@ -273,12 +283,12 @@ void launch_queue::take_offers(const v1::scheduler::Event::Offers& offers) {
     if (who.demand.count > 0 && !who.spec.app().constraints().empty())
       roles_.revive(who.demand.role);
     if (who.demand.count == 0)
-      ready_.erase(who.service.id);
+      unready(who.service.id);
     return who.demand.count > 0;
   };
   for (auto turns = ready_.size(); turns > 0 && !round.is_full(); --turns) {
     auto next = ready_.upper_bound(last_served_);
-    last_served_ = next != ready_.end() ? *next : *ready_.begin();
+    last_served_ = (next != ready_.end() ? next : ready_.begin())->first;
     auto& service = *context_.table.find(last_served_);
     const auto& spec = *context_.table.effective_spec(service);
     contender who{service,
@@ -319,8 +329,8 @@ std::vector<v1::scheduler::Call> launch_queue::take_calls() {
   for (const auto& entry : context_.table.role_users())
     all.insert(entry.first);
   auto wanted = reservations_.releasing_roles();
-  for (const auto& id : ready_)
-    wanted.insert(demands_.at(id).role);
+  for (const auto& entry : ready_roles_)
+    wanted.insert(entry.first);
   // A SUPPRESS goes before the declines, and a REVIVE ends their filters.
   for (auto& call : roles_.take_calls(std::move(all), wanted))
     calls_.insert(call.has_revive()

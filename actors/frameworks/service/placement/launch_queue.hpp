@@ -67,11 +67,16 @@ public:
   }
 
 private:
+  /// @returns whether it was ready.
+  bool unready(const std::string& id);
+
   service_context& context_;
   reservation_handler& reservations_;
   std::map<std::string, launch_demand> demands_;
-  /// The demands that are not delayed.
-  std::set<std::string> ready_;
+  /// The demands that are not delayed, each with its role.
+  std::map<std::string, std::string> ready_;
+  /// How many of them each role has.
+  std::map<std::string, size_t> ready_roles_;
   /// Where the next round begins, among services and among offers.
   std::string last_served_;
   size_t next_offer_ = 0;
