@@ -144,7 +144,10 @@ private:
         + to_string(scalar_amount::of_milli(limit)) + " " + name);
     return "role " + role.name
            + " has a limit, and uses, reserves or is offered "
-           + join(parts, ", ");
+           + join(parts, ", ")
+           + (role.held_back.empty() ? ""
+                                     : "; " + to_string(role.held_back)
+                                         + " is held back for schedulers");
   }
 
   std::string headroom_text() const {

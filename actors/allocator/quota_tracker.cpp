@@ -23,6 +23,19 @@ int64_t room_below_limit(const quota_tracker::node& role,
   return std::max<int64_t>(limit->second - role.consumed.milli(name), 0);
 }
 
+/// What the limit of `role` leaves to a client in `client`, at or below it.
+/// A scheduler's room counts as consumed, and is its own even above the limit.
+int64_t room_for(const quota_tracker::node* client,
+                 const quota_tracker::node& role, std::string_view name) {
+  auto room = room_below_limit(role, name);
+  if (room == INT64_MAX || role.held_back.empty())
+    return room;
+  auto own = client != &role && client->config.is_for_scheduler
+               ? client->slack.milli(name)
+               : 0;
+  return std::max(room - role.held_back.milli(name) + own, own);
+}
+
 int64_t slack_of_path(const quota_tracker::node* role, std::string_view name) {
   int64_t sum = 0;
   for (; role != nullptr; role = role->parent)
@@ -79,9 +92,12 @@ void quota_tracker::consume(node* role, size_t stop, const quantities& amount,
   // The slack of the roles on the path so far, before and after.
   quantities before;
   quantities after;
+  // The same of schedulers' roles alone.
+  quantities held_before;
+  quantities held_after;
   for (; role != nullptr; role = role->parent) {
     if (!role->planned) {
-      role->planned.emplace(role->consumed, role->slack);
+      role->planned = {role->consumed, role->slack, role->held_back};
       changed_.push_back(role);
     }
     if (role->name.size() > stop && sign > 0)
@@ -91,12 +107,20 @@ void quota_tracker::consume(node* role, size_t stop, const quantities& amount,
     role->below -= before;
     role->below += after;
     before += role->slack;
+    if (!held_before.empty() || !held_after.empty()) {
+      role->held_back -= held_before;
+      role->held_back += held_after;
+    }
+    if (role->config.is_for_scheduler)
+      held_before += role->slack;
     role->slack = role->config.guarantees.minus_saturated(role->consumed)
                     .minus_saturated(role->below);
     after += role->slack;
+    if (role->config.is_for_scheduler)
+      held_after += role->slack;
     const share_sorter::quota_state state{
       !role->slack.empty(), std::ranges::any_of(vital_names, [&](auto name) {
-        return room_below_limit(*role, name) == 0;
+        return role->held_back.empty() && room_below_limit(*role, name) == 0;
       })};
     if (std::exchange(role->state, state) != state)
       sorter.set_quota_state(role->name, state);
@@ -163,7 +187,11 @@ quota_tracker::grant quota_tracker::cut(const node* role,
   grant made;
   if (!usable.has_reservations()) {
     for (const auto* at = role; at != nullptr; at = at->parent)
-      if (at->state.exhausted)
+      if (at->state.exhausted
+          || (!at->held_back.empty()
+              && std::ranges::any_of(vital_names, [&](auto name) {
+                   return room_for(role, *at, name) == 0;
+                 })))
         made.limited_by = at;
     made.cut_for_headroom = is_exhausted(role);
     if (made.limited_by != nullptr || made.cut_for_headroom)
@@ -192,7 +220,7 @@ quota_tracker::grant quota_tracker::cut(const node* role,
     for (const auto* at = role;
          at != nullptr && at->name.size() > one->tag.role().size();
          at = at->parent) {
-      auto room = room_below_limit(*at, one->name);
+      auto room = room_for(role, *at, one->name);
       for (auto earlier = parts.begin(); earlier != one; ++earlier)
         if (earlier->name == one->name
             && at->name.size() > earlier->tag.role().size())
@@ -244,12 +272,14 @@ bool quota_tracker::has_grown(const node& role) const {
   const auto& before = *role.planned;
   auto grown = std::ranges::any_of(role.config.limits, [&](const auto& limit) {
     auto room
-      = std::max<int64_t>(limit.second - before.first.milli(limit.first), 0);
-    return room <= largest_.milli(limit.first)
-           && room_below_limit(role, limit.first) > room;
+      = std::max<int64_t>(limit.second - before.consumed.milli(limit.first), 0);
+    auto held = before.held_back.milli(limit.first);
+    return room - held <= largest_.milli(limit.first)
+           && (room_below_limit(role, limit.first) > room
+               || role.held_back.milli(limit.first) != held);
   });
   role.slack.for_each([&](std::string_view name, int64_t slack) {
-    auto earlier = before.second.milli(name);
+    auto earlier = before.slack.milli(name);
     grown = grown
             || (slack > earlier
                 && earlier + planned_surplus(name) <= largest_.milli(name));

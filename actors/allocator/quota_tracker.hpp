@@ -33,9 +33,16 @@ public:
     quantities slack = {};
     /// The sum of the slack of all roles below it.
     quantities below = {};
+    /// The part of that which schedulers' roles have. It counts against limits.
+    quantities held_back = {};
     share_sorter::quota_state state = {};
-    /// Set from its first change after a plan: consumed and slack before that.
-    std::optional<std::pair<quantities, quantities>> planned = {};
+    struct amounts {
+      quantities consumed;
+      quantities slack;
+      quantities held_back;
+    };
+    /// Set from its first change after a plan: as it was before that.
+    std::optional<amounts> planned = {};
   };
 
   /// Begins anew: nothing is consumed, and nothing is free.

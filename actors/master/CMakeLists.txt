@@ -13,9 +13,10 @@ agora_library(actors/master_decisions
           frameworks/framework_book.cpp frameworks/framework_desk.cpp
           frameworks/standby_handler.cpp frameworks/status_backlog.cpp
           leadership/digest_points.cpp leadership/master_standing.cpp
-          leadership/waiting_reads.cpp offers/accept_planner.cpp
-          offers/check_validator.cpp offers/launch_overlay.cpp
-          offers/offer_book.cpp offers/offer_desk.cpp
+          leadership/waiting_reads.cpp nesting/child_handler.cpp
+          nesting/framework_reports.cpp nesting/watch_handler.cpp
+          offers/accept_planner.cpp offers/check_validator.cpp
+          offers/launch_overlay.cpp offers/offer_book.cpp offers/offer_desk.cpp
           offers/operation_handler.cpp offers/task_validator.cpp
           operator/operator_table.cpp operator/own_view.cpp
           operator/sharing_listings.cpp operator/sharing_requests.cpp

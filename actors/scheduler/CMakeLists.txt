@@ -3,10 +3,10 @@
 agora_library(actors/scheduler ACTORS
   SOURCES call_checks.cpp driver_machine.cpp driver_masters.cpp
           driver_standby.cpp framework_driver_actor.cpp framework_id_file.cpp
-          framework_program.cpp framework_state.cpp offer_memory.cpp
-          offer_pool.cpp offline_answers.cpp scheduler_calls.cpp
-          state_client.cpp state_desk.cpp state_watch.cpp state_watches.cpp
-          task_watch.cpp
+          framework_program.cpp framework_state.cpp managed_scheduler.cpp
+          offer_memory.cpp offer_pool.cpp offline_answers.cpp
+          scheduler_calls.cpp state_client.cpp state_desk.cpp state_watch.cpp
+          state_watches.cpp task_watch.cpp
   DEPENDS agora::actors_session agora::proto agora::runtime_base
           agora::runtime_messaging agora::runtime_node
           agora::runtime_process agora::runtime_resources

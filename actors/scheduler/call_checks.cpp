@@ -41,6 +41,11 @@ bool has_content(const Call& call) {
       return call.has_request();
     case Call::UPDATE_FRAMEWORK:
       return call.has_update_framework();
+    case Call::SET_CHILD:
+      return call.has_set_child();
+    case Call::REMOVE_CHILD:
+      return call.has_remove_child();
+    case Call::WATCH_FRAMEWORKS:
     case Call::TEARDOWN:
     case Call::REVIVE:
     case Call::SUPPRESS:

@@ -3,8 +3,10 @@
 #include "actors/scheduler/driver_machine.hpp"
 
 #include "actors/scheduler/call_checks.hpp"
+#include "actors/scheduler/managed_scheduler.hpp"
 #include "actors/scheduler/offline_answers.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
+#include "runtime/validation/framework_roles.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 
@@ -41,7 +43,7 @@ void set_defaults(v1::FrameworkInfo& info, const std::string& user = {}) {
 } // namespace
 
 driver_machine::driver_machine(driver_options options)
-  : options_(std::move(options)),
+  : options_(as_managed(std::move(options))),
     id_(id_of<framework_id>(options_.info.id())),
     watch_(options_.limits),
     offers_(options_.limits.tracked_offers) {
@@ -76,6 +78,8 @@ void driver_machine::subscribe(time_point now) {
                                              wishes_.suppressed.end());
   if (wishes_.constraints)
     *content.mutable_offer_constraints() = *wishes_.constraints;
+  if (options_.managed)
+    content.mutable_scheduler_task()->set_value(options_.managed->task);
   send(std::move(call));
 }
 
@@ -141,8 +145,11 @@ void driver_machine::receive(Event event, time_point now) {
     return;
   switch (event.type()) {
     case Event::UNKNOWN:
-    case Event::HEARTBEAT: // The session watches over the master's life.
       return;
+    case Event::HEARTBEAT: // The session watches over the master's life.
+      if (!options_.managed)
+        return;
+      break;
     case Event::OFFERS:
       for (auto& call : offers_.offered(*event.mutable_offers(), now))
         send(std::move(call));
@@ -169,6 +176,8 @@ void driver_machine::on_subscribed(const Event& event, time_point now) {
                                       + id_.text() + "\""));
   if (!options_.key.empty() && !begin_keyed(id, now))
     return;
+  if (options_.managed)
+    next_heartbeat_ = now + options_.limits.heartbeat_interval;
   new_role_ = {scheduler_role::kind::active};
   id_ = id;
   phase_ = phase::subscribed;
@@ -212,6 +221,9 @@ void driver_machine::end(status reason) {
 }
 
 void driver_machine::refused(const session::CallRefused& call) {
+  if (call.type() == Call::TEARDOWN && teardown_deadline_)
+    return end(
+      fail(errc::conflict, "the master refused the TEARDOWN: " + call.text()));
   auto update = std::find_if(updates_.begin(), updates_.end(),
                              [&](const sent_update& sent) {
                                return sent.call == call.call();
@@ -232,6 +244,8 @@ status driver_machine::call(Call call, time_point now) {
   if (call.has_update_framework())
     set_defaults(*call.mutable_update_framework()->mutable_framework_info(),
                  wishes_.info.user());
+  if (options_.managed)
+    replace_default_role(call, options_.managed->role);
   if (auto bad = check_call(call, options_.limits.call_bytes))
     return bad;
   if (call.type() == Call::TEARDOWN)
@@ -303,6 +317,7 @@ status driver_machine::keep(Call call) {
     case Call::DECLINE:
     case Call::ACCEPT_INVERSE_OFFERS:
     case Call::DECLINE_INVERSE_OFFERS: // Of offers that are void.
+    case Call::WATCH_FRAMEWORKS: // It would have ended with the subscription.
     case Call::TEARDOWN:               // Sent again until it is confirmed.
       return {};
     case Call::REVIVE:
@@ -473,13 +488,7 @@ bool driver_machine::partition_aware() const {
 }
 
 std::vector<std::string> driver_machine::roles() const {
-  if (has_capability(wishes_.info, v1::FrameworkInfo::Capability::MULTI_ROLE))
-    return {wishes_.info.roles().begin(), wishes_.info.roles().end()};
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
-  // Still what counts for frameworks with a single role.
-  return {wishes_.info.role()};
-#pragma GCC diagnostic pop
+  return roles_of(wishes_.info);
 }
 
 } // namespace agora

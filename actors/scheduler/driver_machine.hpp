@@ -108,6 +108,10 @@ public:
     return std::exchange(new_role_, std::nullopt);
   }
 
+  bool is_managed() const {
+    return options_.managed.has_value();
+  }
+
   const std::string& key() const {
     return options_.key;
   }

@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 
 namespace agora {
@@ -90,8 +91,8 @@ struct driver_limits {
   /// Until a watch that the master refused, or did not answer, begins anew.
   std::chrono::milliseconds state_watch_retry{1'000};
 
-  /// Between the heartbeats of an active driver with a key, and how long it
-  /// waits for the master's before it gives the session up.
+  /// Between the heartbeats of an active driver with a key or a parent, and how
+  /// long it waits for the master's before it gives the session up.
   std::chrono::milliseconds heartbeat_interval{1'000};
   std::chrono::milliseconds heartbeat_timeout{4'000};
 };
@@ -104,6 +105,17 @@ struct scheduler_role {
   /// For a standby: how the active scheduler subscribed. It has no id while
   /// there is none.
   v1::FrameworkInfo holder = {};
+};
+
+/// What a parent tells the scheduler of a managed framework.
+struct managed_identity {
+  framework_id id;
+  /// It takes the place of "*" in all calls.
+  std::string role;
+  /// The parent's task that the scheduler runs as.
+  std::string task;
+  /// See v1::Lineage.
+  std::string path = {};
 };
 
 /// What a driver is told when it starts.
@@ -144,6 +156,10 @@ struct driver_options {
   /// gets the events that follow from it.
   std::function<void(const scheduler_actor&, const scheduler_role&)> on_role
     = {};
+  /// Set if a parent runs this scheduler. It overrides `info.id`, `key` and
+  /// `give_up_after`. The scheduler gets HEARTBEAT events, and the driver ends
+  /// if it does not handle an event within `limits.handler_timeout`.
+  std::optional<managed_identity> managed = {};
 };
 
 } // namespace agora

@@ -85,6 +85,7 @@ void schedule_tick(self_ptr self) {
 }
 
 void proceed(self_ptr self);
+void quit(self_ptr self);
 
 void event_handled(const std::shared_ptr<open_body>& body) {
   if (body && --body->unhandled == 0)
@@ -107,17 +108,25 @@ void hand_over(self_ptr self, Event event, std::shared_ptr<open_body> body) {
   self->request(state.scheduler, state.limits.handler_timeout, std::move(event))
     .then(
       [self, body, acknowledgement] {
+        ++self->state.handled;
         if (acknowledgement)
           self->state.machine->acknowledge(*acknowledgement);
         event_answered(self, body);
       },
-      [self, body, type](const caf::error& reason) {
+      [self, body, type, handled = state.handled](const caf::error& reason) {
         // If it has ended, scheduler_down hears of it.
         if (reason != caf::sec::request_receiver_down)
           spdlog::warn(
             "scheduler did not handle an event type={} reason=\"{}\"", type,
             reason == caf::sec::request_timeout ? "it took too long"
                                                 : describe(reason));
+        // The parent starts another, unless this one is only slow.
+        if (reason == caf::sec::request_timeout
+            && self->state.handled == handled
+            && self->state.machine->is_managed()) {
+          self->state.machine->end(fail(errc::timeout, "the scheduler hangs"));
+          return quit(self);
+        }
         event_answered(self, body);
       });
 }

@@ -87,6 +87,8 @@ struct framework_driver_state {
   compact_queue<waiting_event> waiting;
   /// Events that the scheduler has and has not handled yet.
   size_t handed = 0;
+  /// Events that it has handled in time.
+  uint64_t handled = 0;
   bool flush_scheduled = false;
   /// The earliest tick under way.
   std::optional<driver_machine::time_point> tick_at;

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/scheduler/framework_program.hpp"
 
+#include "actors/scheduler/managed_scheduler.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 #include "actors/session/connector_actor.hpp"
 #include "runtime/base/utf8.hpp"
@@ -126,6 +127,29 @@ void add_framework_options(command& cmd, framework_options& options) {
              "file to append the log to, instead of standard error");
 }
 
+status read_managed_environment(framework_options& options) {
+  auto given = agora_environment();
+  if (!given.contains(managed_id_variable))
+    return {};
+  for (const auto* name : {managed_id_variable, managed_role_variable,
+                           managed_masters_variable, "AGORA_TASK_ID"})
+    if (given[name].empty())
+      return fail(errc::invalid_config,
+                  std::string{"a managed scheduler needs "} + name);
+  auto masters = setting_codec<std::vector<node_address>>::parse(
+    given[managed_masters_variable]);
+  if (!masters)
+    return fail(errc::invalid_config,
+                managed_masters_variable + (": " + text_of(masters.error())));
+  options.masters = std::move(*masters);
+  options.driver.managed
+    = {framework_id{given[managed_id_variable]}, given[managed_role_variable],
+       given["AGORA_TASK_ID"], given[managed_path_variable]};
+  options.on_interrupt = interrupt_policy::leave;
+  options.first_interrupt = nullptr;
+  return {};
+}
+
 framework_driver_actor spawn_framework(caf::actor_system& system,
                                        framework_options options,
                                        scheduler_factory scheduler) {
@@ -136,6 +160,8 @@ framework_driver_actor spawn_framework(caf::actor_system& system,
 }
 
 int run_framework(framework_options options, scheduler_factory scheduler) {
+  if (auto bad = read_managed_environment(options))
+    return exit_code_for(bad, 0);
   node_settings settings;
   settings.program = options.driver.info.name();
   settings.log = options.log;

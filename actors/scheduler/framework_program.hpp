@@ -57,6 +57,12 @@ void add_framework_options(command& cmd, framework_options& options);
 status keep_framework_id(framework_options& options,
                          const std::filesystem::path& file);
 
+/// If a parent runs this process, gives `options` the framework and the masters
+/// that its AGORA_MANAGED_* variables name. Signals then never end the
+/// framework's tasks. run_framework calls this.
+/// @returns errc::invalid_config if a variable is missing or wrong.
+status read_managed_environment(framework_options& options);
+
 /// Starts a driver and its scheduler in a program that has its own main loop.
 /// Uses `driver` and `masters` of the options.
 framework_driver_actor spawn_framework(caf::actor_system& system,

@@ -178,4 +178,29 @@ double amount_of(const v1::Offer& offer, const std::string& name) {
   return sum;
 }
 
+v1::scheduler::Call watch_frameworks(bool whole_cluster) {
+  v1::scheduler::Call call;
+  call.set_type(v1::scheduler::Call::WATCH_FRAMEWORKS);
+  call.mutable_watch_frameworks()->set_whole_cluster(whole_cluster);
+  return call;
+}
+
+v1::scheduler::Call set_child(v1::ChildFramework child, uint64_t request) {
+  v1::scheduler::Call call;
+  call.set_type(v1::scheduler::Call::SET_CHILD);
+  *call.mutable_set_child()->mutable_child() = std::move(child);
+  call.mutable_set_child()->set_request(request);
+  return call;
+}
+
+v1::scheduler::Call remove_child(const std::string& name, bool recursive,
+                                 uint64_t request) {
+  v1::scheduler::Call call;
+  call.set_type(v1::scheduler::Call::REMOVE_CHILD);
+  call.mutable_remove_child()->set_name(name);
+  call.mutable_remove_child()->set_recursive(recursive);
+  call.mutable_remove_child()->set_request(request);
+  return call;
+}
+
 } // namespace agora::calls

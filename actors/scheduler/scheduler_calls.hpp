@@ -76,6 +76,18 @@ v1::scheduler::Call shutdown(const v1::AgentID& agent,
 /// Ends the framework and all of its tasks.
 v1::scheduler::Call teardown();
 
+/// Asks for FRAMEWORKS events about the framework's children, or about all
+/// frameworks. Send it after each SUBSCRIBED.
+v1::scheduler::Call watch_frameworks(bool whole_cluster = false);
+
+/// Creates or changes a framework whose scheduler this one runs.
+/// @param request Comes back in CHILD_RESULT.
+v1::scheduler::Call set_child(v1::ChildFramework child, uint64_t request = 0);
+
+/// Ends such a framework with its tasks; if `recursive`, also those below it.
+v1::scheduler::Call remove_child(const std::string& name, bool recursive,
+                                 uint64_t request = 0);
+
 // -- what goes into them ------------------------------------------------------
 
 v1::Offer::Operation launch(std::vector<v1::TaskInfo> tasks);

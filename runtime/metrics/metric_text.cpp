@@ -12,12 +12,16 @@ std::string to_prometheus_text(const std::vector<metric>& metrics) {
   for (const auto& one : metrics) {
     prometheus::ClientMetric sample;
     sample.counter.value = sample.gauge.value = one.value;
-    families.push_back({one.name,
-                        one.help,
-                        one.name.ends_with("_total")
-                          ? prometheus::MetricType::Counter
-                          : prometheus::MetricType::Gauge,
-                        {sample}});
+    for (const auto& [name, value] : one.labels)
+      sample.label.push_back({name, value});
+    if (families.empty() || families.back().name != one.name)
+      families.push_back({one.name,
+                          one.help,
+                          one.name.ends_with("_total")
+                            ? prometheus::MetricType::Counter
+                            : prometheus::MetricType::Gauge,
+                          {}});
+    families.back().metric.push_back(std::move(sample));
   }
   return prometheus::TextSerializer{}.Serialize(families);
 }

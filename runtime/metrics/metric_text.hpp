@@ -12,6 +12,8 @@ struct metric {
   std::string name;
   std::string help;
   double value = 0;
+  /// Names and values. Metrics of one name must follow each other.
+  std::vector<std::pair<std::string, std::string>> labels = {};
 };
 
 /// The text format of Prometheus, version 0.0.4.

@@ -60,6 +60,9 @@ inline constexpr std::array known_variables = std::to_array<std::string_view>({
   "AGORA_ANY_PORT_IF_TAKEN",
   "AGORA_DRAIN_TIMEOUT",
   "AGORA_NAME",
+  "AGORA_ROOT",
+  "AGORA_SERVICE_PORTS",
+  "AGORA_TENANT_PROGRAM",
   // agorad discovery
   "AGORA_CERTIFICATES",
   "AGORA_ETCD",
@@ -86,6 +89,7 @@ inline constexpr std::array known_variables = std::to_array<std::string_view>({
   "AGORA_COLOR",
   "AGORA_OUTPUT",
   "AGORA_SERVICES",
+  "AGORA_TENANT",
   "AGORA_TIMEOUT",
   // what an agent tells the tasks and executors that it starts
   "AGORA_AGENT",
@@ -93,6 +97,11 @@ inline constexpr std::array known_variables = std::to_array<std::string_view>({
   "AGORA_FRAMEWORK_ID",
   "AGORA_TASK_ID",
   "AGORA_TASK_KEY",
+  // what a parent tells the scheduler of a managed framework
+  "AGORA_MANAGED_ID",
+  "AGORA_MANAGED_MASTERS",
+  "AGORA_MANAGED_PATH",
+  "AGORA_MANAGED_ROLE",
   // where the tests find the programs
   "AGORA_BIN_DIR",
 });

@@ -22,6 +22,9 @@ struct role_config {
   int64_t weight_milli = default_weight_milli;
   quantities guarantees = {};
   quota_limits limits = {};
+  /// The role of a managed framework's scheduler. What it lacks of its
+  /// guarantees is also held back within the limits of the roles above it.
+  bool is_for_scheduler = false;
 
   bool has_quota() const {
     return !guarantees.empty() || !limits.empty();

@@ -13,6 +13,13 @@ namespace agora {
 /// functions below take those too.
 status check_role_path(std::string_view role);
 
+/// Appended to a managed framework's role, it begins that of its scheduler.
+inline constexpr std::string_view scheduler_role_mark = "/_scheduler";
+
+inline bool is_scheduler_role(std::string_view role) {
+  return role.find(scheduler_role_mark) != std::string_view::npos;
+}
+
 /// "eng" for "eng/search"; empty for a top-level role.
 inline std::string_view parent_role(std::string_view role) {
   auto slash = role.rfind('/');

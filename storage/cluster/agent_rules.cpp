@@ -71,6 +71,8 @@ uint32_t since_version(cluster::Entry::EntryCase type) {
     case cluster::Entry::kOperationAcknowledged:
     case cluster::Entry::kVolumeRemoved:
       return sharing_since_version;
+    case cluster::Entry::kChildSet:
+      return nesting_since_version;
     default:
       return oldest_cluster_version;
   }

@@ -178,6 +178,8 @@ struct applied_entry {
   std::optional<framework_id> disconnected;
   /// FrameworkEnded.
   std::optional<framework_end> ended;
+  /// ChildSet.
+  std::optional<framework_id> child;
   /// TasksAccepted, TaskAdopted; in the order of the entry.
   std::vector<task_started> started;
   /// TasksAccepted; in the order of the entry.

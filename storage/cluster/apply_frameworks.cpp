@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/base/check.hpp"
 #include "storage/cluster/cluster_applier.hpp"
+#include "storage/cluster/nesting_rules.hpp"
 #include "storage/cluster/record_codec.hpp"
 #include "storage/cluster/record_links.hpp"
 #include "storage/cluster/state_keys.hpp"
@@ -60,11 +61,13 @@ status cluster_applier::on(const cluster::FrameworkSubscribed& what) {
   if (!is_new)
     if (auto err = can_return(framework(info.id()), what))
       return err;
+  if (auto err = check_scheduler_task(state_, info.id(), what.scheduler_task()))
+    return err;
   auto& which = is_new ? create_framework() : framework(info.id());
   info.mutable_id()->set_value(which.id.text());
   // As in the field, a scheduler that comes back with another value keeps the
   // first.
-  if (!is_new && info.checkpoint() != which.info.checkpoint())
+  if (which.incarnation != 0 && info.checkpoint() != which.info.checkpoint())
     info.set_checkpoint(which.info.checkpoint());
   out_.subscribed = framework_subscription{
     .framework = which.id,
@@ -72,6 +75,12 @@ status cluster_applier::on(const cluster::FrameworkSubscribed& what) {
     .created = is_new,
     .updated = !is_new && stable_bytes(info) != stable_bytes(which.info),
   };
+  if (which.lineage)
+    which.lineage->mutable_scheduler_task()->set_value(what.scheduler_task());
+  else if (state_.version_ >= nesting_since_version && !what.returns()
+           && (what.driver() == 0
+               || which.space.client.client() != what.driver()))
+    which.schedulers = std::max<uint64_t>(which.schedulers, is_new ? 0 : 1) + 1;
   ++which.incarnation;
   which.key = what.key();
   which.partition_aware = is_partition_aware(info);
@@ -131,6 +140,8 @@ status cluster_applier::on(const cluster::FrameworkEnded& what) {
   if (!std::exchange(which.operations, {}).empty())
     changes_.erase_prefix(state_keys::of_operation(id, {}));
   end_state(which);
+  if (which.lineage)
+    detach_child(which);
   which.end_reason = what.reason();
   remember_end(which);
   return {};

@@ -21,6 +21,7 @@ status cluster_applier::on(const cluster::TasksAccepted& what) {
     return err;
   for (int i = 0; i < what.launches_size(); ++i)
     launch(framework(what.framework_id()), agent(what.agent_id()), what, i);
+  count_scheduler(framework(what.framework_id()), what.role());
   return {};
 }
 

@@ -109,6 +109,8 @@ status cluster_applier::dispatch(const cluster::Entry& entry) {
       return on(entry.operation_acknowledged());
     case cluster::Entry::kVolumeRemoved:
       return on(entry.volume_removed());
+    case cluster::Entry::kChildSet:
+      return on(entry.child_set());
     case cluster::Entry::ENTRY_NOT_SET:
       break;
   }

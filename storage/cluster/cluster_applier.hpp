@@ -65,6 +65,7 @@ private:
   status on(const session::SetMaintenance& what);
   status on(const cluster::OperationAcknowledged& what);
   status on(const cluster::VolumeRemoved& what);
+  status on(const cluster::ChildSet& what);
 
   // -- roles and operations ---------------------------------------------------
 
@@ -95,6 +96,12 @@ private:
   void end_tasks(framework_record& which, const std::string& reason);
   void end_executors(framework_record& which);
   void remember_end(framework_record& which);
+
+  /// Counts the launch of a child's scheduler, if that is what `role` is for.
+  void count_scheduler(framework_record& parent, const std::string& role);
+
+  /// Takes a managed framework that ends out of the tree, with its quota.
+  void detach_child(framework_record& which);
   /// Stores or erases a key of its own state.
   /// @returns whether that has changed anything.
   bool change_value(framework_record& which, const std::string& key,

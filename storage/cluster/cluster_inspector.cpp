@@ -100,7 +100,13 @@ private:
       inspect_task(framework, task);
     }
     demand(counts == framework.counts, who, "counts its tasks right");
-    demand(framework.incarnation > 0, who, "has an incarnation");
+    demand(framework.incarnation > 0 || framework.lineage, who,
+           "has an incarnation");
+    for (auto& [name, child] : framework.children)
+      demand(!framework.has_ended() && !child->has_ended()
+               && child->lineage->parent_id().value() == framework.id.text()
+               && state_.roles_.contains(child->lineage->scheduler_role()),
+             who, "outlives its children, and has room for their schedulers");
     for (auto& [key, executor] : framework.executors)
       demand(executor->framework == &framework
                && executor->agent->id == key.first,

@@ -15,11 +15,12 @@ namespace agora {
 /// 4: a framework's state; which driver subscribes; a digest.
 /// 5: frameworks with a key, and their larger state; transactions.
 /// 6: weights, quota, reservations, volumes and maintenance.
+/// 7: managed frameworks.
 ///
 /// What a version has brought is written only once the cluster's own version
 /// (cluster_state::version) has been raised to it by an entry: until then a
 /// member that is older must be able to follow.
-inline constexpr uint32_t cluster_version = 6;
+inline constexpr uint32_t cluster_version = 7;
 
 /// The oldest format that is still understood: data of an older one is refused.
 inline constexpr uint32_t oldest_cluster_version = 2;
@@ -36,6 +37,12 @@ inline constexpr uint32_t transactions_since_version = 5;
 
 /// From this version on resources may be reserved, and have more than 64 names.
 inline constexpr uint32_t sharing_since_version = 6;
+
+/// From this version on frameworks may have children.
+inline constexpr uint32_t nesting_since_version = 7;
+
+/// Levels of managed frameworks below one that has no parent.
+inline constexpr uint32_t nesting_depth_limit = 8;
 
 /// How much of what the cluster's state keeps. They decide which entries are
 /// rejected and when history is forgotten, so they are a part of the fold:

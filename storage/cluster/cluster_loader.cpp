@@ -3,6 +3,7 @@
 #include "runtime/resources/resources_codec.hpp"
 #include "storage/cluster/cluster_rules.hpp"
 #include "storage/cluster/cluster_state.hpp"
+#include "storage/cluster/nesting_rules.hpp"
 #include "storage/cluster/record_codec.hpp"
 #include "storage/cluster/record_links.hpp"
 #include "storage/cluster/state_keys.hpp"
@@ -46,6 +47,9 @@ public:
       for (auto& [name, task] : framework.tasks)
         if (auto err = count(task))
           return named(state_keys::of_task(id, name), err);
+    for (auto& [id, framework] : state_.frameworks_)
+      if (auto err = link_to_parent(framework))
+        return named(state_keys::of_framework(id), err);
     for (auto& [id, agent] : state_.agents_)
       if (!agent.total.contains(agent.used))
         return named(state_keys::of_agent(id),
@@ -193,6 +197,20 @@ private:
         = found == state_.frameworks_.end() ? nullptr : &found->second;
     }
     return newest_owner_;
+  }
+
+  status link_to_parent(framework_record& child) {
+    if (!child.lineage || child.has_ended())
+      return {};
+    auto* parent = find_framework(child.lineage->parent_id().value());
+    // Depths that count up rule out a cycle.
+    if (parent == nullptr || parent->has_ended()
+        || child.lineage->depth() != depth_of(*parent) + uint64_t{1}
+        || !parent->children
+              .emplace(child.lineage->declaration().name(), &child)
+              .second)
+      return fail(errc::not_found, "it does not fit its parent's record");
+    return {};
   }
 
   /// The framework whose own state a record is of.

@@ -235,6 +235,17 @@ struct framework_record {
 
   /// Finished and not acknowledged, by id; empty once it has ended.
   std::map<std::string, v1::OperationStatus> operations;
+  /// Set if a parent runs its scheduler.
+  std::optional<v1::Lineage> lineage;
+  /// Those that have not ended, by name.
+  std::map<std::string, framework_record*> children;
+  /// How many schedulers it has had.
+  uint64_t schedulers = 0;
+
+  /// Whether it outlives its schedulers by design, and so may store more.
+  bool is_long_lived() const {
+    return !key.empty() || lineage;
+  }
 
   bool has_ended() const {
     return state == cluster::FRAMEWORK_ENDED;

@@ -181,6 +181,11 @@ public:
     return frameworks_.size() - ended_frameworks_.size();
   }
 
+  /// What the id of the next new framework ends with.
+  uint64_t next_framework_number() const {
+    return next_framework_;
+  }
+
   size_t ended_framework_count() const {
     return ended_frameworks_.size();
   }

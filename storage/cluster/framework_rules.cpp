@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "storage/cluster/cluster_rules.hpp"
+#include "storage/cluster/nesting_rules.hpp"
 
 namespace agora {
 
@@ -29,8 +30,12 @@ status immutable_field(const framework_record& known, const char* field,
 
 status check_change(const framework_record& known,
                     const v1::FrameworkInfo& wanted) {
+  // A managed framework is declared before it says who it is.
+  if (known.incarnation == 0)
+    return {};
   auto& was = known.info;
-  if (was.user() != wanted.user())
+  // Its next scheduler may run under another account.
+  if (was.user() != wanted.user() && !known.lineage)
     return immutable_field(known, "user", was.user(), wanted.user());
   if (was.principal() != wanted.principal())
     return immutable_field(known, "principal", was.principal(),
@@ -42,6 +47,8 @@ status check_change(const framework_record& known,
 
 status can_subscribe(const cluster_state& state,
                      const v1::FrameworkInfo& info) {
+  if (auto err = check_nested_roles(state, info))
+    return err;
   if (info.id().value().empty()) {
     if (state.framework_count() < state.limits().frameworks)
       return {};
@@ -93,6 +100,8 @@ status can_update(const cluster_state& state, const v1::FrameworkInfo& info) {
     return std::move(known.error());
   if (auto err = check_change(**known, info))
     return err;
+  if (auto err = check_nested_roles(state, info))
+    return err;
   if ((*known)->info.checkpoint() != info.checkpoint())
     return immutable_field(**known, "checkpoint",
                            (*known)->info.checkpoint() ? "true" : "false",
@@ -128,6 +137,10 @@ status can_end_framework(const cluster_state& state, const framework_id& id,
   auto known = living(state, id);
   if (!known)
     return std::move(known.error());
+  if (auto children = (*known)->children.size(); children > 0)
+    return fail(errc::conflict,
+                "framework " + id.text() + " runs " + std::to_string(children)
+                  + " other frameworks; use --recursive to end them too");
   if (!disconnected_incarnation)
     return {};
   if (auto err = holds_framework(state, id, *disconnected_incarnation))

@@ -157,7 +157,8 @@ status check_state_key(std::string_view key) {
 
 size_t state_keys_limit(const cluster_limits& limits,
                         const framework_record& framework) {
-  return framework.key.empty() ? limits.state_keys : limits.keyed_state_keys;
+  return framework.is_long_lived() ? limits.keyed_state_keys
+                                   : limits.state_keys;
 }
 
 status check_transaction(const cluster_state& state,

@@ -54,6 +54,10 @@ cluster::FrameworkRecord to_stored(const framework_record& framework) {
   to.set_subscribed_ns(framework.subscribed_ns);
   if (!framework.key.empty())
     to.set_key(framework.key);
+  if (framework.lineage)
+    *to.mutable_lineage() = *framework.lineage;
+  if (framework.schedulers != 0)
+    to.set_schedulers(framework.schedulers);
   if (framework.has_ended()) {
     to.set_end_reason(framework.end_reason);
     to.set_end_number(framework.end_number);
@@ -191,6 +195,8 @@ cluster::RoleRecord to_stored(const std::string& role,
   to.set_weight(static_cast<double>(config.weight_milli) / 1000);
   amounts_to_wire(config.guarantees, *to.mutable_guarantees());
   amounts_to_wire(config.limits, *to.mutable_limits());
+  if (config.is_for_scheduler)
+    to.set_is_for_scheduler(true);
   return to;
 }
 
@@ -204,7 +210,8 @@ result<role_config> role_from_stored(const cluster::RoleRecord& from) {
   auto limits = limits_from_wire(from.limits());
   if (!limits)
     return std::move(limits.error());
-  return role_config{*weight, std::move(*guarantees), std::move(*limits)};
+  return role_config{*weight, std::move(*guarantees), std::move(*limits),
+                     from.is_for_scheduler()};
 }
 
 std::string_view cut_text(std::string_view text, size_t bytes) {
@@ -268,6 +275,9 @@ result<framework_record> framework_from_stored(cluster::FrameworkRecord from) {
   to.end_reason = std::move(*from.mutable_end_reason());
   to.end_number = from.end_number();
   to.key = from.key();
+  if (from.has_lineage())
+    to.lineage = from.lineage();
+  to.schedulers = from.schedulers();
   to.partition_aware = is_partition_aware(to.info);
   return to;
 }

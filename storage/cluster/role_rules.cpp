@@ -3,6 +3,7 @@
 #include "storage/cluster/role_rules.hpp"
 
 #include "runtime/resources/role_name.hpp"
+#include "storage/cluster/nesting_rules.hpp"
 
 #include <utility>
 
@@ -13,6 +14,8 @@ namespace {
 result<role_config> present_config(const cluster_state& state,
                                    const std::string& role) {
   if (auto err = check_role_path(role))
+    return err;
+  if (auto err = check_not_managed(state, role))
     return err;
   if (auto found = state.roles().find(role); found != state.roles().end())
     return found->second;
@@ -80,22 +83,44 @@ status check_not_overcommitted(const cluster_state& state,
                                 + text + "; use --force to set them anyway");
 }
 
+/// By how much a role is above its limits, with the room for its schedulers.
+quantities excess_of(const role_configs& roles, std::string_view role,
+                     role_consumptions& consumption) {
+  auto config = roles.find(role);
+  if (config == roles.end())
+    return {};
+  auto needed = consumption[config->first].consumed;
+  for (auto at = config; at != roles.end() && at->first.starts_with(role); ++at)
+    if (at->second.is_for_scheduler && is_within_role(at->first, role))
+      needed += at->second.guarantees.minus_saturated(
+        consumption[at->first].consumed);
+  return excess_over(needed, config->second.limits);
+}
+
 status check_not_below_consumption(const cluster_state& state,
-                                   const std::string& role,
-                                   const quota_limits& before,
-                                   quota_limits after) {
-  std::erase_if(after, [&](const auto& limit) {
-    auto old = before.find(limit.first);
-    return old != before.end() && old->second <= limit.second;
-  });
-  if (after.empty())
-    return {};
-  auto excess = excess_over(consumption_by_role(state)[role].consumed, after);
-  if (excess.empty())
-    return {};
-  return fail(errc::conflict, "role " + role + " consumes " + to_string(excess)
-                                + " more than this limit; use --force to set "
-                                  "it anyway, which kills no task");
+                                   const role_configs& after,
+                                   std::string_view changed) {
+  std::optional<role_consumptions> consumption;
+  for (auto role = changed; !role.empty(); role = parent_role(role)) {
+    auto config = after.find(role);
+    if (config == after.end() || config->second.limits.empty())
+      continue;
+    if (!consumption)
+      consumption = consumption_by_role(state);
+    auto excess = excess_of(after, role, *consumption);
+    if (excess_of(state.roles(), role, *consumption).contains(excess))
+      continue;
+    if (auto own = after.find(changed); own->second.is_for_scheduler)
+      return fail(
+        errc::conflict,
+        "role " + config->first + " would be " + to_string(excess)
+          + " above its limit; raise that, free some of it, or use --force");
+    return fail(errc::conflict, "role " + config->first + " consumes "
+                                  + to_string(excess)
+                                  + " more than this limit; use --force to set "
+                                    "it anyway, which kills no task");
+  }
+  return {};
 }
 
 } // namespace
@@ -191,15 +216,20 @@ result<role_config> config_after(const cluster_state& state,
                     change.keep_limits() ? before->limits : *limits};
   auto roles = state.roles();
   roles[change.role()] = after;
-  auto err = check_quota_tree(roles, change.role());
-  if (!err && !change.force())
-    err = check_not_overcommitted(state, roles);
-  if (!err && !change.force())
-    err = check_not_below_consumption(state, change.role(), before->limits,
-                                      after.limits);
-  if (err)
+  if (auto err
+      = check_quota_change(state, roles, change.role(), change.force()))
     return err;
   return after;
+}
+
+status check_quota_change(const cluster_state& state, const role_configs& after,
+                          const std::string& changed, bool force) {
+  auto err = check_quota_tree(after, changed);
+  if (!err && !force)
+    err = check_not_overcommitted(state, after);
+  if (!err && !force)
+    err = check_not_below_consumption(state, after, changed);
+  return err;
 }
 
 status check_reserved_within_limits(const cluster_state& state,
@@ -216,10 +246,11 @@ status check_reserved_within_limits(const cluster_state& state,
       quantities{before.filtered(is_of_role)});
     if (gained.empty())
       continue;
-    auto consumed = consumption_by_role(state)[entry.first].consumed;
-    auto already = excess_over(consumed, limits);
-    consumed += gained;
-    if (auto excess = excess_over(consumed, limits); excess != already)
+    auto consumption = consumption_by_role(state);
+    auto already = excess_of(state.roles(), entry.first, consumption);
+    consumption[entry.first].consumed += gained;
+    if (auto excess = excess_of(state.roles(), entry.first, consumption);
+        excess != already)
       return fail(errc::limit_reached, "role " + entry.first
                                          + " would exceed its limit by "
                                          + to_string(excess));

@@ -39,6 +39,11 @@ result<role_config> config_after(const cluster_state& state,
 result<role_config> config_after(const cluster_state& state,
                                  const session::SetQuota& change);
 
+/// Checks `after`, in which only `changed` and the roles above it differ from
+/// the state's. Fails like config_after.
+status check_quota_change(const cluster_state& state, const role_configs& after,
+                          const std::string& changed, bool force);
+
 /// Fails with errc::limit_reached if the reservations that turn an agent's
 /// total from `before` into `after` take a role above its limit.
 status check_reserved_within_limits(const cluster_state& state,

@@ -333,7 +333,7 @@ private:
       auto there = context().frameworks.connected(framework.id);
       if (there) {
         EXPECT_TRUE(framework.connected()) << framework.id.text();
-      } else if (!framework.has_ended()) {
+      } else if (!framework.has_ended() && !framework.lineage) {
         EXPECT_TRUE(context().frameworks.awaited.contains(framework.id))
           << framework.id.text();
       }

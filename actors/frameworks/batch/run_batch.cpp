@@ -61,6 +61,13 @@ int run_batch(batch_options options) {
   framework_options program;
   program.masters = options.masters;
   program.driver.info.set_name(batch_framework_name);
+  // Under a parent, every start goes on with the same batch. An error here is
+  // reported by run_framework.
+  if (!read_managed_environment(program) && program.driver.managed) {
+    options.durable = true;
+    options.resume = program.driver.managed->id.text();
+    options.masters = program.masters;
+  }
   if (options.lasts())
     last(options, program);
   else

@@ -6,12 +6,14 @@
 #include "actors/frameworks/batch/exit_code.hpp"
 #include "actors/frameworks/batch/run_scheduler_actor.hpp"
 #include "actors/scheduler/framework_program.hpp"
+#include "actors/scheduler/managed_scheduler.hpp"
 #include "runtime/node/node_program.hpp"
 
 #include <caf/actor_system.hpp>
 
 #include <cerrno>
 #include <cstdio>
+#include <cstdlib>
 #include <cstring>
 #include <memory>
 #include <poll.h>
@@ -50,6 +52,8 @@ int run_command(run_options options) {
     std::fprintf(stderr, "error: there is no command\n");
     return exit_not_run;
   }
+  // Called by a managed scheduler, it must not act as that framework.
+  ::unsetenv(managed_id_variable); // NOLINT(concurrency-mt-unsafe)
   framework_options program;
   program.masters = options.masters;
   program.driver.info.set_name("run " + options.name);

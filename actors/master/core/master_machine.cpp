@@ -172,7 +172,16 @@ void master_machine::handle_subscribed(const framework_id& framework,
   using wire = v1::scheduler::Call;
   switch (call.type()) {
     case wire::TEARDOWN:
-      return frameworks_.teardown(framework, "torn down by its scheduler");
+      if (auto bad
+          = frameworks_.teardown(framework, "torn down by its scheduler"))
+        context_.out.refuse_call(from, call.type(), bad);
+      return;
+    case wire::WATCH_FRAMEWORKS:
+      return watches_.begin(framework, from,
+                            call.watch_frameworks().whole_cluster());
+    case wire::SET_CHILD:
+    case wire::REMOVE_CHILD:
+      return children_.take(from.session, std::move(call));
     case wire::ACCEPT:
       return offers_.accept(framework, from, *call.mutable_accept());
     case wire::DECLINE:
@@ -294,7 +303,12 @@ status master_machine::apply(const log_entry& entry, write_batch& changes) {
       auto [why, bytes] = std::move(contexts_.front());
       contexts_.pop_front();
       in_flight_bytes_ -= bytes;
+      const auto* asking = std::get_if<proposed_for_parent>(&why);
+      auto parent = asking != nullptr ? std::optional{*asking} : std::nullopt;
       spread(applied, parsed, std::move(why));
+      watches_.applied(applied);
+      if (parent)
+        children_.applied(*parent, applied.rejected);
     });
 }
 
@@ -385,11 +399,17 @@ void master_machine::spread_sharing(const applied_entry& applied,
     operations_.remove_volumes(agent, applied.destroyed);
     drains_.review(agent);
   }
-  if (entry.has_quota_set() || entry.has_resources_changed())
+  if (entry.has_quota_set() || entry.has_resources_changed()
+      || entry.has_child_set())
     roles_.release_for(entry, applied);
   if (applied.rejected)
     return;
-  if (entry.has_weight_set())
+  // The roles of a managed framework end with it.
+  const auto* removed
+    = applied.ended ? context_.state.find_framework(applied.ended->framework)
+                    : nullptr;
+  roles_.review_dying(applied);
+  if (entry.has_weight_set() || (removed != nullptr && removed->lineage))
     roles_.configure();
   if (entry.has_task_adopted())
     drains_.review(id_of<agent_id>(entry.task_adopted().agent_id()));
@@ -414,6 +434,8 @@ void master_machine::tick() {
   drains_.kill_overdue();
   frameworks_.end_overdue();
   frameworks_.promote_standbys();
+  frameworks_.disconnect_silent();
+  watches_.tick();
   tasks_.go_on_reconciling();
 }
 
@@ -423,7 +445,8 @@ master_machine::next_deadline() const {
   for (auto next :
        {context_.offers.next_deadline(), context_.agents.awaited.next(),
         context_.frameworks.awaited.next(), frameworks_.next_promotion(),
-        drains_.next_deadline()})
+        frameworks_.next_silence(), drains_.next_deadline(),
+        watches_.next_deadline()})
     if (next && (!earliest || *next < *earliest))
       earliest = next;
   if (tasks_.is_reconciling())

@@ -7,6 +7,8 @@
 #include "actors/master/core/master_context.hpp"
 #include "actors/master/framework_state/framework_state_desk.hpp"
 #include "actors/master/frameworks/framework_desk.hpp"
+#include "actors/master/nesting/child_handler.hpp"
+#include "actors/master/nesting/watch_handler.hpp"
 #include "actors/master/offers/offer_desk.hpp"
 #include "actors/master/operator/tool_desk.hpp"
 #include "actors/master/roles/role_handler.hpp"
@@ -172,6 +174,8 @@ private:
   tool_desk tools_{context_, frameworks_, offers_, roles_};
   operation_handler operations_{context_};
   drain_handler drains_{context_};
+  child_handler children_{context_, frameworks_, roles_};
+  watch_handler watches_{context_};
   framework_state_desk states_{context_};
   struct own_proposal {
     proposal_context why;

@@ -103,10 +103,17 @@ struct proposed_state_change {
   size_t bytes = 0;
 };
 
+/// A parent's SET_CHILD or REMOVE_CHILD.
+struct proposed_for_parent {
+  session_number session = 0;
+  std::string name;
+  uint64_t request = 0;
+};
+
 using proposal_context
   = std::variant<std::monostate, proposed_attach, proposed_subscription,
                  proposed_update, proposed_accept, proposed_for_tool,
-                 proposed_state_change>;
+                 proposed_state_change, proposed_for_parent>;
 
 /// What a leader wants to have happen after one turn: gathered while messages
 /// are handled, sent together. Order is kept for each receiver.

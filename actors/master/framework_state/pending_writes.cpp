@@ -96,7 +96,7 @@ pending_writes::check_room(const framework_record& framework,
     if (write.value_bytes)
       last = &write;
   }
-  auto keyed = !framework.key.empty();
+  auto keyed = framework.is_long_lived();
   auto most = keyed ? space_size{limits.keyed_keys, limits.keyed_total_bytes}
                     : space_size{limits.keys, limits.total_bytes};
   const auto& space = framework.space;

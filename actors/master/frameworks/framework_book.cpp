@@ -30,6 +30,7 @@ void framework_book::disconnect(const framework_id& framework, time_point now) {
 
 void framework_book::forget(const framework_id& framework) {
   disconnect(framework, {});
+  tallies.erase(framework);
   away_since_.erase(framework);
   awaited.erase(framework);
 }

@@ -53,6 +53,20 @@ public:
   /// framework out.
   deadline_queue<framework_id> awaited;
 
+  /// What this leader has seen of a framework.
+  struct tally {
+    uint64_t offers_declined = 0;
+    uint64_t task_failures = 0;
+  };
+
+  tally tally_of(const framework_id& framework) const {
+    auto found = tallies.find(framework);
+    return found != tallies.end() ? found->second : tally{};
+  }
+
+  /// Of frameworks that have not ended.
+  std::map<framework_id, tally> tallies;
+
 private:
   struct connection {
     session_number session = 0;

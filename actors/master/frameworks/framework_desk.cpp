@@ -4,6 +4,7 @@
 
 #include "actors/allocator/offer_preferences.hpp"
 #include "actors/master/offers/task_validator.hpp"
+#include "storage/cluster/nesting_rules.hpp"
 
 #include <algorithm>
 
@@ -13,6 +14,13 @@ namespace {
 
 /// What SUBSCRIBED tells clients to expect; sessions keep themselves alive.
 constexpr double heartbeat_interval_seconds = 15;
+
+/// How long a new leader waits for a managed scheduler before its parent hears
+/// that it is disconnected.
+constexpr std::chrono::seconds managed_return_timeout{5};
+
+/// Until the failover timeout of a parent is looked at again.
+constexpr std::chrono::minutes parent_recheck{1};
 
 std::chrono::nanoseconds failover_timeout(const framework_record& framework) {
   return std::chrono::nanoseconds{
@@ -45,6 +53,21 @@ status validate_description(const Call& call, const v1::FrameworkInfo& resolved,
   return preferences ? status{} : std::move(preferences.error());
 }
 
+/// A scheduler's subprocesses inherit its identity, and must not replace it.
+status check_not_subprocess(const master_context& context,
+                            const v1::FrameworkID& framework,
+                            const v1::TaskID& task, uint64_t driver) {
+  const auto* known
+    = context.state.find_framework(id_of<framework_id>(framework));
+  if (task.value().empty() || !context.frameworks.connected(known->id)
+      || known->lineage->scheduler_task().value() != task.value()
+      || known->space.client.client() == driver)
+    return {};
+  return fail(errc::conflict,
+              "another process of this task is the scheduler of framework "
+                + framework.value());
+}
+
 } // namespace
 
 framework_desk::framework_desk(master_context& context, offer_desk& offers)
@@ -67,6 +90,8 @@ framework_desk::end_of(const framework_record& framework) const {
 void framework_desk::begin() {
   auto patience = context_.now + context_.settings.framework_reattach_timeout;
   context_.state.for_each_framework([&](const framework_record& framework) {
+    if (framework.lineage && framework.connected())
+      silent_at_.set(framework.id, context_.now + managed_return_timeout);
     if (!framework.has_ended())
       context_.frameworks.awaited.set(framework.id,
                                       std::max(end_of(framework), patience));
@@ -116,6 +141,12 @@ void framework_desk::subscribe(const call_origin& from,
     bad = validate_description(call, resolved, context_);
   if (!bad)
     bad = can_subscribe(context_.state, resolved);
+  if (!bad)
+    bad = check_scheduler_task(context_.state, resolved.id(),
+                               call.scheduler_task().value());
+  if (!bad)
+    bad = check_not_subprocess(context_, resolved.id(), call.scheduler_task(),
+                               from.driver);
   if (bad)
     return refuse(session, text_of(bad));
   if (from.key.empty())
@@ -138,6 +169,8 @@ void framework_desk::propose_subscription(
   *what.mutable_info() = call.framework_info();
   if (!from.key.empty())
     what.set_key(from.key);
+  if (!call.scheduler_task().value().empty())
+    what.set_scheduler_task(call.scheduler_task().value());
   // A cluster that is not founded yet begins with the newest version.
   auto version = context_.state.version();
   if (from.driver != 0 && (version == 0 || version >= drivers_since_version)) {
@@ -185,13 +218,55 @@ void framework_desk::update(const framework_id& framework,
                     *preferences_in(call, context_.settings)});
 }
 
-void framework_desk::teardown(const framework_id& framework, std::string reason,
-                              proposal_context why) {
+status framework_desk::teardown(const framework_id& framework,
+                                const std::string& reason, proposal_context why,
+                                bool recursive) {
+  const auto* record = context_.state.find_framework(framework);
+  if (!recursive || record == nullptr || record->has_ended())
+    if (auto bad = can_end_framework(context_.state, framework, std::nullopt))
+      return bad;
+  for (const auto& one : subtree_of(*record)) {
+    cluster::Entry entry;
+    auto& end = *entry.mutable_framework_ended();
+    end.mutable_framework_id()->set_value(one.text());
+    end.set_reason(one == framework
+                     ? reason
+                     : "its ancestor " + framework.text() + " was " + reason);
+    context_.out.propose(std::move(entry), one == framework
+                                             ? std::exchange(why, {})
+                                             : proposal_context{});
+  }
+  return {};
+}
+
+void framework_desk::heartbeat(session_number session) {
+  auto framework = context_.frameworks.framework_of(session);
+  if (!framework || !silent_at_.contains(*framework))
+    return standbys_.heartbeat(session);
+  silent_at_.set(*framework, context_.now + standby_handler::heartbeat_timeout);
+  context_.out.to_scheduler(session, v1::scheduler::Event::HEARTBEAT);
+}
+
+void framework_desk::disconnect_silent() {
+  for (auto& framework : silent_at_.take_due(context_.now)) {
+    const auto* record = context_.state.find_framework(framework);
+    if (auto session = context_.frameworks.session_of(framework)) {
+      auto reason = fail(errc::timeout, "the scheduler sends no heartbeats");
+      context_.out.close(*session, reason);
+      session_lost(*session, reason);
+    } else if (record != nullptr && record->connected()) {
+      propose_disconnection(framework, record->incarnation);
+    }
+  }
+}
+
+void framework_desk::propose_disconnection(const framework_id& framework,
+                                           uint64_t incarnation) {
   cluster::Entry entry;
-  auto& end = *entry.mutable_framework_ended();
-  end.mutable_framework_id()->set_value(framework.text());
-  end.set_reason(std::move(reason));
-  context_.out.propose(std::move(entry), std::move(why));
+  auto& lost = *entry.mutable_framework_disconnected();
+  lost.mutable_framework_id()->set_value(framework.text());
+  lost.set_incarnation(incarnation);
+  context_.out.propose(std::move(entry));
 }
 
 void framework_desk::revive(const framework_id& framework,
@@ -217,11 +292,8 @@ void framework_desk::session_lost(session_number session,
   context_.backlog.end(*framework);
   offers_.return_framework(*framework);
   context_.out.allocate(framework_inactive{*framework});
-  cluster::Entry entry;
-  auto& lost = *entry.mutable_framework_disconnected();
-  lost.mutable_framework_id()->set_value(framework->text());
-  lost.set_incarnation(incarnation);
-  context_.out.propose(std::move(entry));
+  silent_at_.erase(*framework);
+  propose_disconnection(*framework, incarnation);
 }
 
 void framework_desk::disconnection_applied(const framework_id& framework) {
@@ -240,15 +312,16 @@ void framework_desk::disconnection_applied(const framework_id& framework) {
 void framework_desk::end_overdue() {
   for (auto& framework : context_.frameworks.awaited.take_due(context_.now)) {
     auto* record = context_.state.find_framework(framework);
-    if (record == nullptr || record->has_ended())
+    // A managed framework waits for its next scheduler for as long as it takes.
+    if (record == nullptr || record->has_ended() || record->lineage)
       continue;
-    if (record->connected()) {
-      // It was connected to an earlier leader, and never came to this one.
-      cluster::Entry lost;
-      auto& note = *lost.mutable_framework_disconnected();
-      note.mutable_framework_id()->set_value(framework.text());
-      note.set_incarnation(record->incarnation);
-      context_.out.propose(std::move(lost));
+    // It was connected to an earlier leader, and never came to this one.
+    if (record->connected())
+      propose_disconnection(framework, record->incarnation);
+    // Its end would take the schedulers of its children with it.
+    if (!record->children.empty()) {
+      context_.frameworks.awaited.set(framework, context_.now + parent_recheck);
+      continue;
     }
     cluster::Entry entry;
     auto& end = *entry.mutable_framework_ended();
@@ -315,8 +388,12 @@ void framework_desk::subscription_applied(const applied_entry& applied,
   send_subscribed(why.session, *record);
   operation_handler{context_}.resend(*record);
   send_updates(why.session, context_.backlog.begin(*record));
-  if (!record->key.empty())
+  if (record->is_long_lived())
     standbys_.request_statuses(*record);
+  silent_at_.erase(framework);
+  if (record->lineage && !record->lineage->scheduler_task().value().empty())
+    silent_at_.set(framework,
+                   context_.now + standby_handler::heartbeat_timeout);
   context_.out.allocate(framework_active{framework, roles_of(record->info),
                                          why.suppressed_roles, false,
                                          why.preferences});
@@ -340,6 +417,7 @@ void framework_desk::update_applied(const applied_entry& applied,
 
 void framework_desk::end_applied(const framework_end& end) {
   turned_away_.erase(end.framework);
+  silent_at_.erase(end.framework);
   context_.backlog.end(end.framework);
   offers_.return_framework(end.framework);
   auto holder = context_.frameworks.session_of(end.framework);

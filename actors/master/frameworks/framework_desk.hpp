@@ -29,9 +29,11 @@ public:
   void update(const framework_id& framework, const call_origin& from,
               v1::scheduler::Call::UpdateFramework& call);
 
-  /// TEARDOWN, by the framework or an operator.
-  void teardown(const framework_id& framework, std::string reason,
-                proposal_context why = {});
+  /// TEARDOWN, by the framework, its parent or an operator.
+  /// @param recursive First ends the frameworks below it, one entry each.
+  /// @returns as can_end_framework; nothing is proposed then.
+  status teardown(const framework_id& framework, const std::string& reason,
+                  proposal_context why = {}, bool recursive = false);
 
   void revive(const framework_id& framework,
               const v1::scheduler::Call::Revive& call);
@@ -45,8 +47,14 @@ public:
   ///               time to come back whatever its failover timeout.
   void session_lost(session_number session, const status& reason);
 
-  void heartbeat(session_number session) {
-    standbys_.heartbeat(session);
+  void heartbeat(session_number session);
+
+  /// Ends the subscriptions of managed schedulers whose heartbeats have
+  /// stopped.
+  void disconnect_silent();
+
+  std::optional<offer_book::time_point> next_silence() const {
+    return silent_at_.next();
   }
 
   /// Subscribes the standbys whose turn has come.
@@ -91,6 +99,9 @@ private:
   void propose_subscription(const call_origin& from,
                             const v1::scheduler::Call::Subscribe& call);
 
+  void propose_disconnection(const framework_id& framework,
+                             uint64_t incarnation);
+
   void send_subscribed(session_number session, const framework_record& record);
 
   void send_updates(session_number session,
@@ -99,6 +110,8 @@ private:
   master_context& context_;
   offer_desk& offers_;
   standby_handler standbys_{context_};
+  /// When each managed framework counts as disconnected, without a heartbeat.
+  deadline_queue<framework_id> silent_at_;
   /// Sessions whose subscription is proposed and not yet applied, and whose
   /// driver it is; 0 if it does not say.
   std::map<session_number, uint64_t> subscribing_;

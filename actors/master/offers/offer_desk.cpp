@@ -155,6 +155,7 @@ void offer_desk::decline(const framework_id& framework,
   auto refuse = refusal_of(call.has_filters() ? &call.filters() : nullptr,
                            context_.settings.default_refuse);
   auto taken = take(framework, call.offer_ids());
+  context_.frameworks.tallies[framework].offers_declined += taken.offers.size();
   // What is not outstanding any more needs no declining.
   for (auto& offer : taken.offers)
     give_back(offer, refuse);
@@ -177,6 +178,8 @@ void offer_desk::accept(const framework_id& framework, const call_origin& from,
     return;
   }
   if (call.operations().empty()) {
+    context_.frameworks.tallies[framework].offers_declined
+      += taken.offers.size();
     for (auto& offer : taken.offers)
       give_back(offer, refusal_of(filters, settings.default_refuse));
     return;
@@ -264,6 +267,7 @@ void offer_desk::answer_refusals(const framework_id& framework,
                                  const call_origin& from, const agent_id& agent,
                                  const accept_plan& plan) {
   for (auto& refused : plan.refused) {
+    ++context_.frameworks.tallies[framework].task_failures;
     auto update = make_status(id_of<task_id>(refused.task), agent,
                               {v1::TASK_ERROR, refused.reason, refused.text},
                               context_.wall);

@@ -224,20 +224,9 @@ bool has_old_role(const v1::FrameworkInfo& info) {
   return info.has_role();
 }
 
-const std::string& old_role(const v1::FrameworkInfo& info) {
-  return info.role();
-}
-
 } // namespace
 
 #pragma GCC diagnostic pop
-
-std::vector<std::string> roles_of(const v1::FrameworkInfo& info) {
-  if (info.roles().empty())
-    return {old_role(info)};
-  std::set<std::string> roles{info.roles().begin(), info.roles().end()};
-  return {roles.begin(), roles.end()};
-}
 
 status validate_framework(const v1::FrameworkInfo& info, size_t roles_limit,
                           const std::vector<std::string>& stored_roles) {

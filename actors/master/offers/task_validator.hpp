@@ -4,6 +4,7 @@
 
 #include "runtime/base/ids.hpp"
 #include "runtime/base/result.hpp"
+#include "runtime/validation/framework_roles.hpp"
 
 #include "agora/v1/frameworks.pb.h"
 #include "agora/v1/tasks.pb.h"
@@ -44,9 +45,5 @@ status validate_group(const v1::ExecutorInfo& executor,
 ///        are malformed.
 status validate_framework(const v1::FrameworkInfo& info, size_t roles_limit,
                           const std::vector<std::string>& stored_roles = {});
-
-/// The roles that a framework asks offers for: FrameworkInfo.roles for
-/// multi-role frameworks, the one old role otherwise; without duplicates.
-std::vector<std::string> roles_of(const v1::FrameworkInfo& info);
 
 } // namespace agora

@@ -161,10 +161,10 @@ void tool_desk::teardown(session_number session,
                          const session::ToolRequest& request) {
   auto framework
     = id_of<framework_id>(request.teardown_framework().framework_id());
-  if (auto bad = can_end_framework(context_.state, framework, std::nullopt))
-    return failed(session, request.id(), bad);
-  frameworks_.teardown(framework, "torn down by an operator",
-                       proposed_for_tool{session, request.id()});
+  if (auto bad = frameworks_.teardown(framework, "torn down by an operator",
+                                      proposed_for_tool{session, request.id()},
+                                      request.teardown_framework().recursive()))
+    failed(session, request.id(), bad);
 }
 
 void tool_desk::resolve_orphan(session_number session,

@@ -3,6 +3,7 @@
 #include "actors/master/operator/tool_listings.hpp"
 
 #include "actors/master/framework_state/state_listing.hpp"
+#include "actors/master/nesting/framework_reports.hpp"
 #include "actors/master/offers/task_validator.hpp"
 #include "actors/master/operator/list_page.hpp"
 #include "runtime/resources/dominant_share.hpp"
@@ -63,6 +64,20 @@ void describe_ended(const cluster::TaskRecord& task, bool with_info,
   out.set_acknowledged(true);
   if (with_info)
     out.mutable_info()->ParseFromString(task.task_info());
+}
+
+/// What the tasks of parents use in the roles of their children's schedulers.
+std::map<std::string, resources>
+usage_of_schedulers(const cluster_state& state) {
+  std::map<std::string, resources> by_role;
+  state.for_each_framework([&](const framework_record& parent) {
+    if (!parent.children.empty())
+      for (auto& [id, task] : parent.tasks)
+        if (!task.terminal() && is_scheduler_role(task.role.text()))
+          by_role[task.role.text()].add_scalars(task.amount);
+    return true;
+  });
+  return by_role;
 }
 
 bool state_matches(const session::GetTasks& query, v1::TaskState state) {
@@ -259,6 +274,7 @@ void tool_listings::frameworks(const session::GetFrameworks& query,
     by_name[share.name] = &share;
   list_page page{out, query.page(), framework_id{query.page().after()},
                  settings_};
+  auto schedulers = usage_of_schedulers(state_);
   state_.for_each_framework([&](const framework_record& framework) {
     if (page.was_sent(framework.id)
         || (framework.has_ended() && !query.ended()))
@@ -279,7 +295,16 @@ void tool_listings::frameworks(const session::GetFrameworks& query,
       auto& offers = leading_->offers;
       one.set_offers(static_cast<uint32_t>(offers.count(framework.id)));
       put(offers.offered_to(framework.id), *one.mutable_offered());
+      auto seen = leading_->frameworks.tally_of(framework.id);
+      one.set_offers_declined(seen.offers_declined);
+      one.set_task_failures(seen.task_failures);
     }
+    one.set_restarts(restarts_of(framework));
+    if (framework.lineage)
+      *one.mutable_lineage() = *framework.lineage;
+    if (framework.lineage && !framework.has_ended())
+      put(schedulers[framework.lineage->scheduler_role()],
+          *one.mutable_scheduler_used());
     one.set_end_reason(framework.end_reason);
     resources used;
     for (auto& [id, task] : framework.tasks)

@@ -15,7 +15,39 @@ role_configs role_handler::held_configs() const {
     for (const auto& [role, limits] : held)
       for (const auto& limit : limits)
         roles[role].limits[limit.first] = 0;
+  for (const auto& [role, amount] : held_by_dying_)
+    if (auto config = roles.find(role);
+        config != roles.end() && config->second.is_for_scheduler)
+      config->second.guarantees += amount;
   return roles;
+}
+
+void role_handler::review_dying(const applied_entry& applied) {
+  auto note = [this](const task_record* task) {
+    if (task != nullptr && task->kill_requested
+        && is_scheduler_role(task->role.text()))
+      dying_.insert(task->key());
+  };
+  if (applied.kill)
+    note(context_.state.find_task(applied.kill->key));
+  if (applied.what == cluster::Entry::kTermStarted)
+    context_.state.for_each_framework([&](const framework_record& one) {
+      if (!one.children.empty())
+        for (const auto& entry : one.tasks)
+          note(&entry.second);
+      return true;
+    });
+  std::map<std::string, quantities> now;
+  std::erase_if(dying_, [&](const task_key& key) {
+    const auto* task = context_.state.find_task(key);
+    if (task == nullptr || task->terminal())
+      return true;
+    if (task->agent->counted())
+      now[task->role.text()] += quantities{task->amount};
+    return false;
+  });
+  if (std::exchange(held_by_dying_, now) != now)
+    configure();
 }
 
 void role_handler::configure() {
@@ -38,6 +70,16 @@ role_handler::hold role_handler::hold_of(const cluster::Entry& entry) const {
   if (const auto& quota = entry.quota_set(); !quota.keep_limits())
     for (const auto& limit : quota.limits())
       held[quota.role()][limit.first] = 0;
+  const auto& child = entry.child_set().child();
+  for (const auto& limit : child.tenancy().limits())
+    held[child.role()][limit.first] = 0;
+  // The room for its scheduler comes out of every limit above it.
+  for (std::string_view role = child.role(); !role.empty();
+       role = parent_role(role))
+    if (auto config = context_.state.roles().find(role);
+        config != context_.state.roles().end())
+      for (const auto& limit : config->second.limits)
+        held[config->first][limit.first] = 0;
   if (!entry.has_resources_changed())
     return held;
   auto roles = held_configs();
@@ -70,10 +112,17 @@ void role_handler::release_for(const cluster::Entry& entry,
                                const applied_entry& applied) {
   auto was_held = !holds_.front().empty();
   holds_.pop_front();
-  if (was_held || entry.has_quota_set())
+  if (was_held || !entry.has_resources_changed())
     configure();
   if (entry.has_quota_set() && !applied.rejected)
     rescind_for_guarantee(entry.quota_set().role());
+  if (applied.child) {
+    const auto& lineage
+      = *context_.state.find_framework(*applied.child)->lineage;
+    rescind_for_guarantee(lineage.scheduler_role());
+    if (lineage.declaration().has_tenancy())
+      rescind_for_guarantee(lineage.declaration().role());
+  }
 }
 
 void role_handler::rescind_for_guarantee(const std::string& role) {

@@ -7,6 +7,7 @@
 
 #include <deque>
 #include <map>
+#include <set>
 #include <string>
 
 namespace agora {
@@ -31,6 +32,11 @@ public:
   /// After such an entry was applied or rejected.
   void release_for(const cluster::Entry& entry, const applied_entry& applied);
 
+  /// After every entry. A scheduler that is being killed is fenced, and may
+  /// never end if its machine hangs. So its room is granted again, to its
+  /// replacement.
+  void review_dying(const applied_entry& applied);
+
 private:
   /// By role, its limited resources, all at zero.
   using hold = std::map<std::string, quota_limits>;
@@ -43,6 +49,10 @@ private:
   offer_desk& offers_;
   /// One for each entry in flight, in the order of the log.
   std::deque<hold> holds_;
+  /// The schedulers that are being killed.
+  std::set<task_key> dying_;
+  /// By role, what they hold.
+  std::map<std::string, quantities> held_by_dying_;
 };
 
 } // namespace agora

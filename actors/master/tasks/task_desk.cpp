@@ -386,9 +386,13 @@ void task_desk::shutdown_executor(const framework_id& framework,
 
 void task_desk::transitions_applied(const applied_entry& applied,
                                     bool reported) {
-  for (auto& change : applied.transitions)
+  for (auto& change : applied.transitions) {
+    if (change.became_terminal && change.to != v1::TASK_FINISHED
+        && change.to != v1::TASK_KILLED)
+      ++context_.frameworks.tallies[change.key.framework].task_failures;
     if (!reported || change.became_terminal)
       forward(change.key.framework, change.status);
+  }
 }
 
 void task_desk::agent_lost(const agent_id& agent) {

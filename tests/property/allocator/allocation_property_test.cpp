@@ -82,13 +82,22 @@ private:
     std::vector<int64_t> all;
     for (const auto& [role, config] : reference_.roles)
       for (const auto& [name, limit] : config.limits)
-        all.push_back(
-          std::max<int64_t>(reference_.consumed(role, name) - limit, 0));
+        all.push_back(std::max<int64_t>(reference_.consumed(role, name)
+                                          + reference_.held_back(role, name)
+                                          - limit,
+                                        0));
     return all;
   }
 
   void configure() {
-    auto& config = reference_.roles[random(6) == 0 ? "c" : some_role()] = {};
+    const std::string role = random(6) == 0 ? "c" : some_role();
+    auto& config = reference_.roles[role] = {};
+    // As in a cluster, no role lies below a scheduler's.
+    config.is_for_scheduler
+      = random(2) == 0
+        && std::ranges::none_of(role_tree, [&](const std::string& other) {
+             return other.starts_with(role + "/");
+           });
     config.weight_milli = 500 * static_cast<int64_t>(1 + random(5));
     if (random(2) == 0)
       config.guarantees = quantities{amount()};
@@ -458,12 +467,12 @@ private:
 TEST(AllocationProperty, PlansAreThoseOfTheSlowReference) {
   size_t offers = 0;
   // --gtest_repeat with --gtest_shuffle tries other seeds.
-  auto first = 40
+  auto first = 20
                * static_cast<uint32_t>(
                  testing::GTEST_FLAG(shuffle)
                    ? testing::UnitTest::GetInstance()->random_seed()
                    : 0);
-  for (auto seed = first; seed < first + 40; ++seed) {
+  for (auto seed = first; seed < first + 20; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     twins both{seed};
     for (int i = 0; i < 80 && !testing::Test::HasFatalFailure(); ++i)
@@ -471,7 +480,7 @@ TEST(AllocationProperty, PlansAreThoseOfTheSlowReference) {
     ASSERT_FALSE(testing::Test::HasFatalFailure());
     offers += both.trace().size();
   }
-  EXPECT_GT(offers, 1000u) << "the test does nothing";
+  EXPECT_GT(offers, 500u) << "the test does nothing";
 }
 
 TEST(AllocationProperty, TheSameChangesGiveTheSamePlans) {

@@ -196,6 +196,18 @@ public:
     return headroom("", name) - headroom("", name, who.second);
   }
 
+  /// What the roles of schedulers below `limited` lack of their guarantees;
+  /// with `only`, that one role.
+  int64_t held_back(const std::string& limited, std::string_view name,
+                    const std::string& only = {}) const {
+    int64_t sum = 0;
+    for (const auto& [role, config] : roles)
+      if (config.is_for_scheduler && is_within_role(parent_role(role), limited)
+          && (only.empty() || only == role))
+        sum += headroom(role, name);
+    return sum;
+  }
+
   /// How much more of a resource with this tag the client may get, besides
   /// `taken`.
   int64_t room(const client& who, std::string_view name,
@@ -206,8 +218,11 @@ public:
           limit != config.limits.end() && is_within_role(who.second, role)
           && !is_within_role(tag.role(), role))
         most = std::min(
-          most, limit->second - consumed(role, name)
-                  - reserved_within(taken, role, false).scalar(name).milli());
+          most,
+          held_back(role, name, who.second)
+            + std::max<int64_t>(
+              limit->second - consumed(role, name) - held_back(role, name), 0)
+            - reserved_within(taken, role, false).scalar(name).milli());
     if (auto kept = headroom("", name); kept > 0 && !tag.is_reserved()) {
       int64_t free = 0;
       for (const auto& a : agents)

@@ -6,8 +6,8 @@ agora_test(actors_master_test
           digest_points_test.cpp drain_test.cpp framework_state_limits_test.cpp
           framework_state_test.cpp frameworks_test.cpp gone_agents_test.cpp
           launches_test.cpp lists_test.cpp master_standing_test.cpp
-          offers_test.cpp operations_test.cpp own_view_test.cpp quota_test.cpp
-          refused_calls_test.cpp standby_test.cpp task_checks_test.cpp
-          task_validator_test.cpp tasks_test.cpp tool_reads_test.cpp
-          waiting_reads_test.cpp
+          nesting_test.cpp offers_test.cpp operations_test.cpp own_view_test.cpp
+          quota_test.cpp refused_calls_test.cpp standby_test.cpp
+          task_checks_test.cpp task_validator_test.cpp tasks_test.cpp
+          tool_reads_test.cpp waiting_reads_test.cpp
   DEPENDS agora::actors_master_decisions agora::actors_allocator)

@@ -1,0 +1,99 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/master/nesting/framework_reports.hpp"
+
+#include "runtime/validation/framework_roles.hpp"
+
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
+#include <google/protobuf/wire_format_lite.h>
+
+#include <algorithm>
+
+namespace agora {
+
+namespace {
+
+/// Most tasks have none, and this is many times cheaper than parsing them.
+bool has_discovery(const std::string& task_info) {
+  using wire = google::protobuf::internal::WireFormatLite;
+  google::protobuf::io::ArrayInputStream bytes{
+    task_info.data(), static_cast<int>(task_info.size())};
+  google::protobuf::io::CodedInputStream in{&bytes};
+  for (auto tag = in.ReadTag(); tag != 0 && wire::SkipField(&in, tag);
+       tag = in.ReadTag())
+    if (wire::GetTagFieldNumber(tag) == v1::TaskInfo::kDiscoveryFieldNumber)
+      return true;
+  return false;
+}
+
+v1::FrameworkStatus::State reported_state(const framework_record& framework) {
+  if (framework.has_ended())
+    return v1::FrameworkStatus::ENDED;
+  if (framework.connected())
+    return v1::FrameworkStatus::CONNECTED;
+  return framework.incarnation == 0 ? v1::FrameworkStatus::STARTING
+                                    : v1::FrameworkStatus::DISCONNECTED;
+}
+
+} // namespace
+
+bool has_own_catalog(const framework_record& framework) {
+  return std::ranges::count(framework.info.labels().labels(), own_catalog_label,
+                            &v1::Label::key)
+         > 0;
+}
+
+v1::FrameworkCounts counts_of(const master_context& context,
+                              const framework_record& framework) {
+  auto seen = context.frameworks.tally_of(framework.id);
+  v1::FrameworkCounts counts;
+  counts.set_tasks(framework.counts.live());
+  counts.set_offers(context.offers.count(framework.id));
+  counts.set_restarts(restarts_of(framework));
+  counts.set_offers_declined(seen.offers_declined);
+  counts.set_task_failures(seen.task_failures);
+  return counts;
+}
+
+v1::FrameworkStatus describe_framework(const master_context& context,
+                                       const framework_record& framework) {
+  // A watcher keeps these of every framework.
+  constexpr size_t text_bytes = 1024;
+  v1::FrameworkStatus made;
+  made.mutable_framework_id()->set_value(framework.id.text());
+  made.set_name(framework.info.name().substr(0, text_bytes));
+  made.set_state(reported_state(framework));
+  made.set_webui_url(framework.info.webui_url().substr(0, text_bytes));
+  if (framework.lineage)
+    *made.mutable_lineage() = *framework.lineage;
+  made.set_has_own_catalog(has_own_catalog(framework));
+  *made.mutable_counts() = counts_of(context, framework);
+  return made;
+}
+
+std::optional<v1::DiscoveredTask> describe_discovered(const task_record& task) {
+  constexpr size_t discovery_bytes = size_t{16} << 10;
+  v1::TaskInfo info;
+  if (!has_discovery(task.task_info) || !info.ParseFromString(task.task_info)
+      || info.discovery().ByteSizeLong() + info.name().size() > discovery_bytes)
+    return std::nullopt;
+  v1::DiscoveredTask made;
+  made.mutable_framework_id()->set_value(task.framework->id.text());
+  made.mutable_task_id()->set_value(*task.id);
+  made.set_ended(task.terminal());
+  if (task.terminal())
+    return made;
+  made.set_state(task.state);
+  made.set_kill_requested(task.kill_requested);
+  if (info.has_health_check())
+    made.set_healthy(task.latest_status().healthy());
+  made.set_hostname(task.agent->hostname);
+  made.mutable_discovery()->Swap(info.mutable_discovery());
+  if (made.discovery().name().empty())
+    made.mutable_discovery()->set_name(info.name());
+  made.set_launched_ns(task.launched_ns);
+  return made;
+}
+
+} // namespace agora

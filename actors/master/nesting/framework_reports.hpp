@@ -1,0 +1,28 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/master/core/master_context.hpp"
+
+#include <optional>
+
+namespace agora {
+
+// What watches and the admin tool are told of frameworks and their tasks.
+
+inline uint64_t restarts_of(const framework_record& framework) {
+  return std::max<uint64_t>(framework.schedulers, 1) - 1;
+}
+
+bool has_own_catalog(const framework_record& framework);
+
+v1::FrameworkCounts counts_of(const master_context& context,
+                              const framework_record& framework);
+
+v1::FrameworkStatus describe_framework(const master_context& context,
+                                       const framework_record& framework);
+
+/// Nothing for a task without DiscoveryInfo.
+std::optional<v1::DiscoveredTask> describe_discovered(const task_record& task);
+
+} // namespace agora

@@ -1,0 +1,190 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/master/nesting/watch_handler.hpp"
+
+#include "actors/master/nesting/framework_reports.hpp"
+
+namespace agora {
+
+namespace {
+
+constexpr std::chrono::seconds counts_interval{1};
+
+/// Tasks that a snapshot looks at in one turn.
+constexpr size_t snapshot_slice = 5'000;
+
+/// A larger task counts as several, so that a slice stays within 4 MiB.
+constexpr size_t bytes_per_task = 400;
+
+} // namespace
+
+watch_handler::report& watch_handler::report_for(session_number session) {
+  constexpr int items_per_event = 100;
+  auto& events = context_.out.schedulers[session];
+  if (!events.empty() && events.back().has_frameworks()) {
+    auto& last = *events.back().mutable_frameworks();
+    if (last.frameworks_size() + last.tasks_size() < items_per_event
+        && !last.ends_snapshot())
+      return last;
+  }
+  return *context_.out.to_scheduler(session, v1::scheduler::Event::FRAMEWORKS)
+            .mutable_frameworks();
+}
+
+void watch_handler::drop_ended_watches() {
+  std::erase_if(cluster_, [this](const auto& entry) {
+    return context_.frameworks.session_of(entry.first) != entry.second.session;
+  });
+}
+
+void watch_handler::begin(const framework_id& watcher, const call_origin& from,
+                          bool whole_cluster) {
+  parents_.erase(watcher);
+  cluster_.erase(watcher);
+  drop_ended_watches();
+  if (whole_cluster && cluster_.size() >= cluster_watches_limit) {
+    // It must still be able to heal its children.
+    whole_cluster = false;
+    context_.out.refuse_call(
+      from, v1::scheduler::Call::WATCH_FRAMEWORKS,
+      fail(errc::limit_reached, "too many frameworks watch the whole cluster; "
+                                "only children are reported"));
+  }
+  context_.out.to_scheduler(from.session, v1::scheduler::Event::FRAMEWORKS)
+    .mutable_frameworks()
+    ->set_begins_snapshot(true);
+  auto add = [&](const framework_record& one) {
+    if (!one.has_ended())
+      *report_for(from.session).add_frameworks()
+        = describe_framework(context_, one);
+    return true;
+  };
+  if (whole_cluster) {
+    counts_.clear();
+    context_.state.for_each_framework(add);
+    return continue_snapshot(cluster_[watcher] = {from.session});
+  }
+  for (const auto& entry : context_.state.find_framework(watcher)->children)
+    add(*entry.second);
+  report_for(from.session).set_ends_snapshot(true);
+  parents_[watcher] = from.session;
+}
+
+void watch_handler::continue_snapshot(cluster_watch& watch) {
+  auto from = std::exchange(watch.next_task, std::nullopt).value_or(task_key{});
+  auto left = snapshot_slice;
+  context_.state.for_each_framework([&](const framework_record& one) {
+    if (one.id < from.framework || has_own_catalog(one))
+      return true;
+    for (auto at = one.tasks.lower_bound(
+           one.id == from.framework ? from.task.text() : "");
+         at != one.tasks.end(); ++at) {
+      if (left-- == 0) {
+        watch.next_task = task_key{one.id, task_id{at->first}};
+        return false;
+      }
+      if (auto found = describe_discovered(at->second)) {
+        left -= std::min(left, found->ByteSizeLong() / bytes_per_task);
+        *report_for(watch.session).add_tasks() = std::move(*found);
+      }
+    }
+    return true;
+  });
+  if (!watch.next_task)
+    report_for(watch.session).set_ends_snapshot(true);
+}
+
+void watch_handler::report_framework(const framework_id& id) {
+  const auto* record = context_.state.find_framework(id);
+  if (record == nullptr)
+    return;
+  auto tell = [&](session_number session) {
+    *report_for(session).add_frameworks()
+      = describe_framework(context_, *record);
+  };
+  // Its counts are sent again, in case they change back before the next look.
+  counts_.erase(id);
+  for (const auto& entry : cluster_)
+    tell(entry.second.session);
+  if (!record->lineage)
+    return;
+  if (auto parent
+      = parents_.find(id_of<framework_id>(record->lineage->parent_id()));
+      parent != parents_.end()
+      && context_.frameworks.session_of(parent->first) == parent->second)
+    tell(parent->second);
+}
+
+void watch_handler::report_task(const task_key& key, bool has_ended) {
+  const auto* owner = context_.state.find_framework(key.framework);
+  if (owner == nullptr || owner->has_ended() || has_own_catalog(*owner))
+    return;
+  std::optional<v1::DiscoveredTask> found;
+  if (const auto* task = context_.state.find_task(key)) {
+    found = describe_discovered(*task);
+  } else if (has_ended) {
+    // It went straight to the history.
+    found.emplace().set_ended(true);
+    found->mutable_framework_id()->set_value(key.framework.text());
+    found->mutable_task_id()->set_value(key.task.text());
+  }
+  for (const auto& entry : cluster_)
+    if (found)
+      *report_for(entry.second.session).add_tasks() = *found;
+}
+
+void watch_handler::applied(const applied_entry& what) {
+  drop_ended_watches();
+  if (what.subscribed)
+    report_framework(what.subscribed->framework);
+  for (const auto* id : {&what.disconnected, &what.child})
+    if (*id)
+      report_framework(**id);
+  if (what.ended) {
+    report_framework(what.ended->framework);
+    parents_.erase(what.ended->framework);
+    counts_.erase(what.ended->framework);
+  }
+  if (cluster_.empty())
+    return;
+  for (const auto& started : what.started)
+    report_task(started.key, false);
+  for (const auto& change : what.transitions)
+    report_task(change.key, change.became_terminal);
+  if (what.kill)
+    report_task(what.kill->key, false);
+}
+
+void watch_handler::report_counts() {
+  context_.state.for_each_framework([this](const framework_record& one) {
+    if (one.has_ended())
+      return true;
+    if (auto now = counts_of(context_, one).SerializeAsString();
+        std::exchange(counts_[one.id], now) != now)
+      for (const auto& entry : cluster_)
+        *report_for(entry.second.session).add_frameworks()
+          = describe_framework(context_, one);
+    return true;
+  });
+}
+
+void watch_handler::tick() {
+  drop_ended_watches();
+  for (auto& entry : cluster_)
+    if (entry.second.next_task)
+      continue_snapshot(entry.second);
+  if (cluster_.empty() || context_.now < counts_at_)
+    return;
+  counts_at_ = context_.now + counts_interval;
+  report_counts();
+}
+
+std::optional<watch_handler::time_point> watch_handler::next_deadline() const {
+  for (const auto& entry : cluster_)
+    if (entry.second.next_task)
+      return context_.now;
+  return cluster_.empty() ? std::nullopt
+                          : std::optional{std::max(counts_at_, context_.now)};
+}
+
+} // namespace agora

@@ -1,0 +1,66 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/master/core/master_context.hpp"
+
+#include <map>
+#include <optional>
+#include <string>
+
+namespace agora {
+
+/// Serves WATCH_FRAMEWORKS: a snapshot, and then what entries change. A watch
+/// ends with its subscription.
+class watch_handler {
+public:
+  using time_point = std::chrono::steady_clock::time_point;
+
+  /// Watches of the whole cluster.
+  static constexpr size_t cluster_watches_limit = 16;
+
+  explicit watch_handler(master_context& context) : context_(context) {
+    // nop
+  }
+
+  /// Replaces the framework's watch, if it has one.
+  void begin(const framework_id& watcher, const call_origin& from,
+             bool whole_cluster);
+
+  /// Reports what an entry has changed.
+  void applied(const applied_entry& what);
+
+  /// Continues the snapshots of tasks, and reports the counts that have
+  /// changed.
+  void tick();
+
+  std::optional<time_point> next_deadline() const;
+
+private:
+  using report = v1::scheduler::Event::Frameworks;
+
+  struct cluster_watch {
+    session_number session = 0;
+    /// The first task that the snapshot has yet to look at.
+    std::optional<task_key> next_task = task_key{};
+  };
+
+  /// The event to add to: the session's last one, unless that is full.
+  report& report_for(session_number session);
+
+  void report_framework(const framework_id& id);
+  void report_task(const task_key& key, bool has_ended);
+  void report_counts();
+  void continue_snapshot(cluster_watch& watch);
+  void drop_ended_watches();
+
+  master_context& context_;
+  /// By watcher, the session that watches its children.
+  std::map<framework_id, session_number> parents_;
+  std::map<framework_id, cluster_watch> cluster_;
+  /// What the cluster's watchers were last told, serialized.
+  std::map<framework_id, std::string> counts_;
+  time_point counts_at_;
+};
+
+} // namespace agora

@@ -1,0 +1,33 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/validation/framework_roles.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace agora {
+
+// The single role is still what counts for frameworks without MULTI_ROLE.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+
+std::vector<std::string> roles_of(const v1::FrameworkInfo& info) {
+  if (info.roles().empty())
+    return {info.role()};
+  const std::set<std::string> roles{info.roles().begin(), info.roles().end()};
+  return {roles.begin(), roles.end()};
+}
+
+void replace_default_role(v1::FrameworkInfo& info, const std::string& role) {
+  if (info.roles().empty() && info.role() == "*")
+    info.set_role(role);
+  std::ranges::replace(*info.mutable_roles(), "*", role);
+  if (auto& filters = *info.mutable_offer_filters(); filters.contains("*")) {
+    filters[role] = v1::OfferFilters{filters.at("*")};
+    filters.erase("*");
+  }
+}
+
+#pragma GCC diagnostic pop
+
+} // namespace agora

@@ -1,0 +1,22 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "agora/v1/frameworks.pb.h"
+
+#include <string>
+#include <vector>
+
+namespace agora {
+
+/// The label of a framework whose tasks stay out of the cluster's catalog.
+inline constexpr std::string_view own_catalog_label = "agora/own-catalog";
+
+/// The roles that a framework asks offers for: FrameworkInfo.roles for
+/// multi-role frameworks, the one old role otherwise; without duplicates.
+std::vector<std::string> roles_of(const v1::FrameworkInfo& info);
+
+/// Puts `role` in the place of the default role "*".
+void replace_default_role(v1::FrameworkInfo& info, const std::string& role);
+
+} // namespace agora

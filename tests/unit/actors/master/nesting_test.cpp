@@ -1,0 +1,290 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/unit/actors/master/sharing_fixture.hpp"
+
+namespace agora::test {
+
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+class NestingTest : public SharingTest {
+protected:
+  NestingTest() : agent(attach("a1", "cpus:10;mem:10000")), root(subscribe()) {
+    send(root, "type: SUPPRESS");
+    for (const auto& offer : offers_of(root))
+      decline(root, offer);
+  }
+
+  /// @param what In Protobuf's text format.
+  /// @returns the error of its CHILD_RESULT.
+  std::string send(const peer& from, const std::string& what) {
+    call parsed;
+    EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(what, &parsed));
+    bench.call(from.session, parsed);
+    read(from.session);
+    const auto& got = all_events[from.session];
+    auto last = std::find_if(got.rbegin(), got.rend(),
+                             std::mem_fn(&event::has_child_result));
+    return last != got.rend() ? last->child_result().error() : "no result";
+  }
+
+  static std::string cpus(const std::string& field, double amount) {
+    return field + " {key: 'cpus' value: " + std::to_string(amount) + "} ";
+  }
+
+  /// Its scheduler has 1 cpu.
+  std::string set_child(const peer& parent, const std::string& name,
+                        const std::string& role, const std::string& more = {}) {
+    return send(parent, "type: SET_CHILD set_child {child {name: '" + name
+                          + "' role: '" + role + "' "
+                          + cpus("scheduler_resources", 1) + more + "}}");
+  }
+
+  const framework_record& child(const peer& parent, const std::string& name) {
+    return *bench.state()
+              .find_framework(framework_id{parent.id})
+              ->children.at(name);
+  }
+
+  void use_role(const peer& who, const std::string& role) {
+    auto update = call_of(call::UPDATE_FRAMEWORK, who.id);
+    *update.mutable_update_framework()->mutable_framework_info()
+      = subscribe_call({.id = who.id, .roles = {role}})
+          .subscribe()
+          .framework_info();
+    bench.call(who.session, update);
+    for (const auto& offer : offers_of(who))
+      if (offer.allocation_info().role() != role)
+        decline(who, offer);
+  }
+
+  void launch_scheduler(const std::string& name, const std::string& task) {
+    use_role(root, child(root, name).lineage->scheduler_role());
+    send(root, "type: REVIVE");
+    std::vector<operation> launches{
+      launching(task, agent, amount_of("cpus:1;mem:64"))};
+    accept(root, launches);
+    ASSERT_NE(find(root, task), nullptr);
+    use_role(root, "*");
+    send(root, "type: SUPPRESS");
+    for (const auto& offer : offers_of(root))
+      decline(root, offer);
+  }
+
+  /// The id is empty if it is refused.
+  peer join(const framework_record& as, const std::string& task = {},
+            const std::string& role = {}) {
+    auto what = subscribe_call(
+      {.id = as.id.text(),
+       .roles = {role.empty() ? as.lineage->declaration().role() : role}});
+    what.mutable_subscribe()->mutable_scheduler_task()->set_value(task);
+    peer made{bench.open(), as.id.text()};
+    bench.call(made.session, what);
+    read(made.session);
+    return bench.is_open(made.session) ? made : peer{};
+  }
+
+  /// "NAME STATE" of each framework that was reported since the last call.
+  words reports(const peer& to) {
+    read(to.session);
+    words all;
+    for (const auto& got : std::exchange(all_events[to.session], {})) {
+      for (const auto& one : got.frameworks().frameworks())
+        all.push_back(one.lineage().path() + " "
+                      + v1::FrameworkStatus::State_Name(one.state()));
+      for (const auto& one : got.frameworks().tasks())
+        all.push_back(
+          one.task_id().value()
+          + (one.ended() ? " ended" : " " + one.discovery().name()));
+    }
+    return all;
+  }
+
+  peer agent;
+  peer root;
+};
+
+TEST_F(NestingTest, ChildKeepsItsIdAndItsQuotaUnderANewLeader) {
+  auto tenancy = "tenancy {" + cpus("limits", 4) + " weight: 2}";
+  ASSERT_EQ(set_child(root, "a", "a", tenancy), "");
+  auto id = child(root, "a").id;
+  bench.restart();
+  attach("a1", "cpus:10;mem:10000");
+  root = subscribe({.id = root.id});
+  EXPECT_EQ(set_child(root, "a", "a", tenancy), "");
+  EXPECT_EQ(child(root, "a").id, id);
+  EXPECT_EQ(bench.state().roles().at("a").limits.at("cpus"), 4000);
+  EXPECT_TRUE(bench.state().roles().at("a/_scheduler").is_for_scheduler);
+  EXPECT_THAT(error_of("set_quota {role: 'a'}"),
+              HasSubstr("agora tenant update a"));
+}
+
+TEST_F(NestingTest, RefusesWhatDoesNotFitTheTree) {
+  ASSERT_EQ(
+    set_child(root, "a", "a", "tenancy {" + cpus("guarantees", 4) + "}"), "");
+  ASSERT_EQ(set_child(root, "b", "b", "tenancy {}"), "");
+  auto a = join(child(root, "a"));
+  auto b = join(child(root, "b"));
+  auto frameworks = bench.state().framework_count();
+  EXPECT_THAT(set_child(a, "x", "b/x"),
+              HasSubstr("not below its parent's role a"));
+  EXPECT_THAT(set_child(a, "x", "a", "tenancy {}"), HasSubstr("not below"));
+  EXPECT_THAT(
+    set_child(a, "x", "a/x", "tenancy {" + cpus("guarantees", 3.5) + "}"),
+    HasSubstr("would exceed its own by cpus:0.5"));
+  EXPECT_THAT(
+    set_child(b, "x", "b/x", "tenancy {" + cpus("guarantees", 2) + "}"),
+    HasSubstr("has no guarantee"));
+  EXPECT_THAT(set_child(root, "c", "a/c"),
+              HasSubstr("overlaps the role of framework a"));
+  EXPECT_THAT(set_child(root, "a", "other", "tenancy {}"),
+              HasSubstr("cannot change its role"));
+  EXPECT_THAT(set_child(subscribe(), "a", "z"),
+              HasSubstr("has the name a already"));
+  EXPECT_THAT(
+    set_child(root, "c", "c", "tenancy {" + cpus("guarantees", 6) + "}"),
+    HasSubstr("exceed the cluster"));
+  EXPECT_EQ(bench.state().framework_count(), frameworks + 1);
+  EXPECT_EQ(join(child(root, "a"), "", "b").id, "");
+  EXPECT_EQ(join(child(root, "a"), "", "a/_scheduler").id, "");
+}
+
+TEST_F(NestingTest, NestsEightLevelsDeep) {
+  auto parent = root;
+  for (int level = 1; level <= 8; ++level) {
+    ASSERT_EQ(set_child(parent, "x", "deep"), "");
+    parent = join(child(parent, "x"));
+  }
+  EXPECT_THAT(set_child(parent, "x", "deep"), HasSubstr("at most 8 levels"));
+}
+
+TEST_F(NestingTest, RoomForTheSchedulerIsHeldBackWithinTheLimit) {
+  ASSERT_EQ(set_child(root, "a", "a", "tenancy {" + cpus("limits", 4) + "}"),
+            "");
+  auto a = join(child(root, "a"));
+  EXPECT_EQ(resources_from_wire(offer_of(a).resources())->cpus().milli(), 3000);
+  launch(a, "full", "cpus:3;mem:64");
+  EXPECT_THAT(set_child(a, "x", "a/x"),
+              HasSubstr("role a would be cpus:1 above its limit"));
+  // Even a tenant that is forced above its limit gets its scheduler.
+  ASSERT_EQ(
+    send(root,
+         "type: SET_CHILD set_child {force: true child {name: 'a' role: 'a' "
+           + cpus("scheduler_resources", 1) + "tenancy {" + cpus("limits", 2)
+           + "}}}"),
+    "");
+  launch_scheduler("a", "first");
+  EXPECT_TRUE(offers_of(a).empty());
+}
+
+TEST_F(NestingTest, FullTenantGetsASchedulerWhileTheOldOneDoesNotEnd) {
+  ASSERT_EQ(set_child(root, "a", "a", "tenancy {" + cpus("limits", 1) + "}"),
+            "");
+  launch_scheduler("a", "old");
+
+  use_role(root, "a/_scheduler");
+  send(root, "type: REVIVE");
+  EXPECT_TRUE(offers_of(root).empty());
+  send(root, "type: KILL kill {task_id {value: 'old'}}");
+  EXPECT_EQ(resources_from_wire(offer_of(root).resources())->cpus().milli(),
+            1000);
+}
+
+TEST_F(NestingTest, CallsOfAParentTakeEffectInOrder) {
+  session::SchedulerToMaster body;
+  ASSERT_TRUE(google::protobuf::TextFormat::ParseFromString(
+    "calls {type: SET_CHILD set_child {child {name: 'a' role: 'a'}}}"
+    "calls {type: REMOVE_CHILD remove_child {name: 'a'}}"
+    "calls {type: SET_CHILD set_child {child {name: 'a' role: 'b'}}}",
+    &body));
+  bench.from_scheduler(root.session, body);
+  EXPECT_EQ(child(root, "a").lineage->declaration().role(), "b");
+}
+
+TEST_F(NestingTest, OlderAndKilledSchedulersAreFenced) {
+  ASSERT_EQ(set_child(root, "a", "a"), "");
+  launch_scheduler("a", "old");
+  launch_scheduler("a", "new");
+  const auto& a = child(root, "a");
+  ASSERT_NE(join(a, "new").id, "");
+  EXPECT_EQ(join(a, "old").id, "");
+  EXPECT_EQ(join(a, "unknown").id, "");
+  EXPECT_EQ(join(a).id, "");
+  send(root, "type: KILL kill {task_id {value: 'new'}}");
+  EXPECT_EQ(join(a, "new").id, "");
+  EXPECT_THAT(errors,
+              testing::IsSupersetOf({HasSubstr("a newer one has subscribed"),
+                                     HasSubstr("is being killed")}));
+  EXPECT_EQ(ask("get_frameworks {}").frameworks().frameworks(1).restarts(), 1U);
+}
+
+TEST_F(NestingTest, ParentHearsOfASilentSchedulerAndNoTimeoutEndsEither) {
+  send(root, "type: WATCH_FRAMEWORKS");
+  ASSERT_EQ(set_child(root, "a", "a"), "");
+  launch_scheduler("a", "first");
+  auto a = join(child(root, "a"), "first");
+  launch(a, "work");
+  session::SchedulerToMaster beat;
+  beat.set_heartbeat(true);
+  for (int i = 0; i < 5; ++i) {
+    bench.advance(4s);
+    bench.from_scheduler(a.session, beat);
+  }
+  EXPECT_THAT(reports(root), ElementsAre("a STARTING", "a CONNECTED"));
+  bench.advance(7s);
+  EXPECT_THAT(reports(root), ElementsAre("a DISCONNECTED"));
+  // Both have a failover timeout of zero.
+  bench.lose(root.session);
+  bench.advance(24h);
+  EXPECT_NE(find(a, "work"), nullptr);
+  EXPECT_NE(find(root, "first"), nullptr);
+}
+
+TEST_F(NestingTest, ParentEndsOnlyRecursivelyAndTakesItsQuotaAlong) {
+  ASSERT_EQ(set_child(root, "a", "a", "tenancy {" + cpus("limits", 4) + "}"),
+            "");
+  auto a = join(child(root, "a"));
+  ASSERT_EQ(set_child(a, "x", "a/x", "tenancy {weight: 3}"), "");
+  EXPECT_THAT(send(root, "type: REMOVE_CHILD remove_child {name: 'a'}"),
+              HasSubstr("--recursive"));
+  EXPECT_THAT(
+    error_of("teardown_framework {framework_id {value: '" + root.id + "'}}"),
+    HasSubstr("--recursive"));
+  send(a, "type: TEARDOWN");
+  EXPECT_EQ(bench.state().framework_count(), 3U);
+  EXPECT_EQ(
+    send(root, "type: REMOVE_CHILD remove_child {name: 'a' recursive: true}"),
+    "");
+  EXPECT_EQ(bench.state().framework_count(), 1U);
+  EXPECT_TRUE(bench.state().roles().empty());
+}
+
+TEST_F(NestingTest, WatchOfTheClusterReportsTasksWithDiscoveryInfo) {
+  auto other = subscribe();
+  auto announced = command_task("announced", "");
+  announced.mutable_discovery()->set_visibility(v1::DiscoveryInfo::CLUSTER);
+  launch(other, {announced, command_task("plain", "")});
+  send(root, "type: WATCH_FRAMEWORKS watch_frameworks {whole_cluster: true}");
+  EXPECT_THAT(reports(root),
+              ElementsAre(" CONNECTED", " CONNECTED", "announced announced"));
+  report(agent, other, "plain", v1::TASK_FAILED, "u1");
+  report(agent, other, "announced", v1::TASK_FAILED, "u2");
+  EXPECT_THAT(reports(root), ElementsAre("announced ended"));
+  decline(other, offers_of(other).at(0));
+  bench.advance(1s);
+  read(root.session);
+  const auto& counts = all_events[root.session]
+                         .back()
+                         .frameworks()
+                         .frameworks()
+                         .rbegin()
+                         ->counts();
+  EXPECT_EQ(counts.task_failures(), 2U);
+  EXPECT_EQ(counts.offers_declined(), 1U);
+}
+
+} // namespace
+
+} // namespace agora::test
