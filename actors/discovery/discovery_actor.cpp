@@ -23,7 +23,10 @@ struct discovery_state {
 
   std::optional<discovery_machine> machine;
   discovery_api api;
-  std::vector<source_actor> sources;
+  /// By number, each with the address that a tenant's was last told.
+  std::map<size_t, std::pair<source_actor, std::string>> sources;
+  /// What the options of all sources have in common.
+  source_options common;
   std::vector<output_actor> outputs;
   wakeup_timer timer;
   bool is_stopping = false;
@@ -54,6 +57,42 @@ void log_report(const output_state& output, const output_report& report) {
                   report.error);
 }
 
+void start_source(discovery_ptr self, size_t number,
+                  const std::vector<std::string>& urls,
+                  const std::string& framework = {}) {
+  auto options = self->state.common;
+  options.index = number;
+  options.urls = urls;
+  options.framework = framework;
+  auto source = spawn_source(self->system(), self, std::move(options));
+  self->link_to(source);
+  self->state.sources[number] = {source, urls.front()};
+}
+
+/// Starts, moves and ends sources as tenants come, move and go.
+void follow_tenants(discovery_ptr self) {
+  auto& state = self->state;
+  const auto& wanted = state.machine->sources();
+  std::erase_if(state.sources, [&](const auto& entry) {
+    if (std::ranges::binary_search(wanted, entry.first, {},
+                                   &source_state::number))
+      return false;
+    self->unlink_from(entry.second.first);
+    self->send_exit(entry.second.first, caf::exit_reason::user_shutdown);
+    return true;
+  });
+  for (const auto& one : wanted) {
+    if (one.announced_url.empty() || state.is_stopping)
+      continue;
+    if (auto known = state.sources.find(one.number);
+        known == state.sources.end())
+      start_source(self, one.number, {one.announced_url}, one.framework);
+    else if (std::exchange(known->second.second, one.announced_url)
+             != one.announced_url)
+      self->send(known->second.first, source_moved{one.announced_url});
+  }
+}
+
 void flush(discovery_ptr self);
 
 void start_sync(discovery_ptr self, size_t index, output_batch batch) {
@@ -79,9 +118,9 @@ void flush(discovery_ptr self) {
   for (size_t i = 0; i < state.outputs.size(); ++i)
     if (auto batch = state.machine->take_batch(i, now))
       start_sync(self, i, std::move(*batch));
-  for (size_t i = 0; i < state.sources.size(); ++i)
-    if (auto report = state.machine->take_source_report(i))
-      self->send(state.sources[i], std::move(*report));
+  for (const auto& [number, source] : state.sources)
+    if (auto report = state.machine->take_source_report(number))
+      self->send(source.first, std::move(*report));
   state.api.answer_watches(state.machine->services(), now);
   if (auto next = state.machine->next_deadline(); state.timer.arm(next))
     self->scheduled_send(self, *next, caf::tick_atom::value);
@@ -121,12 +160,10 @@ void start_parts(discovery_ptr self, const discovery_options& options) {
   }
   state.machine.emplace(std::move(settings), options.stored,
                         self->clock().now());
-  for (const auto& urls : options.sources) {
-    state.sources.push_back(spawn_source(
-      self->system(), self,
-      {state.sources.size(), urls, options.name, options.unregisters_at_exit}));
-    self->link_to(state.sources.back());
-  }
+  state.common.name = options.name;
+  state.common.unregisters_at_exit = options.unregisters_at_exit;
+  for (const auto& urls : options.sources)
+    start_source(self, state.sources.size(), urls);
 }
 
 discovery_actor::behavior_type
@@ -141,6 +178,7 @@ run_discovery(discovery_ptr self,
     [self](source_update& update) -> caf::result<caf::ok_atom> {
       if (auto bad = self->state.machine->take_update(std::move(update)))
         return bad;
+      follow_tenants(self);
       flush(self);
       return caf::ok_atom::value;
     },

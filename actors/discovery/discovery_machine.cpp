@@ -3,6 +3,7 @@
 #include "actors/discovery/discovery_machine.hpp"
 
 #include "actors/discovery/catalog/catalog_store.hpp"
+#include "runtime/http/http_message.hpp"
 
 #include <algorithm>
 
@@ -15,6 +16,9 @@ constexpr std::chrono::milliseconds drain_poll{20};
 /// Keeps a report within the size of a request.
 constexpr int findings_limit = 20'000;
 
+/// Each has two threads.
+constexpr size_t sources_limit = 2'000;
+
 } // namespace
 
 discovery_machine::discovery_machine(
@@ -25,8 +29,10 @@ discovery_machine::discovery_machine(
     routes_(std::move(given.routing)),
     sources_(given.sources),
     has_catalog_(!stored.empty()) {
-  for (auto& source : sources_)
+  for (auto& source : sources_) {
+    source.number = next_source_++;
     source.heard_at = now;
+  }
   for (auto& kind : given.output_kinds)
     outputs_.push_back({std::move(kind)});
   for (const auto& record : stored) {
@@ -37,28 +43,89 @@ discovery_machine::discovery_machine(
   distribute(std::nullopt);
 }
 
+source_state* discovery_machine::find_source(size_t number) {
+  auto found
+    = std::ranges::lower_bound(sources_, number, {}, &source_state::number);
+  return found != sources_.end() && found->number == number ? &*found : nullptr;
+}
+
+void discovery_machine::set_tenants(size_t root,
+                                    const catalog::Tenants& tenants,
+                                    steady_time now) {
+  std::map<std::string, std::string> urls;
+  for (const auto& one : tenants.items())
+    if (is_framework_name(one.framework()))
+      urls[one.framework()] = is_http_url(one.url()) ? one.url() : "";
+  std::erase_if(sources_, [&](const source_state& one) {
+    if (one.root != root || urls.contains(one.framework))
+      return false;
+    catalog::Snapshot nothing;
+    nothing.set_framework(one.framework);
+    catalog_.replace(std::move(nothing));
+    return true;
+  });
+  for (auto& one : sources_)
+    if (auto named = urls.extract(one.framework); named && one.root == root)
+      one.announced_url = std::move(named.mapped());
+  for (const auto& [name, url] : urls) {
+    if (sources_.size() >= sources_limit)
+      break;
+    auto& added = sources_.emplace_back();
+    added.number = next_source_++;
+    added.root = root;
+    added.announced_url = url;
+    added.framework = name;
+    // A tenant that has never run has no services to wait for.
+    added.was_tried = url.empty();
+    added.heard_at = now;
+  }
+  findings_version_.reset();
+}
+
+void discovery_machine::forget_unknown_frameworks() {
+  std::set<std::string> known;
+  for (const auto& one : sources_)
+    known.insert(one.framework);
+  knows_all_frameworks_ = !known.contains("");
+  if (knows_all_frameworks_)
+    catalog_.keep_only(known);
+}
+
 status discovery_machine::take_update(source_update update) {
-  auto& source = sources_.at(update.source);
-  source.was_tried = true;
-  source.url = update.url;
+  auto* source = find_source(update.source);
+  // Of a tenant that was removed.
+  if (source == nullptr)
+    return {};
+  source->was_tried = true;
+  source->url = update.url;
+  std::optional<catalog::Tenants> tenants;
   if (update.snapshot) {
     const auto& name = update.snapshot->framework();
     for (const auto& other : sources_)
-      if (&other != &source && other.framework == name)
+      if (&other != source && other.framework == name)
         return fail(errc::conflict,
                     update.url + " and " + other.url
                       + " are both the framework " + name
                       + "; name its schedulers in one --services");
-    source.framework = name;
-    source.position = {update.snapshot->epoch(), update.snapshot->sequence()};
+    source->framework = name;
+    source->position = {update.snapshot->epoch(), update.snapshot->sequence()};
+    tenants = update.snapshot->tenants();
     catalog_.replace(std::move(*update.snapshot));
-    std::set<std::string> known;
-    for (const auto& one : sources_)
-      known.insert(one.framework);
-    knows_all_frameworks_ = !known.contains("");
-    if (knows_all_frameworks_)
-      catalog_.keep_only(known);
     findings_version_.reset();
+  }
+  source->is_live = update.is_live && !source->framework.empty();
+  if (update.is_live)
+    source->heard_at = update.received;
+  for (const auto& change : update.changes) {
+    if (change.has_tenants())
+      tenants = change.tenants();
+    else
+      catalog_.apply(source->framework, change);
+    source->position.sequence = change.sequence();
+  }
+  if (tenants && !source->root) {
+    set_tenants(update.source, *tenants, update.received);
+    forget_unknown_frameworks();
   }
   has_catalog_
     = has_catalog_
@@ -66,13 +133,6 @@ status discovery_machine::take_update(source_update update) {
           && std::ranges::any_of(sources_, [](const source_state& one) {
                return !one.framework.empty();
              }));
-  source.is_live = update.is_live && !source.framework.empty();
-  if (update.is_live)
-    source.heard_at = update.received;
-  for (const auto& change : update.changes) {
-    catalog_.apply(source.framework, change);
-    source.position.sequence = change.sequence();
-  }
   // At a first start, all frameworks make their claims together.
   if (has_catalog_)
     distribute(update.received);
@@ -111,7 +171,7 @@ std::optional<output_batch> discovery_machine::take_batch(size_t output,
       batch.draining.insert(server_name(id));
   state.given.clear();
   for (const auto& source : sources_) {
-    state.given.push_back(source.position);
+    state.given[source.number] = source.position;
     if (!source.framework.empty())
       batch.is_live[source.framework] = source.is_live;
   }
@@ -185,7 +245,7 @@ void discovery_machine::collect_findings() {
 
 std::optional<balancer_report>
 discovery_machine::take_source_report(size_t source) {
-  auto& state = sources_.at(source);
+  auto& state = *find_source(source);
   if (state.framework.empty())
     return std::nullopt;
   if (findings_version_ != routes_.findings_version())
@@ -198,7 +258,7 @@ discovery_machine::take_source_report(size_t source) {
     auto& listed = *summary.add_outputs();
     listed.set_kind(output.kind);
     listed.set_error(output.last.error);
-    if (output.applied.empty() || !output.last.applied)
+    if (!output.applied.contains(source) || !output.last.applied)
       continue;
     listed.set_epoch(output.applied.at(source).epoch);
     listed.set_sequence(output.applied.at(source).sequence);

@@ -9,7 +9,12 @@
 namespace agora::discovery {
 
 struct source_state {
-  /// Empty until its first snapshot.
+  /// Never reused.
+  size_t number = 0;
+  /// Of a tenant: the source that is its root, and the address that it names.
+  std::optional<size_t> root;
+  std::string announced_url;
+  /// Empty until its first snapshot, unless it is a tenant.
   std::string framework;
   std::string url;
   bool was_tried = false;
@@ -32,8 +37,8 @@ struct output_state {
   bool is_syncing = false;
   steady_time poll_at = {};
   /// Of each source: as of the last batch, and of the last that was applied.
-  std::vector<stream_position> given = {};
-  std::vector<stream_position> applied = {};
+  std::map<size_t, stream_position> given = {};
+  std::map<size_t, stream_position> applied = {};
   /// Server names: those of the last batch, and those that it has drained.
   std::set<std::string> draining = {};
   std::set<std::string> drained = {};
@@ -87,6 +92,7 @@ public:
     return catalog_;
   }
 
+  /// The configured ones, and then the tenants of those that are roots.
   const std::vector<source_state>& sources() const {
     return sources_;
   }
@@ -98,11 +104,16 @@ public:
 private:
   void distribute(std::optional<steady_time> received);
   void collect_findings();
+  source_state* find_source(size_t number);
+  void set_tenants(size_t root, const catalog::Tenants& tenants,
+                   steady_time now);
+  void forget_unknown_frameworks();
 
   std::string url_;
   service_catalog catalog_;
   route_table routes_;
   std::vector<source_state> sources_;
+  size_t next_source_ = 0;
   std::vector<output_state> outputs_;
   bool has_catalog_ = false;
   bool knows_all_frameworks_ = false;

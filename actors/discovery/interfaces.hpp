@@ -38,7 +38,7 @@ using discovery_actor = caf::typed_actor<
 /// SOURCE: follows one service framework. It has a thread of its own.
 using source_actor = caf::typed_actor<
   // From discovery.
-  caf::reacts_to<balancer_report>,
+  caf::reacts_to<balancer_report>, caf::reacts_to<source_moved>,
   // From the HTTP client's thread.
   caf::reacts_to<exchange_event>,
   // INTERNAL: a request is due.
@@ -57,4 +57,5 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::balancer_report)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::exchange_event)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::output_batch)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::output_report)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::source_moved)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::source_update)

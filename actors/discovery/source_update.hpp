@@ -16,7 +16,7 @@ struct stream_position {
 
 /// What was learned from one service framework.
 struct source_update {
-  /// Its place among the configured sources.
+  /// The source's number; those that are configured come first.
   size_t source = 0;
   /// Of the scheduler that is being asked.
   std::string url;
@@ -28,6 +28,11 @@ struct source_update {
   std::optional<catalog::Snapshot> snapshot;
   std::vector<catalog::Change> changes;
   steady_time received;
+};
+
+/// A tenant's scheduler has a new address.
+struct source_moved {
+  std::string url;
 };
 
 /// What one service framework is told about this balancer.

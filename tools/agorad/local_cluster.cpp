@@ -70,6 +70,9 @@ void add_local_options(command& cmd, local_settings& settings) {
   cmd.option("--services-listen", settings.services_listen,
              "address of the service framework's API; by default "
              "127.0.0.1:8080, or any port if that one is taken");
+  cmd.flag("--root", settings.is_root,
+           "make the service framework a root, which runs tenants and other "
+           "frameworks");
   cmd.flag("--insecure-listen", settings.insecure_listen,
            "allow an address that other machines reach");
   cmd.option("--resources", settings.resources,
@@ -239,6 +242,8 @@ int run_local_cluster(local_settings settings) {
     "services", *work_dir,
     {"services", "--master", where, "--listen", to_string(api)}, settings));
   parts.back().optional = true;
+  if (settings.is_root)
+    parts.back().arguments.emplace_back("--root");
   // A reservation does not keep another program from listening on the port.
   if (!settings.services_listen)
     parts.back().arguments.emplace_back("--any-port-if-taken");

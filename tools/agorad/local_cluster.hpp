@@ -23,6 +23,7 @@ struct local_settings {
   std::filesystem::path work_dir;
   listen_address listen{{"127.0.0.1", 7050}};
   bool insecure_listen = false;
+  bool is_root = false;
   /// Unset: 127.0.0.1:8080, or any port if that one is taken.
   std::optional<listen_address> services_listen;
   /// Of each agent; what is not named is detected, as if each of them had the

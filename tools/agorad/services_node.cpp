@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/services_node.hpp"
 
+#include "actors/frameworks/service/model/framework_codec.hpp"
 #include "actors/frameworks/service/service_actor.hpp"
 #include "actors/scheduler/framework_program.hpp"
 #include "runtime/node/command_line.hpp"
@@ -69,7 +70,10 @@ private:
       std::unique_lock lock{mutex_};
       if (stopping_)
         return;
-      if (is_fatal(reason))
+      // Under a parent, a new process takes its place.
+      if (framework_.driver.managed && !reason)
+        return control_.stop(0);
+      if (framework_.driver.managed || is_fatal(reason))
         return control_.fail_node(reason);
       spdlog::warn("scheduler ended, starting a new one reason=\"{}\"",
                    reason ? describe(reason) : "it has abdicated");
@@ -156,9 +160,67 @@ status check_services_settings(const services_node_settings& settings) {
   return check_listen_host(common.listens_at().host, common.insecure_listen);
 }
 
-result<running_node> start_services(const services_node_settings& settings,
+/// A managed scheduler is named by its path, and listens on its task's port.
+status apply_parent(const framework_options& framework,
+                    services_node_settings& settings) {
+  if (!framework.driver.managed)
+    return {};
+  if (settings.is_root)
+    return fail(errc::invalid_config,
+                "--root: a managed framework cannot be a root");
+  settings.masters = framework.masters;
+  settings.name = service::framework_name_of(framework.driver.managed->path);
+  if (settings.common.listen)
+    return {};
+  const auto* host = std::getenv("HOST");
+  const auto* port = std::getenv("PORT0");
+  auto number = setting_codec<uint32_t>::parse(port != nullptr ? port : "0");
+  if (host == nullptr || !number || *number > UINT16_MAX)
+    return fail(errc::invalid_config,
+                "a managed scheduler needs HOST and PORT0, or --listen");
+  settings.common.listen
+    = listen_address{{host, static_cast<uint16_t>(*number)}};
+  return {};
+}
+
+result<service::service_scope> scope_of(const services_node_settings& settings,
+                                        const framework_options& framework) {
+  service::service_scope scope{.is_root = settings.is_root};
+  if (const auto& managed = framework.driver.managed) {
+    scope.path = managed->path;
+    scope.role = managed->role;
+    // Any other port may be someone else's.
+    scope.service_ports = ranges{};
+  }
+  if (!settings.service_ports.empty()) {
+    auto ports = service::parse_service_ports(settings.service_ports);
+    if (!ports)
+      return fail(errc::invalid_config,
+                  "--service-ports: " + text_of(ports.error()));
+    scope.service_ports = std::move(*ports);
+  }
+  std::error_code ignored;
+  auto program = settings.tenant_program.empty()
+                   ? std::filesystem::read_symlink("/proc/self/exe", ignored)
+                   : settings.tenant_program;
+  scope.tenant_command
+    = {program.string(), "services", "--drain-timeout",
+       std::to_string(settings.drain_timeout.count()) + "ms"};
+  if (settings.common.insecure_listen)
+    scope.tenant_command.emplace_back("--insecure-listen");
+  return scope;
+}
+
+result<running_node> start_services(services_node_settings settings,
                                     caf::actor_system& system,
                                     node_control& control) {
+  framework_options framework;
+  auto failed = read_managed_environment(framework);
+  if (!failed)
+    failed = apply_parent(framework, settings);
+  auto scope = failed ? failed : scope_of(settings, framework);
+  if (!scope)
+    return scope.error();
   if (auto bad = check_services_settings(settings))
     return bad;
   const auto& listen = settings.common.listens_at();
@@ -172,13 +234,15 @@ result<running_node> start_services(const services_node_settings& settings,
     settings.name, to_string(advertised), software_name("agorad"), {}};
   for (const auto& master : settings.masters)
     node.masters += (node.masters.empty() ? "" : ",") + to_string(master);
-  framework_options framework;
+  auto managed = framework.driver.managed;
   framework.masters = settings.masters;
   framework.driver = service::service_driver_options(node);
+  framework.driver.managed = std::move(managed);
   auto keeper = std::make_shared<scheduler_keeper>(
     system, control, framework,
     service::service_options{.node = node,
-                             .drain_timeout = settings.drain_timeout});
+                             .drain_timeout = settings.drain_timeout,
+                             .scope = std::move(*scope)});
   http_server_options options;
   options.any_host = !is_loopback(listen.host);
   options.host_names = {advertised.host};
@@ -211,6 +275,15 @@ void add_services_options(command& cmd, services_node_settings& settings) {
   cmd.option("--name", settings.name,
              "name of the framework; of the processes with one name, one is "
              "active and the others stand by");
+  cmd.flag("--root", settings.is_root,
+           "run tenants and other frameworks, and keep the catalog and the "
+           "metrics of the whole cluster");
+  cmd.option(
+    "--tenant-program", settings.tenant_program,
+    "path of agorad on the agents, for new tenants; by default this program's");
+  cmd.option("--service-ports", settings.service_ports,
+             "the only service ports to use, as 12000-12999,80; by default "
+             "any, chosen from 10000-29999");
   cmd.option("--listen", common.listen,
              "address of the HTTP API; by default "
                + to_string(common.listen_by_default) + "; port 0: any");

@@ -16,6 +16,11 @@ struct services_node_settings {
   std::vector<node_address> masters{{"127.0.0.1", 7050}};
   std::string name{service::default_framework_name};
   bool any_port_if_taken = false;
+  bool is_root = false;
+  /// Empty: this program.
+  std::filesystem::path tenant_program;
+  /// Empty: any.
+  std::string service_ports;
   std::chrono::milliseconds drain_timeout = service::default_drain_timeout;
 };
 

@@ -91,7 +91,7 @@ wanted_claims claims_of(const catalog::Service& service,
       // Apps of one framework may share a host name by path.
       if (match.host_kind != match_kind::any)
         add("any path of host " + pattern_text(match.host_kind, match.host),
-            service.framework());
+            service.framework() + service.definition().owner());
     }
     if (!routes.deployment_group.empty())
       for (const auto& [label, value] :

@@ -140,7 +140,7 @@ void advance(source_ptr self) {
 source_actor::behavior_type
 follow_source(source_ptr self, discovery_actor owner, source_options options) {
   auto& state = self->state;
-  state.follower.emplace(options.urls, options.name);
+  state.follower.emplace(options.urls, options.name, options.framework);
   state.options = std::move(options);
   state.owner = std::move(owner);
   self->set_exit_handler([self](caf::exit_msg& exit) {
@@ -150,6 +150,10 @@ follow_source(source_ptr self, discovery_actor owner, source_options options) {
   return {
     [self](balancer_report& report) {
       self->state.follower->set_report(std::move(report));
+      advance(self);
+    },
+    [self](source_moved& to) {
+      self->state.follower->move_to(std::move(to.url), self->clock().now());
       advance(self);
     },
     [self](const exchange_event& event) {

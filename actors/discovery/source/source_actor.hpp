@@ -14,6 +14,8 @@ struct source_options {
   std::string name;
   /// No proxy outlives this process, so drains need not wait for its return.
   bool unregisters_at_exit = false;
+  /// Of a tenant: the framework that must answer.
+  std::string framework = {};
 };
 
 /// Starts to follow a service framework, and passes what it learns to `owner`.

@@ -99,6 +99,14 @@ void source_follower::resynchronize(steady_time now) {
   disconnect({}, now);
 }
 
+void source_follower::move_to(std::string url, steady_time now) {
+  urls_ = {std::move(url)};
+  url_index_ = 0;
+  leader_.clear();
+  pause_ = {};
+  resynchronize(now);
+}
+
 void source_follower::take_answer(exchange_tag tag,
                                   const result<http_response>& answer,
                                   steady_time now) {
@@ -134,6 +142,9 @@ void source_follower::take_snapshot(const std::string& body, steady_time now) {
     url_index_ = (url_index_ + 1) % urls_.size();
     return;
   }
+  // Another scheduler may have got the address that this one's had.
+  if (!framework_.empty() && snapshot.framework() != framework_)
+    return disconnect(url() + " is not " + framework_ + " any more", now);
   position_ = {snapshot.epoch(), snapshot.sequence()};
   is_open_ = false;
   retry_at_ = now;

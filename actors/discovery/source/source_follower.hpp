@@ -29,8 +29,12 @@ class source_follower {
 public:
   /// @param urls Of the framework's schedulers; at least one.
   /// @param name Of this balancer.
-  source_follower(std::vector<std::string> urls, std::string name)
-    : urls_(std::move(urls)), name_(std::move(name)) {
+  /// @param framework If set, the name that it must have.
+  source_follower(std::vector<std::string> urls, std::string name,
+                  std::string framework = {})
+    : urls_(std::move(urls)),
+      name_(std::move(name)),
+      framework_(std::move(framework)) {
     // nop
   }
 
@@ -50,6 +54,9 @@ public:
 
   /// Reads a new snapshot at once.
   void resynchronize(steady_time now);
+
+  /// The framework has one scheduler, which is at `url` now.
+  void move_to(std::string url, steady_time now);
 
   /// What was learned since the last call.
   std::optional<source_update> take_update() {
@@ -74,6 +81,7 @@ private:
 
   std::vector<std::string> urls_;
   std::string name_;
+  std::string framework_;
   size_t url_index_ = 0;
   /// The active scheduler, if a standby has redirected to it.
   std::string leader_;

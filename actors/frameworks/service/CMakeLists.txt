@@ -7,7 +7,8 @@ agora_library(actors/frameworks/service_names
 
 agora_library(actors/frameworks/service_model ACTORS
   SOURCES model/app_codec.cpp model/app_validator.cpp model/definition_codec.cpp
-          model/instance.cpp model/pod_codec.cpp model/volume_codec.cpp
+          model/framework_codec.cpp model/instance.cpp model/pod_codec.cpp
+          model/volume_codec.cpp
   DEPENDS agora::actors_frameworks_service_names agora::proto
           agora::runtime_json agora::runtime_pattern agora::runtime_resources
           CAF::core spdlog::spdlog)
@@ -16,13 +17,16 @@ agora_library(actors/frameworks/service_model ACTORS
 agora_library(actors/frameworks/service_decisions ACTORS
   SOURCES balancing/balancer_handler.cpp balancing/catalog_publisher.cpp
           deployment/change_limits.cpp deployment/deployment_handler.cpp
-          deployment/instance_tracker.cpp deployment/rollout_planner.cpp
+          deployment/instance_tracker.cpp deployment/port_assigner.cpp
+          deployment/rollout_planner.cpp deployment/scope_rules.cpp
           deployment/service_change.cpp deployment/step_planner.cpp
           placement/constraint_matcher.cpp placement/launch_queue.cpp
           placement/offer_balance.cpp placement/reservation_handler.cpp
           placement/reservation_planner.cpp placement/role_subscription.cpp
           placement/task_builder.cpp service_machine.cpp state/commit_queue.cpp
           state/service_context.cpp state/service_table.cpp
+          tenants/cluster_directory.cpp tenants/discovered_services.cpp
+          tenants/framework_handler.cpp
   DEPENDS agora::actors_frameworks_service_model agora::actors_scheduler)
 
 agora_library(actors/frameworks/service_api ACTORS
@@ -30,9 +34,9 @@ agora_library(actors/frameworks/service_api ACTORS
           api/app_routes.cpp api/app_views.cpp api/balancer_routes.cpp
           api/bamboo_routes.cpp api/callback_sender.cpp
           api/deployment_routes.cpp api/event_hub.cpp api/explain_route.cpp
-          api/group_reader.cpp api/group_routes.cpp api/node_routes.cpp
-          api/pod_routes.cpp api/pod_views.cpp api/route_table.cpp
-          api/task_routes.cpp
+          api/framework_routes.cpp api/group_reader.cpp api/group_routes.cpp
+          api/node_routes.cpp api/pod_routes.cpp api/pod_views.cpp
+          api/route_table.cpp api/service_metrics.cpp api/task_routes.cpp
   DEPENDS agora::actors_frameworks_service_decisions agora::runtime_http_server
           agora::runtime_metrics)
 

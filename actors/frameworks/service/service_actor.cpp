@@ -6,6 +6,9 @@
 #include "actors/frameworks/service/framework_key.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 #include "runtime/base/wakeup_timer.hpp"
+#include "runtime/base/words.hpp"
+#include "runtime/messaging/address.hpp"
+#include "runtime/validation/framework_roles.hpp"
 
 #include <caf/send.hpp>
 #include <caf/typed_event_based_actor.hpp>
@@ -33,6 +36,8 @@ struct scheduler_state {
   framework_driver_actor driver;
   /// As it subscribes, without roles.
   v1::FrameworkInfo info;
+  /// As this process was told.
+  std::string masters;
   std::optional<api_frontend> api;
   std::optional<service_machine> machine;
   enum class phase : uint8_t { waiting, loading, active } at = phase::waiting;
@@ -160,15 +165,26 @@ void load_state(scheduler_ptr self, std::string after) {
       });
 }
 
+void note_subscription(scheduler_state& state, const Event::Subscribed& what) {
+  auto& context = state.machine->context;
+  const auto& master = what.master_info();
+  context.framework_id = what.framework_id().value();
+  context.home_region = master.domain().fault_domain().region().name();
+  // The masters that this process was told of may all have been replaced.
+  auto leader = to_string(
+    node_address{master.hostname(), static_cast<uint16_t>(master.port())});
+  auto all = split_words(state.masters, ",");
+  if (std::ranges::count(all, leader) == 0 && master.port() != 0)
+    all.push_back(leader);
+  context.masters = join_words(all, ",");
+}
+
 void handle_event(scheduler_ptr self, const Event& event) {
   auto& state = self->state;
+  if (event.type() == Event::HEARTBEAT)
+    return;
   if (event.type() == Event::SUBSCRIBED)
-    state.machine->context.home_region = event.subscribed()
-                                           .master_info()
-                                           .domain()
-                                           .fault_domain()
-                                           .region()
-                                           .name();
+    note_subscription(state, event.subscribed());
   if (auto* machine = active_machine(self)) {
     if (event.type() == Event::SUBSCRIBED)
       machine->subscribed();
@@ -199,7 +215,10 @@ service_actor::behavior_type service_scheduler(scheduler_ptr self,
   state.info = service_driver_options(options.node).info;
   state.info.clear_roles();
   state.origin = self->clock().now() - options.clock().time_since_epoch();
-  state.machine.emplace(options.seed);
+  auto scope = options.scope;
+  scope.name = options.node.name;
+  state.masters = options.node.masters;
+  state.machine.emplace(options.seed, std::move(scope));
   state.machine->context.drain_timeout = options.drain_timeout.count();
   state.api.emplace(options.node,
                     state.machine->context.new_uuid().substr(0, 8));
@@ -217,6 +236,8 @@ service_actor::behavior_type service_scheduler(scheduler_ptr self,
       if (role.what == scheduler_role::kind::standby)
         spdlog::info("scheduler standing by active={}",
                      role.holder.webui_url());
+      if (role.what != scheduler_role::kind::active)
+        self->state.machine->frameworks.disconnected();
       self->state.api->set_role(std::move(role));
     },
     [self](caf::tick_atom) {
@@ -247,6 +268,8 @@ driver_options service_driver_options(const node_description& node) {
   options.info.set_failover_timeout(century_seconds);
   options.info.set_checkpoint(true);
   options.info.add_roles("*");
+  options.info.mutable_labels()->add_labels()->set_key(
+    std::string{own_catalog_label});
   for (auto type :
        {capability::PARTITION_AWARE, capability::TASK_KILLING_STATE,
         capability::GPU_RESOURCES, capability::MULTI_ROLE,

@@ -33,6 +33,7 @@ struct service_options {
   /// Read once; the actor's own clock counts from there.
   wall_clock clock = system_wall_clock();
   std::chrono::milliseconds drain_timeout = default_drain_timeout;
+  service_scope scope = {};
 };
 
 /// The driver's options for the service framework `node.name`: its key, its

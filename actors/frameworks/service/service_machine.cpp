@@ -29,6 +29,7 @@ void service_machine::begin() {
 
 void service_machine::subscribed() {
   launches.resubscribed();
+  frameworks.subscribed();
   unconfirmed_drains_.merge(std::exchange(drains_, {}));
   // Finds tasks whose instance was forgotten before their kill was sent.
   context.commits.call(calls::reconcile());
@@ -57,6 +58,10 @@ void service_machine::handle(const v1::scheduler::Event& event) {
   if (auto over = drains_.extract(
         event.rescind_inverse_offer().inverse_offer_id().value()))
     set_draining(over.mapped(), false);
+  if (event.has_frameworks())
+    take_report(event.frameworks());
+  if (event.has_child_result())
+    frameworks.take_result(event.child_result());
   if (event.has_update_operation_status())
     reservations.take_status(event.update_operation_status().status());
   if (event.type() == v1::scheduler::Event::UPDATE
@@ -73,6 +78,13 @@ void service_machine::handle(const v1::scheduler::Event& event) {
     settle();
     launches.take_offers(event.offers());
   }
+}
+
+void service_machine::take_report(
+  const v1::scheduler::Event::Frameworks& report) {
+  frameworks.take_report(report);
+  if (context.table.scope.is_root && directory.take_report(report))
+    publisher.publish_tenants(directory.tenants());
 }
 
 void service_machine::set_draining(const std::string& agent, bool draining) {
@@ -134,12 +146,18 @@ void service_machine::reset_delay(service_entry& service) {
 }
 
 void service_machine::converge(service_entry& service) {
+  using allowed = framework_handler::verdict::kind;
+  auto verdict = frameworks.review(service);
+  if (verdict.next)
+    wakeups_.emplace(*verdict.next, service.id);
   const auto* spec = context.table.effective_spec(service);
   if (spec != nullptr)
     if (auto next = instances.expunge_overdue(
           service, spec->app().unreachable_strategy()))
       wakeups_.emplace(*next, service.id);
-  auto plan = plan_of(service);
+  auto plan
+    = verdict.what == allowed::proceed ? plan_of(service) : rollout_plan{};
+  plan.converged = plan.converged || verdict.what == allowed::ended;
   for (const auto& id : plan.kill)
     instances.stop(service, id);
   if (auto next = instances.finish_drains(service))
@@ -153,6 +171,7 @@ void service_machine::converge(service_entry& service) {
   deployments.report(service, plan.converged);
   // A running deployment needs the original for its rollback.
   if (service.target() == nullptr && service.instances.empty()
+      && verdict.what == allowed::proceed
       && context.table.lock_of(service) == nullptr) {
     auto id = service.id;
     for (const auto& reservation : context.table.reservations_of(id))

@@ -8,6 +8,8 @@
 #include "actors/frameworks/service/deployment/instance_tracker.hpp"
 #include "actors/frameworks/service/deployment/rollout_planner.hpp"
 #include "actors/frameworks/service/placement/launch_queue.hpp"
+#include "actors/frameworks/service/tenants/cluster_directory.hpp"
+#include "actors/frameworks/service/tenants/framework_handler.hpp"
 
 namespace agora::service {
 
@@ -16,7 +18,8 @@ namespace agora::service {
 /// commits from `context.commits` and calls from `launches`.
 class service_machine {
 public:
-  explicit service_machine(uint64_t seed) : context(seed) {
+  explicit service_machine(uint64_t seed, service_scope scope = {})
+    : context(seed, std::move(scope)) {
     // nop
   }
 
@@ -52,10 +55,13 @@ public:
   launch_queue launches{context, reservations};
   balancer_handler balancers{context};
   catalog_publisher publisher{context};
+  framework_handler frameworks{context, deployments, instances};
+  cluster_directory directory{context};
 
 private:
   void converge(service_entry& service);
   void reconcile();
+  void take_report(const v1::scheduler::Event::Frameworks& report);
   void set_draining(const std::string& agent, bool draining);
 
   /// Services to look at again; an entry may be outdated.

@@ -95,6 +95,12 @@ http_response message_response(int status, const std::string& message) {
   return json_response(json_object{{"message", message}}, status);
 }
 
+http_response unavailable(const std::string& why) {
+  auto response = message_response(503, why);
+  response.headers.emplace_back("Retry-After", "1");
+  return response;
+}
+
 http_response not_found(const std::string& kind, const std::string& id) {
   return message_response(404, kind + " '" + id + "' does not exist");
 }

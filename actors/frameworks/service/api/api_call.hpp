@@ -34,6 +34,9 @@ struct api_call {
   bool abdicates = false;
   /// Set by a read: its answer waits until what it shows is durable.
   bool awaits_commit = false;
+  /// Set by a route: the framework whose change the master must accept before
+  /// the answer is a success.
+  std::string awaits_master = {};
 
   service_table& table() const {
     return machine.context.table;
@@ -71,6 +74,9 @@ http_response text_response(std::string body);
 
 /// {"message": ...}.
 http_response message_response(int status, const std::string& message);
+
+/// A 503 whose Retry-After tells the client that nothing was done.
+http_response unavailable(const std::string& why);
 
 /// "App '/web' does not exist".
 http_response not_found(const std::string& kind, const std::string& id);

@@ -2,7 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/api_frontend.hpp"
 
+#include "actors/frameworks/service/api/service_metrics.hpp"
 #include "runtime/base/text_file.hpp"
+#include "runtime/base/words.hpp"
 #include "runtime/metrics/metric_text.hpp"
 
 #include <spdlog/spdlog.h>
@@ -16,67 +18,6 @@ namespace {
 
 /// Changes are refused while this much waits for the log.
 constexpr size_t write_backlog_bytes = size_t{64} << 20;
-
-/// Retry-After tells the client that nothing was done.
-http_response unavailable(const std::string& why) {
-  auto response = message_response(503, why);
-  response.headers.emplace_back("Retry-After", "1");
-  return response;
-}
-
-void add_state_metrics(std::vector<metric>& all,
-                       const service_machine& machine) {
-  const auto& table = machine.context.table;
-  std::array<size_t, 2> services{};
-  size_t running = 0;
-  size_t unhealthy = 0;
-  size_t queued = 0;
-  for (const auto& [id, service] : table.services) {
-    services.at(service.is_pod() ? 1 : 0)
-      += service.target() != nullptr ? 1 : 0;
-    for (const auto& [instance_id, which] : service.instances) {
-      running += which.is_running() ? 1 : 0;
-      unhealthy += which.healthy() == false ? 1 : 0;
-    }
-  }
-  for (const auto& entry : machine.launches.demands())
-    queued += entry.second.count;
-  auto add = [&](const char* name, const char* help, size_t value) {
-    all.push_back({name, help, static_cast<double>(value)});
-  };
-  add("apps", "Apps that are defined.", services[0]);
-  add("pods", "Pods that are defined.", services[1]);
-  add("deployments", "Deployments that are running.", table.deployments.size());
-  add("instances_wanted", "Instances that definitions ask for.",
-      table.total().instances);
-  add("instances_running", "Instances that are running.", running);
-  add("instances_unhealthy", "Instances that fail a health check.", unhealthy);
-  add("instances_queued", "Instances that wait for an offer.", queued);
-  add("task_failures_total", "Tasks that have failed.",
-      machine.instances.failures());
-  add("balancers", "Discovery processes that drains wait for.",
-      table.balancers.size());
-  add("drain_timeouts_total", "Instances killed before they were drained.",
-      machine.instances.drain_timeouts());
-}
-
-/// Marathon's own form.
-json_value metrics_as_json(const std::vector<metric>& all) {
-  json_object gauges;
-  json_object counters;
-  for (const auto& one : all) {
-    auto is_counter = one.name.ends_with("_total");
-    (is_counter ? counters : gauges)
-      .emplace_back(one.name,
-                    json_object{{is_counter ? "count" : "value", one.value}});
-  }
-  return json_object{{"version", "4.0.0"},
-                     {"gauges", std::move(gauges)},
-                     {"counters", std::move(counters)},
-                     {"histograms", json_object{}},
-                     {"meters", json_object{}},
-                     {"timers", json_object{}}};
-}
 
 http_response relayed(result<http_response> answer) {
   if (!answer && code_of(answer.error()) == errc::unreachable)
@@ -127,6 +68,8 @@ void api_frontend::handle(http_request request, const http_reply_ptr& reply,
     open_stream(request, routed, reply, *machine);
   else if (kind == route_kind::catalog_events)
     open_catalog_stream(request, reply);
+  else if (kind == route_kind::tenant)
+    forward_to_tenant(std::move(request), reply, *machine);
   else
     run(request, std::move(routed), reply, *machine);
 }
@@ -149,6 +92,12 @@ void api_frontend::run(const http_request& request, routed_request routed,
               request.target, request.peer, response.status);
   if (!route.writes() && !call.awaits_commit)
     return reply->send(std::move(response));
+  if (!call.awaits_master.empty())
+    return machine.frameworks.await_master(
+      call.awaits_master, [reply, response](const std::string& refusal) {
+        reply->send(refusal.empty() ? response
+                                    : message_response(422, refusal));
+      });
   // A refusal waits too: it may rest on a change that is not durable yet.
   commits.reply([this, reply, response = std::move(response),
                  abdicates = call.abdicates]() mutable {
@@ -221,22 +170,62 @@ void api_frontend::forward(http_request request, const api_route& route,
   if (role_.what != scheduler_role::kind::standby || leader.empty()
       || !field_value(request.headers, "X-Marathon-Via").empty())
     return reply->send(unavailable("Could not determine the current leader"));
+  relay(std::move(request), leader,
+        route.kind == route_kind::events
+          || route.kind == route_kind::catalog_events,
+        {}, reply);
+}
+
+void api_frontend::forward_to_tenant(http_request request,
+                                     const http_reply_ptr& reply,
+                                     const service_machine& machine) {
+  auto path = parse_target(request.target).value_or(http_target{}).path;
+  auto rest = std::find_if(path.begin() + 1, path.end(), is_api_segment);
+  auto name = join_words({path.begin() + 1, rest}, "/");
+  if (!machine.context.table.scope.is_root || rest == path.end())
+    return reply->send(
+      message_response(404, "URI not found; a root serves /tenants/NAME/v2"));
+  if (!machine.directory.is_known())
+    return reply->send(
+      unavailable("The master has not listed the tenants yet"));
+  const auto* tenant = machine.directory.tenants_by_path()[name];
+  if (tenant == nullptr)
+    return reply->send(not_found("Tenant", name));
+  // Another scheduler may have its last address by now.
+  if (tenant->state() != v1::FrameworkStatus::CONNECTED
+      || !is_http_url(tenant->webui_url()))
+    return reply->send(
+      unavailable("The scheduler of tenant '" + name + "' is not subscribed"));
+  auto inner = "/" + percent_encode(join_words({rest, path.end()}, "/"));
+  request.target.replace(0, request.target.find('?'), inner);
+  relay(std::move(request), tenant->webui_url(),
+        inner == "/v2/events" || inner == "/agora/catalog/events",
+        "/tenants/" + name, reply);
+}
+
+void api_frontend::relay(http_request request, const std::string& to,
+                         bool is_stream, const std::string& prefix,
+                         const http_reply_ptr& reply) {
   // Anything else after the host could make it a URL of another host.
   if (!request.target.starts_with('/'))
     request.target.insert(0, "/");
-  request.target.insert(0, leader);
-  if (route.kind == route_kind::events
-      || route.kind == route_kind::catalog_events)
+  request.target.insert(0, to);
+  if (is_stream)
     return reply->send(
-      {307, {{"Location", request.target}, {"X-Marathon-Leader", leader}}});
+      {307, {{"Location", request.target}, {"X-Marathon-Leader", to}}});
   std::erase_if(request.headers, [](const auto& header) {
     auto name = ascii_lower(header.first);
     return name != "accept" && name != "content-type";
   });
   request.headers.emplace_back("X-Marathon-Via", "1.1 " + node_.address);
-  proxy_.send(std::move(request), {}, [reply](result<http_response> answer) {
-    reply->send(relayed(std::move(answer)));
-  });
+  proxy_.send(std::move(request), {},
+              [reply, prefix](result<http_response> answer) {
+                auto response = relayed(std::move(answer));
+                for (auto& [name, value] : response.headers)
+                  if (name == "Location" && value.starts_with('/'))
+                    value.insert(0, prefix);
+                reply->send(std::move(response));
+              });
 }
 
 http_response api_frontend::metrics(const http_request& request,
@@ -260,6 +249,8 @@ http_response api_frontend::metrics(const http_request& request,
       && field_value(request.headers, "Accept").find("text/plain")
            == std::string::npos)
     return json_response(metrics_as_json(all));
+  if (machine != nullptr)
+    add_framework_metrics(all, machine->directory);
   return {200,
           {{"Content-Type", "text/plain; version=0.0.4"}},
           to_prometheus_text(all)};

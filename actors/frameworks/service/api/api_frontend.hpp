@@ -51,6 +51,12 @@ private:
   void note_detached(service_machine& machine);
   void forward(http_request request, const api_route& route,
                const http_reply_ptr& reply);
+  void forward_to_tenant(http_request request, const http_reply_ptr& reply,
+                         const service_machine& machine);
+  /// Passes a request on to the scheduler at `to`, or redirects a stream there.
+  /// @param prefix Of the paths in the answer, as the client knows them.
+  void relay(http_request request, const std::string& to, bool is_stream,
+             const std::string& prefix, const http_reply_ptr& reply);
   http_response metrics(const http_request& request,
                         const service_machine* machine) const;
 

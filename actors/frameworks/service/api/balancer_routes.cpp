@@ -96,6 +96,13 @@ json_value balancer_view(const api_call& call, const std::string& name,
 
 json_array balancer_findings(const service_table& table,
                              const std::string& id) {
+  // These are in the catalog without asking to be balanced.
+  if (auto found = table.discovered.find(id);
+      found != table.discovered.end()
+        ? found->second.definition().labels().empty()
+        : table.target_of(id) != nullptr
+            && table.target_of(id)->app().has_tenant())
+    return {};
   // The balancers that report the same share a line.
   std::map<std::string, std::vector<std::string>> reporters;
   for (const auto& [name, one] : table.balancers)
@@ -112,6 +119,9 @@ json_array balancer_findings(const service_table& table,
 }
 
 http_response get_catalog(api_call& call) {
+  // Balancers would drop the services of all tenants.
+  if (call.table().scope.is_root && !call.machine.directory.is_known())
+    return unavailable("The master has not listed the tenants yet");
   auto all = call.machine.publisher.snapshot();
   all.set_framework(call.node.name);
   all.set_epoch(call.node.epoch);
@@ -121,14 +131,21 @@ http_response get_catalog(api_call& call) {
 
 http_response list_endpoints(api_call& call) {
   list_response services{"services"};
-  for (const auto& [id, service] : call.table().services)
-    if (auto entry = catalog_entry(call.table(), service);
-        entry && !entry->definition().ports().empty())
-      services.add(endpoints_view(call, *entry));
-  return services.finish(
-    {{"balancers", to_json_array(call.table().balancers, [&](const auto& one) {
-        return balancer_view(call, one.first, one.second);
-      })}});
+  for_each_catalog_entry(call.table(), [&](const catalog::Service& entry) {
+    if (!entry.definition().ports().empty())
+      services.add(endpoints_view(call, entry));
+  });
+  json_object more{
+    {"balancers", to_json_array(call.table().balancers, [&](const auto& one) {
+       return balancer_view(call, one.first, one.second);
+     })}};
+  if (call.table().scope.is_root)
+    more.emplace_back("tenants",
+                      to_json_array(call.machine.directory.tenants_by_path(),
+                                    [](const auto& entry) {
+                                      return entry.first;
+                                    }));
+  return services.finish(more);
 }
 
 http_response report_balancer(api_call& call) {

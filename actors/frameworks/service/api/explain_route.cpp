@@ -56,6 +56,8 @@ std::string waiting_reason(const service_table& table, const std::string& id,
     return "not confirmed by the master since the failover";
   if (!which.is_running())
     return "starting";
+  if (which.record.unsubscribed())
+    return "running, but not subscribed";
   for (const auto& task : which.record.tasks())
     if (task.has_healthy() && !task.healthy())
       return "unhealthy (" + task.failure_cause() + ")";
@@ -104,6 +106,22 @@ void explain_reservations(const api_call& call, const service_entry& service,
   if (listed > listed_limit)
     lines.emplace_back(counted(listed - listed_limit, "more reservation")
                        + " without an instance.");
+}
+
+void explain_child(const api_call& call, const std::string& id,
+                   json_array& lines) {
+  auto child = call.table().children.find(id);
+  if (child == call.table().children.end())
+    return;
+  if (!call.machine.frameworks.is_current())
+    lines.emplace_back(
+      "Waiting for the master to list the managed frameworks.");
+  if (!child->second.refusal.empty())
+    lines.emplace_back(
+      "The master refuses its definition: " + child->second.refusal + ".");
+  if (!child->second.status && child->second.record.has_ended_version())
+    lines.emplace_back("Its framework has ended; the definition is deleted "
+                       "when the scheduler has exited.");
 }
 
 void explain_launches(const api_call& call, const service_entry& service,
@@ -156,8 +174,9 @@ http_response explain_service(api_call& call) {
          }))
     lines.emplace_back("A cancelled deployment has left instances of an older "
                        "version; deploy the app again to replace them.");
-  if (auto demand = call.machine.launches.demands().find(service->id);
-      demand != call.machine.launches.demands().end()) {
+  const auto& demands = call.machine.launches.demands();
+  auto demand = demands.find(service->id);
+  if (demand != demands.end()) {
     explain_launches(call, *service, demand->second, lines);
     if (const auto& roles = spec->app().accepted_resource_roles();
         !roles.empty() && !demand->second.last_unused.empty())
@@ -171,6 +190,7 @@ http_response explain_service(api_call& call) {
                     {"reasons", offer_reasons(*spec, unused)}});
   }
   explain_reservations(call, *service, lines);
+  explain_child(call, service->id, lines);
   if (const auto& failure = service->failure; failure.has_task_id())
     lines.emplace_back("Last failure, at " + format_time(failure.at()) + " on "
                        + failure.host() + ": " + failure.message());
@@ -180,16 +200,18 @@ http_response explain_service(api_call& call) {
     = std::to_string(plan.available) + " of "
       + counted(service->record.target().app().instances(), "instance")
       + " available.";
-  return json_response(json_object{
-    {"id", service->id},
-    {"summary", summary},
-    {"role", spec != nullptr ? spec->app().role() : "*"},
-    {"frameworkId", call.node.framework_id},
-    {"waitsForOffers",
-     call.machine.launches.demands().contains(service->id)
-       && call.machine.delayed_until(*service) <= call.machine.context.now},
-    {"reasons", std::move(lines)},
-    {"agents", std::move(agents)}});
+  return json_response(
+    json_object{{"id", service->id},
+                {"summary", summary},
+                {"role", demand != demands.end() ? demand->second.role
+                         : spec != nullptr       ? spec->app().role()
+                                                 : "*"},
+                {"frameworkId", call.node.framework_id},
+                {"waitsForOffers", demand != demands.end()
+                                     && call.machine.delayed_until(*service)
+                                          <= call.machine.context.now},
+                {"reasons", std::move(lines)},
+                {"agents", std::move(agents)}});
 }
 
 } // namespace agora::service

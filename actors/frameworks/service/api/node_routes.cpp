@@ -41,7 +41,7 @@ http_response get_info(api_call& call) {
                                     {"ha", true},
                                     {"checkpoint", true},
                                     {"hostname", node.address.substr(0, colon)},
-                                    {"mesos_role", "*"},
+                                    {"mesos_role", call.table().scope.role},
                                     {"features", json_array{}}}},
     {"http_config",
      json_object{{"http_port", std::stoi(node.address.substr(colon + 1))}}},

@@ -77,6 +77,13 @@ http_response list_rules(api_call& call);
 http_response put_rule(api_call& call);
 http_response delete_rule(api_call& call);
 
+// framework_routes.cpp
+http_response get_framework(api_call& call);
+http_response deploy_framework(api_call& call);
+http_response remove_framework(api_call& call);
+http_response create_tenant(api_call& call);
+http_response update_tenant(api_call& call);
+
 // explain_route.cpp
 http_response explain_service(api_call& call);
 

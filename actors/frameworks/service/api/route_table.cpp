@@ -72,6 +72,12 @@ constexpr auto all_routes = std::to_array<api_route>({
   {"GET", "agora/deployments/?", "get_deployment", plain, get_deployment},
   {"POST", "agora/restart/+", "restart_service", plain, restart_service},
   {"GET", "agora/explain/+", "explain_service", plain, explain_service},
+  {"GET", "agora/frameworks/+", "get_framework", plain, get_framework},
+  {"PUT", "agora/frameworks/+", "deploy_framework",
+   with_body, deploy_framework},
+  {"DELETE", "agora/frameworks/+", "remove_framework", plain, remove_framework},
+  {"POST", "agora/tenants", "create_tenant", with_body, create_tenant},
+  {"PATCH", "agora/tenants/?", "update_tenant", with_body, update_tenant},
   {"GET", "agora/catalog", "read_catalog", plain, get_catalog},
   {"GET", "agora/endpoints", "list_endpoints", plain, list_endpoints},
   {"PUT", "agora/balancers/?", "report_balancer",
@@ -85,6 +91,11 @@ constexpr auto all_routes = std::to_array<api_route>({
   {"GET", "agora/catalog/events", "read_catalog", route_kind::catalog_events},
   {"GET", "v2/events", "read_events", route_kind::events},
   {"GET", "agora/events", "read_events", route_kind::recent_events},
+  {"GET", "tenants/+", "use_tenant", route_kind::tenant},
+  {"POST", "tenants/+", "use_tenant", route_kind::tenant},
+  {"PUT", "tenants/+", "use_tenant", route_kind::tenant},
+  {"PATCH", "tenants/+", "use_tenant", route_kind::tenant},
+  {"DELETE", "tenants/+", "use_tenant", route_kind::tenant},
   {"GET", "ping", "ping", route_kind::ping},
   {"GET", "metrics", "read_metrics", route_kind::metrics},
   {"GET", "metrics/prometheus", "read_metrics", route_kind::metrics},
@@ -107,7 +118,7 @@ void split_pod_suffix(std::vector<std::string>& path) {
 /// The name of a parameter that must be true or false and is neither.
 std::string wrong_flag(const http_fields& query) {
   for (const auto* name :
-       {"force", "dryRun", "partialUpdate", "scale", "wipe"}) {
+       {"force", "dryRun", "partialUpdate", "scale", "wipe", "recursive"}) {
     auto value = ascii_lower(field_value(query, name));
     // Marathon's UI sends "scale=". An empty dryRun must not apply a change.
     auto is_given

@@ -22,6 +22,8 @@ enum class route_kind : uint8_t {
   catalog_events,
   /// The events that the hub still has.
   recent_events,
+  /// A tenant's scheduler, by way of the active root.
+  tenant,
   /// The process that is asked, whatever its role.
   ping,
   metrics,

@@ -106,6 +106,27 @@ std::optional<catalog::Service> catalog_entry(const service_table& table,
   return entry;
 }
 
+void for_each_catalog_entry(
+  const service_table& table,
+  const std::function<void(catalog::Service)>& visit) {
+  for (const auto& [id, service] : table.services)
+    if (auto entry = catalog_entry(table, service))
+      visit(std::move(*entry));
+  for (const auto& [id, entry] : table.discovered)
+    if (table.find(id) == nullptr)
+      visit(entry);
+}
+
+void catalog_publisher::publish_tenants(catalog::Tenants tenants) {
+  if (tenants.SerializeAsString() == tenants_.SerializeAsString())
+    return;
+  tenants_ = std::move(tenants);
+  catalog::Change change;
+  *change.mutable_tenants() = tenants_;
+  if (is_active_)
+    emit({}, std::move(change));
+}
+
 void catalog_publisher::publish(const std::string& id) {
   if (!is_active_)
     return;
@@ -113,6 +134,9 @@ void catalog_publisher::publish(const std::string& id) {
   if (auto entry = service != nullptr ? catalog_entry(context_.table, *service)
                                       : std::nullopt) {
     compare(id, *entry);
+  } else if (auto found = context_.table.discovered.find(id);
+             service == nullptr && found != context_.table.discovered.end()) {
+    compare(id, found->second);
   } else if (published_.erase(id) > 0) {
     catalog::Change change;
     change.set_removed(true);
@@ -130,10 +154,13 @@ void catalog_publisher::compare(const std::string& id,
   auto before = std::exchange(known.states, {});
   for (const auto& one : service.instances()) {
     auto old = before.extract(one.id());
+    // A framework's API moves without getting a new id.
+    auto state = service.definition().has_owner() ? one.SerializeAsString()
+                                                  : std::to_string(one.state());
     // A new definition may have moved the ports of all instances.
-    if (change.has_definition() || old.empty() || old.mapped() != one.state())
+    if (change.has_definition() || old.empty() || old.mapped() != state)
       *change.add_instances() = one;
-    known.states.emplace_hint(known.states.end(), one.id(), one.state());
+    known.states.emplace_hint(known.states.end(), one.id(), std::move(state));
   }
   for (const auto& entry : before)
     change.add_ended_instances(entry.first);
@@ -151,12 +178,12 @@ uint64_t catalog_publisher::emit(const std::string& id,
 
 catalog::Snapshot catalog_publisher::snapshot() {
   catalog::Snapshot all;
-  for (const auto& [id, service] : context_.table.services) {
-    if (auto entry = catalog_entry(context_.table, service)) {
-      compare(id, *entry);
-      *all.add_services() = std::move(*entry);
-    }
-  }
+  for_each_catalog_entry(context_.table, [&](catalog::Service entry) {
+    compare(entry.definition().id(), entry);
+    *all.add_services() = std::move(entry);
+  });
+  if (!tenants_.items().empty())
+    *all.mutable_tenants() = tenants_;
   is_active_ = true;
   all.set_sequence(sequence_);
   return all;

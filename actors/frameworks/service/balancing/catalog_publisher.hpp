@@ -14,6 +14,10 @@ inline constexpr std::string_view catalog_event_type = "catalog_change";
 std::optional<catalog::Service> catalog_entry(const service_table& table,
                                               const service_entry& service);
 
+/// The framework's own services, and those that it has discovered.
+void for_each_catalog_entry(const service_table& table,
+                            const std::function<void(catalog::Service)>& visit);
+
 /// Turns changes of services into the numbered events of the catalog. It does
 /// nothing until the first snapshot is asked for.
 class catalog_publisher {
@@ -24,6 +28,8 @@ public:
 
   /// Publishes how the service `id` differs from what was last published.
   void publish(const std::string& id);
+
+  void publish_tenants(catalog::Tenants tenants);
 
   /// All services, as of the last event. Send it once that event is durable.
   catalog::Snapshot snapshot();
@@ -39,7 +45,7 @@ public:
 private:
   struct published {
     std::string definition;
-    std::map<std::string, catalog::Instance::State> states;
+    std::map<std::string, std::string> states;
     uint64_t sequence = 0;
   };
 
@@ -48,6 +54,7 @@ private:
 
   service_context& context_;
   std::map<std::string, published> published_;
+  catalog::Tenants tenants_;
   uint64_t sequence_ = 0;
   bool is_active_ = false;
 };

@@ -116,7 +116,7 @@ void check_change_limits(const service_change& change,
                   "the definition of '" + id + "' is larger than 100 KiB");
     estimate.add_service(id, spec ? &*spec : nullptr);
     grows = grows || spec;
-    if (spec)
+    if (spec && !spec->app().has_failover())
       roles.try_emplace(spec->app().role());
   }
   for (const auto& [id, dependencies] : change.groups) {

@@ -6,6 +6,17 @@
 
 namespace agora::service {
 
+namespace {
+
+bool holds_work(const service_table& table, const std::string& id) {
+  auto child = table.children.find(id);
+  return !table.reservations_of(id).empty()
+         || (child != table.children.end()
+             && child->second.record.has_framework_id());
+}
+
+} // namespace
+
 json_array write_steps(const deployment_steps& steps) {
   return to_json_array(steps, [](const auto& step) {
     return json_object{
@@ -171,17 +182,22 @@ change_outcome deployment_handler::roll_back(const std::string& id,
                                              findings& found) {
   const auto& which = context_.table.deployments.at(id);
   service_change change;
-  change.force = true;
+  change.force = change.removes_frameworks = true;
   std::vector<std::string> kept;
   for (const auto& step : which.steps) {
     for (const auto& member : step) {
       const auto& record = context_.table.find(member)->record;
       auto& spec = change.services[member];
+      // A framework that has finished is deleted, or it would run again.
+      if (auto child = context_.table.children.find(member);
+          child != context_.table.children.end()
+          && child->second.record.has_ended_version()
+          && child->second.record.ended_version() == record.target().version())
+        continue;
       if (record.has_original()) {
         spec = record.original();
-      } else if (record.has_target()
-                 && !context_.table.reservations_of(member).empty()) {
-        // Only a deletion destroys data.
+      } else if (record.has_target() && holds_work(context_.table, member)) {
+        // Only a deletion destroys data, or ends a framework's tasks.
         set_instances(spec.emplace(record.target()), 0);
         kept.push_back(member);
       }

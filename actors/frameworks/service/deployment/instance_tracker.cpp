@@ -244,12 +244,21 @@ void instance_tracker::note_failure(service_entry& service,
                       {"reason", task.failure_cause()},
                       {"host", record.host()},
                       {"slaveId", record.agent_id()}});
+  record_failure(service, record, task_id, state,
+                 unhealthy ? task.failure_cause()
+                           : short_message(update.message()));
+}
+
+void instance_tracker::record_failure(service_entry& service,
+                                      const InstanceRecord& record,
+                                      const std::string& task_id,
+                                      v1::TaskState state,
+                                      const std::string& message) {
   ++failures_;
   auto& failure = service.failure;
   failure.set_task_id(task_id);
   failure.set_state(state);
-  failure.set_message(unhealthy ? task.failure_cause()
-                                : short_message(update.message()));
+  failure.set_message(message);
   failure.set_host(record.host());
   failure.set_agent_id(record.agent_id());
   failure.set_version(record.version());
@@ -258,6 +267,14 @@ void instance_tracker::note_failure(service_entry& service,
   if (spec != nullptr && spec->config() == record.config())
     extend_delay(failure, *spec, record, context_.now);
   context_.table.save_failure(service);
+}
+
+void instance_tracker::give_up(service_entry& service, const std::string& id,
+                               const std::string& why) {
+  const auto& record = service.instances.at(id).record;
+  record_failure(service, record, task_id_of(id, record.tasks(0)),
+                 v1::TASK_KILLED, why);
+  stop(service, id);
 }
 
 void instance_tracker::kill_tasks(const std::string& id,
@@ -279,7 +296,8 @@ void instance_tracker::stop(service_entry& service, const std::string& id) {
     which.record.clear_drain_until();
   else if (!which.record.stopping() && which.record.has_started_at()
            && !which.record.ports().empty() && context_.drain_timeout > 0
-           && !context_.table.balancers.empty())
+           && !context_.table.balancers.empty()
+           && !context_.table.children.contains(service.id))
     which.record.set_drain_until(context_.now + context_.drain_timeout);
   which.record.set_stopping(true);
   context_.changed.insert(service.id);

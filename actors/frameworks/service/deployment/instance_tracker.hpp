@@ -23,6 +23,10 @@ public:
   /// that is unreachable is forgotten at once.
   void stop(service_entry& service, const std::string& id);
 
+  /// Kills an instance that counts as failed although it runs.
+  void give_up(service_entry& service, const std::string& id,
+               const std::string& why);
+
   /// Kills the instances that are drained, or whose time to drain is over.
   /// @returns the earliest deadline of those that still wait.
   std::optional<timestamp> finish_drains(service_entry& service);
@@ -57,6 +61,9 @@ private:
                     const InstanceRecord& record,
                     const InstanceRecord::Task& task,
                     const v1::TaskStatus& update);
+  void record_failure(service_entry& service, const InstanceRecord& record,
+                      const std::string& task_id, v1::TaskState state,
+                      const std::string& message);
   void kill_tasks(const std::string& id, const InstanceRecord& record);
 
   service_context& context_;

@@ -65,8 +65,9 @@ capacity capacity_of(const App& app) {
     0.0));
   auto maximum = static_cast<size_t>(
     app.instances() * (1 + strategy.maximum_over_capacity()) + rounding);
-  // A resident instance must stop before its successor gets the volume.
-  if (is_resident(app))
+  // A resident instance must stop before its successor gets the volume, and a
+  // scheduler before its successor gets the room that is kept for it.
+  if (is_resident(app) || app.has_failover())
     return {std::min(minimum, excess(app.instances(), 1)), app.instances()};
   return {minimum, std::max(maximum, minimum + 1)};
 }

@@ -3,7 +3,10 @@
 #include "actors/frameworks/service/deployment/service_change.hpp"
 
 #include "actors/frameworks/service/deployment/change_limits.hpp"
+#include "actors/frameworks/service/deployment/port_assigner.hpp"
 #include "actors/frameworks/service/deployment/rollout_planner.hpp"
+#include "actors/frameworks/service/deployment/scope_rules.hpp"
+#include "actors/frameworks/service/model/framework_codec.hpp"
 #include "actors/frameworks/service/model/volume_codec.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
@@ -14,72 +17,21 @@ namespace agora::service {
 
 namespace {
 
-constexpr uint32_t first_service_port = 10'000;
-constexpr uint32_t last_service_port = 29'999;
-
 bool is_same_config(const Spec& left, const Spec& right) {
   auto scaled = right;
   set_instances(scaled, left.app().instances());
+  // Quota and timeouts change without a new scheduler.
+  if (is_framework(left.app()) && is_framework(right.app()))
+    *scaled.mutable_app()->mutable_failover() = left.app().failover();
+  if (left.app().has_tenant() && right.app().has_tenant()) {
+    *scaled.mutable_app()->mutable_tenant() = left.app().tenant();
+    scaled.mutable_app()->mutable_tenant()->set_service_ports(
+      right.app().tenant().service_ports());
+  }
   using google::protobuf::util::MessageDifferencer;
   return MessageDifferencer::Equivalent(left.app(), scaled.app())
          && MessageDifferencer::Equivalent(left.pod(), scaled.pod());
 }
-
-/// Gives each port 0 the service port that it had, or the lowest free one.
-class port_assigner {
-public:
-  port_assigner(const service_change& change, const service_table& table)
-    : users_(table.port_users()) {
-    for (const auto& [id, spec] : change.services)
-      if (spec && !spec->has_pod())
-        for (const auto& port : spec->app().port_definitions())
-          named_.insert(port.port());
-  }
-
-  void assign(App& app, const Spec* before, findings& found) {
-    for (int i = 0; i < app.port_definitions_size(); ++i) {
-      auto& port = *app.mutable_port_definitions(i);
-      if (port.port() != 0) {
-        if (users_.at(port.port()) > (has_port(before, port.port()) ? 1 : 0)
-            && !app.require_ports())
-          found.warn(app.id(), "service port " + std::to_string(port.port())
-                                 + " is also used by another app");
-      } else if (!app.require_ports()) {
-        port.set_port(earlier_port(before, i));
-        if (port.port() == 0)
-          port.set_port(free_port());
-        found.require(port.port() != 0, "/portDefinitions",
-                      "no service port is free");
-      }
-    }
-  }
-
-private:
-  static bool has_port(const Spec* spec, uint32_t port) {
-    return spec != nullptr
-           && std::ranges::count(spec->app().port_definitions(), port,
-                                 &PortDefinition::port)
-                > 0;
-  }
-
-  uint32_t earlier_port(const Spec* before, int index) {
-    if (before == nullptr || index >= before->app().port_definitions_size())
-      return 0;
-    auto port = before->app().port_definitions(index).port();
-    return named_.insert(port).second ? port : 0;
-  }
-
-  uint32_t free_port() {
-    for (; next_ <= last_service_port; ++next_)
-      if (users_[next_] == 0 && !named_.contains(next_))
-        return next_++;
-    return 0;
-  }
-
-  const std::vector<uint32_t>& users_;
-  std::set<uint32_t> named_;
-  uint32_t next_ = first_service_port;
-};
 
 void stamp(Spec& spec, const service_entry* service, bool restart,
            timestamp version) {
@@ -196,8 +148,11 @@ std::string action_name(const Spec* original, const Spec* target) {
 }
 
 bool is_same_target(const Spec& left, const Spec& right) {
+  using google::protobuf::util::MessageDifferencer;
   return left.config() == right.config()
-         && left.app().instances() == right.app().instances();
+         && left.app().instances() == right.app().instances()
+         && (!is_framework(left.app())
+             || MessageDifferencer::Equivalent(left.app(), right.app()));
 }
 
 void set_instances(Spec& spec, uint32_t instances) {
@@ -210,10 +165,18 @@ void prepare_change(service_change& change, const service_table& table,
                     timestamp version, findings& found) {
   port_assigner ports{change, table};
   for (auto& [id, spec] : change.services) {
-    if (!spec)
+    if (!spec) {
+      check_removal(change, table, id, found);
       continue;
+    }
+    fit_into_scope(*spec, table, found);
+    ports.check_labels(spec->app(), table.target_of(id), found);
+    auto asked_ports = spec->app().tenant().service_ports();
     if (!spec->has_pod())
       ports.assign(*spec->mutable_app(), table.target_of(id), found);
+    // A tenant keeps its ports in a rollback, and must restart to learn them.
+    if (spec->app().tenant().service_ports() != asked_ports)
+      spec->clear_config();
     if (const auto* service = table.find(id))
       validate_resident_change((service->target() != nullptr
                                   ? *service->target()

@@ -22,6 +22,8 @@ struct service_change {
   bool dry_run = false;
   /// After so many milliseconds it is rolled back; 0 for never.
   timestamp rollback_after = 0;
+  /// It may delete managed frameworks, which ends their tasks.
+  bool removes_frameworks = false;
 };
 
 struct planned_action {

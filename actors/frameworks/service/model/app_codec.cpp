@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/service/model/app_validator.hpp"
 #include "actors/frameworks/service/model/definition_codec.hpp"
+#include "actors/frameworks/service/model/framework_codec.hpp"
 #include "actors/frameworks/service/model/service_id.hpp"
 #include "actors/frameworks/service/model/volume_codec.hpp"
 #include "runtime/base/text_file.hpp"
@@ -221,10 +222,14 @@ Spec read_app(json_value definition, const std::string& group,
   upgrade_list(definition, before, {"ports", "portDefinitions", "port"}, path,
                found);
   upgrade_list(definition, before, {"uris", "fetch", "uri"}, path, found);
+  // What a GET has answered lacks these keys, but has a version.
+  if (current != nullptr && (partial || !definition["version"].is_null()))
+    keep_framework_keys(current->app(), definition);
   if (partial && current != nullptr)
     definition = overlay(std::move(before), definition);
   for (const auto* key : output_keys)
     definition.take(key);
+  set_framework_defaults(definition);
   remove_unsupported(definition, path, found);
   // With an image, a missing command or port is no second mistake.
   auto is_supported = found.errors.size() == errors;
@@ -240,6 +245,7 @@ Spec read_app(json_value definition, const std::string& group,
   resolve_ids(app, group, path, found);
   validate_scheduling(app, path, found);
   validate_residency(app, path, path + "/container/volumes", found);
+  validate_framework(app, path, found);
   if (is_supported)
     validate_process(app, path, found);
   return spec;
@@ -248,6 +254,9 @@ Spec read_app(json_value definition, const std::string& group,
 json_value write_app(const Spec& spec) {
   const auto& app = spec.app();
   auto json = write_definition(app);
+  // Marathon's clients fail on keys that they do not know.
+  json.take("failover");
+  json.take("tenant");
   for (const auto* key : {"args", "acceptedResourceRoles"})
     if (is_blank(json[key]))
       json.take(key);

@@ -181,7 +181,8 @@ json_value write_list(const pb::Message& message, const field_type* field) {
     return items;
   json_object members;
   for (const auto& entry : items)
-    members.emplace_back(entry["key"].text(), entry["value"].text());
+    members.emplace_back(entry["key"].text(),
+                         entry["value"].is_null() ? "" : entry["value"]);
   std::ranges::sort(members, {}, &json_object::value_type::first);
   return members;
 }

@@ -28,7 +28,8 @@ std::optional<bool> instance::healthy() const {
 }
 
 bool instance::is_available() const {
-  return !record.stopping() && record.ready_statuses().empty()
+  return !record.stopping() && !record.unsubscribed()
+         && record.ready_statuses().empty()
          && std::ranges::all_of(record.tasks(), [](const auto& task) {
               return task.state() == v1::TASK_FINISHED
                      || (task.state() == v1::TASK_RUNNING

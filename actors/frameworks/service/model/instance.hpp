@@ -29,7 +29,8 @@ struct instance {
   /// Unset while there is no result, and without health checks.
   std::optional<bool> healthy() const;
 
-  /// Running, healthy and ready, as far as it has such checks.
+  /// Running, healthy and ready, as far as it has such checks; subscribed, if
+  /// it is a scheduler.
   bool is_available() const;
 
   /// Whether it counts towards the number of instances: it is not being killed,

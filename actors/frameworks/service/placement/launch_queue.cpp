@@ -2,12 +2,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/placement/launch_queue.hpp"
 
+#include "actors/frameworks/service/model/framework_codec.hpp"
 #include "actors/frameworks/service/model/volume_codec.hpp"
 #include "actors/frameworks/service/placement/constraint_matcher.hpp"
 #include "actors/frameworks/service/placement/reservation_planner.hpp"
 #include "actors/frameworks/service/placement/task_builder.hpp"
+#include "actors/scheduler/managed_scheduler.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 #include "runtime/resources/resources_codec.hpp"
+#include "runtime/resources/role_name.hpp"
 
 #include <algorithm>
 #include <list>
@@ -27,6 +30,10 @@ constexpr size_t backlog_bytes = size_t{4} << 20;
 constexpr size_t reserving_bytes = size_t{64} << 10;
 constexpr size_t reserving_operations = 128;
 
+/// The roles of waiting schedulers that offers are asked in, and for how long.
+constexpr size_t scheduler_roles = 24;
+constexpr timestamp scheduler_turn = 7'000;
+
 struct open_offer {
   const v1::Offer* offer;
   offer_balance balance;
@@ -44,8 +51,8 @@ struct open_offer {
     }
   }
 
-  bool is_for(const App& app) const {
-    return offer->allocation_info().role() == app.role();
+  bool is_for(const launch_demand& demand) const {
+    return offer->allocation_info().role() == demand.role;
   }
 
   bool has_room_for(const App& app) const {
@@ -70,6 +77,38 @@ struct contender {
   size_t room = 0;
 };
 
+const v1::FrameworkStatus* child_of(const service_table& table,
+                                    const std::string& id) {
+  auto child = table.children.find(id);
+  if (child == table.children.end())
+    return nullptr;
+  const auto& reported = child->second.status;
+  return reported ? &*reported : nullptr;
+}
+
+/// Empty for an app.
+task_variables scheduler_variables(const service_context& context,
+                                   const App& app) {
+  const auto* child = child_of(context.table, app.id());
+  if (child == nullptr)
+    return {};
+  task_variables made{{managed_id_variable, child->framework_id().value()},
+                      {managed_role_variable, app.role()},
+                      {managed_path_variable, child->lineage().path()},
+                      {managed_masters_variable, context.masters}};
+  if (app.has_tenant())
+    made["AGORA_SERVICE_PORTS"] = app.tenant().service_ports();
+  return made;
+}
+
+/// An agent that has not even ended the last scheduler may be cut off.
+bool has_last_scheduler(const contender& who, const v1::Offer& offer) {
+  return is_framework(who.spec.app())
+         && std::ranges::any_of(who.service.instances, [&](const auto& entry) {
+              return entry.second.record.agent_id() == offer.agent_id().value();
+            });
+}
+
 /// Places instances on one batch of offers.
 class placement_round {
 public:
@@ -92,13 +131,13 @@ public:
     for (size_t tried = 0; tried < offers.size(); ++tried) {
       auto& open = offers[who.next_offer++ % offers.size()];
       const auto& app = who.spec.app();
-      if (open.is_for(app) && open.has_room_for(app)
+      if (open.is_for(who.demand) && open.has_room_for(app)
           && (is_resident(app) ? try_resident(who, open)
                                : try_plain(who, open)))
         return true;
     }
     for (size_t i = 0; i < offers.size(); ++i)
-      if (offers[i].is_for(who.spec.app()))
+      if (offers[i].is_for(who.demand))
         note_unused(who, offers[i], i < unused_offers_kept);
     return false;
   }
@@ -116,7 +155,7 @@ private:
   }
 
   bool try_plain(contender& who, open_offer& on) {
-    if (!fits_anew(who, on))
+    if (!fits_anew(who, on) || has_last_scheduler(who, *on.offer))
       return false;
     auto id = new_id(who);
     who.constraints.place(*on.offer, who.service.instances[id].record);
@@ -181,11 +220,14 @@ private:
     record.set_version(who.spec.version());
     record.set_config(who.spec.config());
     record.set_staged_at(context_.now);
+    if (is_framework(who.spec.app()))
+      record.set_unsubscribed(true);
     record.mutable_ports()->Assign(given.ports.begin(), given.ports.end());
-    auto bytes
-      = on.launches
-          .emplace_back(build_launch(who.spec, id, given.amount, record))
-          .ByteSizeLong();
+    auto bytes = on.launches
+                   .emplace_back(build_launch(
+                     who.spec, id, given.amount, record,
+                     scheduler_variables(context_, who.spec.app())))
+                   .ByteSizeLong();
     on.bytes += bytes;
     backlog_ += bytes;
     context_.table.save_instance(id, placed);
@@ -252,10 +294,13 @@ void launch_queue::set_demand(const std::string& id, const Spec* spec,
     return;
   }
   auto& demand = demands_[id];
-  if (demand.config != spec->config()) {
+  const auto* child = child_of(context_.table, id);
+  const auto& role
+    = child != nullptr ? child->lineage().scheduler_role() : spec->app().role();
+  if (demand.config != spec->config() || demand.role != role) {
     demand = {};
     demand.config = spec->config();
-    demand.role = spec->app().role();
+    demand.role = role;
     demand.since = context_.now;
   }
   if (!delayed) {
@@ -263,7 +308,7 @@ void launch_queue::set_demand(const std::string& id, const Spec* spec,
     ++ready_roles_[demand.role];
   }
   // Offers that were declined before may be wanted now.
-  if (!delayed && (!was_ready || count > demand.count))
+  if (!delayed && (!was_ready || count > demand.count || child != nullptr))
     roles_.revive(demand.role);
   demand.count = count;
 }
@@ -329,8 +374,18 @@ std::vector<v1::scheduler::Call> launch_queue::take_calls() {
   for (const auto& entry : context_.table.role_users())
     all.insert(entry.first);
   auto wanted = reservations_.releasing_roles();
-  for (const auto& entry : ready_roles_)
-    wanted.insert(entry.first);
+  std::vector<std::string> schedulers;
+  for (const auto& entry : ready_roles_) {
+    if (is_scheduler_role(entry.first) && !all.contains(entry.first))
+      schedulers.push_back(entry.first);
+    else
+      wanted.insert(entry.first);
+  }
+  // A framework has a limited number of roles, so many schedulers take turns.
+  auto first
+    = static_cast<size_t>(context_.now / scheduler_turn) * scheduler_roles;
+  for (size_t i = 0; i < std::min(schedulers.size(), scheduler_roles); ++i)
+    wanted.insert(schedulers[(first + i) % schedulers.size()]);
   // A SUPPRESS goes before the declines, and a REVIVE ends their filters.
   for (auto& call : roles_.take_calls(std::move(all), wanted))
     calls_.insert(call.has_revive()

@@ -80,7 +80,7 @@ private:
   /// Where the next round begins, among services and among offers.
   std::string last_served_;
   size_t next_offer_ = 0;
-  role_subscription roles_;
+  role_subscription roles_{context_.table.scope.role};
   std::vector<v1::scheduler::Call> calls_;
 };
 

@@ -16,7 +16,7 @@ void role_subscription::resubscribed() {
 std::vector<v1::scheduler::Call>
 role_subscription::take_calls(role_set all, const role_set& wanted) {
   std::vector<v1::scheduler::Call> made;
-  all.insert("*");
+  all.insert(base_);
   all.insert(wanted.begin(), wanted.end());
   if (all != subscribed_) {
     auto& update = made.emplace_back();

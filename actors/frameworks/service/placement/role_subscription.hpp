@@ -16,6 +16,12 @@ class role_subscription {
 public:
   using role_set = std::set<std::string>;
 
+  /// @param base The role that the framework has subscribed in, and keeps.
+  explicit role_subscription(const std::string& base)
+    : base_(base), subscribed_{base} {
+    // nop
+  }
+
   /// Offers that were declined before may be wanted now.
   void revive(const std::string& role) {
     to_revive_.insert(role);
@@ -36,7 +42,8 @@ public:
                                               const role_set& wanted);
 
 private:
-  role_set subscribed_{"*"};
+  std::string base_;
+  role_set subscribed_;
   role_set suppressed_;
   role_set to_revive_;
 };

@@ -342,13 +342,13 @@ v1::Offer::Operation build_pod_launch(const Spec& spec,
 v1::Offer::Operation build_launch(const Spec& spec,
                                   const std::string& instance_id,
                                   const resources& amount,
-                                  InstanceRecord& record) {
+                                  InstanceRecord& record, task_variables more) {
   if (spec.has_pod())
     return build_pod_launch(spec, instance_id, amount, record);
   std::vector<v1::TaskInfo> tasks;
-  auto& task = tasks.emplace_back(build_task(spec.app(), instance_id, "_app.1",
-                                             instance_environment(spec, record),
-                                             record));
+  more.merge(instance_environment(spec, record));
+  auto& task = tasks.emplace_back(
+    build_task(spec.app(), instance_id, "_app.1", std::move(more), record));
   task.set_name(reversed_name(spec.app().id()));
   add_ports(task, spec.app(), record, 0, record.ports_size());
   auto pool = amount;

@@ -4,8 +4,9 @@
 
 namespace agora::service {
 
-service_context::service_context(uint64_t seed) : random(seed) {
-  // nop
+service_context::service_context(uint64_t seed, service_scope scope)
+  : random(seed) {
+  table.scope = std::move(scope);
 }
 
 std::string service_context::new_uuid() {

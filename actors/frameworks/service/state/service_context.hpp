@@ -12,7 +12,7 @@ namespace agora::service {
 
 /// What the parts of one active scheduler share.
 struct service_context {
-  explicit service_context(uint64_t seed);
+  explicit service_context(uint64_t seed, service_scope scope = {});
   service_context(const service_context&) = delete;
   service_context& operator=(const service_context&) = delete;
 
@@ -28,6 +28,9 @@ struct service_context {
   /// The services whose instances must be compared with their spec again.
   std::set<std::string> changed;
   std::mt19937_64 random;
+  std::string framework_id;
+  /// HOST:PORT[,HOST:PORT...], for the schedulers of its children.
+  std::string masters;
   /// The leading master's; empty if it has no fault domain.
   std::string home_region;
   /// How long a kill waits for the balancers, at most.

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/state/service_table.hpp"
 
+#include "actors/frameworks/service/model/framework_codec.hpp"
+
 #include <algorithm>
 
 namespace agora::service {
@@ -71,6 +73,8 @@ status service_table::load(const std::string& key, const std::string& value) {
     record = &rules[id];
   else if (kind == "reserved")
     record = &reservations[id.substr(1)];
+  else if (kind == "child")
+    record = &children[id].record;
   else
     return fail(errc::version_mismatch,
                 "key \"" + key + "\" was stored by a newer version of Agora");
@@ -142,10 +146,13 @@ void service_table::account(const service_entry& service, int sign) {
   add(total_.bytes, service.record.ByteSizeLong());
   for (const auto& entry : service.history)
     add(total_.bytes, entry.second.ByteSizeLong());
+  if (is_framework(service.last_spec().app()))
+    children.try_emplace(service.id);
   if (service.target() == nullptr)
     return;
   add(total_.instances, target.app().instances());
-  add(role_users_[target.app().role()], 1);
+  // A scheduler runs in a role of its own.
+  add(role_users_[target.app().role()], is_framework(target.app()) ? 0 : 1);
   if (role_users_[target.app().role()] == 0)
     role_users_.erase(target.app().role());
   if (!target.has_pod())
@@ -189,6 +196,8 @@ void service_table::erase_service(const std::string& id) {
   account(removed.mapped(), -1);
   for (const auto& entry : removed.mapped().history)
     commits_.write(version_key(removed.key(), entry.first), std::nullopt);
+  if (children.erase(removed.key()) > 0)
+    commits_.write("child" + removed.key(), std::nullopt);
   commits_.write("failure" + removed.key(), std::nullopt);
   commits_.write("service" + removed.key(), std::nullopt);
 }
@@ -233,6 +242,10 @@ void service_table::end_deployment(const std::string& id) {
   }
   ended_order_.emplace(ended.record.version(), ended.id);
   ended_deployments.emplace(ended.id, std::move(ended.record));
+}
+
+void service_table::save_child(const std::string& id) {
+  commits_.write("child" + id, children.at(id).record.SerializeAsString());
 }
 
 void service_table::save_callbacks() {

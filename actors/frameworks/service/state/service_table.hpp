@@ -4,9 +4,11 @@
 
 #include "actors/frameworks/service/model/instance.hpp"
 #include "actors/frameworks/service/state/commit_queue.hpp"
+#include "actors/frameworks/service/state/service_scope.hpp"
 #include "runtime/base/result.hpp"
 
 #include "agora/service/catalog.pb.h"
+#include "agora/v1/nesting.pb.h"
 
 #include <map>
 #include <set>
@@ -35,9 +37,13 @@ struct service_entry {
   /// Null if that version is not kept.
   const Spec* find_version(timestamp version) const;
 
+  /// Its definition, or the one that is being deleted.
+  const Spec& last_spec() const {
+    return record.has_target() ? record.target() : record.original();
+  }
+
   bool is_pod() const {
-    return (record.has_target() ? record.target() : record.original())
-      .has_pod();
+    return last_spec().has_pod();
   }
 };
 
@@ -48,6 +54,15 @@ struct deployment {
   std::vector<std::set<std::string>> steps;
   /// Those of the current step that have not converged.
   std::set<std::string> pending;
+};
+
+/// The managed framework of a service. Only `record` is stored.
+struct child_entry {
+  ChildRecord record;
+  /// As the master last reported it; unset while it has no such child.
+  std::optional<v1::FrameworkStatus> status;
+  /// Why the master has refused the service's present definition.
+  std::string refusal;
 };
 
 /// A discovery process. Only `record` is stored; it reports the rest again to a
@@ -133,6 +148,7 @@ public:
   /// Moves a deployment with an outcome to the bounded list of ended ones.
   void end_deployment(const std::string& id);
   void save_callbacks();
+  void save_child(const std::string& id);
 
   /// These write the entry of that name, or erase its key if there is none.
   void save_balancer(const std::string& name);
@@ -172,7 +188,14 @@ public:
   std::map<std::string, RuleRecord> rules;
   /// By id. They outlive their service until they are released.
   std::map<std::string, ReservationRecord> reservations;
+  /// One for each service that is a framework, by the service's id.
+  std::map<std::string, child_entry> children;
   timestamp newest_version = 0;
+
+  // Not stored.
+  service_scope scope;
+  /// In a root: what the catalog has of other frameworks, by id.
+  std::map<std::string, catalog::Service> discovered;
 
 private:
   /// @param sign 1 adds the service to the totals, -1 takes it out.

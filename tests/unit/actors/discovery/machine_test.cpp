@@ -54,6 +54,32 @@ TEST_F(DiscoveryMachineTest, EarlierClaimWinsWhicheverFrameworkAnswersFirst) {
   EXPECT_TRUE(pools.at("g:late")->backends.empty());
 }
 
+TEST_F(DiscoveryMachineTest, FollowsTenantsAsTheyComeMoveAndGo) {
+  auto announce = [&](const std::string& url) {
+    source_update update;
+    auto& tenants = *update.changes.emplace_back().mutable_tenants();
+    if (!url.empty()) {
+      tenants.add_items()->set_framework("f");
+      tenants.mutable_items(0)->set_url(url);
+    }
+    machine.take_update(std::move(update));
+  };
+  catalog::StoredPool stored;
+  *stored.add_services() = sample("/a", {}, 1, 80);
+  machine = start({stored});
+  snapshot(0, "root", {});
+  announce("http://one:1");
+  snapshot(1, "other", {});
+  EXPECT_TRUE(machine.services().find("f/a")) << "it stays until f answers";
+  announce("http://two:2");
+  EXPECT_EQ(machine.sources().at(2).announced_url, "http://two:2");
+  snapshot(2, "f", {sample("/b")});
+  EXPECT_TRUE(machine.services().find("f/b"));
+  announce({});
+  snapshot(2, "f", {sample("/late")});
+  EXPECT_EQ(machine.services().size(), 0U);
+}
+
 TEST_F(DiscoveryMachineTest, StoredFrameworkStaysUntilAllSourcesHaveAnswered) {
   catalog::StoredPool stored;
   *stored.add_services() = sample("/a", {}, 1, 80);

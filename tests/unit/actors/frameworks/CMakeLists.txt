@@ -11,5 +11,6 @@ agora_test(actors_frameworks_test
 agora_test(actors_service_test
   SOURCES service/api_test.cpp service/balancing_test.cpp
           service/deployment_test.cpp service/placement_test.cpp
+          service/tenants_test.cpp
   DEPENDS agora::actors_discovery_decisions
           agora::actors_frameworks_service_api)

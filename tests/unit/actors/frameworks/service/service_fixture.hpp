@@ -69,7 +69,7 @@ protected:
     for (const auto& one : agents)
       *event.mutable_offers()->add_offers() = offer_of(one);
     launched_.clear();
-    if (!suppressed)
+    if (!suppressed || offered_role != "*")
       machine->handle(event);
     commit();
     return launched_;
@@ -119,7 +119,8 @@ protected:
 
   /// A new scheduler loads what was stored.
   void fail_over() {
-    machine = std::make_unique<service_machine>(++schedulers_);
+    machine = std::make_unique<service_machine>(++schedulers_, scope);
+    machine->context.framework_id = "own";
     machine->context.now = now;
     for (const auto& [key, value] : stored)
       ASSERT_FALSE(machine->context.table.load(key, value)) << key;
@@ -166,6 +167,11 @@ protected:
   std::vector<std::string> events;
   std::vector<catalog::Change> catalog_changes;
   bool suppressed = false;
+  /// Of the next scheduler.
+  service_scope scope;
+  std::string offered_role = "*";
+  /// SET_CHILD and REMOVE_CHILD.
+  std::vector<v1::scheduler::Call> child_calls;
 
 private:
   v1::Offer offer_of(const agent& one) const {
@@ -177,7 +183,7 @@ private:
     made.mutable_id()->set_value("offer-" + one.host);
     made.mutable_agent_id()->set_value(one.host);
     made.set_hostname(one.host);
-    made.mutable_allocation_info()->set_role("*");
+    made.mutable_allocation_info()->set_role(offered_role);
     *made.mutable_attributes() = *parse_attributes(one.attributes);
     *made.add_resources() = calls::scalar("cpus", cpus);
     *made.add_resources() = calls::scalar("mem", 65'536);
@@ -213,6 +219,8 @@ private:
   }
 
   void take_call(const v1::scheduler::Call& call) {
+    if (call.has_set_child() || call.has_remove_child())
+      child_calls.push_back(call);
     if (call.has_kill())
       killed.insert(call.kill().task_id().value());
     for (const auto& operation : call.accept().operations()) {

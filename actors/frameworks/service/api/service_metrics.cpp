@@ -1,0 +1,97 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/api/service_metrics.hpp"
+
+#include "runtime/base/utf8.hpp"
+
+#include <array>
+
+namespace agora::service {
+
+void add_state_metrics(std::vector<metric>& all,
+                       const service_machine& machine) {
+  const auto& table = machine.context.table;
+  std::array<size_t, 2> services{};
+  size_t running = 0;
+  size_t unhealthy = 0;
+  size_t queued = 0;
+  for (const auto& [id, service] : table.services) {
+    services.at(service.is_pod() ? 1 : 0)
+      += service.target() != nullptr ? 1 : 0;
+    for (const auto& [instance_id, which] : service.instances) {
+      running += which.is_running() ? 1 : 0;
+      unhealthy += which.healthy() == false ? 1 : 0;
+    }
+  }
+  for (const auto& entry : machine.launches.demands())
+    queued += entry.second.count;
+  auto add = [&](const char* name, const char* help, size_t value) {
+    all.push_back({name, help, static_cast<double>(value)});
+  };
+  add("apps", "Apps that are defined.", services[0]);
+  add("pods", "Pods that are defined.", services[1]);
+  add("deployments", "Deployments that are running.", table.deployments.size());
+  add("instances_wanted", "Instances that definitions ask for.",
+      table.total().instances);
+  add("instances_running", "Instances that are running.", running);
+  add("instances_unhealthy", "Instances that fail a health check.", unhealthy);
+  add("instances_queued", "Instances that wait for an offer.", queued);
+  add("task_failures_total", "Tasks that have failed.",
+      machine.instances.failures());
+  add("balancers", "Discovery processes that drains wait for.",
+      table.balancers.size());
+  add("drain_timeouts_total", "Instances killed before they were drained.",
+      machine.instances.drain_timeouts());
+}
+
+json_value metrics_as_json(const std::vector<metric>& all) {
+  json_object gauges;
+  json_object counters;
+  for (const auto& one : all) {
+    auto is_counter = one.name.ends_with("_total");
+    (is_counter ? counters : gauges)
+      .emplace_back(one.name,
+                    json_object{{is_counter ? "count" : "value", one.value}});
+  }
+  return json_object{{"version", "4.0.0"},
+                     {"gauges", std::move(gauges)},
+                     {"counters", std::move(counters)},
+                     {"histograms", json_object{}},
+                     {"meters", json_object{}},
+                     {"timers", json_object{}}};
+}
+
+void add_framework_metrics(std::vector<metric>& all,
+                           const cluster_directory& directory) {
+  auto add = [&](const std::string& name, const char* help, auto value_of) {
+    for (const auto& [id, one] : directory.frameworks())
+      all.push_back({"agora_framework_" + name,
+                     help,
+                     static_cast<double>(value_of(one)),
+                     {{"id", id},
+                      {"framework", valid_utf8(display_name(one))},
+                      {"parent", one.lineage().parent_id().value()}}});
+  };
+  add("subscribed", "1 if a scheduler of the framework is subscribed.",
+      [](const v1::FrameworkStatus& one) {
+        return one.state() == v1::FrameworkStatus::CONNECTED;
+      });
+  auto add_count = [&](const char* name, const char* help,
+                       uint64_t (v1::FrameworkCounts::*field)() const) {
+    add(name, help, [field](const v1::FrameworkStatus& one) {
+      return (one.counts().*field)();
+    });
+  };
+  add_count("tasks", "Tasks that have not ended.", &v1::FrameworkCounts::tasks);
+  add_count("offers_held", "Offers that are not answered yet.",
+            &v1::FrameworkCounts::offers);
+  add_count("restarts_total", "Schedulers after the first.",
+            &v1::FrameworkCounts::restarts);
+  add_count("offers_declined_total", "Offers declined.",
+            &v1::FrameworkCounts::offers_declined);
+  add_count("task_failures_total",
+            "Tasks that were neither finished nor killed.",
+            &v1::FrameworkCounts::task_failures);
+}
+
+} // namespace agora::service

@@ -1,0 +1,23 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/api/api_call.hpp"
+#include "runtime/metrics/metric_text.hpp"
+
+#include <vector>
+
+namespace agora::service {
+
+/// Adds the metrics of the active scheduler's services, without a prefix.
+void add_state_metrics(std::vector<metric>& all,
+                       const service_machine& machine);
+
+/// Adds a series of each metric for every framework that a root knows.
+void add_framework_metrics(std::vector<metric>& all,
+                           const cluster_directory& directory);
+
+/// Marathon's own form, which has no labels.
+json_value metrics_as_json(const std::vector<metric>& all);
+
+} // namespace agora::service

@@ -1,0 +1,33 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/framework_key.hpp"
+#include "runtime/resources/ranges.hpp"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace agora::service {
+
+/// A service framework's place in the tree of frameworks.
+struct service_scope {
+  std::string name{default_framework_name};
+  /// It keeps the catalog and the metrics of the whole cluster.
+  bool is_root = false;
+  /// See v1::Lineage. Empty unless a parent runs it.
+  std::string path = {};
+  /// The role of services that name none. Unless it is "*", all lie within it.
+  std::string role = "*";
+  /// The only service ports that it may use and pass on, if it is restricted.
+  std::optional<ranges> service_ports = {};
+  /// What its tenants' schedulers run.
+  std::vector<std::string> tenant_command = {"agorad", "services"};
+
+  bool runs_frameworks() const {
+    return is_root || !path.empty();
+  }
+};
+
+} // namespace agora::service

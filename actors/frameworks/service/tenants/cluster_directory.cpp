@@ -1,0 +1,137 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/tenants/cluster_directory.hpp"
+
+#include "actors/frameworks/service/tenants/discovered_services.hpp"
+
+namespace agora::service {
+
+const std::string& display_name(const v1::FrameworkStatus& framework) {
+  return framework.has_lineage() ? framework.lineage().path()
+                                 : framework.name();
+}
+
+bool cluster_directory::take_report(
+  const v1::scheduler::Event::Frameworks& report) {
+  if (report.begins_snapshot())
+    arriving_.emplace();
+  auto& into = arriving_ ? *arriving_ : known_;
+  for (const auto& one : report.frameworks())
+    take_framework(into, one);
+  for (const auto& one : report.tasks())
+    take_task(into, one);
+  // Without the root itself it has only children: the master refused the rest.
+  if (report.ends_snapshot() && arriving_
+      && arriving_->frameworks.contains(context_.framework_id)) {
+    known_ = std::move(*arriving_);
+    arriving_.reset();
+    is_known_ = true;
+    for (const auto& entry : context_.table.discovered)
+      outdated_.insert(entry.first);
+  }
+  if (arriving_)
+    return false;
+  for (const auto& id : std::exchange(outdated_, {}))
+    rebuild(id);
+  return report.ends_snapshot() || !report.frameworks().empty();
+}
+
+void cluster_directory::take_framework(view& into,
+                                       const v1::FrameworkStatus& reported) {
+  const auto& id = reported.framework_id().value();
+  auto& known = into.frameworks[id];
+  if (known.state() != reported.state() || known.name() != reported.name()
+      || known.webui_url() != reported.webui_url())
+    outdated_.insert({api_service_id(known), api_service_id(reported)});
+  known = reported;
+  if (reported.state() != v1::FrameworkStatus::ENDED
+      && !reported.has_own_catalog())
+    return;
+  for (auto at = into.service_of.lower_bound({id, {}});
+       at != into.service_of.end() && at->first.first == id;)
+    forget_task(into, task_place{(at++)->first});
+  if (reported.state() == v1::FrameworkStatus::ENDED)
+    into.frameworks.erase(id);
+}
+
+void cluster_directory::take_task(view& into, const v1::DiscoveredTask& task) {
+  const task_place place{task.framework_id().value(), task.task_id().value()};
+  forget_task(into, place);
+  auto owner = into.frameworks.find(place.first);
+  if (task.ended() || owner == into.frameworks.end()
+      || into.service_of.size() >= tasks_limit)
+    return;
+  auto id = task_service_id(display_name(owner->second), task);
+  into.services[id][place] = task;
+  outdated_.insert(into.service_of[place] = id);
+}
+
+void cluster_directory::forget_task(view& from, const task_place& task) {
+  auto known = from.service_of.extract(task);
+  if (known.empty())
+    return;
+  auto service = from.services.find(known.mapped());
+  service->second.erase(task);
+  if (service->second.empty())
+    from.services.erase(service);
+  outdated_.insert(known.mapped());
+}
+
+void cluster_directory::rebuild(const std::string& id) {
+  if (id.empty())
+    return;
+  catalog::Service made;
+  if (auto service = known_.services.find(id);
+      service != known_.services.end()) {
+    std::vector<const v1::DiscoveredTask*> tasks;
+    for (const auto& entry : service->second)
+      tasks.push_back(&entry.second);
+    made = task_service(tasks);
+  } else if (id.starts_with(api_services_group)) {
+    for (const auto& entry : known_.frameworks)
+      if (api_service_id(entry.second) == id)
+        add_api(entry.second, made);
+  }
+  made.mutable_definition()->set_id(id);
+  if (made.instances().empty())
+    context_.table.discovered.erase(id);
+  else
+    context_.table.discovered[id] = std::move(made);
+  context_.changed.insert(id);
+}
+
+bool cluster_directory::is_tenant(const v1::FrameworkStatus& framework) const {
+  if (!framework.lineage().declaration().has_tenancy()
+      && !framework.has_own_catalog())
+    return false;
+  for (const auto* at = &framework; at->has_lineage();) {
+    auto parent = known_.frameworks.find(at->lineage().parent_id().value());
+    if (parent == known_.frameworks.end())
+      return false;
+    if (parent->first == context_.framework_id)
+      return true;
+    at = &parent->second;
+  }
+  return false;
+}
+
+std::map<std::string, const v1::FrameworkStatus*>
+cluster_directory::tenants_by_path() const {
+  std::map<std::string, const v1::FrameworkStatus*> all;
+  for (const auto& [id, one] : known_.frameworks)
+    if (is_tenant(one))
+      all[one.lineage().path()] = &one;
+  return all;
+}
+
+catalog::Tenants cluster_directory::tenants() const {
+  catalog::Tenants all;
+  for (const auto& [path, one] : tenants_by_path()) {
+    auto& added = *all.add_items();
+    added.set_framework(framework_name_of(path));
+    added.set_url(one->webui_url());
+  }
+  return all;
+}
+
+} // namespace agora::service
