@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/client/lookup.hpp"
 
+#include "tools/agora/output/framework_views.hpp"
 #include "tools/agora/output/short_id.hpp"
 
 #include <limits>
@@ -69,12 +70,23 @@ result<session::TaskList> named_tasks(cluster_client& cluster,
 } // namespace
 
 result<session::FrameworkSummary> find_framework(cluster_client& cluster,
-                                                 const std::string& text) {
+                                                 const std::string& text,
+                                                 const std::string& tenant) {
   session::ToolRequest request;
   request.mutable_get_frameworks()->set_ended(true);
   auto answer = cluster.ask(std::move(request));
   if (!answer)
     return answer.error();
+  if (!tenant.empty()) {
+    auto top = find_managed(answer->frameworks(), tenant, "tenant");
+    if (!top)
+      return top;
+    *answer->mutable_frameworks()
+      = subtree_of(answer->frameworks(), top->info().id().value());
+  }
+  for (const auto& path : {tenant + "/" + text, text})
+    if (auto managed = find_managed(answer->frameworks(), path, {}))
+      return managed;
   const auto& frameworks = answer->frameworks().frameworks();
   std::vector<std::string> ids;
   std::vector<int> named;
@@ -97,6 +109,32 @@ result<session::FrameworkSummary> find_framework(cluster_client& cluster,
   if (!found)
     return found.error();
   return frameworks[static_cast<int>(*found)];
+}
+
+result<session::FrameworkList> living_frameworks(cluster_client& cluster) {
+  session::ToolRequest request;
+  request.mutable_get_frameworks();
+  auto answer = cluster.ask(std::move(request));
+  if (!answer)
+    return std::move(answer.error());
+  return std::move(*answer->mutable_frameworks());
+}
+
+result<session::FrameworkSummary>
+find_managed(const session::FrameworkList& all, const std::string& path,
+             const std::string& kind) {
+  for (const auto& one : all.frameworks())
+    if (one.has_lineage() && one.lineage().path() == path
+        && one.state() != "ended")
+      return one;
+  return fail(errc::not_found, "there is no " + kind + " \"" + path
+                                 + "\"; `agora frameworks --tree` lists them");
+}
+
+result<session::FrameworkSummary> find_tenant(cluster_client& cluster,
+                                              const std::string& path) {
+  auto all = living_frameworks(cluster);
+  return all ? find_managed(*all, path, "tenant") : all.error();
 }
 
 result<session::StateList> framework_state(cluster_client& cluster,

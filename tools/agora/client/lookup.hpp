@@ -13,10 +13,26 @@
 
 namespace agora {
 
-/// A framework, by its id, the beginning or end of it, or its name. Fails:
-/// errc::not_found, errc::conflict if several are meant, errc::unreachable.
-result<session::FrameworkSummary> find_framework(cluster_client& cluster,
-                                                 const std::string& text);
+/// A framework, by its id, the beginning or end of it, its path or its name.
+/// Fails: errc::not_found, errc::conflict if several are meant,
+/// errc::unreachable.
+/// @param tenant A path may be relative to this one.
+result<session::FrameworkSummary>
+find_framework(cluster_client& cluster, const std::string& text,
+               const std::string& tenant = {});
+
+/// All frameworks that have not ended. Fails: errc::unreachable.
+result<session::FrameworkList> living_frameworks(cluster_client& cluster);
+
+/// The managed framework with this path. Fails: errc::not_found.
+/// @param kind What the message calls it.
+result<session::FrameworkSummary>
+find_managed(const session::FrameworkList& all, const std::string& path,
+             const std::string& kind);
+
+/// The same, in a list that it asks for.
+result<session::FrameworkSummary> find_tenant(cluster_client& cluster,
+                                              const std::string& path);
 
 /// What a framework has stored for itself. Fails: errc::unreachable.
 result<session::StateList> framework_state(cluster_client& cluster,

@@ -5,6 +5,8 @@
 #include "actors/frameworks/service/framework_key.hpp"
 #include "runtime/base/utf8.hpp"
 #include "tools/agora/client/cluster_client.hpp"
+#include "tools/agora/client/lookup.hpp"
+#include "tools/agora/output/framework_views.hpp"
 
 #include <cstdio>
 #include <thread>
@@ -12,6 +14,22 @@
 namespace agora {
 
 namespace {
+
+result<std::string> url_of_tenant(const session::FrameworkList& all,
+                                  const std::string& path) {
+  auto tenant = find_managed(all, path, "tenant");
+  if (!tenant)
+    return tenant.error();
+  // Another scheduler may have its last address by now.
+  if (tenant->state() != "connected")
+    return fail(errc::unreachable,
+                "the scheduler of tenant " + path
+                  + " is not subscribed; `agora explain framework " + path
+                  + "` says why");
+  if (!is_service_framework(*tenant))
+    return fail(errc::not_found, path + " is a framework, but no tenant");
+  return tenant->info().webui_url();
+}
 
 status refusal_of(const http_response& response) {
   auto parsed = parse_json(response.body);
@@ -44,15 +62,18 @@ services_client::services_client(tool_settings settings, std::string which)
 
 result<std::string> services_client::locate() const {
   if (is_http_url(which_))
-    return which_.substr(0, which_.find_last_not_of('/') + 1);
-  session::ToolRequest request;
-  request.mutable_get_frameworks();
-  auto listed
-    = cluster_client{settings_.masters, settings_.timeout}.ask(request);
+    return which_.substr(0, which_.find_last_not_of('/') + 1)
+           + (settings_.tenant.empty()
+                ? ""
+                : "/tenants/" + percent_encode(settings_.tenant));
+  cluster_client cluster{settings_.masters, settings_.timeout};
+  auto listed = living_frameworks(cluster);
   if (!listed)
     return listed.error();
+  if (!settings_.tenant.empty())
+    return url_of_tenant(*listed, settings_.tenant);
   std::map<std::string, std::string> urls;
-  for (const auto& framework : listed->frameworks().frameworks())
+  for (const auto& framework : listed->frameworks())
     if (framework.key().starts_with(service::framework_key_prefix))
       urls[framework.info().name()] = framework.info().webui_url();
   auto name

@@ -8,7 +8,8 @@
 
 namespace agora {
 
-/// Asks a service framework over HTTP. It finds the active scheduler through
+/// Asks a service framework over HTTP: the tenant of the settings, if they have
+/// one. It finds the active scheduler through
 /// the master, and again after a failover.
 class services_client {
 public:

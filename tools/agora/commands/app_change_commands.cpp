@@ -19,27 +19,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-result<json_value> read_definition_file(const std::string& file) {
-  constexpr size_t file_bytes = size_t{8} << 20;
-  auto text = read_text_file(file, file_bytes);
-  if (!text)
-    return fail(errc::io_failed, text_of(text.error()));
-  auto start = trim_blanks(*text);
-  auto is_json = !file.ends_with(".yaml") && !file.ends_with(".yml")
-                 && (file.ends_with(".json") || start.starts_with('{')
-                     || start.starts_with('['));
-  auto parsed = is_json ? parse_json(*text) : parse_yaml(*text);
-  if (!parsed)
-    return fail(errc::malformed_message, file + ": " + text_of(parsed.error()));
-  // The output of GET /v2/apps/ID and of `agora app show`.
-  if (parsed->members().size() == 1 && (*parsed)["app"].is<json_object>())
-    return parsed->take("app");
-  if (!parsed->is<json_array>() && (*parsed)["id"].text().empty())
-    return fail(errc::invalid_argument,
-                file + ": expected an app, a pod or a group with an \"id\"");
-  return parsed;
-}
-
 /// Shows progress on standard error: in one line on a terminal.
 class progress_printer {
 public:
@@ -86,14 +65,18 @@ result<json_value> await_deployment(services_client& api, const std::string& id,
 }
 
 tool_exit report_outcome(services_client& api, const tool_settings& tool,
-                         const json_value& deployment) {
+                         const json_value& deployment,
+                         const std::string& done) {
   await_balancers(api, deployment);
   auto name = "deployment " + deployment["id"].text();
   const auto& state = deployment["state"].text();
   if (tool.json())
     print_json(deployment);
   if (state == "SUCCEEDED")
-    return tool.json() ? tool_exit::ok : print_text(name + " succeeded\n");
+    return tool.json()
+             ? tool_exit::ok
+             : print_text((done.empty() ? name + " succeeded" : printable(done))
+                          + "\n");
   if (state == "FAILED")
     return report(
       fail(errc::conflict, name + " failed: " + deployment["reason"].text()));
@@ -103,11 +86,37 @@ tool_exit report_outcome(services_client& api, const tool_settings& tool,
     fail(errc::timeout, name + " is still running after --wait-timeout"));
 }
 
-/// Sends a change with the command's flags, and follows it if it is to.
-/// @param path May have a query.
+bool is_pod(const json_value& found) {
+  return !found["spec"].is_null();
+}
+
+} // namespace
+
+result<json_value> read_definition_file(const std::string& file) {
+  constexpr size_t file_bytes = size_t{8} << 20;
+  auto text = read_text_file(file, file_bytes);
+  if (!text)
+    return fail(errc::io_failed, text_of(text.error()));
+  auto start = trim_blanks(*text);
+  auto is_json = !file.ends_with(".yaml") && !file.ends_with(".yml")
+                 && (file.ends_with(".json") || start.starts_with('{')
+                     || start.starts_with('['));
+  auto parsed = is_json ? parse_json(*text) : parse_yaml(*text);
+  if (!parsed)
+    return fail(errc::malformed_message, file + ": " + text_of(parsed.error()));
+  // The output of GET /v2/apps/ID and of `agora app show`.
+  if (parsed->members().size() == 1 && (*parsed)["app"].is<json_object>())
+    return parsed->take("app");
+  if (!parsed->is<json_array>() && (*parsed)["id"].text().empty())
+    return fail(errc::invalid_argument,
+                file + ": expected an app, a pod or a group with an \"id\"");
+  return parsed;
+}
+
 tool_exit send_change(services_client& api, const tool_settings& tool,
                       const app_settings& app, const char* method,
-                      std::string path, const json_value& body = {}) {
+                      std::string path, const json_value& body,
+                      const std::string& done) {
   path += path.find('?') == std::string::npos ? "?" : "&";
   path += "force=" + to_json(app.force) + "&dryRun=" + to_json(app.dry_run);
   if (app.rollback_after)
@@ -126,15 +135,9 @@ tool_exit send_change(services_client& api, const tool_settings& tool,
              : print_text("deployment " + printable(answer->deployment)
                           + " started\n");
   auto outcome = await_deployment(api, answer->deployment, app.wait_timeout);
-  return outcome ? report_outcome(api, tool, *outcome)
+  return outcome ? report_outcome(api, tool, *outcome, done)
                  : report(outcome.error());
 }
-
-bool is_pod(const json_value& found) {
-  return !found["spec"].is_null();
-}
-
-} // namespace
 
 tool_exit deploy_app(const tool_settings& tool, const app_settings& app) {
   auto read = read_definition_file(app.file);

@@ -17,6 +17,18 @@ tool_exit print_json(const json_value& answer) {
                     + "\n");
 }
 
+command& add_change_flags(command& cmd, app_settings& app) {
+  cmd.flag("--wait", app.wait,
+           "wait for the deployment; fail unless it succeeds");
+  cmd.option("--wait-timeout", app.wait_timeout,
+             "stop waiting after this long; the deployment goes on");
+  cmd.option("--rollback-after", app.rollback_after,
+             "roll the deployment back if it still runs after this long");
+  cmd.flag("--force", app.force, "cancel a deployment that is in the way");
+  cmd.flag("--dry-run", app.dry_run, "show the plan, and change nothing");
+  return cmd;
+}
+
 void add_app_commands(command& line, command& explain,
                       const tool_settings& tool, app_settings& app) {
   using action = tool_exit (*)(const tool_settings&, const app_settings&);
@@ -34,15 +46,7 @@ void add_app_commands(command& line, command& explain,
     return cmd;
   };
   auto changes = [&](command& cmd) -> command& {
-    cmd.flag("--wait", app.wait,
-             "wait for the deployment; fail unless it succeeds");
-    cmd.option("--wait-timeout", app.wait_timeout,
-               "stop waiting after this long; the deployment goes on");
-    cmd.option("--rollback-after", app.rollback_after,
-               "roll the deployment back if it still runs after this long");
-    cmd.flag("--force", app.force, "cancel a deployment that is in the way");
-    cmd.flag("--dry-run", app.dry_run, "show the plan, and change nothing");
-    return cmd;
+    return add_change_flags(cmd, app);
   };
   line.option("--services", app.services,
               "name or URL of the service framework, if there are several");

@@ -45,7 +45,22 @@ struct app_settings {
 void add_app_commands(command& line, command& explain,
                       const tool_settings& tool, app_settings& app);
 
+/// Declares --wait and the other flags that send_change reads.
+command& add_change_flags(command& cmd, app_settings& app);
+
 // app_change_commands.cpp
+
+/// Reads an app, a pod, a group or a framework in JSON or YAML.
+result<json_value> read_definition_file(const std::string& file);
+
+/// Sends a change with the command's flags, and follows it if it is to.
+/// @param path May have a query.
+/// @param done What to print for a success, in place of the deployment's id.
+tool_exit send_change(services_client& api, const tool_settings& tool,
+                      const app_settings& app, const char* method,
+                      std::string path, const json_value& body = {},
+                      const std::string& done = {});
+
 tool_exit deploy_app(const tool_settings& tool, const app_settings& app);
 tool_exit scale_app(const tool_settings& tool, const app_settings& app);
 tool_exit restart_app(const tool_settings& tool, const app_settings& app);

@@ -86,6 +86,32 @@ std::vector<std::string> tasks_with_output(const json_value& found) {
   return ids;
 }
 
+/// Adds the services of the tenants that `all` names.
+/// @returns false if one does not answer.
+bool add_tenants_endpoints(tool_settings tool, const app_settings& app,
+                           json_value& all) {
+  auto services = all.take("services").items();
+  auto is_whole = true;
+  // One that is away must not hold up the list for long.
+  tool.timeout = std::min(tool.timeout, answer_from_memory);
+  std::vector<std::string> paths;
+  for (const auto& path : all["tenants"].items())
+    paths.push_back(path.text());
+  for (const auto& path : paths) {
+    tool.tenant = path;
+    auto its = services_client{tool, app.services}.get("/agora/endpoints");
+    if (!its) {
+      report(its.error());
+      is_whole = false;
+      continue;
+    }
+    for (auto service : (*its)["services"].items())
+      services.push_back(std::move(service.set("tenant", path)));
+  }
+  all.set("services", std::move(services));
+  return is_whole;
+}
+
 /// Prints the events of a stream that arrives in parts.
 class event_printer {
 public:
@@ -242,9 +268,11 @@ tool_exit show_deployments(const tool_settings& tool, const app_settings& app) {
 }
 
 tool_exit show_endpoints(const tool_settings& tool, const app_settings& app) {
-  return show_answer(
-    tool, services_client{tool, app.services}.get("/agora/endpoints"),
-    endpoints_view);
+  services_client api{tool, app.services};
+  auto all = api.get("/agora/endpoints");
+  auto is_whole = !all || add_tenants_endpoints(tool, app, *all);
+  return std::max(show_answer(tool, all, endpoints_view),
+                  is_whole ? tool_exit::ok : tool_exit::unreachable);
 }
 
 tool_exit show_events(const tool_settings& tool, const app_settings& app) {

@@ -5,6 +5,8 @@
 #include "runtime/base/utf8.hpp"
 #include "tools/agora/client/cluster_client.hpp"
 #include "tools/agora/client/lookup.hpp"
+#include "tools/agora/commands/nesting_commands.hpp"
+#include "tools/agora/output/framework_views.hpp"
 
 namespace agora {
 
@@ -35,12 +37,19 @@ tool_exit kill_task(const tool_settings& settings, const std::string& id) {
 }
 
 tool_exit teardown_framework(const tool_settings& settings,
-                             const std::string& framework) {
+                             const std::string& framework, bool recursive) {
   cluster_client cluster{settings.masters, settings.timeout};
-  auto found = find_framework(cluster, framework);
-  if (!found)
-    return report(found.error());
+  auto found = find_framework(cluster, framework, settings.tenant);
+  auto all = found ? living_frameworks(cluster) : found.error();
+  if (!all)
+    return report(all.error());
+  if (auto subtree = subtree_of(*all, found->info().id().value());
+      subtree.frameworks_size() > 1
+      || (subtree.frameworks_size() == 1 && is_tenant(*found)))
+    if (auto refused = announce_removal(settings, subtree, recursive))
+      return report(refused);
   session::ToolRequest request;
+  request.mutable_teardown_framework()->set_recursive(recursive);
   *request.mutable_teardown_framework()->mutable_framework_id()
     = found->info().id();
   return change(settings, cluster, std::move(request),

@@ -18,7 +18,8 @@ tool_exit kill_task(const tool_settings& settings, const std::string& id);
 
 /// Ends a framework and all of its tasks, for good.
 tool_exit teardown_framework(const tool_settings& settings,
-                             const std::string& framework);
+                             const std::string& framework,
+                             bool recursive = false);
 
 /// Writes an agent off for good, and its tasks with it.
 /// @param force Also if it is attached: those tasks run, and are killed.

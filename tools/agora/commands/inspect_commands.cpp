@@ -5,6 +5,8 @@
 #include "tools/agora/client/cluster_client.hpp"
 #include "tools/agora/client/lookup.hpp"
 #include "tools/agora/client/observer.hpp"
+#include "tools/agora/commands/nesting_commands.hpp"
+#include "tools/agora/output/framework_views.hpp"
 
 #include <cstdio>
 
@@ -67,12 +69,34 @@ tool_exit show_agents(const tool_settings& settings, bool gone) {
   });
 }
 
-tool_exit show_frameworks(const tool_settings& settings, bool ended) {
+result<session::FrameworkList> frameworks_in_view(const tool_settings& settings,
+                                                  cluster_client& cluster,
+                                                  bool ended) {
   ToolRequest request;
   request.mutable_get_frameworks()->set_ended(ended);
-  return show(settings, std::move(request), [](const ToolResponse& answer) {
-    return answer.frameworks();
-  });
+  auto answer = cluster.ask(std::move(request));
+  if (!answer)
+    return std::move(answer.error());
+  if (settings.tenant.empty())
+    return answer->frameworks();
+  auto tenant = find_managed(answer->frameworks(), settings.tenant, "tenant");
+  if (!tenant)
+    return std::move(tenant.error());
+  return subtree_of(answer->frameworks(), tenant->info().id().value());
+}
+
+tool_exit show_frameworks(const tool_settings& settings, bool ended,
+                          bool as_tree) {
+  auto cluster = observer(settings);
+  auto list = frameworks_in_view(settings, cluster, ended);
+  if (!list)
+    return report(list.error());
+  if (settings.json())
+    return observed(cluster,
+                    as_tree ? print_json(tree_json(*list)) : print_json(*list));
+  return observed(cluster,
+                  print_text(as_tree ? tree_view(*list, style_of(settings))
+                                     : view_of(*list, style_of(settings))));
 }
 
 tool_exit show_roles(const tool_settings& settings) {
@@ -108,8 +132,11 @@ tool_exit show_tasks(const tool_settings& settings, const task_filter& filter) {
     query.add_states(*state);
     query.set_ended(true);
   }
-  if (!filter.framework.empty()) {
-    auto framework = find_framework(cluster, filter.framework);
+  if (!filter.framework.empty() || !settings.tenant.empty()) {
+    auto framework
+      = filter.framework.empty()
+          ? find_tenant(cluster, settings.tenant)
+          : find_framework(cluster, filter.framework, settings.tenant);
     if (!framework)
       return report(framework.error());
     *query.mutable_framework_id() = framework->info().id();
@@ -149,16 +176,25 @@ tool_exit show_orphans(const tool_settings& settings) {
 tool_exit explain_offers(const tool_settings& settings,
                          const std::string& framework) {
   cluster_client cluster{settings.masters, settings.timeout};
-  auto found = find_framework(cluster, framework);
+  auto found = find_framework(cluster, framework, settings.tenant);
   if (!found)
     return report(found.error());
   ToolRequest request;
   *request.mutable_explain_framework()->mutable_framework_id()
     = found->info().id();
-  return show(settings, cluster, std::move(request),
-              [](const ToolResponse& answer) {
-                return answer.explanation();
-              });
+  auto answer = cluster.ask(std::move(request));
+  // The allocator does not know a framework that has not subscribed.
+  if (!answer && (!found->has_lineage() || found->state() != "disconnected"))
+    return report(answer.error());
+  auto why = answer ? answer->explanation() : session::FrameworkExplanation{};
+  if (!answer) {
+    *why.mutable_framework_id() = found->info().id();
+    why.set_summary("It gets no offers: no scheduler is subscribed.");
+  }
+  if (found->has_lineage())
+    explain_scheduler(settings, found->lineage().path(), why);
+  return settings.json() ? print_json(why)
+                         : print_text(view_of(why, style_of(settings)));
 }
 
 tool_exit show_log(const tool_settings& settings, const std::string& id,

@@ -10,11 +10,19 @@
 
 namespace agora {
 
+class cluster_client;
+
 tool_exit show_status(const tool_settings& settings);
 /// @param gone Also those that were marked gone.
 tool_exit show_agents(const tool_settings& settings, bool gone);
 /// @param ended Those that have ended, too.
-tool_exit show_frameworks(const tool_settings& settings, bool ended);
+tool_exit show_frameworks(const tool_settings& settings, bool ended,
+                          bool as_tree = false);
+
+/// All frameworks, or the tenant of the settings and those below it.
+result<session::FrameworkList> frameworks_in_view(const tool_settings& settings,
+                                                  cluster_client& cluster,
+                                                  bool ended);
 tool_exit show_roles(const tool_settings& settings);
 tool_exit show_offers(const tool_settings& settings);
 

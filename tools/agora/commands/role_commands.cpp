@@ -12,22 +12,6 @@ namespace agora {
 
 namespace {
 
-/// Unlike in a bundle, an amount of zero is kept: it is a limit.
-status read_quota_amounts(const std::string& flag, const std::string& text,
-                          wire_amounts& to) {
-  if (text == "none")
-    return {};
-  auto read = parse_resources_setting(text);
-  if (!read)
-    return fail(errc::invalid_config, flag + ": " + text_of(read.error()));
-  if (read->value != read->value.unreserved().scalars())
-    return fail(errc::invalid_config,
-                flag + ": a quota has only scalars, without roles");
-  for (const auto& name : read->names)
-    to[name] = read->value.scalar(name).to_double();
-  return {};
-}
-
 tool_exit change_role(const tool_settings& tool, const sharing_settings& what,
                       session::ToolRequest request, const std::string& done) {
   cluster_client cluster{tool.masters, tool.timeout};
@@ -43,6 +27,21 @@ tool_exit change_role(const tool_settings& tool, const sharing_settings& what,
 }
 
 } // namespace
+
+status read_quota_amounts(const std::string& flag, const std::string& text,
+                          wire_amounts& to) {
+  if (text == "none")
+    return {};
+  auto read = parse_resources_setting(text);
+  if (!read)
+    return fail(errc::invalid_config, flag + ": " + text_of(read.error()));
+  if (read->value != read->value.unreserved().scalars())
+    return fail(errc::invalid_config,
+                flag + ": a quota has only scalars, without roles");
+  for (const auto& name : read->names)
+    to[name] = read->value.scalar(name).to_double();
+  return {};
+}
 
 tool_exit set_weight(const tool_settings& tool, const sharing_settings& what) {
   session::ToolRequest request;

@@ -124,6 +124,22 @@ status check_role_flag(const work_settings& work) {
   return bad ? fail(errc::invalid_config, "--role: " + text_of(bad)) : bad;
 }
 
+/// That of --role, or else of --tenant.
+result<std::string> role_of(const tool_settings& settings,
+                            const work_settings& work) {
+  if (settings.tenant.empty())
+    return work.role;
+  cluster_client cluster{settings.masters, settings.timeout};
+  auto tenant = find_tenant(cluster, settings.tenant);
+  if (!tenant)
+    return tenant.error();
+  const auto& role = tenant->lineage().declaration().role();
+  if (!work.role.empty() && !is_within_role(work.role, role))
+    return fail(errc::invalid_config,
+                "--role: is outside of the tenant's role " + role);
+  return work.role.empty() ? role : work.role;
+}
+
 int refuse(const status& why) {
   report(why);
   return static_cast<int>(tool_exit::usage);
@@ -149,8 +165,11 @@ int run_in_cluster(const tool_settings& settings, const work_settings& work,
     return refuse(variables.error());
   if (auto bad = check_role_flag(work))
     return refuse(bad);
+  auto role = role_of(settings, work);
+  if (!role)
+    return refuse(role.error());
   run_options options;
-  options.role = work.role;
+  options.role = *role;
   options.masters = settings.masters;
   options.master_timeout = settings.timeout;
   options.command = words;
@@ -171,8 +190,11 @@ int run_batch_in_cluster(const tool_settings& settings,
                        "FRAMEWORK"));
   if (auto bad = check_role_flag(batch.each))
     return refuse(bad);
+  auto role = role_of(settings, batch.each);
+  if (!role)
+    return refuse(role.error());
   batch_options options;
-  options.role = batch.each.role;
+  options.role = *role;
   if (!batch.file.empty()) {
     auto jobs = jobs_of(batch);
     if (!jobs)

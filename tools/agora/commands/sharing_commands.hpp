@@ -3,6 +3,7 @@
 #pragma once
 
 #include "runtime/node/setting_values.hpp"
+#include "runtime/resources/role_config.hpp"
 #include "tools/agora/output/console.hpp"
 
 #include <chrono>
@@ -53,6 +54,11 @@ void add_sharing_commands(command& line, const tool_settings& tool,
 /// Asks for a change and prints `done`; for a dry run, the forecast.
 tool_exit request_change(const tool_settings& tool, cluster_client& cluster,
                          session::ToolRequest request, const std::string& done);
+
+/// Reads the value of --guarantee or --limit. Unlike in a bundle, an amount of
+/// zero is kept: it is a limit.
+status read_quota_amounts(const std::string& flag, const std::string& text,
+                          wire_amounts& to);
 
 tool_exit set_weight(const tool_settings& tool, const sharing_settings& what);
 tool_exit set_quota(const tool_settings& tool, const sharing_settings& what);

@@ -28,11 +28,14 @@ tool_commands::tool_commands() {
   line.choice("--color", settings.color, {"auto", "always", "never"},
               "colours; auto: on a terminal unless NO_COLOR is set");
   line.option("--timeout", settings.timeout, "for an answer of the master");
+  line.option("--tenant", settings.tenant,
+              "the tenant whose apps, frameworks and tasks are meant");
   line.version("agora " AGORA_VERSION);
   add_inspection();
   add_state();
   add_changes();
   add_sharing_commands(line, settings, sharing);
+  add_nesting_commands(line, settings, app, nesting);
   add_masters();
   add_log();
   add_backup();
@@ -62,8 +65,10 @@ void tool_commands::add_inspection() {
     = line.subcommand("frameworks", "Lists the frameworks and their shares.");
   frameworks.flags_only();
   frameworks.flag("-a,--all", ended, "also those that have ended");
+  frameworks.flag("--tree", as_tree,
+                  "each below its parent, with what its subtree uses");
   act(frameworks, [this] {
-    return show_frameworks(settings, ended);
+    return show_frameworks(settings, ended, as_tree);
   });
 
   act(line.subcommand("roles",
@@ -142,8 +147,11 @@ void tool_commands::add_changes() {
     "teardown", "Ends a framework and all of its tasks, for good.");
   teardown.argument("FRAMEWORK", id,
                     "its id, or the beginning or end, or its name");
+  teardown.flags_only();
+  teardown.flag("-r,--recursive", nesting.recursive,
+                "also the frameworks that it runs");
   act(teardown, [this] {
-    return teardown_framework(settings, id);
+    return teardown_framework(settings, id, nesting.recursive);
   });
 
   auto& gone = line.subcommand(

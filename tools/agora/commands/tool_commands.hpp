@@ -7,6 +7,7 @@
 #include "tools/agora/commands/backup_command.hpp"
 #include "tools/agora/commands/inspect_commands.hpp"
 #include "tools/agora/commands/log_commands.hpp"
+#include "tools/agora/commands/nesting_commands.hpp"
 #include "tools/agora/commands/run_commands.hpp"
 #include "tools/agora/commands/sharing_commands.hpp"
 #include "tools/agora/output/console.hpp"
@@ -27,6 +28,7 @@ struct tool_commands {
   batch_settings batch;
   app_settings app;
   sharing_settings sharing;
+  nesting_settings nesting;
   log_query log;
   backup_query backup;
   std::vector<std::string> words;
@@ -39,6 +41,7 @@ struct tool_commands {
   bool standard_error = false;
   bool follow = false;
   bool ended = false;
+  bool as_tree = false;
   bool force = false;
 
   tool_commands();

@@ -38,6 +38,8 @@ struct tool_settings {
   /// auto, always or never.
   std::string color = "auto";
   std::chrono::milliseconds timeout{10'000};
+  /// The path of the tenant that commands are about; empty for none.
+  std::string tenant = {};
 
   bool json() const {
     return output == "json";

@@ -23,13 +23,18 @@ table_cell instance_state_cell(const std::string& state) {
   return {state, state == "ready" ? tone::good : tone::warning};
 }
 
+std::string service_label(const json_value& service) {
+  const auto& tenant = service["tenant"].text();
+  return (tenant.empty() ? "" : tenant + ":") + service["id"].text();
+}
+
 void add_endpoint_rows(const json_value& service, table& rows) {
   const auto& ports = service["ports"].items();
   for (size_t i = 0; i < ports.size(); ++i) {
     const auto& number = ports[i]["servicePort"];
     auto add = [&](const std::string& endpoint, const table_cell& state) {
       rows.add(
-        {service["id"].text(), number.number() > 0 ? to_json(number) : "-",
+        {service_label(service), number.number() > 0 ? to_json(number) : "-",
          ports[i]["name"].text(), endpoint, state,
          state.text == "ready" ? balancers_cell(ports[i]["balancers"]) : "-"});
     };
@@ -71,7 +76,7 @@ std::string endpoints_view(const json_value& answer, const view_style& style) {
   for (const auto& service : answer["services"].items()) {
     add_endpoint_rows(service, endpoints);
     for (const auto& line : service["findings"].items())
-      findings += printable(service["id"].text() + ": " + line.text()) + "\n";
+      findings += printable(service_label(service) + ": " + line.text()) + "\n";
   }
   for (const auto& balancer : answer["balancers"].items())
     add_balancer_rows(balancer, balancers);

@@ -3,6 +3,7 @@
 #include "tools/agora/output/views.hpp"
 
 #include "runtime/base/utf8.hpp"
+#include "tools/agora/output/framework_views.hpp"
 #include "tools/agora/output/human.hpp"
 
 #include <algorithm>
@@ -74,7 +75,7 @@ joined(const google::protobuf::RepeatedPtrField<std::string>& list) {
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 
-std::string roles_of(const v1::FrameworkInfo& info) {
+std::string roles_text(const v1::FrameworkInfo& info) {
   return info.roles().empty() ? info.role() : joined(info.roles());
 }
 
@@ -233,17 +234,23 @@ std::string view_of(const session::FrameworkList& list,
               {"OFFERS", true},
               {"CPUS", true},
               {"MEM", true},
-              {"SHARE", true}}};
+              {"SHARE", true},
+              {"RESTARTS", true},
+              {"DECLINED", true},
+              {"FAILED", true}}};
   for (const auto& framework : list.frameworks())
-    rows.add({framework.info().id().value(), framework.info().name(),
-              framework.info().user(), roles_of(framework.info()),
-              state_cell(framework.state()),
+    rows.add({framework.info().id().value(), name_of(framework),
+              framework.info().user(), roles_text(framework.info()),
+              state_cell(subscription_state(framework)),
               human_age(framework.state_since_ns(), style.now_ns),
               std::to_string(framework.tasks()),
               std::to_string(framework.offers()),
               human_number(scalar_of(framework.used(), "cpus")),
               human_mib(scalar_of(framework.used(), "mem")),
-              share_text(framework.dominant_share())});
+              share_text(framework.dominant_share()),
+              std::to_string(framework.restarts()),
+              std::to_string(framework.offers_declined()),
+              std::to_string(framework.task_failures())});
   return rows.render(style.colour);
 }
 
