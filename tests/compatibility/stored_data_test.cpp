@@ -28,6 +28,8 @@ protected:
     ASSERT_EQ(tar.wait(), 0) << tar.err();
     // The age of a sandbox counts from when the fixture was made.
     agent_flags = {"--sandbox-age", "5000w", "--sandbox-disk-headroom", "0"};
+    // The stored tenants run this.
+    fs::create_symlink(program("agorad"), file("agorad"));
   }
 
   /// The cluster knows its past, and finishes the batch.
@@ -79,6 +81,17 @@ protected:
     EXPECT_EQ(agora({"app", "destroy", "/vault", "--wait"}).code, 0);
   }
 
+  /// Each level starts the next one, which has its app.
+  void expect_tenants() {
+    EXPECT_TRUE(eventually([&] {
+      return agora({"--tenant", "team/inner", "app", "show", "/deep"}).code
+             == 0;
+    }));
+    EXPECT_THAT(agora({"tenant", "list"}).out,
+                testing::ContainsRegex("team .*cpus:1"));
+    EXPECT_EQ(agora({"tenant", "remove", "team", "--recursive"}).code, 0);
+  }
+
   static std::string fetch(const std::string& url) {
     child_process curl{{"curl", "--silent", "--noproxy", "*", url}};
     curl.wait();
@@ -112,6 +125,8 @@ protected:
       expect_balancing();
     if (has_volumes())
       expect_resident_app();
+    if (GetParam() == "cluster-7.tar.xz")
+      expect_tenants();
     EXPECT_THAT(agora({"deployments"}).out,
                 HasSubstr("RestartApplication  /shop/db"));
     EXPECT_THAT(agora({"app", "list"}).out, HasSubstr("/shop/pod (pod)"));

@@ -13,8 +13,9 @@ agora_program(cluster_simulation ACTORS
   SOURCES main.cpp
   DEPENDS agora::tests_simulation)
 agora_program(service_simulation ACTORS
-  SOURCES services/main.cpp services/service_checker.cpp
-          services/service_user.cpp
+  SOURCES services/main.cpp services/managed_processes.cpp
+          services/service_checker.cpp services/service_user.cpp
+          services/simulated_service.cpp services/tenant_tree.cpp
   DEPENDS agora::actors_frameworks_service agora::tests_simulation)
 foreach(cold agora_tests_simulation cluster_simulation service_simulation)
   target_compile_options(${cold} PRIVATE ${AGORA_COLD_CODE})
@@ -23,14 +24,19 @@ endforeach()
 # Where everything is many times slower, fewer seeds do: what sanitizers look
 # for does not depend on the order of events.
 set(seeds 1-100)
+set(tenant_seeds 1-40)
 if(AGORA_TEST_PATIENCE GREATER 1)
   set(seeds 1-10)
+  set(tenant_seeds 1-4)
 endif()
 add_test(NAME cluster_simulation
   COMMAND cluster_simulation --seeds ${seeds})
 add_test(NAME service_simulation
   COMMAND service_simulation --seeds ${seeds})
-set_tests_properties(cluster_simulation service_simulation PROPERTIES
+add_test(NAME service_simulation.tenants
+  COMMAND service_simulation --profile tenants --seeds ${tenant_seeds})
+set_tests_properties(cluster_simulation service_simulation
+  service_simulation.tenants PROPERTIES
   TIMEOUT 300 LABELS simulation)
 
 # One master, three masters, and faults of all kinds. Sanitizers have nothing to

@@ -172,7 +172,9 @@ void leader_checker::check_presence(const master_machine& leader) {
     if (there && !framework.connected())
       violated("framework " + framework.id.text()
                + " is there, and not by the log");
-    if (!there && !framework.has_ended()
+    // No timeout ends a managed framework, or a parent.
+    if (!there && !framework.has_ended() && !framework.lineage
+        && framework.children.empty()
         && !context.frameworks.awaited.contains(framework.id))
       violated("framework " + framework.id.text()
                + " is away, and not waited for");

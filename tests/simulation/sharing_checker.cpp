@@ -4,6 +4,7 @@
 
 #include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_text.hpp"
+#include "runtime/resources/role_name.hpp"
 
 namespace agora::simulation {
 
@@ -32,6 +33,23 @@ std::string sharing_checker::check_limits(const cluster_state& state,
   if (applied.attached && uncounted_.erase(applied.attached->agent) > 0)
     exempt_until_ns_ = entry.proposed_ns() + exemption_ns;
   auto before = std::exchange(consumed_, consumption_by_role(state));
+  // A scheduler that is being killed is fenced, and may be replaced at once.
+  state.for_each_framework([this](const framework_record& one) {
+    for (const auto& [id, task] : one.tasks)
+      if (task.kill_requested && !task.terminal() && task.agent->counted()
+          && is_scheduler_role(task.role.text()))
+        for (std::string_view role = task.role.text(); !role.empty();
+             role = parent_role(role))
+          consumed_[std::string{role}].consumed -= quantities{task.amount};
+    return true;
+  });
+  // The room for a scheduler counts whether it runs or not.
+  for (const auto& [name, config] : state.roles())
+    if (config.is_for_scheduler)
+      for (auto role = parent_role(name); !role.empty();
+           role = parent_role(role))
+        consumed_[std::string{role}].consumed
+          += config.guarantees.minus_saturated(consumed_[name].consumed);
   if (!entry.has_resources_changed()
       && (!entry.has_tasks_accepted()
           || entry.proposed_ns() < exempt_until_ns_))

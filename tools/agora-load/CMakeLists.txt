@@ -22,7 +22,7 @@ agora_program(agora-load
           log/log_catch_up_run.cpp log/log_cluster.cpp log/log_run.cpp
           log/log_snapshot_run.cpp main.cpp own_masters.cpp process_usage.cpp
           progress_line.cpp restart_run.cpp scheduler_process.cpp
-          services_run.cpp
+          services_run.cpp tenants_run.cpp
   DEPENDS agora::actors_frameworks_service_names agora::runtime_http_server
           agora::runtime_json agora::runtime_node agora::runtime_process
           agora::tools_agora_client agora::tools_agora_load_emulation

@@ -219,29 +219,28 @@ status load_cluster::start_workers() {
   return {};
 }
 
-status load_cluster::start_real_agents(uint32_t count) {
-  for (uint32_t i = 0; i < count; ++i) {
-    auto name = "agent-" + std::to_string(agents_wanted_ + i + 1);
-    auto agent = child_program::start(
-      name, beside_this_program("agorad"),
-      {"agent", "--master", masters_text(masters_), "--listen", "127.0.0.1:0",
-       "--work-dir", file(name), "--resources", agent_resources_text,
-       "--log-level", "warn", "--end-with-parent", std::to_string(getpid())},
-      file(name + ".log"));
-    if (!agent)
-      return agent.error();
-    real_agents_.push_back(std::move(*agent));
-  }
+status load_cluster::start_real_agent(const std::string& name,
+                                      const std::string& resources) {
+  auto agent = child_program::start(
+    name, beside_this_program("agorad"),
+    {"agent", "--master", masters_text(masters_), "--listen", "127.0.0.1:0",
+     "--work-dir", file(name), "--resources", resources, "--log-level", "warn",
+     "--end-with-parent", std::to_string(getpid())},
+    file(name + ".log"));
+  if (!agent)
+    return agent.error();
+  real_agents_.push_back(std::move(*agent));
+  ++agents_wanted_;
   return {};
 }
 
 status load_cluster::start_agents(uint32_t count) {
-  if (settings_.real) {
-    if (auto err = start_real_agents(count))
-      return err;
-  }
   auto first = agents_wanted_;
-  agents_wanted_ += count;
+  for (uint32_t i = 0; settings_.real && i < count; ++i)
+    if (auto err = start_real_agent("agent-" + std::to_string(first + i + 1),
+                                    agent_resources_text))
+      return err;
+  agents_wanted_ = first + count;
   for (size_t i = 0; i < agents_.size(); ++i) {
     Order order;
     auto& what = *order.mutable_start_agents();

@@ -151,7 +151,13 @@ public:
 
   /// Starts a scheduler of the service framework with its API at `listen`.
   result<child_program> start_services(const std::string& name,
-                                       const node_address& listen) const;
+                                       const node_address& listen,
+                                       bool is_root = false) const;
+
+  /// Starts a real agent beside the emulated ones, which start_agents then
+  /// waits for too.
+  status start_real_agent(const std::string& name,
+                          const std::string& resources);
 
   /// A path in the directory of this run.
   std::string file(const std::string& name) const;
@@ -167,7 +173,7 @@ private:
   status start_own_masters();
   status await_listening(size_t which);
   status start_workers();
-  status start_real_agents(uint32_t count);
+
   result<load_worker> start_worker(const std::string& name,
                                    uint32_t connections);
   status order(std::vector<load_worker>& workers, const Order& what);

@@ -7,6 +7,7 @@
 #include "tools/agora-load/log/log_run.hpp"
 #include "tools/agora-load/runs.hpp"
 #include "tools/agora-load/services_run.hpp"
+#include "tools/agora-load/tenants_run.hpp"
 
 namespace {
 
@@ -112,6 +113,19 @@ int main(int argc, char** argv) {
     return run_services(services);
   });
 
+  tenants_load_settings tenants;
+  auto& tenants_command = line.subcommand(
+    "tenants", "Creates many tenants with apps below a root, kills their "
+               "schedulers, floods one, and nests them.");
+  tenants_command.flags_only();
+  tenants_command.option("--agents", tenants.cluster.agents,
+                         "how many agents, with room for 128 instances each");
+  tenants_command.option("--tenants", tenants.tenants, "how many tenants");
+  tenants_command.option("--apps", tenants.apps, "of each tenant");
+  tenants_command.option("--rounds", tenants.rounds, "of each measurement");
+  tenants_command.on_run([&] {
+    return run_tenants(tenants);
+  });
   discovery_load_settings discovery;
   auto& discovery_command = line.subcommand(
     "discovery", "Starts and stops an instance behind a real HAProxy, among 10 "

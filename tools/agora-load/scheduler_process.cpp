@@ -9,26 +9,28 @@
 
 namespace agora::load {
 
-result<child_program>
-load_cluster::start_services(const std::string& name,
-                             const node_address& listen) const {
+result<child_program> load_cluster::start_services(const std::string& name,
+                                                   const node_address& listen,
+                                                   bool is_root) const {
   std::string masters;
   for (const auto& master : masters_)
     masters += (masters.empty() ? "" : ",") + to_string(master);
   return child_program::start(name, beside_this_program("agorad"),
                               {"services", "--master", masters, "--listen",
                                to_string(listen), "--log-level", "warn",
+                               "--root=" + to_json(is_root),
                                "--end-with-parent", std::to_string(getpid())},
                               file(name + ".log"));
 }
 
 result<scheduler_process> scheduler_process::start(load_cluster& cluster,
-                                                   const std::string& name) {
+                                                   const std::string& name,
+                                                   bool is_root) {
   auto port = tcp_reserve("127.0.0.1", 0);
   if (!port)
     return port.error();
   const node_address listen{"127.0.0.1", port->port};
-  auto program = cluster.start_services(name, listen);
+  auto program = cluster.start_services(name, listen, is_root);
   if (!program)
     return program.error();
   scheduler_process started{std::move(*port), std::move(*program),

@@ -11,8 +11,8 @@ namespace agora::load {
 /// One process of the service framework, and its API.
 struct scheduler_process {
   /// Returns once it answers.
-  static result<scheduler_process> start(load_cluster& cluster,
-                                         const std::string& name);
+  static result<scheduler_process>
+  start(load_cluster& cluster, const std::string& name, bool is_root = false);
 
   /// Any status but 2xx fails.
   result<json_value> ask(const char* method, const std::string& path,

@@ -3,6 +3,7 @@
 agora_test(discovery_integration_test INTEGRATION
   TIMEOUT 300
   SOURCES etcd_test.cpp haproxy_test.cpp process_test.cpp proxies_test.cpp
+          tenants_test.cpp
   DEPENDS agora::runtime_http_server agora::runtime_json
           agora::runtime_messaging agora::runtime_process)
 target_compile_definitions(discovery_integration_test PRIVATE

@@ -221,6 +221,15 @@ TEST_F(agora_load_test, discovery_changes_servers_without_a_reload) {
   EXPECT_TRUE(is_clean());
 }
 
+TEST_F(agora_load_test, TenantsAreMeasuredAndLeaveNoProcess) {
+  auto load = start({"tenants", "--agents", "2", "--tenants", "2", "--apps",
+                     "3", "--rounds", "1"});
+  ASSERT_EQ(load.wait(longest_run), 0) << load.err();
+  EXPECT_NE(load.out().find("restart_at_depth_8_s"), std::string::npos)
+    << load.out();
+  EXPECT_TRUE(is_clean());
+}
+
 TEST_F(agora_load_test, a_limit_is_named) {
   auto load = start({"launch", "--agents", "1000000"});
   EXPECT_EQ(load.wait(longest_run), 2);

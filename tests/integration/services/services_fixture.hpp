@@ -49,7 +49,8 @@ protected:
     schedulers.at(which)
       = std::make_unique<child_process>(std::vector<std::string>{
         program("agorad"), "services", "--master", master_address(), "--listen",
-        api_addresses_.at(which).text(), "--log-file", file("services.log")});
+        api_addresses_.at(which).text(), "--log-file", file("services.log"),
+        std::string{"--root="} + (is_root ? "true" : "false")});
     ASSERT_TRUE(eventually([&] {
       return !get("/v2/leader", which)["leader"].is_null();
     }))
@@ -110,7 +111,7 @@ protected:
   std::string id_of_agent(const std::string& name) const {
     std::smatch found;
     auto log = contents(file(name + ".log"));
-    return std::regex_search(log, found, std::regex{R"(\w+-S\d+)"})
+    return std::regex_search(log, found, std::regex{R"([0-9a-f]{8}-S\d+)"})
              ? found.str()
              : "";
   }
@@ -120,6 +121,8 @@ protected:
   }
 
   std::array<std::unique_ptr<child_process>, 2> schedulers;
+  /// For schedulers that are started from now on.
+  bool is_root = false;
 
 private:
   std::array<reserved_address, 2> api_addresses_;

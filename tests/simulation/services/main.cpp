@@ -9,6 +9,7 @@
 #include "tests/simulation/fault_injector.hpp"
 #include "tests/simulation/leader_checker.hpp"
 #include "tests/simulation/services/service_user.hpp"
+#include "tests/simulation/services/tenant_tree.hpp"
 #include "tests/simulation/sharing_operator.hpp"
 
 namespace agora::simulation {
@@ -31,7 +32,76 @@ void settle(world& sim, const plan& how,
   }
 }
 
+void cut_all_power(tested_cluster& cluster) {
+  for (auto& agent : cluster.agents())
+    if (!agent->off)
+      cluster.power_off(*agent);
+  for (auto& master : cluster.masters())
+    cluster.crash_master(*master);
+  for (auto& root : cluster.frameworks())
+    while (!root->lives.empty())
+      cluster.crash_framework(*root);
+}
+
+seeds::seed_result run_tenants(const seeds::seed_order& order) {
+  random_source random{order.seed};
+  auto how = make_plan(random, std::nullopt);
+  // Never destroyed, as below.
+  auto& sim = *new world{random.next(), how.stall_chance};
+  sim.verbose(order.verbose);
+  auto tree = std::make_shared<tenant_tree*>();
+  how.frameworks.clear();
+  how.behavior
+    = [tree](const launch_spec& process, const std::string& machine) {
+        return (*tree)->processes().behavior_of(process, machine);
+      };
+  auto& cluster = *new tested_cluster{sim, how, order.work_dir};
+  auto& tenants = *(*tree = new tenant_tree{sim, cluster});
+  cluster.on_committed([&](const auto&) {
+    tenants.look(cluster.log().state());
+  });
+  leader_checker leader{sim, cluster};
+  fault_injector faults{sim, cluster};
+  sharing_operator sharing{sim, cluster};
+  sim.on_rest([&leader] {
+    leader.check();
+  });
+  cluster.start();
+  faults.begin();
+  for (auto end = sim.now() + 2 * how.turbulence;
+       sim.now() < end && !sim.failed();) {
+    sim.run(sim.now() + random.between(100ms, 2s));
+    tenants.build();
+    if (random.chance(0.1))
+      tenants.change_something();
+    if (random.chance(0.2))
+      tenants.processes().harm_one();
+  }
+  if (random.chance(0.3))
+    cut_all_power(cluster);
+  faults.heal();
+  sim.run(sim.now() + 15s);
+  settle(sim, how, [&] {
+    sharing.remove_wiped_agents();
+    tenants.build();
+    return tenants.unsettled();
+  });
+  settle(sim, how, [&] {
+    sharing.remove_wiped_agents();
+    return tenants.remove_all();
+  });
+  sim.on_rest({});
+  return {sim.violation(),
+          "profile=tenants faults=" + std::string{to_string(how.how)}
+            + " hash=" + std::to_string(sim.hash()),
+          {{"faults", faults.faults()},
+           {"takeovers", tenants.takeovers()},
+           {"tasks", cluster.log().stories().size()}}};
+}
+
 seeds::seed_result run_services(const seeds::seed_order& order) {
+  if (order.profile == "tenants")
+    return run_tenants(order);
   random_source random{order.seed};
   auto how = make_plan(random, parse_profile(order.profile));
   // Never destroyed: the actors of dead processes would be woken for it.
@@ -96,7 +166,7 @@ int main(int argc, char** argv) {
   return agora::seeds::seed_program{
     "service_simulation",
     "Runs the service framework on virtual time, with faults, and checks it.",
-    {"calm", "faults", "chaos"},
+    {"calm", "faults", "chaos", "tenants"},
     agora::simulation::run_services}
     .main(argc, argv);
 }

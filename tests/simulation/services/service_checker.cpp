@@ -102,7 +102,10 @@ void service_checker::check_capacity(const service::service_entry& before,
     auto now = after.instances.find(id);
     auto is_killed
       = now != after.instances.end() && now->second.record.stopping();
-    if (was.record.stopping() || was.is_unreachable()
+    // One transaction may hold its return and the kill that this allows.
+    auto is_back
+      = now != after.instances.end() && !now->second.is_unreachable();
+    if (was.record.stopping() || (was.is_unreachable() && !is_back)
         || !passed_.contains(service::task_id_of(id, was.record.tasks(0))))
       continue;
     // The scheduler cannot spare what it has not heard to be healthy.

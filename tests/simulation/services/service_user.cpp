@@ -12,64 +12,18 @@ namespace {
 
 constexpr std::array app_ids{"/db", "/shop/api", "/shop/web", resident_app};
 
-class simulated_reply : public http_reply {
-public:
-  explicit simulated_reply(std::function<void(const http_response&)> done)
-    : done_(std::move(done)) {
-    // nop
-  }
-
-  void send(http_response response) override {
-    done_(response);
-  }
-
-  void begin_stream(http_fields) override {
-  }
-
-  void write(std::shared_ptr<const std::string>) override {
-  }
-
-  bool is_open() const override {
-    return true;
-  }
-
-private:
-  std::function<void(const http_response&)> done_;
-};
-
 } // namespace
 
 service_user::service_user(world& sim, tested_cluster& cluster,
                            service_checker& checker)
   : sim_(sim),
-    cluster_(cluster),
+    api_(sim, cluster),
     checker_(checker),
     random_(sim.random().fork()) {
   for (const auto* name : {"services-a", "services-b"})
     cluster.add_framework(name).start = [this](tested_framework& machine) {
-      start_scheduler(machine);
+      api_.start(machine, {});
     };
-}
-
-void service_user::start_scheduler(tested_framework& machine) {
-  const service::service_options options{
-    {"sim", machine.name + ":1", "simulation", ""},
-    random_.next(),
-    sim_.wall()};
-  auto driver = service::service_driver_options(options.node);
-  driver.info.set_user("root");
-  // There is no HTTP here: a standby answers 503.
-  driver.info.clear_webui_url();
-  driver.limits.reconcile_last = std::chrono::seconds{8};
-  driver.limits.subscribe_timeout = std::chrono::seconds{3};
-  static_cast<simulated_cluster&>(cluster_).start_framework(
-    machine, std::move(driver),
-    [this, options](caf::actor_system& system,
-                    const framework_driver_actor& own) {
-      auto spawned = service::spawn_service_scheduler(system, own, options);
-      schedulers_[sim_.current()] = spawned;
-      return scheduler_actor{spawned};
-    });
 }
 
 void service_user::change_something() {
@@ -127,23 +81,11 @@ void service_user::put(const std::string& app, const std::string& kind,
 
 void service_user::delete_resident_app() {
   checker_.expect_deletion();
-  request({"DELETE",
-           std::string{"/v2/apps"} + resident_app + "?force=true",
-           {},
-           {},
-           {}},
-          [](const http_response&) {});
-}
-
-void service_user::request(
-  const http_request& what,
-  const std::function<void(const http_response&)>& done) {
-  sim_.say(what.method + " " + what.target + " " + what.body);
-  for (const auto& [process, scheduler] : schedulers_)
-    if (sim_.lives(process) && !sim_.stopped(process))
-      caf::anon_send(
-        scheduler,
-        service::api_request{what, std::make_shared<simulated_reply>(done)});
+  api_.request({"DELETE",
+                std::string{"/v2/apps"} + resident_app + "?force=true",
+                {},
+                {},
+                {}});
 }
 
 void service_user::send(const std::string& app, const json_value& body,
@@ -164,7 +106,7 @@ void service_user::send(const std::string& app, const json_value& body,
   auto query = !is_last && app != resident_app && random_.chance(0.3)
                  ? "?force=true&rollbackAfter=6"
                  : "?force=true";
-  request({"PUT", "/v2/apps" + app + query, {}, to_json(body), {}}, done);
+  api_.request({"PUT", "/v2/apps" + app + query, {}, to_json(body), {}}, done);
 }
 
 } // namespace agora::simulation

@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/frameworks/service/service_actor.hpp"
 #include "tests/simulation/services/service_checker.hpp"
+#include "tests/simulation/services/simulated_service.hpp"
 
 namespace agora::simulation {
 
@@ -27,17 +27,14 @@ public:
   }
 
 private:
-  void start_scheduler(tested_framework& machine);
-  void request(const http_request& what,
-               const std::function<void(const http_response&)>& done);
   void put(const std::string& app, const std::string& kind, bool is_last);
   void send(const std::string& app, const json_value& body, bool is_last);
 
   world& sim_;
-  tested_cluster& cluster_;
+  simulated_service api_;
   service_checker& checker_;
   random_source random_;
-  std::map<process_number, service::service_actor> schedulers_;
+
   std::set<std::string> repaired_;
   uint64_t revision_ = 0;
   uint64_t acknowledged_ = 0;

@@ -1,0 +1,72 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/simulation/services/simulated_service.hpp"
+
+namespace agora::simulation {
+
+namespace {
+
+class simulated_reply : public http_reply {
+public:
+  explicit simulated_reply(std::function<void(const http_response&)> done)
+    : done_(std::move(done)) {
+    // nop
+  }
+
+  void send(http_response response) override {
+    done_(response);
+  }
+
+  void begin_stream(http_fields) override {
+  }
+
+  void write(std::shared_ptr<const std::string>) override {
+  }
+
+  bool is_open() const override {
+    return true;
+  }
+
+private:
+  std::function<void(const http_response&)> done_;
+};
+
+} // namespace
+
+void simulated_service::start(simulated_framework& machine,
+                              service::service_scope scope,
+                              std::optional<managed_identity> managed) {
+  const service::service_options options{
+    .node = {managed ? service::framework_name_of(managed->path) : "sim",
+             machine.name + ":1", "simulation", ""},
+    .seed = sim_.random().next(),
+    .clock = sim_.wall(),
+    .scope = std::move(scope)};
+  auto driver = service::service_driver_options(options.node);
+  driver.info.set_user("root");
+  // There is no HTTP here: a standby answers 503.
+  driver.info.clear_webui_url();
+  driver.limits.reconcile_last = std::chrono::seconds{8};
+  driver.limits.subscribe_timeout = std::chrono::seconds{3};
+  driver.managed = std::move(managed);
+  cluster_.start_framework(machine, std::move(driver),
+                           [this, options](caf::actor_system& system,
+                                           const framework_driver_actor& own) {
+                             auto spawned = service::spawn_service_scheduler(
+                               system, own, options);
+                             schedulers_[sim_.current()] = spawned;
+                             return scheduler_actor{spawned};
+                           });
+}
+
+void simulated_service::request(const http_request& what,
+                                const callback& done) {
+  sim_.say(what.method + " " + what.target + " " + what.body);
+  for (const auto& [process, scheduler] : schedulers_)
+    if (sim_.lives(process) && !sim_.stopped(process))
+      caf::anon_send(
+        scheduler,
+        service::api_request{what, std::make_shared<simulated_reply>(done)});
+}
+
+} // namespace agora::simulation
