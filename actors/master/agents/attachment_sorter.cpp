@@ -125,7 +125,8 @@ void attachment_sorter::catch_up(const task_record& task,
     return;
   if (latest.has_state() && task.state != latest.state() && !task.terminal())
     take_over(task, held);
-  if (task.kill_requested)
+  // A copy of this agent may have reported its end.
+  if (task.kill_requested || task.terminal())
     kill(held, task.kill_policy.get());
 }
 
