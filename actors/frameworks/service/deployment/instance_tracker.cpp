@@ -367,7 +367,10 @@ bool instance_tracker::reconcile() {
   auto asked = false;
   for (const auto& [service_id, service] : context_.table.services) {
     for (const auto& [id, which] : service.instances) {
-      if (which.confirmed)
+      // If its launch was lost, no update says when its agent is back or gone.
+      auto may_be_unknown
+        = which.is_unreachable() && !which.record.has_started_at();
+      if (which.confirmed && !may_be_unknown)
         continue;
       asked = true;
       if (call.reconcile().tasks_size() >= tasks_per_call)
