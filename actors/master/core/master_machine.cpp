@@ -455,6 +455,7 @@ master_machine::next_deadline() const {
 }
 
 master_outbox master_machine::take_outbox() {
+  roles_.review_lost_launches();
   return std::exchange(context_.out, {});
 }
 

@@ -7,6 +7,7 @@
 
 #include "agora/cluster/entries.pb.h"
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <utility>
@@ -39,6 +40,13 @@ public:
   /// `entry` was applied, or will never be. Takes what add took.
   void remove(const cluster::TasksAccepted& entry, const resources& amount,
               const std::set<executor_id>& executors);
+
+  /// Whether `matches(agent_id)` holds for an agent that has launches.
+  template <class Predicate>
+  bool any_agent(Predicate matches) const {
+    return std::ranges::any_of(agents_, matches,
+                               &decltype(agents_)::value_type::first);
+  }
 
   bool empty() const {
     return agents_.empty();

@@ -15,11 +15,24 @@ role_configs role_handler::held_configs() const {
     for (const auto& [role, limits] : held)
       for (const auto& limit : limits)
         roles[role].limits[limit.first] = 0;
+  if (has_lost_launches_)
+    for (auto& entry : roles)
+      for (auto& limit : entry.second.limits)
+        limit.second = 0;
   for (const auto& [role, amount] : held_by_dying_)
     if (auto config = roles.find(role);
         config != roles.end() && config->second.is_for_scheduler)
       config->second.guarantees += amount;
   return roles;
+}
+
+void role_handler::review_lost_launches() {
+  auto now = !context_.state.roles().empty()
+             && context_.overlay.any_agent([this](const agent_id& agent) {
+                  return !context_.agents.attached(agent);
+                });
+  if (std::exchange(has_lost_launches_, now) != now)
+    configure();
 }
 
 void role_handler::review_dying(const applied_entry& applied) {

@@ -37,6 +37,10 @@ public:
   /// replacement.
   void review_dying(const applied_entry& applied);
 
+  /// After every turn. The allocator drops the offers of a lost agent, and with
+  /// them its launches in flight, so limits are held until those are applied.
+  void review_lost_launches();
+
 private:
   /// By role, its limited resources, all at zero.
   using hold = std::map<std::string, quota_limits>;
@@ -49,6 +53,7 @@ private:
   offer_desk& offers_;
   /// One for each entry in flight, in the order of the log.
   std::deque<hold> holds_;
+  bool has_lost_launches_ = false;
   /// The schedulers that are being killed.
   std::set<task_key> dying_;
   /// By role, what they hold.

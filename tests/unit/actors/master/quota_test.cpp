@@ -77,6 +77,19 @@ TEST_F(QuotaTest, ANewLeaderCountsWhatRunsOnAgentsThatAreNotBack) {
             "cpus:1");
 }
 
+TEST_F(QuotaTest, ALaunchInFlightCountsAlthoughItsAgentIsLost) {
+  EXPECT_EQ(error_of(cpus("eng", "limits", 4)), "");
+  auto framework = subscribe({"", {"eng"}, 600});
+  attach("a2", "cpus:10");
+  bench.hold_log = true;
+  launch(framework, "t", "cpus:4");
+  bench.lose(agent.session);
+  EXPECT_TRUE(offers_of(framework).empty());
+  bench.hold_log = false;
+  bench.commit_all();
+  EXPECT_TRUE(offers_of(framework).empty());
+}
+
 TEST_F(QuotaTest, ADryRunShowsWhoGainsAndLoses) {
   subscribe({"", {"eng/a", "eng/b", "ops"}});
   auto forecast
