@@ -272,6 +272,19 @@ TEST_F(agents, that_return_bring_tasks_back_that_have_much_to_say) {
   EXPECT_EQ(find(framework, "t1")->state, v1::TASK_RUNNING);
 }
 
+TEST_F(agents, have_to_kill_a_task_whose_end_a_copy_has_reported) {
+  auto copy = attach("a1");
+  auto framework = subscribe();
+  launch(framework, "t1");
+  report(copy, framework, "t1", v1::TASK_FAILED, "u1");
+  bench.lose(copy.session);
+  told.clear();
+  attach("a1", "cpus:4;mem:1024", 2,
+         {held_task(framework.id, "t1", v1::TASK_RUNNING)});
+  EXPECT_EQ(std::ranges::count_if(told, &session::MasterMessage::has_kill_task),
+            1);
+}
+
 TEST_F(agents, that_return_with_a_lost_task_have_to_kill_it) {
   auto agent = attach("a1");
   auto old = subscribe({.failover_timeout = 1000, .partition_aware = false});

@@ -226,6 +226,17 @@ TEST_F(DeploymentTest, DisabledUnreachableStrategyWaits) {
   EXPECT_THAT(offer(), IsEmpty());
 }
 
+TEST_F(DeploymentTest, UnreachableInstanceThatNeverStartedIsAskedFor) {
+  put("/web", "'cmd':'x','unreachableStrategy':'disabled'");
+  auto task = offer().at(0);
+  fail_over();
+  update(task, v1::TASK_UNREACHABLE);
+  EXPECT_TRUE(machine->instances.reconcile());
+  update(task, v1::TASK_RUNNING);
+  update(task, v1::TASK_UNREACHABLE);
+  EXPECT_FALSE(machine->instances.reconcile());
+}
+
 TEST_F(DeploymentTest, KillSelectionChoosesTheVictim) {
   for (const std::string selection : {"OLDEST_FIRST", "YOUNGEST_FIRST"}) {
     put("/web", "'cmd':'x','instances':1,'killSelection':'" + selection + "'");
