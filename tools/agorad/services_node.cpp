@@ -172,8 +172,10 @@ status apply_parent(const framework_options& framework,
   settings.name = service::framework_name_of(framework.driver.managed->path);
   if (settings.common.listen)
     return {};
+  // NOLINTBEGIN(concurrency-mt-unsafe): nothing sets a variable.
   const auto* host = std::getenv("HOST");
   const auto* port = std::getenv("PORT0");
+  // NOLINTEND(concurrency-mt-unsafe)
   auto number = setting_codec<uint32_t>::parse(port != nullptr ? port : "0");
   if (host == nullptr || !number || *number > UINT16_MAX)
     return fail(errc::invalid_config,

@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "runtime/base/utf8.hpp"
 #include "runtime/resources/resources_text.hpp"
 #include "runtime/resources/role_config.hpp"
 #include "tools/agora/client/cluster_client.hpp"

@@ -176,7 +176,7 @@ http_response explain_service(api_call& call) {
                        "version; deploy the app again to replace them.");
   const auto& demands = call.machine.launches.demands();
   auto demand = demands.find(service->id);
-  if (demand != demands.end()) {
+  if (spec != nullptr && demand != demands.end()) {
     explain_launches(call, *service, demand->second, lines);
     if (const auto& roles = spec->app().accepted_resource_roles();
         !roles.empty() && !demand->second.last_unused.empty())

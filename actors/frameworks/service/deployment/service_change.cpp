@@ -178,11 +178,7 @@ void prepare_change(service_change& change, const service_table& table,
     if (spec->app().tenant().service_ports() != asked_ports)
       spec->clear_config();
     if (const auto* service = table.find(id))
-      validate_resident_change((service->target() != nullptr
-                                  ? *service->target()
-                                  : service->record.original())
-                                 .app(),
-                               spec->app(), found);
+      validate_resident_change(service->last_spec().app(), spec->app(), found);
     stamp(*spec, table.find(id), change.restart, version);
   }
   std::erase_if(change.services, [&](const auto& entry) {
