@@ -55,7 +55,10 @@ assert client.kill_task(app.id, app.tasks[0].id).id == app.tasks[0].id
 
 stuck = client.update_app("/shop/web", MarathonApp(cpus=99))
 assert client.list_deployments()[0].affected_apps == ["/shop/web"]
-assert client.list_queue(embed_last_unused_offers=True)[0].count == 1
+# The instance that was killed above may still be stopping.
+while not (queue := client.list_queue(embed_last_unused_offers=True)):
+    pass
+assert queue[0].count == 1, queue
 try:
     client.delete_app("/shop/web")
     raise AssertionError("a locked app was deleted")
