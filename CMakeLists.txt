@@ -30,6 +30,10 @@ find_package(spdlog REQUIRED)
 find_package(CLI11 REQUIRED)
 find_package(RapidJSON REQUIRED)
 
+# libmesos.so links the drivers' libraries. For all targets alike, because they
+# share a precompiled header.
+add_compile_options(-fPIC -fno-semantic-interposition)
+
 include(AgoraTargets)
 include(AgoraBuildPools)
 

@@ -43,6 +43,11 @@ using session_actor = session_endpoint::extend<
   // INTERNAL: time to ping, or to give up on a silent peer.
   caf::reacts_to<caf::tick_atom>>;
 
+/// PEER: all that a master or an agent can do with a connection to it. A
+/// session is one, and so is a client of the HTTP API. See session/peer.hpp.
+using peer_actor = caf::typed_actor<caf::reacts_to<session_body>,
+                                    caf::reacts_to<session_close>>;
+
 /// What an owner of sessions that carry `Body` towards it understands.
 template <class Body>
 using session_owner = caf::typed_actor<
@@ -115,6 +120,9 @@ using log_actor = caf::typed_actor<
 /// LOG REPLICA: one member of one replicated log, and its disk.
 using log_replica_actor
   = dialing_owner<session::ReplicaMessages>::extend_with<log_actor>::extend<
+    // From the HTTP API. Fails: limit_reached, conflict, timeout (of the disk),
+    // store_corrupt, io_failed.
+    caf::replies_to<freeze_state>::with<frozen_state>,
     // INTERNAL: time has passed.
     caf::reacts_to<caf::tick_atom>,
     // INTERNAL: the store has persisted something.
@@ -156,6 +164,8 @@ namespace agora {
 using master_actor = caf::typed_actor<
   // INTERNAL, once, from the node's start: the actors beside it.
   caf::reacts_to<master_companions>,
+  // From the HTTP API, for its clients; it then acts as their session.
+  caf::reacts_to<session_up, peer_actor>,
   // From sessions of agents, schedulers and tools.
   caf::reacts_to<session_up, session_actor>, caf::reacts_to<session_down>,
   caf::reacts_to<session_number, session::AgentToMaster>,
@@ -251,6 +261,8 @@ using status_stream_actor = caf::typed_actor<
 
 /// AGENT: its resources, its executors, its checkpoints.
 using agent_actor = caf::typed_actor<
+  // From the HTTP API, for its clients; it then acts as their session.
+  caf::reacts_to<session_up, peer_actor>,
   // From sessions: to masters (dialed), of executors and of tools.
   caf::reacts_to<session_up, session_actor>, caf::reacts_to<session_down>,
   caf::reacts_to<dial_failed>,

@@ -144,6 +144,17 @@ struct log_leadership {
 /// to there has been handed out by then.
 struct read_barrier {};
 
+class log_snapshot;
+
+/// To the log replica: freeze the stored state, once it has all that is
+/// applied.
+struct freeze_state {};
+
+/// Can be read from any thread. It keeps the log and old data alive.
+struct frozen_state {
+  std::shared_ptr<const log_snapshot> records;
+};
+
 /// To the log replica: who the members are, and how far they have got.
 struct get_log_members {};
 
@@ -357,6 +368,8 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::committed_entries)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::state_installed)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::log_leadership)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::read_barrier)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::freeze_state)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::frozen_state)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::get_log_members)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::entries_applied)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::allocation_changes)

@@ -2,31 +2,44 @@
 # SPDX-License-Identifier: Apache-2.0
 # The wire contract and the stored records. Names on the wire are append only.
 
-file(GLOB_RECURSE agora_proto_files CONFIGURE_DEPENDS
-     ${CMAKE_CURRENT_SOURCE_DIR}/*.proto)
-
-# Generated code is not held to our warnings: its headers are SYSTEM, and it is
-# not linked with agora_compile_options.
-add_library(agora_proto STATIC ${agora_proto_files})
-add_library(agora::proto ALIAS agora_proto)
-protobuf_generate(TARGET agora_proto LANGUAGE cpp
-                  IMPORT_DIRS ${CMAKE_CURRENT_SOURCE_DIR})
-target_link_libraries(agora_proto PUBLIC protobuf::libprotobuf)
-target_include_directories(agora_proto SYSTEM PUBLIC
-  $<BUILD_INTERFACE:${CMAKE_CURRENT_BINARY_DIR}>)
-# Those who find us installed take all our headers for the system's.
-target_include_directories(agora_proto PUBLIC
-  $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}/agora>)
-
-# Generated files share most of their headers and templates, so unity units
-# halve their build. protoc gives each file statics of the same two names: they
-# are renamed for each file, after the header that uses these words itself.
-set_target_properties(agora_proto PROPERTIES
-  UNITY_BUILD_BATCH_SIZE 9
-  UNITY_BUILD_UNIQUE_ID AGORA_PROTO_FILE
-  UNITY_BUILD_CODE_BEFORE_INCLUDE [[
+# protoc gives each file statics of the same two names: in a unity unit they are
+# renamed for each file, after the header that uses these words itself.
+set(rename_statics [[
 #include <google/protobuf/generated_message_reflection.h>
 #define AGORA_PASTE(a, b) a##b
 #define AGORA_JOIN(a, b) AGORA_PASTE(a, b)
 #define schemas AGORA_JOIN(schemas_, AGORA_PROTO_FILE)
 #define file_default_instances AGORA_JOIN(instances_, AGORA_PROTO_FILE)]])
+
+# agora_proto_library(<name> <file>...)
+function(agora_proto_library name)
+  # Generated code is not held to our warnings: its headers are SYSTEM, and it is
+  # not linked with agora_compile_options.
+  add_library(agora_${name} STATIC ${ARGN})
+  add_library(agora::${name} ALIAS agora_${name})
+  protobuf_generate(TARGET agora_${name} LANGUAGE cpp
+                    IMPORT_DIRS ${CMAKE_CURRENT_SOURCE_DIR})
+  target_link_libraries(agora_${name} PUBLIC protobuf::libprotobuf)
+  target_include_directories(agora_${name} SYSTEM PUBLIC
+    $<BUILD_INTERFACE:${CMAKE_CURRENT_BINARY_DIR}>)
+  # Those who find us installed take all our headers for the system's.
+  target_include_directories(agora_${name} PUBLIC
+    $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}/agora>)
+
+  # Generated files share most of their headers and templates, so unity units
+  # halve their build.
+  set_target_properties(agora_${name} PROPERTIES
+    UNITY_BUILD_BATCH_SIZE 9
+    UNITY_BUILD_UNIQUE_ID AGORA_PROTO_FILE
+    UNITY_BUILD_CODE_BEFORE_INCLUDE "${rename_statics}")
+endfunction()
+
+file(GLOB_RECURSE files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.proto)
+file(GLOB operator_files ${CMAKE_CURRENT_SOURCE_DIR}/agora/v1/operator/*.proto)
+list(REMOVE_ITEM files ${operator_files})
+agora_proto_library(proto ${files})
+
+# Only the HTTP API needs these, so frameworks do not link them.
+agora_proto_library(operator_proto ${operator_files})
+target_link_libraries(agora_operator_proto PUBLIC agora_proto)
+target_compile_options(agora_operator_proto PRIVATE ${AGORA_COLD_CODE})

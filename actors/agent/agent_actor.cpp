@@ -269,20 +269,15 @@ void handle_executor(agent_ptr self, session_number number,
 
 // -- sessions -----------------------------------------------------------------
 
-void session_opened(agent_ptr self, const session_up& news,
-                    const session_actor& session) {
+void peer_opened(agent_ptr self, const session_up& news,
+                 const peer_actor& actor) {
   auto& state = self->state;
-  if (news.kind == session::AGENT) {
-    master_up(self, news, session);
-    return;
-  }
-  if (state.peers.size() >= state.books->options.limits.sessions) {
-    self->send(session,
-               session_close{fail(errc::limit_reached,
-                                  "this agent has too many sessions")});
-    return;
-  }
-  state.peers.emplace(news.number, session);
+  peer opened{actor, news.kind};
+  if (state.peers.size() >= state.books->options.limits.sessions)
+    opened.close(self,
+                 fail(errc::limit_reached, "this agent has too many sessions"));
+  else
+    state.peers.emplace(news.number, std::move(opened));
 }
 
 void session_closed(agent_ptr self, const session_down& news) {
@@ -382,7 +377,13 @@ agent_actor::behavior_type agent(agent_ptr self, agent_options options,
   request_host_check(self);
   return {
     [self](const session_up& news, const session_actor& session) {
-      session_opened(self, news, session);
+      if (news.kind == session::AGENT)
+        master_up(self, news, session);
+      else
+        peer_opened(self, news, session);
+    },
+    [self](const session_up& news, const peer_actor& client) {
+      peer_opened(self, news, client);
     },
     [self](const session_down& news) {
       session_closed(self, news);

@@ -114,6 +114,12 @@ struct agent_options {
   agent_limits limits;
   sandbox_gc_settings gc;
   fetcher_settings fetcher;
+  /// Where executors on this machine reach the HTTP API; port 0: nowhere.
+  node_address http_address = {};
+  /// The machine's numeric address, for MESOS_COMPATIBLE frameworks.
+  std::string ip = {};
+  /// The path of libmesos.so, for their executors; may be empty.
+  std::string java_library = {};
 };
 
 } // namespace agora

@@ -205,15 +205,14 @@ void record(agent_ptr self, const framework_id& framework,
 }
 
 /// In parts: many tasks may have waited for their executor.
-void send_events(agent_ptr self, const session_actor& to,
-                 session::AgentToExecutor all) {
+void send_events(agent_ptr self, const peer& to, session::AgentToExecutor all) {
   in_parts<session::AgentToExecutor>(
     *all.mutable_events(), self->state.books->options.limits.body_bytes,
     [](session::AgentToExecutor& part, v1::executor::Event event) {
       *part.add_events() = std::move(event);
     },
     [&](const session::AgentToExecutor& part) {
-      send_body(self, to, part);
+      to.send(self, part);
     });
 }
 
@@ -258,9 +257,9 @@ void flush_agent(agent_ptr self) {
     self->send(stream_of(self, framework),
                stream_acknowledge{std::move(updates)});
   for (auto& [number, body] : std::exchange(state.events, {})) {
-    auto peer = state.peers.find(number);
-    if (peer != state.peers.end())
-      send_events(self, peer->second, std::move(body));
+    auto found = state.peers.find(number);
+    if (found != state.peers.end())
+      send_events(self, found->second, std::move(body));
   }
   if (state.attached && state.master_session)
     for (auto& body : state.outbox.take())
@@ -313,7 +312,7 @@ void resend_statuses(agent_ptr self, const framework_id& framework) {
 void close_peer(agent_ptr self, session_number number, status reason) {
   auto found = self->state.peers.find(number);
   if (found != self->state.peers.end())
-    self->send(found->second, session_close{std::move(reason)});
+    found->second.close(self, std::move(reason));
 }
 
 } // namespace agora

@@ -9,6 +9,7 @@
 #include "actors/interfaces.hpp"
 #include "actors/session/known_masters.hpp"
 #include "actors/session/leader_choice.hpp"
+#include "actors/session/peer.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 
@@ -71,7 +72,7 @@ struct agent_state {
   /// When the session that was refused is given up.
   std::optional<std::chrono::steady_clock::time_point> refused_until;
   /// Of executors and tools.
-  std::map<session_number, session_actor> peers;
+  std::map<session_number, peer> peers;
 
   // -- gathered until the next flush ------------------------------------------
   agent_effects pending;
@@ -117,7 +118,7 @@ void resend_statuses(agent_ptr self, const framework_id& framework);
 /// Ends a session of an executor or a tool.
 void close_peer(agent_ptr self, session_number number, status reason);
 
-/// Answers a tool: agents know files only.
+/// Answers a tool: agents know files, and what they hold.
 void answer_tool(agent_ptr self, session_number number,
                  session::ToolRequests& requests);
 

@@ -4,12 +4,12 @@
 
 #include "actors/session/connector_actor.hpp"
 #include "actors/session/in_parts.hpp"
+#include "runtime/base/mesos_duration.hpp"
 #include "runtime/messaging/tcp_link_actor.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
 
-#include <charconv>
 #include <cstring>
 #include <random>
 #include <utility>
@@ -109,26 +109,6 @@ session::OpenSession introduction(const executor_driver_options& options) {
   return open;
 }
 
-/// "900secs" and the like. @returns nothing if it is no such text.
-std::optional<std::chrono::milliseconds> read_duration(std::string_view text) {
-  static constexpr std::pair<std::string_view, double> units[] = {
-    {"ns", 1e-6},       {"us", 1e-3},         {"ms", 1},
-    {"secs", 1000},     {"mins", 60'000},     {"hrs", 3'600'000},
-    {"days", 86'400e3}, {"weeks", 604'800e3},
-  };
-  double value = 0;
-  auto [end, code]
-    = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (code != std::errc{} || value < 0)
-    return std::nullopt;
-  text.remove_prefix(static_cast<size_t>(end - text.data()));
-  for (auto& [unit, factor] : units)
-    if (text == unit)
-      return std::chrono::milliseconds{
-        static_cast<int64_t>(std::min(value * factor, 1e15))};
-  return std::nullopt;
-}
-
 } // namespace
 
 result<executor_driver_options>
@@ -163,7 +143,7 @@ executor_options_from(const std::function<const char*(const char*)>& lookup) {
     auto text = lookup(name);
     if (text == nullptr)
       return status{};
-    auto value = read_duration(text);
+    auto value = parse_mesos_duration(text);
     if (!value)
       return fail(errc::invalid_config, std::string{name} + " is '" + text
                                           + "', not a duration such as 5secs");
@@ -209,6 +189,8 @@ executor_driver(driver_self self, executor_driver_options options,
         return;
       self->state.session = nullptr;
       self->state.machine->session_lost(self->clock().now());
+      if (self->state.options.on_disconnected)
+        self->state.options.on_disconnected();
       check_end(self);
     },
     [self](session_number number, session::AgentToExecutor& body) {

@@ -25,6 +25,8 @@ struct executor_driver_options {
   /// Called when the process has to end: the agent was away for too long, or
   /// the executor has ended and its agent knows all. The driver ends after it.
   std::function<void(const status&)> on_over;
+  /// Called when the session with the agent is lost.
+  std::function<void()> on_disconnected = {};
 };
 
 /// Reads what the agent has put into the environment: AGORA_AGENT,

@@ -3,3 +3,4 @@
 agora_library(actors/gateway ACTORS
   SOURCES admission_policy.cpp gateway_actor.cpp open_sessions.cpp
   DEPENDS agora::actors_session)
+target_compile_options(agora_actors_gateway PRIVATE ${AGORA_COLD_CODE})

@@ -6,11 +6,12 @@ agora_library(actors/master_decisions
   SOURCES agents/agent_announcements.cpp agents/agent_book.cpp
           agents/agent_desk.cpp agents/attachment_line.cpp
           agents/attachment_sorter.cpp agents/drain_handler.cpp
-          agents/identity_claims.cpp core/master_machine.cpp
-          core/master_outbox.cpp framework_state/framework_state_desk.cpp
+          agents/identity_claims.cpp agents/machine_handler.cpp
+          core/master_machine.cpp core/master_outbox.cpp
+          framework_state/framework_state_desk.cpp
           framework_state/pending_writes.cpp framework_state/state_listing.cpp
-          framework_state_settings.cpp frameworks/call_validator.cpp
-          frameworks/framework_book.cpp frameworks/framework_desk.cpp
+          framework_state_settings.cpp frameworks/framework_book.cpp
+          frameworks/framework_desk.cpp frameworks/mesos_subscription.cpp
           frameworks/standby_handler.cpp frameworks/status_backlog.cpp
           leadership/digest_points.cpp leadership/master_standing.cpp
           leadership/waiting_reads.cpp nesting/child_handler.cpp
@@ -18,6 +19,7 @@ agora_library(actors/master_decisions
           offers/accept_planner.cpp offers/check_validator.cpp
           offers/launch_overlay.cpp offers/offer_book.cpp offers/offer_desk.cpp
           offers/operation_handler.cpp offers/task_validator.cpp
+          operator/cluster_changes.cpp operator/metric_listing.cpp
           operator/operator_table.cpp operator/own_view.cpp
           operator/sharing_listings.cpp operator/sharing_requests.cpp
           operator/tool_desk.cpp operator/tool_listings.cpp

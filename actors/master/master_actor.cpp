@@ -32,9 +32,8 @@ bool overloaded(master_ptr self, session_number number) {
   session.ending = true;
   spdlog::warn("master overloaded session={} in_flight={} bytes={}", number,
                machine.in_flight(), machine.in_flight_bytes());
-  self->send(session.actor,
-             session_close{
-               fail(errc::limit_reached, "the master's log does not keep up")});
+  session.remote.close(
+    self, fail(errc::limit_reached, "the master's log does not keep up"));
   return true;
 }
 
@@ -88,10 +87,10 @@ void note_epoch(master_ptr self, const session_up& up) {
                   found.generation + 1, to_string(own), to_string(found));
 }
 
-void open(master_ptr self, const session_up& up, const session_actor& actor) {
+void open(master_ptr self, const session_up& up, const peer_actor& actor) {
   auto& state = self->state;
   auto& session = state.sessions[up.number];
-  session = {actor, up.kind, {}, false};
+  session = {{actor, up.kind}, {}, false};
   if (state.leading)
     machine_at_now(self).session_opened(up.number);
   note_epoch(self, up);
@@ -107,7 +106,7 @@ void close(master_ptr self, const session_down& down) {
   auto found = state.sessions.find(down.number);
   if (found == state.sessions.end())
     return; // Closed when this master stepped down.
-  spdlog::log(level_for(found->second.kind),
+  spdlog::log(level_for(found->second.remote.kind()),
               "session down session={} reason=\"{}\"", down.number,
               describe(down.reason));
   state.sessions.erase(found);
@@ -159,6 +158,9 @@ master_actor::behavior_type master(master_ptr self, master_begin begin) {
       tell_gateway(self);
       for (auto& news : std::exchange(self->state.early, {}))
         take_news(self, std::move(news));
+    },
+    [self](const session_up& up, const peer_actor& client) {
+      open(self, up, client);
     },
     [self](const session_up& up, const session_actor& session) {
       open(self, up, session);

@@ -7,6 +7,7 @@
 #include "actors/master/leadership/digest_points.hpp"
 #include "actors/master/leadership/master_standing.hpp"
 #include "actors/master/leadership/waiting_reads.hpp"
+#include "actors/session/peer.hpp"
 #include "runtime/base/wall_clock.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
@@ -80,8 +81,7 @@ struct master_leadership {
 
 /// An open session.
 struct master_session {
-  session_actor actor;
-  session::PeerKind kind = session::PEER_KIND_UNKNOWN;
+  peer remote;
   /// When a body that came to a standby was last answered.
   std::optional<std::chrono::steady_clock::time_point> turned_away;
   /// A body was dropped, and the session told to end. What comes behind that

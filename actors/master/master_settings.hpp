@@ -6,6 +6,7 @@
 #include "runtime/messaging/address.hpp"
 
 #include "agora/v1/machines.pb.h"
+#include "agora/v1/masters.pb.h"
 
 #include <chrono>
 #include <cstddef>
@@ -88,6 +89,9 @@ struct master_settings {
 
   /// Agents with gpus are offered only to frameworks with GPU_RESOURCES.
   bool filter_gpu_resources = false;
+
+  /// This master, as MESOS_COMPATIBLE frameworks are told of it; without an id.
+  v1::MasterInfo mesos_info = {};
 };
 
 /// After so long without a word a session is given up: in time for the agent

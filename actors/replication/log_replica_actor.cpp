@@ -304,6 +304,29 @@ caf::result<session::Done> change_members(log_replica_ptr self,
   return answer;
 }
 
+/// Answers with what `make` returns when the stored state has all that is
+/// applied.
+template <class Answer, class Make>
+caf::result<Answer> once_stored(log_replica_ptr self, Make make) {
+  auto& state = self->state;
+  if (state.awaited_backups.size() >= awaited_backups_limit)
+    return fail(errc::limit_reached, "too many backups are about to begin");
+  auto answer = self->make_response_promise<Answer>();
+  state.log->store_state();
+  state.awaited_backups.push_back(
+    {state.log->applied_index(),
+     [answer, make](status late) mutable {
+       auto made = late ? result<Answer>{std::move(late)} : make();
+       if (made)
+         answer.deliver(std::move(*made));
+       else
+         answer.deliver(std::move(made.error()));
+     },
+     self->clock().now() + state.options.backup_patience});
+  schedule_flow(self);
+  return answer;
+}
+
 caf::result<session::BackupPart> read_backup(log_replica_ptr self,
                                              const session::ReadBackup& asked) {
   auto& state = self->state;
@@ -318,16 +341,23 @@ caf::result<session::BackupPart> read_backup(log_replica_ptr self,
     return fail(errc::conflict,
                 "this master belongs to no cluster yet: there is nothing to "
                 "back up");
-  if (state.awaited_backups.size() >= awaited_backups_limit)
-    return fail(errc::limit_reached, "too many backups are about to begin");
   if (auto bad = state.backups.check_room())
     return bad;
-  auto answer = self->make_response_promise<session::BackupPart>();
-  state.log->store_state();
-  state.awaited_backups.push_back(
-    {state.log->applied_index(), answer, now + state.options.backup_patience});
-  schedule_flow(self);
-  return answer;
+  return once_stored<session::BackupPart>(self, [self] {
+    return self->state.backups.begin(*self->state.log, self->clock().now());
+  });
+}
+
+caf::result<frozen_state> freeze(log_replica_ptr self) {
+  return once_stored<frozen_state>(self, [self]() -> result<frozen_state> {
+    auto records = self->state.log->snapshot();
+    if (!records)
+      return std::move(records.error());
+    auto kept = std::make_shared<
+      std::pair<std::shared_ptr<replicated_log>, log_snapshot>>(
+      self->state.log, std::move(*records));
+    return frozen_state{{kept, &kept->second}};
+  });
 }
 
 } // namespace
@@ -408,7 +438,13 @@ log_replica(log_replica_ptr self, replica_options options,
       return ask_to_read(self);
     },
     [self](get_log_members) {
-      return list_members(*self->state.log, self->state.peers);
+      auto& own = self->state;
+      auto list = list_members(*own.log, own.peers);
+      for (auto& entry : *list.mutable_masters())
+        if (entry.number() == list.answered_by()
+            && !own.options.http_address.empty())
+          entry.set_http_address(own.options.http_address);
+      return list;
     },
     [self](session::ChangeMasters& what) {
       return change_members(self, what);
@@ -427,6 +463,9 @@ log_replica(log_replica_ptr self, replica_options options,
       self->state.log->compact(asked.keep());
       schedule_flow(self);
       return session::Done{};
+    },
+    [self](freeze_state) {
+      return freeze(self);
     },
     [self](const session::ReadBackup& asked) {
       return read_backup(self, asked);

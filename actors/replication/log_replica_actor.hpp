@@ -81,7 +81,8 @@ struct log_replica_state {
   /// in this entry.
   struct awaited_backup {
     uint64_t index = 0;
-    caf::typed_response_promise<session::BackupPart> answer;
+    /// Gets an error if the deadline has passed.
+    std::function<void(status)> answer;
     std::chrono::steady_clock::time_point deadline;
   };
   std::vector<awaited_backup> awaited_backups;

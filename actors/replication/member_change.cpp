@@ -284,6 +284,9 @@ session::MasterList list_members(const replicated_log& log,
     entry.set_learner(member.learner);
     auto is_self = member.uid == machine.self();
     entry.set_connected(is_self || peers.session_with(member.uid) != nullptr);
+    if (auto* who = peers.introduction_of(member.uid);
+        who != nullptr && !who->http_address.empty())
+      entry.set_http_address(who->http_address);
     if (is_self)
       list.set_answered_by(member.number);
     if (member.uid == machine.leader())

@@ -30,6 +30,7 @@ struct replica_introduction {
   uint64_t branch = 0;
   /// See replica_options; 0 if it does not say.
   uint32_t entry_version = 0;
+  std::string http_address = {};
 };
 
 /// The sessions that a replica has with others. There may be two with each

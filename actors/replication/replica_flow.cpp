@@ -240,18 +240,14 @@ void begin_backups(log_replica_ptr self) {
   state.backups.end_idle(now);
   std::erase_if(state.awaited_backups, [&](auto& one) {
     if (state.log->stored_index() >= one.index) {
-      auto part = state.backups.begin(*state.log, now);
-      if (part)
-        one.answer.deliver(std::move(*part));
-      else
-        one.answer.deliver(std::move(part.error()));
+      one.answer({});
       return true;
     }
     if (now < one.deadline)
       return false;
-    one.answer.deliver(fail(errc::timeout,
-                            "the disk of this master does not keep up: what "
-                            "was applied is not stored yet; try again"));
+    one.answer(fail(errc::timeout,
+                    "the disk of this master does not keep up: what "
+                    "was applied is not stored yet; try again"));
     return true;
   });
 }

@@ -41,6 +41,8 @@ struct replica_options {
   uint32_t entry_version = 0;
   /// For the peers' messages to people.
   std::string software;
+  /// HOST:PORT of this node's HTTP API, for the peers' redirects.
+  std::string http_address;
   /// How this node dials; null if it has no peers.
   link_actor link;
   /// Of the pauses between its attempts to dial; unset: by chance.

@@ -9,11 +9,15 @@
 #include <boost/asio/write.hpp>
 
 #include <algorithm>
+#include <future>
 #include <sstream>
 
 namespace agora::beast_server {
 
 namespace {
+
+/// A writer that waits for room goes on when no more than this is queued.
+constexpr size_t room_bytes = size_t{512} << 10;
 
 /// @param message Needs no escaping.
 http_response server_error(int status, const std::string& message) {
@@ -58,6 +62,31 @@ public:
     });
   }
 
+  void await_room() override {
+    // A promise that is dropped wakes its future.
+    auto promise = std::make_shared<std::promise<void>>();
+    auto dropped = promise->get_future();
+    post([guard = std::move(promise)](http_connection& to) {
+      to.hold_until_room(guard);
+    });
+    dropped.wait();
+  }
+
+  void abort() override {
+    post([](http_connection& to) {
+      to.close();
+    });
+  }
+
+  void on_end(const std::function<void()>& callback) override {
+    std::shared_ptr<void> guard{nullptr, [callback](void*) {
+                                  callback();
+                                }};
+    post([guard = std::move(guard)](http_connection& to) {
+      to.hold_until_closed(guard);
+    });
+  }
+
   bool is_open() const override {
     return *open_;
   }
@@ -87,7 +116,10 @@ void http_connection::read_request() {
   parser_.emplace();
   parser_->header_limit(static_cast<uint32_t>(server_.options.header_bytes));
   parser_->body_limit(server_.options.body_bytes);
-  expire_after(server_.options.read_timeout);
+  const auto& options = server_.options;
+  expire_after(requests_ > 0
+                 ? options.idle_timeout.value_or(options.read_timeout)
+                 : options.read_timeout);
   http::async_read_header(socket_, input_, *parser_,
                           then(&http_connection::on_header));
 }
@@ -232,7 +264,11 @@ void http_connection::begin_stream(const http_fields& headers) {
 }
 
 void http_connection::write_part(shared_text part) {
-  if (queued_bytes_ > server_.options.stream_bytes)
+  if (queued_bytes_ > server_.options.stream_bytes + reserved_)
+    return close();
+  // A large part counts as a body in flight, until the queue is empty.
+  if (part->size() > std::max(room_bytes, reserved_)
+      && !reserve_body(part->size()))
     return close();
   if (part->empty() || is_head_)
     return;
@@ -243,6 +279,11 @@ void http_connection::write_part(shared_text part) {
   if (version_ == 11)
     queue("\r\n");
   flush();
+}
+
+void http_connection::hold_until_room(std::shared_ptr<void> guard) {
+  if (queued_bytes_ > room_bytes)
+    room_guard_ = std::move(guard);
 }
 
 void http_connection::reply_dropped() {
@@ -279,9 +320,12 @@ void http_connection::on_written(error_code error) {
   if (error || !*open_)
     return close();
   queued_bytes_ -= std::exchange(writing_, {}).size();
+  if (queued_bytes_ <= room_bytes)
+    room_guard_.reset();
   if (!output_.empty())
     return flush();
   if (streaming_) {
+    reserve_body(0);
     if (complete_)
       close();
     else
@@ -311,6 +355,8 @@ void http_connection::expire_after(std::chrono::milliseconds timeout) {
 void http_connection::close() {
   *open_ = false;
   output_.clear();
+  room_guard_.reset();
+  close_guard_.reset();
   error_code ignored;
   socket_.close(ignored);
   timer_.cancel();

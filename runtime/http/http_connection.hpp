@@ -82,6 +82,15 @@ public:
   void begin_stream(const http_fields& headers);
   void write_part(shared_text part);
   void reply_dropped();
+  void close();
+
+  /// Keeps `guard` until little is queued.
+  void hold_until_room(std::shared_ptr<void> guard);
+
+  /// Keeps `guard` until the connection closes.
+  void hold_until_closed(std::shared_ptr<void> guard) {
+    close_guard_ = std::move(guard);
+  }
 
 private:
   using completion = std::function<void(error_code, size_t)>;
@@ -104,7 +113,6 @@ private:
   void queue(std::string text);
   void flush();
   void expire_after(std::chrono::milliseconds timeout);
-  void close();
 
   tcp::socket socket_;
   asio::steady_timer timer_;
@@ -131,7 +139,9 @@ private:
   bool streaming_ = false;
   /// The end of the response is queued.
   bool complete_ = false;
-  std::array<char, 4096> discarded_{};
+  std::array<char, 1024> discarded_{};
+  std::shared_ptr<void> room_guard_;
+  std::shared_ptr<void> close_guard_;
 };
 
 } // namespace agora::beast_server

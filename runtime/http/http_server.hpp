@@ -25,8 +25,24 @@ public:
   virtual void begin_stream(http_fields headers) = 0;
 
   /// Queues a part of the stream. A client that is further behind than
-  /// `stream_bytes` is disconnected.
+  /// `stream_bytes` and one large part is disconnected.
   virtual void write(std::shared_ptr<const std::string> part) = 0;
+
+  /// Blocks until the client has taken most of what was written, or is gone.
+  /// Not for the server's thread.
+  virtual void await_room() {
+    // nop
+  }
+
+  /// Ends a stream so that the client sees that it is incomplete.
+  virtual void abort() {
+    // nop
+  }
+
+  /// Has `callback` called once, on any thread, when the stream has ended.
+  virtual void on_end(const std::function<void()>& /*callback*/) {
+    // nop
+  }
 
   /// False once the client is gone.
   virtual bool is_open() const = 0;
@@ -44,6 +60,8 @@ struct http_server_options {
   size_t stream_bytes = size_t{8} << 20;
   /// For the next request's header, and then for its body.
   std::chrono::milliseconds read_timeout{30'000};
+  /// In place of `read_timeout`, for the header of a later request.
+  std::optional<std::chrono::milliseconds> idle_timeout;
   /// For the handler; the client then gets 503.
   std::chrono::milliseconds reply_timeout{30'000};
   /// For a response, or a part of a stream.

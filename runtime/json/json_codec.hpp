@@ -42,6 +42,10 @@ struct json_limits {
   size_t depth = 64;
   /// For text that users write: an unknown name is a typo, not a newer field.
   bool refuse_unknown = false;
+  /// Also takes what Mesos takes: numbers as strings, fractions for integers,
+  /// one value for a list, and unknown enumerators of fields that are not
+  /// required.
+  bool lenient = false;
 };
 
 /// Sets the fields of `message` that `text`, an object, names; null counts as

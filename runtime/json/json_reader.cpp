@@ -3,6 +3,8 @@
 #include "runtime/json/base64.hpp"
 #include "runtime/json/json_codec.hpp"
 
+#include "agora/options.pb.h"
+
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
 #include <rapidjson/document.h>
@@ -76,6 +78,8 @@ private:
       return read_map(value, message, field, path, depth);
     if (!field->is_repeated())
       return read_value(value, message, field, path, depth);
+    if (!value.IsArray() && limits_.lenient)
+      return read_value(value, message, field, path, depth);
     if (!value.IsArray())
       return complain(path, "expected an array");
     for (rapidjson::SizeType i = 0; i < value.Size(); ++i)
@@ -136,16 +140,17 @@ private:
         return read_integer(value, x, path)
                && put(&Reflection::SetUInt64, &Reflection::AddUInt64, x);
       }
-      case FieldDescriptor::CPPTYPE_DOUBLE:
-        if (!value.IsNumber())
-          return complain(path, "expected a number");
-        return put(&Reflection::SetDouble, &Reflection::AddDouble,
-                   value.GetDouble());
-      case FieldDescriptor::CPPTYPE_FLOAT:
-        if (!value.IsNumber())
-          return complain(path, "expected a number");
-        return put(&Reflection::SetFloat, &Reflection::AddFloat,
-                   static_cast<float>(value.GetDouble()));
+      case FieldDescriptor::CPPTYPE_DOUBLE: {
+        double x = 0;
+        return read_number(value, x, path)
+               && put(&Reflection::SetDouble, &Reflection::AddDouble, x);
+      }
+      case FieldDescriptor::CPPTYPE_FLOAT: {
+        double x = 0;
+        return read_number(value, x, path)
+               && put(&Reflection::SetFloat, &Reflection::AddFloat,
+                      static_cast<float>(x));
+      }
       case FieldDescriptor::CPPTYPE_BOOL:
         if (value.IsString() && text_of_value(value) == "true")
           return put(&Reflection::SetBool, &Reflection::AddBool, true);
@@ -159,6 +164,9 @@ private:
           return complain(path, "expected the name of an enumerator");
         std::string name{text_of_value(value)};
         const auto* x = f->enum_type()->FindValueByName(name);
+        if (x == nullptr && limits_.lenient
+            && !f->options().GetExtension(required))
+          return true;
         if (x == nullptr)
           return complain(path, "no such enumerator: " + name);
         return put(&Reflection::SetEnum, &Reflection::AddEnum, x);
@@ -192,6 +200,20 @@ private:
     return true;
   }
 
+  bool read_number(const json& value, double& into, const std::string& path) {
+    if (value.IsNumber()) {
+      into = value.GetDouble();
+      return true;
+    }
+    if (value.IsString() && limits_.lenient) {
+      auto text = text_of_value(value);
+      auto [next, err] = std::from_chars(text.begin(), text.end(), into);
+      if (err == std::errc{} && next == text.end() && !std::isnan(into))
+        return true;
+    }
+    return complain(path, "expected a number");
+  }
+
   // Takes a number, also as 3.0, or the same as a string: clients in languages
   // without 64-bit integers send that.
   template <class T>
@@ -206,8 +228,10 @@ private:
     }
     // Beyond 2^53 a double no longer says which integer was meant.
     constexpr double exact = 9007199254740992.0;
-    if (value.IsDouble() && std::trunc(value.GetDouble()) == value.GetDouble()
-        && std::abs(value.GetDouble()) <= exact
+    if (value.IsDouble()
+        && (limits_.lenient ? std::abs(value.GetDouble()) < 9.2e18
+                            : std::trunc(value.GetDouble()) == value.GetDouble()
+                                && std::abs(value.GetDouble()) <= exact)
         && std::in_range<T>(static_cast<int64_t>(value.GetDouble()))) {
       into = static_cast<T>(value.GetDouble());
       return true;
@@ -240,9 +264,9 @@ status from_json(std::string_view text, pb::Message& message,
                   + " are read");
   rapidjson::Document document;
   // Iterative: the depth of hostile input must not become depth of our stack.
-  document.Parse<rapidjson::kParseIterativeFlag
-                 | rapidjson::kParseValidateEncodingFlag>(text.data(),
-                                                          text.size());
+  document
+    .Parse<rapidjson::kParseIterativeFlag | rapidjson::kParseFullPrecisionFlag
+           | rapidjson::kParseValidateEncodingFlag>(text.data(), text.size());
   if (document.HasParseError())
     return fail(errc::malformed_message,
                 "no JSON at byte " + std::to_string(document.GetErrorOffset())

@@ -1,8 +1,9 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "runtime/base/utf8.hpp"
 #include "runtime/json/base64.hpp"
 #include "runtime/json/json_codec.hpp"
-#include "runtime/base/utf8.hpp"
+#include "runtime/json/json_stream.hpp"
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
@@ -10,6 +11,7 @@
 #include <rapidjson/stringbuffer.h>
 #include <rapidjson/writer.h>
 
+#include <algorithm>
 #include <cmath>
 #include <vector>
 
@@ -23,11 +25,14 @@ using pb::FieldDescriptor;
 template <class Writer>
 class message_writer {
 public:
-  explicit message_writer(Writer& out) : out_(out) {
+  explicit message_writer(Writer& out, bool as_mesos = false)
+    : out_(out), as_mesos_(as_mesos) {
     // nop
   }
 
   void write(const pb::Message& message) {
+    if (as_mesos_)
+      return write_as_mesos(message);
     out_.StartObject();
     std::vector<const FieldDescriptor*> fields;
     message.GetReflection()->ListFields(message, &fields);
@@ -51,6 +56,26 @@ public:
   }
 
 private:
+  void write_as_mesos(const pb::Message& message) {
+    constexpr int first_extension = 1000;
+    out_.StartObject();
+    const auto* reflection = message.GetReflection();
+    const auto* type = message.GetDescriptor();
+    for (int i = 0; i < type->field_count(); ++i) {
+      const auto* field = type->field(i);
+      auto is_written = field->is_repeated()
+                          ? reflection->FieldSize(message, field) > 0
+                          : reflection->HasField(message, field)
+                              || (field->has_default_value()
+                                  && !field->options().deprecated());
+      if (is_written
+          && (field->number() < first_extension || type->name() == "Event"
+              || type->name() == "Call"))
+        write_field(message, field);
+    }
+    out_.EndObject();
+  }
+
   void write_field(const pb::Message& message, const FieldDescriptor* field) {
     key(field->name());
     if (field->is_map())
@@ -78,6 +103,8 @@ private:
   void number(double value) {
     if (std::isfinite(value))
       out_.Double(value);
+    else if (as_mesos_ && std::isinf(value))
+      out_.String(value > 0 ? "Infinity" : "-Infinity");
     else
       out_.Null();
   }
@@ -204,6 +231,7 @@ private:
   }
 
   Writer& out_;
+  bool as_mesos_;
 };
 
 } // namespace
@@ -225,6 +253,84 @@ std::string to_json_answer(const pb::Message& message) {
   rapidjson::PrettyWriter out{buffer};
   message_writer{out}.write_with_lists(message);
   return {buffer.GetString(), buffer.GetSize()};
+}
+
+struct json_stream::state {
+  rapidjson::StringBuffer buffer;
+  rapidjson::Writer<rapidjson::StringBuffer> out{buffer};
+  /// For each open level, whether it is an array.
+  std::vector<bool> levels;
+};
+
+json_stream::json_stream() : state_(std::make_unique<state>()) {
+  // nop
+}
+
+json_stream::~json_stream() = default;
+
+json_stream& json_stream::object() {
+  state_->out.StartObject();
+  state_->levels.push_back(false);
+  return *this;
+}
+
+json_stream& json_stream::array() {
+  state_->out.StartArray();
+  state_->levels.push_back(true);
+  return *this;
+}
+
+json_stream& json_stream::end() {
+  if (state_->levels.back())
+    state_->out.EndArray();
+  else
+    state_->out.EndObject();
+  state_->levels.pop_back();
+  return *this;
+}
+
+json_stream& json_stream::text(std::string_view value) {
+  std::string repaired;
+  if (std::any_of(value.begin(), value.end(), [](unsigned char c) {
+        return c >= 0x80;
+      }))
+    value = repaired = valid_utf8(value);
+  state_->out.String(value.empty() ? "" : value.data(),
+                     static_cast<rapidjson::SizeType>(value.size()));
+  return *this;
+}
+
+json_stream& json_stream::number(double value) {
+  if (std::isfinite(value))
+    state_->out.Double(value);
+  else
+    text(value < 0 ? "-Infinity" : "Infinity");
+  return *this;
+}
+
+json_stream& json_stream::integer(int64_t value) {
+  state_->out.Int64(value);
+  return *this;
+}
+
+json_stream& json_stream::boolean(bool value) {
+  state_->out.Bool(value);
+  return *this;
+}
+
+json_stream& json_stream::message(const pb::Message& value) {
+  message_writer{state_->out, true}.write(value);
+  return *this;
+}
+
+size_t json_stream::size() const {
+  return state_->buffer.GetSize();
+}
+
+std::string json_stream::take() {
+  std::string written{state_->buffer.GetString(), size()};
+  state_->buffer.Clear();
+  return written;
 }
 
 } // namespace agora

@@ -189,6 +189,8 @@ void command::add(declaration what) {
   auto name = long_name(what.flags);
   auto has_variable = !name.empty() && !what.is_repeated && !state_->flags_only;
   auto variable = has_variable ? variable_of(name) : std::string{};
+  if (!next_variable_.empty())
+    variable = std::exchange(next_variable_, {});
   auto help = variable.empty() ? what.help : what.help + " [" + variable + "]";
   // CLI11 only collects; parse() stores, in order of precedence, so that a
   // wrong value is found even where a stronger one covers it.
@@ -216,6 +218,7 @@ void command::add(declaration what) {
 
 void command::flag(const std::string& flags, bool& target,
                    const std::string& help) {
+  show(flags, target);
   add({.flags = flags,
        .help = help,
        .value_name = {},
@@ -229,6 +232,7 @@ void command::flag(const std::string& flags, bool& target,
 void command::choice(const std::string& flags, std::string& target,
                      std::vector<std::string> choices,
                      const std::string& help) {
+  show(flags, target);
   std::string names;
   for (const auto& choice : choices)
     names += (names.empty() ? "" : "|") + choice;

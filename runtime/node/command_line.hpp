@@ -61,6 +61,7 @@ public:
   template <class T>
   void option(const std::string& flags, T& target, const std::string& help) {
     auto codec = setting_codec<T>{};
+    show(flags, target);
     add({.flags = flags,
          .help = help,
          .value_name = std::string{codec.type_name},
@@ -110,8 +111,22 @@ public:
   /// what is said anew each time.
   void flags_only();
 
+  /// Gives the next setting another variable than its name implies, where that
+  /// one means something else to another program.
+  void next_variable(std::string name) {
+    next_variable_ = std::move(name);
+  }
+
   /// Adds `--config FILE`, whose settings count below flags and variables.
   void accept_config_file();
+
+  /// The value that each setting has now, by its flag without the dashes.
+  std::map<std::string, std::string> values() const {
+    std::map<std::string, std::string> all;
+    for (const auto& [flags, render] : shown_)
+      all[flags.substr(flags.rfind("--") + 2)] = render();
+    return all;
+  }
 
 protected:
   friend class command_line;
@@ -142,7 +157,17 @@ protected:
     return {};
   }
 
+  template <class T>
+  void show(const std::string& flags, T& target) {
+    shown_[flags] = [&target] {
+      return std::string{setting_codec<T>{}.render(target)};
+    };
+  }
+
   void add(declaration what);
+
+  std::map<std::string, std::function<std::string()>> shown_;
+  std::string next_variable_;
 
   std::unique_ptr<state> state_;
 };

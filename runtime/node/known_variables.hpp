@@ -19,6 +19,7 @@ inline constexpr std::array known_variables = std::to_array<std::string_view>({
   "AGORA_LOG_FILE",
   "AGORA_LOG_LEVEL",
   "AGORA_MASTER",
+  "AGORA_MESOS_LISTEN",
   "AGORA_WORKER_THREADS",
   "AGORA_WORK_DIR",
   // agorad master

@@ -7,12 +7,32 @@
 
 namespace agora {
 
+bool is_capable(const v1::FrameworkInfo& info,
+                v1::FrameworkInfo::Capability::Type type) {
+  return std::ranges::any_of(info.capabilities(), [type](const auto& one) {
+    return one.type() == type;
+  });
+}
+
+bool is_mesos_compatible(const v1::FrameworkInfo& info) {
+  return is_capable(info, v1::FrameworkInfo::Capability::MESOS_COMPATIBLE);
+}
+
+void make_mesos_compatible(v1::FrameworkInfo& info) {
+  if (!is_mesos_compatible(info))
+    info.add_capabilities()->set_type(
+      v1::FrameworkInfo::Capability::MESOS_COMPATIBLE);
+}
+
 // The single role is still what counts for frameworks without MULTI_ROLE.
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 
 std::vector<std::string> roles_of(const v1::FrameworkInfo& info) {
-  if (info.roles().empty())
+  auto has_no_role
+    = is_mesos_compatible(info) && !info.has_role()
+      && is_capable(info, v1::FrameworkInfo::Capability::MULTI_ROLE);
+  if (info.roles().empty() && !has_no_role)
     return {info.role()};
   const std::set<std::string> roles{info.roles().begin(), info.roles().end()};
   return {roles.begin(), roles.end()};

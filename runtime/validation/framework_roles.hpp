@@ -12,6 +12,14 @@ namespace agora {
 /// The label of a framework whose tasks stay out of the cluster's catalog.
 inline constexpr std::string_view own_catalog_label = "agora/own-catalog";
 
+bool is_capable(const v1::FrameworkInfo& info,
+                v1::FrameworkInfo::Capability::Type type);
+
+/// Whether the framework gets Mesos' behaviour where Agora's differs.
+bool is_mesos_compatible(const v1::FrameworkInfo& info);
+
+void make_mesos_compatible(v1::FrameworkInfo& info);
+
 /// The roles that a framework asks offers for: FrameworkInfo.roles for
 /// multi-role frameworks, the one old role otherwise; without duplicates.
 std::vector<std::string> roles_of(const v1::FrameworkInfo& info);

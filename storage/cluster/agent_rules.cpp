@@ -6,6 +6,8 @@
 #include "storage/cluster/cluster_rules.hpp"
 #include "storage/cluster/record_links.hpp"
 
+#include <algorithm>
+
 namespace agora {
 
 namespace {
@@ -73,6 +75,8 @@ uint32_t since_version(cluster::Entry::EntryCase type) {
       return sharing_since_version;
     case cluster::Entry::kChildSet:
       return nesting_since_version;
+    case cluster::Entry::kMachinesChanged:
+      return mesos_since_version;
     default:
       return oldest_cluster_version;
   }
@@ -93,6 +97,11 @@ status check_object_id(std::string_view what, std::string_view text) {
     if (c <= ' ' || c == '/' || c == '\\' || c == 0x7f)
       return wrong("contains a space, a slash or a control character");
   return {};
+}
+
+status check_spaced_id(std::string_view what, std::string text) {
+  std::ranges::replace(text, ' ', '_');
+  return check_object_id(what, text);
 }
 
 status can_admit(const cluster_state& state,

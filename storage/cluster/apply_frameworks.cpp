@@ -40,11 +40,12 @@ framework_record& cluster_applier::framework(const v1::FrameworkID& id) {
   return found->second;
 }
 
-framework_record& cluster_applier::create_framework() {
+framework_record& cluster_applier::create_framework(framework_id id) {
   auto number = std::to_string(state_.next_framework_++);
   if (number.size() < 4)
     number.insert(0, 4 - number.size(), '0');
-  auto id = framework_id{state_.cluster_id_.substr(0, 8) + "-" + number};
+  if (id.empty())
+    id = framework_id{state_.cluster_id_.substr(0, 8) + "-" + number};
   auto& created = state_.frameworks_[id];
   created.id = id;
   created.subscribed_ns = out_.time_ns;
@@ -57,13 +58,14 @@ status cluster_applier::on(const cluster::FrameworkSubscribed& what) {
     return err;
   if (auto err = can_subscribe(state_, info))
     return err;
-  auto is_new = info.id().value().empty();
+  auto is_new = info.id().value().empty() || brings_own_id(state_, info);
   if (!is_new)
     if (auto err = can_return(framework(info.id()), what))
       return err;
   if (auto err = check_scheduler_task(state_, info.id(), what.scheduler_task()))
     return err;
-  auto& which = is_new ? create_framework() : framework(info.id());
+  auto& which = is_new ? create_framework(id_of<framework_id>(info.id()))
+                       : framework(info.id());
   info.mutable_id()->set_value(which.id.text());
   // As in the field, a scheduler that comes back with another value keeps the
   // first.

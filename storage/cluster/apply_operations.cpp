@@ -122,4 +122,17 @@ status cluster_applier::on(const cluster::VolumeRemoved& what) {
   return {};
 }
 
+status cluster_applier::on(const session::ChangeMachines& what) {
+  auto after = state_.schedule_.after(what);
+  if (!after)
+    return std::move(after.error());
+  state_.schedule_ = std::move(*after);
+  const std::string key{state_keys::machines};
+  if (state_.schedule_.empty())
+    changes_.erase(key);
+  else
+    changes_.put(key, stable_bytes(state_.schedule_.list()));
+  return {};
+}
+
 } // namespace agora

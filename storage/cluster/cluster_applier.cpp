@@ -111,6 +111,8 @@ status cluster_applier::dispatch(const cluster::Entry& entry) {
       return on(entry.volume_removed());
     case cluster::Entry::kChildSet:
       return on(entry.child_set());
+    case cluster::Entry::kMachinesChanged:
+      return on(entry.machines_changed());
     case cluster::Entry::ENTRY_NOT_SET:
       break;
   }

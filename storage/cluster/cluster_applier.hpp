@@ -63,6 +63,7 @@ private:
   status on(const session::SetQuota& what);
   status on(const session::ChangeResources& what);
   status on(const session::SetMaintenance& what);
+  status on(const session::ChangeMachines& what);
   status on(const cluster::OperationAcknowledged& what);
   status on(const cluster::VolumeRemoved& what);
   status on(const cluster::ChildSet& what);
@@ -92,7 +93,7 @@ private:
   // -- frameworks -------------------------------------------------------------
 
   framework_record& framework(const v1::FrameworkID& id);
-  framework_record& create_framework();
+  framework_record& create_framework(framework_id id = {});
   void end_tasks(framework_record& which, const std::string& reason);
   void end_executors(framework_record& which);
   void remember_end(framework_record& which);

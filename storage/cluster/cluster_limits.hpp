@@ -20,7 +20,7 @@ namespace agora {
 /// What a version has brought is written only once the cluster's own version
 /// (cluster_state::version) has been raised to it by an entry: until then a
 /// member that is older must be able to follow.
-inline constexpr uint32_t cluster_version = 7;
+inline constexpr uint32_t cluster_version = 8;
 
 /// The oldest format that is still understood: data of an older one is refused.
 inline constexpr uint32_t oldest_cluster_version = 2;
@@ -40,6 +40,10 @@ inline constexpr uint32_t sharing_since_version = 6;
 
 /// From this version on frameworks may have children.
 inline constexpr uint32_t nesting_since_version = 7;
+
+/// From this version on there is a maintenance schedule, and MESOS_COMPATIBLE
+/// frameworks may choose their id and have spaces in task and executor ids.
+inline constexpr uint32_t mesos_since_version = 8;
 
 /// Levels of managed frameworks below one that has no parent.
 inline constexpr uint32_t nesting_depth_limit = 8;

@@ -93,6 +93,8 @@ private:
       return add_state_value(key, value);
     if (key.starts_with(state_keys::groups))
       return add_group(key, value);
+    if (key == state_keys::machines)
+      return add_machines(value);
     if (key.starts_with(state_keys::operations))
       return add_operation(key, value);
     if (key.starts_with(state_keys::roles))
@@ -276,6 +278,14 @@ private:
     const auto& id = from.status().operation_id().value();
     owner->operations[id] = from.status();
     return check_key(key, state_keys::of_operation(owner->id, id));
+  }
+
+  status add_machines(std::string_view value) {
+    session::MachineList from;
+    if (auto err = parse(value, from))
+      return err;
+    state_.schedule_ = maintenance_schedule{std::move(from)};
+    return {};
   }
 
   status add_role(std::string_view key, std::string_view value) {

@@ -74,6 +74,13 @@ struct launch_demand {
 /// @returns errc::invalid_argument.
 status check_object_id(std::string_view what, std::string_view text);
 
+/// The same for ids of tasks and executors, in which Mesos allows spaces.
+status check_spaced_id(std::string_view what, std::string text);
+
+/// Whether a MESOS_COMPATIBLE framework subscribes for the first time, with an
+/// id that it has chosen or brought from another cluster.
+bool brings_own_id(const cluster_state& state, const v1::FrameworkInfo& info);
+
 /// Whether `role` may be the role of an accepted offer, as far as the state is
 /// concerned: at most role_bytes.
 /// @returns errc::invalid_argument.

@@ -275,6 +275,9 @@ status cluster_state::for_each_group_record(const record_visitor& visit) const {
 status
 cluster_state::for_each_sharing_record(const record_visitor& visit) const {
   using agora::to_stored;
+  if (!schedule_.empty())
+    if (auto err = visit(state_keys::machines, stable_bytes(schedule_.list())))
+      return err;
   for (auto& [id, framework] : frameworks_)
     for (auto& [name, finished] : framework.operations)
       if (auto err = visit(state_keys::of_operation(id, name),

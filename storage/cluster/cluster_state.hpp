@@ -9,6 +9,7 @@
 #include "storage/cluster/applied_entry.hpp"
 #include "storage/cluster/cluster_limits.hpp"
 #include "storage/cluster/cluster_records.hpp"
+#include "storage/cluster/maintenance_schedule.hpp"
 #include "storage/consensus/log_entry.hpp"
 #include "storage/store/write_batch.hpp"
 
@@ -131,6 +132,10 @@ public:
     return roles_;
   }
 
+  const maintenance_schedule& schedule() const {
+    return schedule_;
+  }
+
   /// Visitors return false to stop.
   template <class T>
   using visitor = std::function<bool(const T&)>;
@@ -249,6 +254,7 @@ private:
   uint64_t chain_digest_ = 0;
 
   role_configs roles_;
+  maintenance_schedule schedule_;
   framework_table frameworks_;
   agent_table agents_;
   std::unordered_map<std::string, agent_record*> agents_by_uid_;

@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "runtime/validation/framework_roles.hpp"
 #include "storage/cluster/cluster_rules.hpp"
 #include "storage/cluster/nesting_rules.hpp"
 
@@ -45,11 +46,20 @@ status check_change(const framework_record& known,
 
 } // namespace
 
+bool brings_own_id(const cluster_state& state, const v1::FrameworkInfo& info) {
+  const auto& id = info.id().value();
+  // An unknown id that this cluster made has ended long ago.
+  return state.version() >= mesos_since_version && is_mesos_compatible(info)
+         && !check_object_id("id", id)
+         && !id.starts_with(state.cluster_id().substr(0, 8) + "-")
+         && state.find_framework(framework_id{id}) == nullptr;
+}
+
 status can_subscribe(const cluster_state& state,
                      const v1::FrameworkInfo& info) {
   if (auto err = check_nested_roles(state, info))
     return err;
-  if (info.id().value().empty()) {
+  if (info.id().value().empty() || brings_own_id(state, info)) {
     if (state.framework_count() < state.limits().frameworks)
       return {};
     return fail(errc::limit_reached, "the cluster has "

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
+#include "runtime/validation/framework_roles.hpp"
 #include "storage/cluster/cluster_rules.hpp"
 
 #include <algorithm>
@@ -12,7 +13,7 @@ namespace {
 
 /// Names the task in an error, unless its name is what is wrong.
 status about(const std::string& task, const status& err) {
-  if (check_object_id("task_id", task))
+  if (check_spaced_id("task_id", task))
     return err;
   return fail(code_of(err), "task " + task + ": " + text_of(err));
 }
@@ -56,16 +57,23 @@ public:
   launch_demand demand;
 
 private:
+  status check_id(const char* what, const std::string& id) const {
+    return state_.version() >= mesos_since_version
+               && is_mesos_compatible(framework_.info)
+             ? check_spaced_id(what, id)
+             : check_object_id(what, id);
+  }
+
   status take_group_executor(const v1::ExecutorInfo& info) {
     auto& id = info.executor_id().value();
-    if (auto err = check_object_id("group_executor.executor_id", id))
+    if (auto err = check_id("group_executor.executor_id", id))
       return err;
     return take_executor(id, info.resources(), "group_executor.resources");
   }
 
   status take_task(const cluster::AcceptedTask& task, bool in_group) {
     auto& id = task.task_id().value();
-    if (auto err = check_object_id("task_id", id))
+    if (auto err = check_id("task_id", id))
       return err;
     if (framework_.tasks.contains(id) || pending_.has_task(task_id{id})
         || !ids_.insert(id).second)
@@ -81,7 +89,7 @@ private:
     if (in_group || task.executor_id().value().empty())
       return {};
     auto& executor = task.executor_id().value();
-    if (auto err = check_object_id("executor_id", executor))
+    if (auto err = check_id("executor_id", executor))
       return err;
     return take_executor(executor, task.executor_resources(),
                          "executor_resources");

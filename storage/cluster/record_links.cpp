@@ -29,13 +29,6 @@ auto usage_position(std::vector<agent_usage>& usage, const framework_id& id,
 
 } // namespace
 
-bool is_capable(const v1::FrameworkInfo& info,
-                v1::FrameworkInfo::Capability::Type type) {
-  return std::ranges::count(info.capabilities(), type,
-                            &v1::FrameworkInfo::Capability::type)
-         > 0;
-}
-
 bool is_partition_aware(const v1::FrameworkInfo& info) {
   return is_capable(info, v1::FrameworkInfo::Capability::PARTITION_AWARE);
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "runtime/base/result.hpp"
+#include "runtime/validation/framework_roles.hpp"
 #include "storage/cluster/cluster_records.hpp"
 
 #include <string>
@@ -37,8 +38,5 @@ void unlink_task(task_record& task);
 /// The ids of the tasks and executors that have a volume mounted.
 std::vector<std::string> users_of(const agent_record& agent,
                                   const resources& volume);
-
-bool is_capable(const v1::FrameworkInfo& info,
-                v1::FrameworkInfo::Capability::Type type);
 
 } // namespace agora

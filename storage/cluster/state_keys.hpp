@@ -23,6 +23,7 @@ inline constexpr std::string_view frameworks = "framework/";
 inline constexpr std::string_view state_clients = "framework_client/";
 inline constexpr std::string_view state_values = "framework_state/";
 inline constexpr std::string_view groups = "group/";
+inline constexpr std::string_view machines = "machines";
 inline constexpr std::string_view operations = "operation/";
 inline constexpr std::string_view roles = "role/";
 inline constexpr std::string_view tasks = "task/";

@@ -9,7 +9,7 @@ namespace {
 /// The task, if it has not ended or waits for its acknowledgement.
 result<const task_record*> existing(const cluster_state& state,
                                     const task_key& key) {
-  if (auto err = check_object_id("task_id", key.task.text()))
+  if (auto err = check_spaced_id("task_id", key.task.text()))
     return err;
   if (auto* task = state.find_task(key))
     return task;

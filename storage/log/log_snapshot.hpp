@@ -35,6 +35,13 @@ public:
   /// @returns errc::store_corrupt, errc::io_failed.
   status next(size_t bytes, const record_visitor& visitor);
 
+  /// Visits the records from the key `first` on, until the visitor stops. May
+  /// be called from any thread.
+  /// @returns errc::store_corrupt, errc::io_failed.
+  status scan(std::string_view first, const store_visitor& visitor) const {
+    return storage_->scan_state(*view_, first, visitor);
+  }
+
   /// The key where the next part begins; empty at the start.
   const std::string& position() const noexcept {
     return from_;

@@ -4,6 +4,7 @@
 
 #include <gmock/gmock.h>
 
+#include <fstream>
 #include <regex>
 
 namespace agora {
@@ -41,6 +42,8 @@ protected:
     EXPECT_THAT(contents(file("agent.log")), HasSubstr("-S0 "));
     if (has_volumes())
       expect_sharing();
+    if (GetParam() == "cluster-8.tar.xz")
+      expect_mesos_state();
     EXPECT_EQ(run_shell("echo new").out, "new\n");
     std::smatch id;
     auto listed = agora({"frameworks"}).out;
@@ -98,6 +101,16 @@ protected:
     return curl.out();
   }
 
+  void expect_mesos_state() {
+    EXPECT_THAT(agora({"frameworks"}).out,
+                testing::ContainsRegex("own-id .*migrated"));
+    std::string port;
+    std::ifstream{file("master/http/port")} >> port;
+    EXPECT_EQ(fetch("127.0.0.1:" + port + "/maintenance/status"),
+              R"({"draining_machines":[{"id":{"hostname":"soon"}}],)"
+              R"("down_machines":[{"hostname":"down"}]})");
+  }
+
   /// The catalog is there without its source, and the framework has its rule
   /// and its balancer.
   void expect_balancing() {
@@ -125,7 +138,7 @@ protected:
       expect_balancing();
     if (has_volumes())
       expect_resident_app();
-    if (GetParam() == "cluster-7.tar.xz")
+    if (GetParam() == "cluster-7.tar.xz" || GetParam() == "cluster-8.tar.xz")
       expect_tenants();
     EXPECT_THAT(agora({"deployments"}).out,
                 HasSubstr("RestartApplication  /shop/db"));

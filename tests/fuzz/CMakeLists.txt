@@ -15,6 +15,8 @@ agora_fuzz_target(json_fuzz
   DEPENDS agora::proto agora::runtime_json agora::runtime_validation)
 agora_fuzz_target(master_messages_fuzz
   DEPENDS agora::actors_allocator agora::actors_master_decisions GTest::gtest)
+agora_fuzz_target(mesos_calls_fuzz
+  DEPENDS agora::actors_mesos_protocol)
 agora_fuzz_target(resources_fuzz
   DEPENDS agora::runtime_resources)
 agora_fuzz_target(service_api_fuzz

@@ -10,11 +10,11 @@ agora_library(tools/agorad_supervisor
 
 agora_program(agorad ACTORS
   SOURCES agent_node.cpp cluster_node.cpp discovery_node.cpp
-          discovery_outputs.cpp main.cpp master_node.cpp restore.cpp
-          services_node.cpp supervised_proxy.cpp
+          discovery_outputs.cpp http_listener.cpp main.cpp master_node.cpp
+          restore.cpp services_node.cpp supervised_proxy.cpp
   DEPENDS agora::actors_agent agora::actors_discovery
           agora::actors_frameworks_service
-          agora::actors_gateway agora::actors_master
+          agora::actors_gateway agora::actors_master agora::actors_mesos_api
           agora::runtime_resources agora::storage_inspection
           agora::storage_store
           agora::tools_agorad_supervisor agora_allocator)
@@ -22,3 +22,4 @@ target_compile_definitions(agorad PRIVATE AGORA_VERSION="${PROJECT_VERSION}")
 # The agent starts each task below a shim, which it looks for beside itself,
 # like the fetcher.
 add_dependencies(agorad agora-fetch agora-shim)
+target_compile_options(agorad PRIVATE ${AGORA_COLD_CODE})

@@ -16,6 +16,7 @@
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/resources_text.hpp"
 #include "storage/store/rocksdb_store.hpp"
+#include "tools/agorad/http_listener.hpp"
 #include "tools/agorad/node_end.hpp"
 #include "tools/agorad/resources_flag.hpp"
 #include "tools/agorad/software.hpp"
@@ -63,6 +64,13 @@ result<fetcher_settings> make_fetcher_settings(byte_size cache) {
     if (const auto* value = std::getenv(name))
       fetcher.environment.emplace_back(name, value);
   return fetcher;
+}
+
+/// Empty if libmesos.so was not built.
+std::string java_library_beside(const std::filesystem::path& program) {
+  std::error_code ignored;
+  return std::filesystem::canonical(
+    program.parent_path() / "../lib/libmesos.so", ignored);
 }
 
 result<agent_options> make_options(const agent_node_settings& settings,
@@ -204,6 +212,15 @@ result<running_node> start(const agent_node_settings& settings,
   disk = std::move(*opened);
   warn_if_unreachable(work_dir);
   note_port(work_dir, settings.common.listens_at().port, listener);
+  auto http = open_http_port(settings.common, work_dir,
+                             {agent_http_port, true, settings.masters});
+  if (!http)
+    return http.error();
+  options->http_address = local_address(
+    settings.common.http_listen.value_or(settings.common.listens_at()),
+    http->address.port);
+  options->ip = mesos::numeric_address(options->info.hostname());
+  options->java_library = java_library_beside(options->fetcher.program);
   auto link = system.spawn(tcp_link, tcp_link_options{});
   auto seams = make_agent_seams(system, *options, link);
   if (!seams)
@@ -225,18 +242,22 @@ result<running_node> start(const agent_node_settings& settings,
   auto open = open_gate(system, entrance, std::move(listener));
   if (!open)
     return open.error();
+  auto api = mesos::serve_agent(std::move(*http), system, *agent, work_dir);
+  if (!api)
+    return api.error();
   spdlog::info("agent up listen={} work_dir={}",
                to_string(node_address{host, *open}), work_dir.string());
   running_node node;
-  node.shut_down
-    = [&system, link, writer, agent = *agent, entrance, port = *open, failure] {
-        failure->node_ends();
-        close_gate(system, port);
-        caf::anon_send_exit(entrance, caf::exit_reason::user_shutdown);
-        caf::anon_send(agent, agent_stop{});
-        caf::anon_send_exit(link, caf::exit_reason::user_shutdown);
-        caf::anon_send_exit(writer, caf::exit_reason::user_shutdown);
-      };
+  node.shut_down = [&system, link, writer, agent = *agent, entrance,
+                    port = *open, failure, api = std::move(*api)]() mutable {
+    failure->node_ends();
+    close_gate(system, port);
+    caf::anon_send_exit(entrance, caf::exit_reason::user_shutdown);
+    caf::anon_send(agent, agent_stop{});
+    caf::anon_send_exit(link, caf::exit_reason::user_shutdown);
+    caf::anon_send_exit(writer, caf::exit_reason::user_shutdown);
+    api.reset();
+  };
   return node;
 }
 
@@ -249,6 +270,7 @@ void add_agent_options(command& cmd, agent_node_settings& settings) {
   add_cluster_node_options(cmd, settings.common, "agent",
                            "checkpoints and sandboxes",
                            "executors and the admin tool");
+  add_http_options(cmd, settings.common, agent_http_port);
   cmd.option("--resources", settings.resources,
              "what to offer, as cpus:4;mem:1024;ports:[31000-32000]; what is "
              "not named is detected");

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -44,6 +45,11 @@ struct cluster_node_settings {
   listen_address listen_by_default;
   std::optional<node_address> advertise;
   bool insecure_listen = false;
+  /// Of the HTTP API; unset: the default port on the host of `listen`.
+  std::optional<listen_address> http_listen;
+  bool any_port_if_taken = false;
+  /// All settings, for the HTTP API to show.
+  std::map<std::string, std::string> flags;
   /// 0: it does not.
   uint32_t end_with_parent = 0;
 };

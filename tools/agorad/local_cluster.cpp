@@ -9,6 +9,7 @@
 #include "tools/agorad/resources_flag.hpp"
 #include "tools/agorad/work_directory.hpp"
 
+#include <algorithm>
 #include <cstdio>
 #include <fstream>
 #include <unistd.h>
@@ -67,6 +68,10 @@ void add_local_options(command& cmd, local_settings& settings) {
     "--listen", settings.listen,
     "address of the master, or of the first one; port 0: the one of the "
     "last time, or any");
+  cmd.next_variable("AGORA_MESOS_LISTEN");
+  cmd.option("--http-listen", settings.http_listen,
+             "address of the first master's Mesos HTTP API; by default port "
+             "5050 on the host of --listen, or any port if that one is taken");
   cmd.option("--services-listen", settings.services_listen,
              "address of the service framework's API; by default "
              "127.0.0.1:8080, or any port if that one is taken");
@@ -150,13 +155,30 @@ reserve_master_ports(const local_settings& settings,
   return ports;
 }
 
-result<bound_socket> take_services_port(const local_settings& settings,
-                                        const node_address& wanted) {
+/// @param is_fixed Whether the user has asked for this port.
+result<bound_socket> reserve_api_port(const local_settings& settings,
+                                      const node_address& wanted,
+                                      bool is_fixed) {
   if (auto err = check_listen_host(wanted.host, settings.insecure_listen))
     return err;
   auto port = tcp_reserve(wanted.host, wanted.port);
-  return port || settings.services_listen ? std::move(port)
-                                          : tcp_reserve(wanted.host, 0);
+  return port || is_fixed ? std::move(port) : tcp_reserve(wanted.host, 0);
+}
+
+/// The first master gets `http`, and the first agent 5051 if it can. The others
+/// would race them for these.
+void add_http_addresses(const local_settings& settings,
+                        const node_address& http,
+                        std::vector<supervised_part>& parts) {
+  for (size_t i = 0; i < parts.size(); ++i) {
+    auto address = i == 0 ? http : node_address{settings.listen.host, 0};
+    if (i == settings.masters)
+      address.port = 5051;
+    auto& arguments = parts[i].arguments;
+    arguments.insert(arguments.end(), {"--http-listen", to_string(address)});
+    if (i != 0 || !settings.http_listen)
+      arguments.emplace_back("--any-port-if-taken");
+  }
 }
 
 /// Where the number of masters is noted.
@@ -216,10 +238,23 @@ int run_local_cluster(local_settings settings) {
     masters.push_back({settings.listen.host, reserved.port});
   node_address api
     = settings.services_listen.value_or(listen_address{{"127.0.0.1", 8080}});
-  auto api_port = take_services_port(settings, api);
+  auto api_port
+    = reserve_api_port(settings, api, settings.services_listen.has_value());
   if (!api_port)
     return refuse(api_port.error());
   api.port = api_port->port;
+  node_address http = settings.http_listen.value_or(
+    listen_address{{settings.listen.host, 5050}});
+  // Two reservations of one port do not collide.
+  if (!settings.http_listen
+      && (http.port == api.port
+          || std::ranges::count(masters, http.port, &node_address::port) > 0))
+    http.port = 0;
+  auto http_port
+    = reserve_api_port(settings, http, settings.http_listen.has_value());
+  if (!http_port)
+    return refuse(http_port.error());
+  http.port = http_port->port;
   std::ofstream{masters_note(*work_dir)} << settings.masters << '\n';
   if (settings.end_with_parent != 0
       && !end_with_parent(settings.end_with_parent))
@@ -237,7 +272,10 @@ int run_local_cluster(local_settings settings) {
                where.c_str(), settings.agents, work_dir->c_str());
   std::fprintf(stderr, "agorad local: services on http://%s\n",
                to_string(api).c_str());
+  std::fprintf(stderr, "agorad local: Mesos API on http://%s\n",
+               to_string(http).c_str());
   auto parts = local_parts(settings, *work_dir, masters);
+  add_http_addresses(settings, http, parts);
   parts.push_back(part_of(
     "services", *work_dir,
     {"services", "--master", where, "--listen", to_string(api)}, settings));

@@ -26,6 +26,8 @@ struct local_settings {
   bool is_root = false;
   /// Unset: 127.0.0.1:8080, or any port if that one is taken.
   std::optional<listen_address> services_listen;
+  /// Of the first master's HTTP API.
+  std::optional<listen_address> http_listen;
   /// Of each agent; what is not named is detected, as if each of them had the
   /// machine to itself.
   std::string resources;

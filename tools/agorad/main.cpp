@@ -21,6 +21,7 @@ int main(int argc, char** argv) {
                                 "frameworks and tasks, and makes offers.");
   add_master_options(master_command, master);
   master_command.on_run([&] {
+    master.common.flags = master_command.values();
     return run_master_node(master);
   });
 
@@ -30,6 +31,7 @@ int main(int argc, char** argv) {
                                "and runs tasks.");
   add_agent_options(agent_command, agent);
   agent_command.on_run([&] {
+    agent.common.flags = agent_command.values();
     return run_agent_node(agent);
   });
 

@@ -11,6 +11,7 @@
 #include "runtime/resources/detect.hpp"
 #include "storage/consensus/configuration.hpp"
 #include "storage/store/rocksdb_store.hpp"
+#include "tools/agorad/http_listener.hpp"
 #include "tools/agorad/node_end.hpp"
 #include "tools/agorad/software.hpp"
 #include "tools/agorad/work_directory.hpp"
@@ -136,6 +137,16 @@ result<running_node> start(const master_node_settings& settings,
     return opened.error();
   disk = std::move(*opened);
   note_port(work_dir, settings.common.listens_at().port, listener);
+  http_port_choice choice{master_http_port, false, {}};
+  for (const auto& peer : settings.peers)
+    choice.masters.push_back(peer.address);
+  auto http = open_http_port(settings.common, work_dir, choice);
+  if (!http)
+    return http.error();
+  // A master that listens everywhere may be known by the name in --peers.
+  if (http->address.host == settings.common.advertised_at(0).host)
+    http->address.host = own.host;
+  replica->http_address = to_string(http->address);
   auto link = system.spawn(tcp_link, tcp_link_options{});
   replica->link = link;
   master_node_options options;
@@ -145,6 +156,10 @@ result<running_node> start(const master_node_settings& settings,
   if (auto domain = parse_domain(settings.domain))
     options.settings.domain = std::move(*domain);
   options.settings.framework_state = *state_settings;
+  auto info = mesos::make_master_info(http->address);
+  options.settings.mesos_info = info;
+  if (options.settings.domain.has_fault_domain())
+    *info.mutable_domain() = options.settings.domain;
   options.settings.software = software_name("agorad master");
   options.settings.address = std::move(own);
   options.settings.task_infos_bytes = std::min<size_t>(
@@ -166,18 +181,28 @@ result<running_node> start(const master_node_settings& settings,
   auto open = open_gate(system, node->gateway, std::move(listener));
   if (!open)
     return open.error();
+  // Clients must leave descriptors for agents.
+  if (auto descriptors = raise_descriptor_limit())
+    http->connections
+      = connections_within(*descriptors, most_connections) * 2 / 3;
+  auto api = mesos::serve_master(std::move(*http), system, node->master,
+                                 node->log, std::move(info));
+  if (!api)
+    return api.error();
   spdlog::info("master up listen={} id={} data={} max_sessions={} "
                "max_connections={}",
                to_string(node_address{host, *open}), settings.id, data.string(),
                settings.max_sessions, connections);
   running_node running;
-  running.shut_down = [&system, link, node = std::move(*node), port = *open] {
+  running.shut_down = [&system, link, node = std::move(*node), port = *open,
+                       api = std::move(*api)]() mutable {
     close_gate(system, port);
     constexpr auto reason = caf::exit_reason::user_shutdown;
     caf::anon_send_exit(node.gateway, reason);
     caf::anon_send_exit(node.master, reason);
     caf::anon_send_exit(node.log, reason);
     caf::anon_send_exit(link, reason);
+    api.reset();
   };
   return running;
 }
@@ -188,6 +213,7 @@ void add_master_options(command& cmd, master_node_settings& settings) {
   auto& master = settings.master;
   add_cluster_node_options(cmd, settings.common, "master", "the log",
                            "agents, frameworks and the admin tool");
+  add_http_options(cmd, settings.common, master_http_port);
   cmd.option("--id", settings.id,
              "which of the cluster's masters this is: its number");
   cmd.option("--peers", settings.peers,

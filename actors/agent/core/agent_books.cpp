@@ -11,6 +11,29 @@
 
 namespace agora {
 
+namespace {
+
+/// Mesos names the container and its address in every status, and gives no
+/// reason for a command's exit status.
+void use_mesos_form(const held_task& task, const std::string& ip,
+                    v1::TaskStatus& news) {
+  if (!task.container.empty())
+    news.mutable_container_status()->mutable_container_id()->set_value(
+      task.container.text());
+  if (!ip.empty() && news.container_status().network_infos().empty())
+    news.mutable_container_status()
+      ->add_network_infos()
+      ->add_ip_addresses()
+      ->set_ip_address(ip);
+  if (task.info.has_executor() || !news.message().starts_with("command "))
+    return;
+  news.mutable_message()->front() = 'C';
+  if (news.reason() == v1::TaskStatus::REASON_COMMAND_EXECUTOR_FAILED)
+    news.clear_reason();
+}
+
+} // namespace
+
 bool has_capability(const v1::FrameworkInfo& framework,
                     v1::FrameworkInfo::Capability::Type what) {
   auto& list = framework.capabilities();
@@ -76,6 +99,9 @@ void agent_books::complete(const held_task& task, v1::TaskStatus& news,
                task.latest.timestamp()));
   if (news.uuid().empty())
     news.set_uuid(next_uuid());
+  if (capable(task.key.framework,
+              v1::FrameworkInfo::Capability::MESOS_COMPATIBLE))
+    use_mesos_form(task, options.ip, news);
 }
 
 void agent_books::record(held_task& task, v1::TaskStatus news,

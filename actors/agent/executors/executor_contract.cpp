@@ -3,6 +3,8 @@
 #include "actors/agent/executors/executor_contract.hpp"
 
 #include "runtime/resources/tag_codec.hpp"
+#include "runtime/validation/framework_roles.hpp"
+#include "runtime/validation/mesos_rules.hpp"
 
 #include <algorithm>
 #include <string>
@@ -22,6 +24,36 @@ const v1::FrameworkInfo& framework_of(const agent_books& books,
   auto found = books.frameworks.find(executor.key.framework);
   return found == books.frameworks.end() ? v1::FrameworkInfo::default_instance()
                                          : found->second;
+}
+
+/// Where the variables of Mesos differ from those of Agora's own frameworks.
+void use_mesos_variables(const agent_books& books,
+                         const held_executor& executor,
+                         container_start& start) {
+  auto set = [&](const std::string& name, std::string value) {
+    std::erase_if(start.environment, [&](const auto& variable) {
+      return variable.first == name;
+    });
+    start.environment.emplace_back(name, std::move(value));
+  };
+  auto endpoint = to_string(books.options.http_address);
+  auto grace = std::chrono::duration_cast<std::chrono::milliseconds>(
+    shutdown_grace(books, executor));
+  set("LIBPROCESS_PORT", "0");
+  set("MESOS_AGENT_ENDPOINT", endpoint);
+  set("MESOS_CHECKPOINT",
+      framework_of(books, executor).checkpoint() ? "1" : "0");
+  set("MESOS_HTTP_COMMAND_EXECUTOR", "0");
+  set("MESOS_SLAVE_PID", "slave(1)@" + endpoint);
+  if (grace.count() % 1000 != 0)
+    set("MESOS_EXECUTOR_SHUTDOWN_GRACE_PERIOD",
+        std::to_string(grace.count()) + "ms");
+  const auto& own = start.command.environment().variables();
+  if (!books.options.java_library.empty()
+      && std::ranges::count(own, "MESOS_NATIVE_JAVA_LIBRARY",
+                            &v1::Environment::Variable::name)
+           == 0)
+    set("MESOS_NATIVE_JAVA_LIBRARY", books.options.java_library);
 }
 
 } // namespace
@@ -55,6 +87,8 @@ container_start executor_process(const agent_books& books,
     {"MESOS_SLAVE_ID", books.identity.agent_id()},
     {"MESOS_SUBSCRIPTION_BACKOFF_MAX", "2secs"},
   };
+  if (is_mesos_compatible(framework_of(books, executor)))
+    use_mesos_variables(books, executor, start);
   return start;
 }
 
@@ -68,6 +102,12 @@ v1::executor::Event subscribed_event(const agent_books& books,
   *subscribed->mutable_agent_info() = books.options.info;
   subscribed->mutable_agent_info()->mutable_id()->set_value(
     books.identity.agent_id());
+  if (is_mesos_compatible(subscribed->framework_info())) {
+    strip_extensions(*subscribed->mutable_framework_info());
+    subscribed->mutable_executor_info()->mutable_framework_id()->set_value(
+      executor.key.framework.text());
+    subscribed->mutable_agent_info()->set_port(books.options.http_address.port);
+  }
   if (!executor.container.empty())
     subscribed->mutable_container_id()->set_value(executor.container.text());
   return event;

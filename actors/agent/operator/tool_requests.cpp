@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/agent_state.hpp"
+#include "actors/agent/operator/agent_view.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/session/session_actor.hpp"
 
@@ -60,12 +61,12 @@ result<task_files> files_of(const agent_state& state, const task_key& key) {
 
 void respond(agent_ptr self, session_number number,
              session::ToolResponse response) {
-  auto peer = self->state.peers.find(number);
-  if (peer == self->state.peers.end())
+  auto found = self->state.peers.find(number);
+  if (found == self->state.peers.end())
     return;
   session::ToolResponses body;
   *body.add_responses() = std::move(response);
-  send_body(self, peer->second, body);
+  found->second.send(self, body);
 }
 
 void respond_error(agent_ptr self, session_number number, uint64_t id,
@@ -110,6 +111,15 @@ void read_file(agent_ptr self, session_number number, uint64_t id,
       });
 }
 
+void send_view(agent_ptr self, session_number number, uint64_t id) {
+  session::ToolResponse response;
+  response.set_id(id);
+  auto& view = *response.mutable_agent_view() = view_of(*self->state.books);
+  view.set_attached(self->state.attached);
+  view.set_problem(self->state.host_problem);
+  respond(self, number, std::move(response));
+}
+
 } // namespace
 
 void answer_tool(agent_ptr self, session_number number,
@@ -117,6 +127,8 @@ void answer_tool(agent_ptr self, session_number number,
   for (auto& request : requests.requests())
     if (request.has_read_file())
       read_file(self, number, request.id(), request.read_file());
+    else if (request.has_get_agent_view())
+      send_view(self, number, request.id());
     else
       respond_error(self, number, request.id(),
                     fail(errc::invalid_argument,

@@ -3,6 +3,7 @@
 #include "actors/agent/sandbox/command_files.hpp"
 #include "actors/agent/sandbox/sandbox_files.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
+#include "actors/agent/sandbox/sandbox_listing.hpp"
 #include "actors/agent/sandbox/thread_rights.hpp"
 #include "actors/agent/sandbox/tree_removal.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
@@ -10,7 +11,6 @@
 #include "runtime/process/unique_fd.hpp"
 #include "runtime/process/user_lookup.hpp"
 
-#include <linux/openat2.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
@@ -47,16 +47,6 @@ status file_error(const std::string& what, int number) {
     default:
       return fail(errc::io_failed, std::move(text));
   }
-}
-
-/// Opens a file below `directory`, which the kernel holds to it: neither ".."
-/// nor a symbolic link leads out.
-int open_beneath(int directory, const std::string& path) {
-  open_how how{};
-  how.flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY;
-  how.resolve = RESOLVE_BENEATH | RESOLVE_NO_MAGICLINKS;
-  return static_cast<int>(
-    ::syscall(SYS_openat2, directory, path.c_str(), &how, sizeof(how)));
 }
 
 status copy_bytes(int from, int to, const std::string& name) {

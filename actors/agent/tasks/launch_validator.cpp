@@ -129,13 +129,21 @@ launch_judgement judge_launch(const session::TaskLaunch& launch) {
 }
 
 std::string differing_field(const v1::ExecutorInfo& known,
-                            const v1::ExecutorInfo& wanted) {
+                            const v1::ExecutorInfo& wanted, bool is_mesos) {
   google::protobuf::util::MessageDifferencer judge;
   auto& fields = *v1::ExecutorInfo::descriptor();
   judge.IgnoreField(fields.FindFieldByName("framework_id"));
   judge.IgnoreField(fields.FindFieldByName("type"));
   judge.set_repeated_field_comparison(
     google::protobuf::util::MessageDifferencer::AS_SET);
+  if (is_mesos) {
+    judge.set_message_field_comparison(
+      google::protobuf::util::MessageDifferencer::EQUIVALENT);
+    judge.IgnoreField(
+      v1::Resource::descriptor()->FindFieldByName("allocation_info"));
+    judge.TreatAsList(
+      v1::CommandInfo::descriptor()->FindFieldByName("arguments"));
+  }
   first_difference found;
   judge.ReportDifferencesTo(&found);
   judge.Compare(known, wanted);

@@ -29,7 +29,9 @@ launch_judgement judge_launch(const session::TaskLaunch& launch);
 /// By which field `wanted` describes another executor than `known` does, like
 /// "command.value"; empty if it does not. Framework ids, types that mean the
 /// same and the order of lists do not count.
+/// @param is_mesos As Mesos compares: defaults equal unset fields,
+/// allocation_info does not count, and the order of arguments does.
 std::string differing_field(const v1::ExecutorInfo& known,
-                            const v1::ExecutorInfo& wanted);
+                            const v1::ExecutorInfo& wanted, bool is_mesos);
 
 } // namespace agora

@@ -57,9 +57,13 @@ void check_executor(const agent_books& books, const framework_id& framework,
   if (judged.refused || judged.executor == nullptr || known == nullptr
       || !takes_tasks(*known))
     return;
-  auto field = known->kind != judged.kind
-                 ? std::string{"type"}
-                 : differing_field(known->info, *judged.executor);
+  auto field
+    = known->kind != judged.kind
+        ? std::string{"type"}
+        : differing_field(
+          known->info, *judged.executor,
+          books.capable(known->key.framework,
+                        v1::FrameworkInfo::Capability::MESOS_COMPATIBLE));
   if (field.empty())
     return;
   judged.refused = true;

@@ -6,3 +6,4 @@ agora_library(actors/frameworks/word_count ACTORS
           word_count_scheduler_actor.cpp word_counts.cpp
   DEPENDS agora::actors_executor agora::actors_scheduler agora::proto
           agora::runtime_base)
+target_compile_options(agora_actors_frameworks_word_count PRIVATE ${AGORA_COLD_CODE})

@@ -32,7 +32,8 @@ void announce_agent(master_context& context, const agent_record& agent) {
 }
 
 bool is_withheld(const master_context& context, const agent_record& agent) {
-  return agent.maintenance || context.agents.changing.contains(agent.id)
+  return agent.maintenance || context.state.schedule().is_down(agent.hostname)
+         || context.agents.changing.contains(agent.id)
          || !context.agents.problem_of(agent.id).empty();
 }
 
@@ -45,6 +46,8 @@ void announce_withheld(master_context& context, const agent_record& agent) {
               + (agent.has_drain() ? "drained" : "deactivated")
               + " it; `agora reactivate " + agent.id.text() + "` ends that",
             true};
+  else if (context.state.schedule().is_down(agent.hostname))
+    news = {agent.id, "its machine is down for maintenance", true};
   else if (context.agents.changing.contains(agent.id))
     news = {agent.id, "an operator is changing it", true};
   context.out.allocate(std::move(news));

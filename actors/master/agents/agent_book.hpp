@@ -74,6 +74,17 @@ public:
     attached_.at(agent).keeps_volumes = keeps;
   }
 
+  /// Of the attached agent's HTTP API; 0 if it has none.
+  uint32_t http_port_of(const agent_id& agent) const {
+    auto found = attached_.find(agent);
+    return found != attached_.end() ? found->second.http_port : 0;
+  }
+
+  /// @pre The agent is attached.
+  void set_http_port(const agent_id& agent, uint32_t port) {
+    attached_.at(agent).http_port = port;
+  }
+
   /// Gives an attached agent a new attachment number, which voids the plans
   /// that are under way for it.
   void renumber(const agent_id& agent) {
@@ -129,6 +140,7 @@ private:
     std::string problem;
     bool runs_checks = false;
     bool keeps_volumes = false;
+    uint32_t http_port = 0;
   };
 
   uint64_t last_attachment_ = 0;

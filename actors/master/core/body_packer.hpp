@@ -16,15 +16,14 @@ inline constexpr size_t packed_body_bytes = size_t{2} << 20;
 /// Packs messages, in order, into as few bodies as fit packed_body_bytes; one
 /// that is larger alone travels alone.
 /// @param slot Gives the repeated field of a body.
-template <class Body, class Message, class Slot>
-std::vector<std::string> pack_bodies(std::vector<Message> messages, Slot slot) {
-  std::vector<std::string> bodies;
+template <class Body, class Message, class Slot, class Send>
+void pack_bodies(std::vector<Message> messages, Slot slot, Send send) {
   Body body;
   size_t bytes = 0;
   auto seal = [&] {
     if (bytes == 0)
       return;
-    bodies.push_back(body.SerializeAsString());
+    send(body);
     body.Clear();
     bytes = 0;
   };
@@ -37,7 +36,6 @@ std::vector<std::string> pack_bodies(std::vector<Message> messages, Slot slot) {
     bytes += size;
   }
   seal();
-  return bodies;
 }
 
 } // namespace agora

@@ -13,6 +13,7 @@
 #include "storage/cluster/cluster_state.hpp"
 
 #include <chrono>
+#include <map>
 #include <set>
 
 namespace agora {
@@ -47,6 +48,16 @@ struct master_context {
 
   /// The last quota_barrier that the allocator was sent.
   uint64_t barrier = 0;
+
+  /// The tasks that have ended under this leader.
+  task_counts ended_tasks = {};
+
+  /// The sessions that watch the cluster, and the ids of their requests.
+  std::map<session_number, uint64_t> watchers = {};
+
+  /// The inverse offers of the maintenance schedule, and their answers.
+  std::map<std::pair<agent_id, framework_id>, session::InverseOfferAnswer>
+    inverse_offers = {};
 };
 
 } // namespace agora

@@ -2,9 +2,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/core/master_machine.hpp"
 
+#include "actors/master/agents/machine_handler.hpp"
 #include "actors/master/core/entry_application.hpp"
-#include "actors/master/frameworks/call_validator.hpp"
+#include "actors/master/operator/cluster_changes.hpp"
 #include "runtime/base/check.hpp"
+#include "runtime/validation/call_validator.hpp"
+#include "runtime/validation/framework_roles.hpp"
+#include "runtime/validation/mesos_rules.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -73,6 +77,7 @@ void master_machine::session_opened(session_number session) {
 void master_machine::session_lost(const session_down& down) {
   context_.open_sessions.erase(down.number);
   calls_of_.erase(down.number);
+  context_.watchers.erase(down.number);
   agents_.session_lost(down.number, down.reason, down.silent_for);
   frameworks_.session_lost(down.number, down.reason);
   states_.session_lost(down.number);
@@ -138,7 +143,13 @@ void master_machine::handle(const call_origin& from,
   auto session = from.session;
   auto name = v1::scheduler::Call::Type_Name(call.type());
   auto framework = context_.frameworks.framework_of(session);
-  if (auto bad = check_call(call)) {
+  auto bad = check_call(call);
+  if (!bad
+      && is_mesos_compatible(framework
+                               ? context_.state.find_framework(*framework)->info
+                               : call.subscribe().framework_info()))
+    bad = check_mesos_call(call);
+  if (bad) {
     if (!framework)
       return frameworks_.refuse(session, text_of(bad));
     // Its tasks and offers must not be left without an answer.
@@ -147,8 +158,6 @@ void master_machine::handle(const call_origin& from,
     return context_.out.refuse_call(from, call.type(), bad);
   }
   if (call.type() == v1::scheduler::Call::SUBSCRIBE) {
-    if (!call.has_subscribe())
-      return frameworks_.refuse(session, "SUBSCRIBE: subscribe is missing");
     if (framework)
       return; // A retry that crossed the answer.
     return frameworks_.subscribe(from, *call.mutable_subscribe());
@@ -210,8 +219,9 @@ void master_machine::handle_subscribed(const framework_id& framework,
       return operations_.reconcile(framework, call.reconcile_operations());
     case wire::ACCEPT_INVERSE_OFFERS:
     case wire::DECLINE_INVERSE_OFFERS:
+      return machine_handler{context_}.take_answer(framework, call);
     case wire::REQUEST:
-      return; // Hints: a drain goes on whatever the framework answers.
+      return; // A hint.
     default:
       return context_.out.refuse_call(
         from, call.type(),
@@ -307,6 +317,8 @@ status master_machine::apply(const log_entry& entry, write_batch& changes) {
       auto parent = asking != nullptr ? std::optional{*asking} : std::nullopt;
       spread(applied, parsed, std::move(why));
       watches_.applied(applied);
+      publish_changes(context_, applied);
+      machine_handler{context_}.applied(applied, offers_);
       if (parent)
         children_.applied(*parent, applied.rejected);
     });

@@ -47,9 +47,10 @@ void master_outbox::close(session_number session, status reason) {
 
 bool master_outbox::empty() const {
   return agents.empty() && schedulers.empty() && refused_calls.empty()
-         && state_changes.empty() && state_answers.empty() && tools.empty()
-         && proposals.empty() && allocations.empty() && queries.empty()
-         && state_reads.empty() && closes.empty() && key_roles.empty();
+         && updated.empty() && state_changes.empty() && state_answers.empty()
+         && tools.empty() && proposals.empty() && allocations.empty()
+         && queries.empty() && state_reads.empty() && closes.empty()
+         && key_roles.empty();
 }
 
 } // namespace agora

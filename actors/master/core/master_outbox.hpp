@@ -165,6 +165,7 @@ public:
   /// Sent before the events.
   std::map<session_number, std::vector<session::KeyRole>> key_roles;
   std::map<session_number, std::vector<session::CallRefused>> refused_calls;
+  std::map<session_number, std::vector<session::CallDone>> updated;
   /// Sent before the answers.
   std::map<session_number, std::vector<session::StateChange>> state_changes;
   std::map<session_number, std::vector<session::StateAnswer>> state_answers;

@@ -3,7 +3,9 @@
 #include "actors/master/frameworks/framework_desk.hpp"
 
 #include "actors/allocator/offer_preferences.hpp"
+#include "actors/master/frameworks/mesos_subscription.hpp"
 #include "actors/master/offers/task_validator.hpp"
+#include "runtime/validation/mesos_rules.hpp"
 #include "storage/cluster/nesting_rules.hpp"
 
 #include <algorithm>
@@ -59,7 +61,8 @@ status check_not_subprocess(const master_context& context,
                             const v1::TaskID& task, uint64_t driver) {
   const auto* known
     = context.state.find_framework(id_of<framework_id>(framework));
-  if (task.value().empty() || !context.frameworks.connected(known->id)
+  if (task.value().empty() || known == nullptr
+      || !context.frameworks.connected(known->id)
       || known->lineage->scheduler_task().value() != task.value()
       || known->space.client.client() == driver)
     return {};
@@ -135,6 +138,7 @@ void framework_desk::subscribe(const call_origin& from,
     if (auto* known = subscribed_by(from.driver))
       info.mutable_id()->set_value(known->id.text());
   }
+  adapt_mesos_info(context_.state, info);
   auto resolved = info;
   auto bad = resolve_framework_key(context_.state, from.key, resolved);
   if (!bad)
@@ -148,7 +152,7 @@ void framework_desk::subscribe(const call_origin& from,
     bad = check_not_subprocess(context_, resolved.id(), call.scheduler_task(),
                                from.driver);
   if (bad)
-    return refuse(session, text_of(bad));
+    return refuse(session, refusal_text(context_.state, resolved, bad));
   if (from.key.empty())
     return propose_subscription(from, call);
   if (auto refused = standbys_.add(from, std::move(call)))
@@ -201,6 +205,8 @@ void framework_desk::update(const framework_id& framework,
   auto& info = *call.mutable_framework_info();
   if (!info.has_id())
     info.mutable_id()->set_value(framework.text());
+  if (is_mesos_compatible(context_.state.find_framework(framework)->info))
+    make_mesos_compatible(info);
   auto bad = validate_description(call, info, context_);
   if (!bad && info.id().value() != framework.text())
     bad = fail(errc::invalid_argument,
@@ -349,6 +355,10 @@ void framework_desk::send_subscribed(session_number session,
   master.set_version(context_.settings.software);
   master.mutable_address()->set_hostname(address.host);
   master.mutable_address()->set_port(address.port);
+  if (is_mesos_compatible(record.info)) {
+    master.set_version(mesos_version);
+    master.MergeFrom(context_.settings.mesos_info);
+  }
   if (context_.settings.domain.has_fault_domain())
     *master.mutable_domain() = context_.settings.domain;
 }
@@ -382,13 +392,16 @@ void framework_desk::subscription_applied(const applied_entry& applied,
                                            applied.subscribed->incarnation);
   if (older)
     refuse(*older,
-           "another scheduler has subscribed as framework " + framework.text(),
+           is_mesos_compatible(record->info)
+             ? framework_failed_over_text
+             : "another scheduler has subscribed as framework "
+                 + framework.text(),
            errc::stale_incarnation);
   offers_.return_framework(framework);
   send_subscribed(why.session, *record);
   operation_handler{context_}.resend(*record);
   send_updates(why.session, context_.backlog.begin(*record));
-  if (record->is_long_lived())
+  if (record->is_long_lived() || is_mesos_compatible(record->info))
     standbys_.request_statuses(*record);
   silent_at_.erase(framework);
   if (record->lineage && !record->lineage->scheduler_task().value().empty())
@@ -408,11 +421,20 @@ void framework_desk::update_applied(const applied_entry& applied,
       why.from, v1::scheduler::Call::UPDATE_FRAMEWORK, applied.rejected);
   auto& framework = applied.subscribed->framework;
   auto* record = context_.state.find_framework(framework);
+  if (is_mesos_compatible(record->info))
+    context_.out.updated[why.from.session].emplace_back().set_call(
+      why.from.number);
   if (!context_.frameworks.connected(framework))
     return;
   context_.out.allocate(framework_active{framework, roles_of(record->info),
                                          why.suppressed_roles, true,
                                          why.preferences});
+  if (is_mesos_compatible(record->info))
+    offers_.rescind_for_quota(
+      [&, roles = roles_of(record->info)](const outstanding_offer& offer) {
+        return offer.framework == framework
+               && !std::ranges::binary_search(roles, offer.role);
+      });
 }
 
 void framework_desk::end_applied(const framework_end& end) {
@@ -428,7 +450,10 @@ void framework_desk::end_applied(const framework_end& end) {
     schedulers.push_back(*holder);
   for (auto session : schedulers)
     refuse(session,
-           "framework " + end.framework.text() + " has ended: " + end.reason,
+           record != nullptr && is_mesos_compatible(record->info)
+             ? framework_removed_text
+             : "framework " + end.framework.text()
+                 + " has ended: " + end.reason,
            errc::conflict);
   context_.out.allocate(framework_removed{end.framework});
   for (auto& agent : end.agents)

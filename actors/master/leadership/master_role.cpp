@@ -17,32 +17,24 @@ namespace agora {
 
 namespace {
 
-/// What `kind` of peer is told of `leadership`, as bytes; empty for kinds that
-/// are not told.
-std::string leadership_body(session::PeerKind kind,
-                            const session::Leadership& leadership) {
-  if (kind == session::AGENT) {
+/// Tools are not told.
+void tell_peer(master_ptr self, const peer& to,
+               const session::Leadership& leadership) {
+  if (to.kind() == session::AGENT) {
     session::MasterToAgent body;
     *body.add_messages()->mutable_leadership() = leadership;
-    return body.SerializeAsString();
-  }
-  if (kind == session::SCHEDULER) {
+    to.send(self, body);
+  } else if (to.kind() == session::SCHEDULER) {
     session::MasterToScheduler body;
     *body.mutable_leadership() = leadership;
-    return body.SerializeAsString();
+    to.send(self, body);
   }
-  return {};
 }
 
 void tell_everybody(master_ptr self) {
   auto news = self->state.standing.message();
-  auto for_agents = leadership_body(session::AGENT, news);
-  auto for_schedulers = leadership_body(session::SCHEDULER, news);
   for (auto& [number, session] : self->state.sessions)
-    if (session.kind == session::AGENT)
-      self->send(session.actor, session_body{for_agents});
-    else if (session.kind == session::SCHEDULER)
-      self->send(session.actor, session_body{for_schedulers});
+    tell_peer(self, session.remote, news);
 }
 
 const std::string& cluster_id_of(const master_actor_state& state) {
@@ -120,8 +112,8 @@ void step_down(master_ptr self, const std::string& leader) {
   // Whoever is here may have asked for what will never be answered, and has to
   // tell an older leader's words from a newer one's.
   for (auto& [number, session] : state.sessions)
-    self->send(session.actor, session_close{state.standing.end_of_sessions(
-                                session.kind == session::TOOL)});
+    session.remote.close(self, state.standing.end_of_sessions(
+                                 session.remote.kind() == session::TOOL));
   state.sessions.clear();
 }
 
@@ -246,9 +238,7 @@ void take_news(master_ptr self, log_news news) {
 }
 
 void tell_leadership(master_ptr self, const master_session& session) {
-  auto bytes = leadership_body(session.kind, self->state.standing.message());
-  if (!bytes.empty())
-    self->send(session.actor, session_body{std::move(bytes)});
+  tell_peer(self, session.remote, self->state.standing.message());
 }
 
 void tell_gateway(master_ptr self) {

@@ -44,7 +44,7 @@ void send_all(master_ptr self,
   for (auto& [number, list] : messages) {
     auto found = self->state.sessions.find(number);
     if (found != self->state.sessions.end())
-      send_bodies<Body>(self, found->second.actor, std::move(list), slot);
+      send_bodies<Body>(self, found->second.remote, std::move(list), slot);
     // Otherwise it has ended; its peer will come back and ask.
   }
 }
@@ -128,6 +128,9 @@ void send_outbox(master_ptr self, master_outbox& out) {
   send_all<session::MasterToScheduler>(self, out.refused_calls, [](auto& body) {
     return body.mutable_refused();
   });
+  send_all<session::MasterToScheduler>(self, out.updated, [](auto& body) {
+    return body.mutable_updated();
+  });
   // A change comes before the answer to what has made it.
   send_all<session::MasterToScheduler>(self, out.state_changes, [](auto& body) {
     return body.mutable_state_changes();
@@ -143,7 +146,7 @@ void send_outbox(master_ptr self, master_outbox& out) {
   for (auto& [number, reason] : out.closes) {
     auto found = state.sessions.find(number);
     if (found != state.sessions.end())
-      self->send(found->second.actor, session_close{reason});
+      found->second.remote.close(self, reason);
   }
 }
 
@@ -250,7 +253,7 @@ void send_responses(master_ptr self, session_number number,
                     std::vector<session::ToolResponse> responses) {
   auto found = self->state.sessions.find(number);
   if (found != self->state.sessions.end())
-    send_bodies<session::ToolResponses>(self, found->second.actor,
+    send_bodies<session::ToolResponses>(self, found->second.remote,
                                         std::move(responses), [](auto& body) {
                                           return body.mutable_responses();
                                         });

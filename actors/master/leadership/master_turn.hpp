@@ -40,10 +40,11 @@ void propose_next(master_ptr self);
 void end_node(master_ptr self, status why);
 
 template <class Body, class Message, class Slot>
-void send_bodies(master_ptr self, const session_actor& to,
-                 std::vector<Message> messages, Slot slot) {
-  for (auto& bytes : pack_bodies<Body>(std::move(messages), slot))
-    self->send(to, session_body{std::move(bytes)});
+void send_bodies(master_ptr self, const peer& to, std::vector<Message> messages,
+                 Slot slot) {
+  pack_bodies<Body>(std::move(messages), slot, [&](const Body& body) {
+    to.send(self, body);
+  });
 }
 
 /// To a tool; nothing if its session is over.

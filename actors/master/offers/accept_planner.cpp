@@ -7,8 +7,11 @@
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/resources_text.hpp"
 #include "runtime/resources/tag_codec.hpp"
+#include "runtime/validation/mesos_rules.hpp"
 #include "storage/cluster/operation_rules.hpp"
 #include "storage/cluster/record_links.hpp"
+
+#include <google/protobuf/util/message_differencer.h>
 
 #include <utility>
 
@@ -181,7 +184,10 @@ private:
     return {};
   }
 
-  status check_agent_version(const v1::TaskInfo& task) const {
+  status check_in_context(const v1::TaskInfo& task) const {
+    if (request_.is_mesos)
+      if (auto bad = check_mesos_task(task, request_.role))
+        return bad;
     for (const auto* list : {&task.resources(), &task.executor().resources()})
       if (auto bad = check_versions(*list))
         return bad;
@@ -194,7 +200,7 @@ private:
   void launch_task(v1::TaskInfo& task) {
     auto bad = validate_task(task, request_.framework, request_.agent);
     if (!bad)
-      bad = check_agent_version(task);
+      bad = check_in_context(task);
     if (bad)
       return refuse(task, v1::TaskStatus::REASON_TASK_INVALID, text_of(bad));
     cluster::AcceptedLaunch launch;
@@ -215,13 +221,21 @@ private:
   void launch_group(v1::Offer::Operation::LaunchGroup& operation) {
     auto& group = *operation.mutable_task_group();
     auto& executor = operation.executor();
+    // Mesos lets the tasks repeat the executor of their group.
+    for (auto& task : *group.mutable_tasks())
+      if (request_.is_mesos
+          && google::protobuf::util::MessageDifferencer::Equivalent(
+            task.executor(), executor))
+        task.clear_executor();
     auto bad
       = validate_group(executor, group, request_.framework, request_.agent);
+    if (!bad && request_.is_mesos)
+      bad = check_mesos_executor(executor, request_.role);
     if (!bad)
       bad = check_versions(executor.resources());
     for (auto& task : group.tasks())
       if (!bad)
-        bad = check_agent_version(task);
+        bad = check_in_context(task);
     cluster::AcceptedLaunch launch;
     if (!bad) {
       *launch.mutable_group_executor() = executor;

@@ -17,8 +17,31 @@ namespace {
 /// Serialized tasks in one RunTasks: far below what a session takes.
 constexpr size_t run_tasks_bytes = size_t{1} << 20;
 
+constexpr int offers_per_event = 32;
+
 /// As in the field: a year.
 constexpr double refuse_seconds_limit = 365.0 * 24 * 3600;
+
+/// What Mesos' offers have besides.
+void add_mesos_fields(const master_context& context, const agent_record& agent,
+                      v1::Offer& offer) {
+  if (const auto* machine = context.state.schedule().find(agent.hostname))
+    *offer.mutable_unavailability() = machine->unavailability();
+  if (auto port = context.agents.http_port_of(agent.id); port != 0) {
+    auto& url = *offer.mutable_url();
+    url.set_scheme("http");
+    url.set_path("/slave(1)");
+    url.mutable_address()->set_hostname(agent.hostname);
+    url.mutable_address()->set_ip(agent.hostname);
+    url.mutable_address()->set_port(static_cast<int32_t>(port));
+  }
+}
+
+/// Mesos filters by default, and takes infinity for its longest refusal.
+void use_mesos_filters(v1::Filters& filters) {
+  filters.set_refuse_seconds(
+    std::min(filters.refuse_seconds(), refuse_seconds_limit));
+}
 
 v1::Offer to_wire(const outstanding_offer& offer, const agent_record& agent,
                   const framework_record& framework) {
@@ -102,10 +125,17 @@ void offer_desk::send_offers(planned_offers planned) {
     auto& offer = context_.offers.add(
       {offer_id{}, std::move(plan.framework), std::move(plan.role),
        std::move(plan.agent), std::move(plan.amount), context_.now, deadline});
-    auto& event
-      = context_.out.to_scheduler(*session, v1::scheduler::Event::OFFERS);
-    *event.mutable_offers()->add_offers()
-      = to_wire(offer, *agent, *context_.state.find_framework(offer.framework));
+    const auto& framework = *context_.state.find_framework(offer.framework);
+    auto is_mesos = is_mesos_compatible(framework.info);
+    // Mesos' schedulers choose among the offers of one event.
+    auto& events = context_.out.schedulers[*session];
+    if (!is_mesos || events.empty() || !events.back().has_offers()
+        || events.back().offers().offers_size() >= offers_per_event)
+      context_.out.to_scheduler(*session, v1::scheduler::Event::OFFERS);
+    auto& wire = *events.back().mutable_offers()->add_offers()
+      = to_wire(offer, *agent, framework);
+    if (is_mesos)
+      add_mesos_fields(context_, *agent, wire);
   }
 }
 
@@ -152,8 +182,10 @@ void offer_desk::give_back(const outstanding_offer& offer,
 
 void offer_desk::decline(const framework_id& framework,
                          const v1::scheduler::Call::Decline& call) {
-  auto refuse = refusal_of(call.has_filters() ? &call.filters() : nullptr,
-                           context_.settings.default_refuse);
+  auto filters = call.filters();
+  if (is_mesos_compatible(context_.state.find_framework(framework)->info))
+    use_mesos_filters(filters);
+  auto refuse = refusal_of(&filters, context_.settings.default_refuse);
   auto taken = take(framework, call.offer_ids());
   context_.frameworks.tallies[framework].offers_declined += taken.offers.size();
   // What is not outstanding any more needs no declining.
@@ -169,6 +201,10 @@ void offer_desk::accept(const framework_id& framework, const call_origin& from,
     taken.bad = fail(errc::limit_reached,
                      "one accept may launch "
                        + std::to_string(settings.tasks_per_accept) + " tasks");
+  auto is_mesos
+    = is_mesos_compatible(context_.state.find_framework(framework)->info);
+  if (is_mesos)
+    use_mesos_filters(*call.mutable_filters());
   auto* filters = call.has_filters() ? &call.filters() : nullptr;
   if (taken.bad) {
     refuse_all(framework, call, v1::TaskStatus::REASON_INVALID_OFFERS,
@@ -190,6 +226,7 @@ void offer_desk::accept(const framework_id& framework, const call_origin& from,
   request.incarnation = context_.frameworks.incarnation_of(framework);
   request.agent = first.agent;
   request.role = first.role;
+  request.is_mesos = is_mesos;
   request.agent_runs_checks = context_.agents.runs_checks(first.agent);
   request.agent_keeps_volumes = context_.agents.keeps_volumes(first.agent);
   request.pending_operations = &context_.overlay.operations_of(framework);

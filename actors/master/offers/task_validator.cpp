@@ -80,7 +80,7 @@ status check_executor(const char* field, const v1::ExecutorInfo& executor,
                       const framework_id& framework) {
   auto name = std::string{field};
   if (auto bad
-      = check_object_id(name + ".executor_id", executor.executor_id().value()))
+      = check_spaced_id(name + ".executor_id", executor.executor_id().value()))
     return bad;
   if (executor.has_framework_id()
       && executor.framework_id().value() != framework.text())
@@ -120,7 +120,7 @@ status check_common(const v1::TaskInfo& task, const agent_id& agent,
                     bool in_custom_executor) {
   if (auto bad = check_required(task, "task"))
     return bad;
-  if (auto bad = check_object_id("task_id", task.task_id().value()))
+  if (auto bad = check_spaced_id("task_id", task.task_id().value()))
     return bad;
   if (task.ByteSizeLong() > task_info_bytes_limit)
     return fail(

@@ -45,6 +45,18 @@ status list_volumes(const tool_listings& lists, const ToolRequest& request,
   return {};
 }
 
+status list_machines(const tool_listings& lists, const ToolRequest&,
+                     ToolResponse& out) {
+  lists.machines(*out.mutable_machines());
+  return {};
+}
+
+status list_metrics(const tool_listings& lists, const ToolRequest&,
+                    ToolResponse& out) {
+  lists.metrics(*out.mutable_metrics());
+  return {};
+}
+
 status list_framework_state(const tool_listings& lists,
                             const ToolRequest& request, ToolResponse& out) {
   auto list = lists.framework_state(request.get_framework_state());
@@ -77,6 +89,10 @@ std::span<const operator_row> operator_table() {
     {"get_tasks", kind::read, action::view_cluster, &list_tasks},
     {"get_reservations", kind::read, action::view_cluster, &list_reservations},
     {"get_volumes", kind::read, action::view_cluster, &list_volumes},
+    {"get_machines", kind::read, action::view_cluster, &list_machines},
+    {"get_metrics", kind::read, action::view_cluster, &list_metrics},
+    {"watch_cluster", kind::order, action::view_cluster,
+     &tool_desk::watch_cluster},
     {"get_framework_state", kind::read, action::view_framework_state,
      &list_framework_state},
     {"get_offers", kind::read, action::view_cluster, &tool_desk::list_offers},
@@ -92,6 +108,8 @@ std::span<const operator_row> operator_table() {
      &tool_desk::mark_gone},
     {"set_maintenance", kind::change, action::maintain_agents,
      &tool_desk::set_maintenance, true},
+    {"change_machines", kind::change, action::maintain_agents,
+     &tool_desk::change_machines},
     {"set_weight", kind::change, action::configure_roles,
      &tool_desk::set_weight, true},
     {"set_quota", kind::change, action::configure_roles, &tool_desk::set_quota,

@@ -134,4 +134,11 @@ void tool_listings::roles(const session::GetRoles& query,
   }
 }
 
+void tool_listings::machines(session::MachineList& out) const {
+  out = state_.schedule().list();
+  if (leading_ != nullptr)
+    for (const auto& [key, answer] : leading_->inverse_offers)
+      *out.add_answers() = answer;
+}
+
 } // namespace agora

@@ -82,14 +82,17 @@ void tool_desk::propose_change(session_number session,
                   fail(errc::too_large, "the request is larger than 1 MiB"));
   if (entry.has_quota_set() || entry.has_resources_changed())
     roles_.hold_for(entry);
-  if (!agent.empty()) {
-    // No launch can follow the entry on offers that it makes wrong.
-    context_.agents.changing.insert(agent);
-    announce_withheld(context_, *context_.state.find_agent(agent));
-    offers_.rescind_agent(agent);
-  }
+  if (!agent.empty())
+    withhold(agent);
   context_.out.propose(std::move(entry),
                        proposed_for_tool{session, request.id()});
+}
+
+void tool_desk::withhold(const agent_id& agent) {
+  // No launch can follow the entry on offers that it makes wrong.
+  context_.agents.changing.insert(agent);
+  announce_withheld(context_, *context_.state.find_agent(agent));
+  offers_.rescind_agent(agent);
 }
 
 void tool_desk::agent_change_applied(const agent_id& agent) {
@@ -166,6 +169,45 @@ void tool_desk::set_maintenance(session_number session,
   *entry.mutable_maintenance_set() = change;
   propose_change(session, request, std::move(entry),
                  id_of<agent_id>(change.agent_id()));
+}
+
+void tool_desk::change_machines(session_number session,
+                                const session::ToolRequest& request) {
+  const auto& change = request.change_machines();
+  const auto& before = context_.state.schedule();
+  auto after = before.after(change);
+  if (!after)
+    return failed(session, request.id(), after.error());
+  if (context_.state.version() < mesos_since_version)
+    return failed(
+      session, request.id(),
+      fail(errc::version_mismatch, "this needs every master to be upgraded"));
+  if (change.ByteSizeLong() > description_bytes_limit)
+    return failed(session, request.id(),
+                  fail(errc::too_large, "the request is larger than 1 MiB"));
+  std::vector<cluster::Entry> entries(1);
+  *entries[0].mutable_machines_changed() = change;
+  entries[0].DiscardUnknownFields();
+  context_.state.for_each_agent([&](const agent_record& agent) {
+    auto goes_down = after->is_down(agent.hostname);
+    if (agent.state == cluster::AGENT_GONE
+        || goes_down == before.is_down(agent.hostname))
+      return true;
+    auto& set = *entries.emplace_back().mutable_maintenance_set();
+    set.mutable_agent_id()->set_value(agent.id.text());
+    if (goes_down) {
+      set.set_mode(session::SetMaintenance::DRAINING);
+      set.set_deadline_ns(0);
+    }
+    withhold(agent.id);
+    return true;
+  });
+  for (auto& entry : entries)
+    context_.out.propose(
+      std::move(entry),
+      &entry == &entries.back()
+        ? proposal_context{proposed_for_tool{session, request.id()}}
+        : proposal_context{});
 }
 
 } // namespace agora

@@ -85,6 +85,13 @@ void tool_desk::ask_allocator(session_number session,
   context_.out.queries.push_back({session, request});
 }
 
+void tool_desk::watch_cluster(session_number session,
+                              const session::ToolRequest& request) {
+  if (context_.open_sessions.contains(session))
+    context_.watchers[session] = request.id();
+  context_.out.to_tool(session, request.id()).mutable_done();
+}
+
 int64_t tool_desk::wall_ns(offer_book::time_point at) const {
   return to_nanoseconds(context_.wall)
          + std::chrono::duration_cast<std::chrono::nanoseconds>(at

@@ -52,6 +52,11 @@ public:
                       const session::ToolRequest& request);
   void mark_gone(session_number session, const session::ToolRequest& request);
 
+  void change_machines(session_number session,
+                       const session::ToolRequest& request);
+  void watch_cluster(session_number session,
+                     const session::ToolRequest& request);
+
   void set_weight(session_number session, const session::ToolRequest& request);
   void set_quota(session_number session, const session::ToolRequest& request);
   void change_resources(session_number session,
@@ -66,6 +71,9 @@ private:
   void propose_change(session_number session,
                       const session::ToolRequest& request, cluster::Entry entry,
                       const agent_id& agent = {});
+
+  /// Withholds the agent from offers until the next change of it is applied.
+  void withhold(const agent_id& agent);
 
   void answer_forecast(session_number session,
                        const session::ToolRequest& request,

@@ -23,27 +23,6 @@ void put(const resources& amount, wire_resources& out) {
   out = resources_to_wire(amount);
 }
 
-void describe_task(const task_record& task, bool with_info,
-                   session::TaskSummary& out) {
-  out.mutable_task_id()->set_value(*task.id);
-  out.set_name(task.name.text());
-  out.mutable_framework_id()->set_value(task.framework->id.text());
-  out.mutable_agent_id()->set_value(task.agent->id.text());
-  if (!task.executor.empty())
-    out.mutable_executor_id()->set_value(task.executor.text());
-  out.set_state(task.state);
-  *out.mutable_status() = task.latest_status();
-  put(task.amount, *out.mutable_resources());
-  out.set_launched_ns(task.launched_ns);
-  if (task.terminal())
-    out.set_ended_ns(task.ended_ns);
-  out.set_confirmed(task.confirmed);
-  out.set_kill_requested(task.kill_requested);
-  out.set_acknowledged(false);
-  if (with_info)
-    out.mutable_info()->ParseFromString(task.task_info);
-}
-
 void describe_ended(const cluster::TaskRecord& task, bool with_info,
                     session::TaskSummary& out) {
   out.mutable_task_id()->set_value(task.task_id());
@@ -88,6 +67,27 @@ bool state_matches(const session::GetTasks& query, v1::TaskState state) {
 }
 
 } // namespace
+
+void describe_task(const task_record& task, bool with_info,
+                   session::TaskSummary& out) {
+  out.mutable_task_id()->set_value(*task.id);
+  out.set_name(task.name.text());
+  out.mutable_framework_id()->set_value(task.framework->id.text());
+  out.mutable_agent_id()->set_value(task.agent->id.text());
+  if (!task.executor.empty())
+    out.mutable_executor_id()->set_value(task.executor.text());
+  out.set_state(task.state);
+  *out.mutable_status() = task.latest_status();
+  put(task.amount, *out.mutable_resources());
+  out.set_launched_ns(task.launched_ns);
+  if (task.terminal())
+    out.set_ended_ns(task.ended_ns);
+  out.set_confirmed(task.confirmed);
+  out.set_kill_requested(task.kill_requested);
+  out.set_acknowledged(false);
+  if (with_info)
+    out.mutable_info()->ParseFromString(task.task_info);
+}
 
 bool tool_listings::is_attached(const agent_record& agent) const {
   return leading_ != nullptr ? leading_->agents.attached(agent.id)
@@ -171,6 +171,35 @@ void tool_listings::status(session::ClusterStatus& out) const {
   out.set_orphans(static_cast<uint32_t>(leading_->agents.orphan_count()));
 }
 
+void tool_listings::describe(const agent_record& agent, bool detailed,
+                             session::AgentSummary& one) const {
+  *one.mutable_info() = agent.info();
+  one.mutable_info()->mutable_id()->set_value(agent.id.text());
+  one.set_state(state_name(agent));
+  one.set_state_since_ns(agent.state_since_ns);
+  one.set_registered_ns(agent.registered_ns);
+  one.set_incarnation(agent.incarnation);
+  one.set_software(agent.software);
+  put(agent.used, *one.mutable_used());
+  if (leading_ != nullptr) {
+    put(leading_->offers.offered_of(agent.id), *one.mutable_offered());
+    if (auto problem = leading_->agents.problem_of(agent.id); !problem.empty())
+      one.set_problem(std::string{problem});
+  }
+  one.set_tasks(static_cast<uint32_t>(agent.counts.live()));
+  if (agent.maintenance)
+    one.set_maintenance(!agent.has_drain() ? "deactivated"
+                        : agent.idle()     ? "drained"
+                                           : "draining");
+  if (!detailed)
+    return;
+  put(agent.total, *one.mutable_total());
+  if (agent.has_drain())
+    *one.mutable_drain() = agent.maintenance->drain();
+  if (leading_ != nullptr)
+    one.set_http_port(leading_->agents.http_port_of(agent.id));
+}
+
 void tool_listings::agents(const session::GetAgents& query,
                            session::AgentList& out) const {
   list_page page{out, query.page(), agent_id{query.page().after()}, settings_};
@@ -181,25 +210,7 @@ void tool_listings::agents(const session::GetAgents& query,
     if (page.is_full())
       return false;
     auto& one = *out.add_agents();
-    *one.mutable_info() = agent.info();
-    one.mutable_info()->mutable_id()->set_value(agent.id.text());
-    one.set_state(state_name(agent));
-    one.set_state_since_ns(agent.state_since_ns);
-    one.set_registered_ns(agent.registered_ns);
-    one.set_incarnation(agent.incarnation);
-    one.set_software(agent.software);
-    put(agent.used, *one.mutable_used());
-    if (leading_ != nullptr) {
-      put(leading_->offers.offered_of(agent.id), *one.mutable_offered());
-      if (auto problem = leading_->agents.problem_of(agent.id);
-          !problem.empty())
-        one.set_problem(std::string{problem});
-    }
-    one.set_tasks(static_cast<uint32_t>(agent.counts.live()));
-    if (agent.maintenance)
-      one.set_maintenance(!agent.has_drain() ? "deactivated"
-                          : agent.idle()     ? "drained"
-                                             : "draining");
+    describe(agent, query.detailed(), one);
     page.added(agent.id.text(), one);
     return true;
   };
@@ -266,6 +277,30 @@ void tool_listings::tasks(const session::GetTasks& query,
   });
 }
 
+void tool_listings::describe(const framework_record& framework,
+                             session::FrameworkSummary& one) const {
+  *one.mutable_info() = framework.info;
+  one.mutable_info()->mutable_id()->set_value(framework.id.text());
+  one.set_state(state_name(framework));
+  one.set_state_since_ns(framework.state_since_ns);
+  one.set_subscribed_ns(framework.subscribed_ns);
+  one.set_incarnation(framework.incarnation);
+  if (!framework.key.empty())
+    one.set_key(framework.key);
+  one.set_tasks(static_cast<uint32_t>(framework.counts.live()));
+  if (leading_ != nullptr) {
+    auto& offers = leading_->offers;
+    one.set_offers(static_cast<uint32_t>(offers.count(framework.id)));
+    put(offers.offered_to(framework.id), *one.mutable_offered());
+    auto seen = leading_->frameworks.tally_of(framework.id);
+    one.set_offers_declined(seen.offers_declined);
+    one.set_task_failures(seen.task_failures);
+  }
+  one.set_restarts(restarts_of(framework));
+  if (framework.lineage)
+    *one.mutable_lineage() = *framework.lineage;
+}
+
 void tool_listings::frameworks(const session::GetFrameworks& query,
                                const share_report& shares,
                                session::FrameworkList& out) const {
@@ -282,34 +317,16 @@ void tool_listings::frameworks(const session::GetFrameworks& query,
     if (page.is_full())
       return false;
     auto& one = *out.add_frameworks();
-    *one.mutable_info() = framework.info;
-    one.mutable_info()->mutable_id()->set_value(framework.id.text());
-    one.set_state(state_name(framework));
-    one.set_state_since_ns(framework.state_since_ns);
-    one.set_subscribed_ns(framework.subscribed_ns);
-    one.set_incarnation(framework.incarnation);
-    if (!framework.key.empty())
-      one.set_key(framework.key);
-    one.set_tasks(static_cast<uint32_t>(framework.counts.live()));
-    if (leading_ != nullptr) {
-      auto& offers = leading_->offers;
-      one.set_offers(static_cast<uint32_t>(offers.count(framework.id)));
-      put(offers.offered_to(framework.id), *one.mutable_offered());
-      auto seen = leading_->frameworks.tally_of(framework.id);
-      one.set_offers_declined(seen.offers_declined);
-      one.set_task_failures(seen.task_failures);
-    }
-    one.set_restarts(restarts_of(framework));
-    if (framework.lineage)
-      *one.mutable_lineage() = *framework.lineage;
+    describe(framework, one);
     if (framework.lineage && !framework.has_ended())
       put(schedulers[framework.lineage->scheduler_role()],
           *one.mutable_scheduler_used());
     one.set_end_reason(framework.end_reason);
     resources used;
-    for (auto& [id, task] : framework.tasks)
-      if (!task.terminal())
-        used.add_scalars(task.amount);
+    if (!query.without_usage())
+      for (auto& [id, task] : framework.tasks)
+        if (!task.terminal())
+          used.add_scalars(task.amount);
     for (auto& [id, executor] : framework.executors)
       used.add_scalars(executor->amount);
     put(used, *one.mutable_used());

@@ -45,6 +45,15 @@ public:
   void volumes(const session::GetReservations& query,
                session::VolumeList& out) const;
 
+  void machines(session::MachineList& out) const;
+  void metrics(session::MetricList& out) const;
+
+  /// One item of each list.
+  void describe(const agent_record& agent, bool detailed,
+                session::AgentSummary& one) const;
+  void describe(const framework_record& framework,
+                session::FrameworkSummary& one) const;
+
   /// What a framework has stored for itself.
   /// @returns errc::not_found, errc::conflict: it has ended.
   result<session::StateList>
@@ -65,5 +74,8 @@ private:
   /// Null unless the master leads.
   const master_context* leading_ = nullptr;
 };
+
+void describe_task(const task_record& task, bool with_info,
+                   session::TaskSummary& out);
 
 } // namespace agora

@@ -4,6 +4,7 @@
 
 #include "actors/master/agents/drain_handler.hpp"
 #include "actors/master/tasks/task_statuses.hpp"
+#include "runtime/validation/framework_roles.hpp"
 #include "storage/cluster/cluster_rules.hpp"
 
 namespace agora {
@@ -277,8 +278,11 @@ task_desk::state_of(const framework_record& framework, const task_id& task,
                     const agent_id& agent) const {
   if (auto* record = context_.state.find_task({framework.id, task})) {
     // An agent that is awaited knows better: wait for it.
+    // Mesos waits only for agents that its leader has not met.
+    auto is_known_lost = record->agent->state == cluster::AGENT_DETACHED
+                         && is_mesos_compatible(framework.info);
     if (!record->terminal() && record->state != v1::TASK_UNREACHABLE
-        && !context_.agents.attached(record->agent->id))
+        && !is_known_lost && !context_.agents.attached(record->agent->id))
       return std::nullopt;
     return record->latest_status();
   }
@@ -300,7 +304,8 @@ task_desk::state_of(const framework_record& framework, const task_id& task,
   auto* place = context_.state.find_agent(agent);
   // Its launch was never committed, as when it was on its way to a leader that
   // was lost, or its end was acknowledged; the agent does not have it either.
-  if (place != nullptr && context_.agents.attached(agent))
+  auto is_mesos = is_mesos_compatible(framework.info);
+  if (place != nullptr && context_.agents.attached(agent) && !is_mesos)
     verdict.reason = v1::TaskStatus::REASON_TASK_UNKNOWN;
   if (!framework.partition_aware)
     verdict.state = v1::TASK_LOST;
@@ -312,7 +317,11 @@ task_desk::state_of(const framework_record& framework, const task_id& task,
     verdict.state = v1::TASK_GONE_BY_OPERATOR;
   else
     verdict.state = v1::TASK_GONE;
-  return make_status(task, agent, verdict, context_.wall);
+  auto update = make_status(task, agent, verdict, context_.wall);
+  if (is_mesos && place != nullptr
+      && place->state == cluster::AGENT_UNREACHABLE)
+    update.mutable_unreachable_time()->set_nanoseconds(place->state_since_ns);
+  return update;
 }
 
 void task_desk::reconcile(const framework_id& framework,
@@ -387,6 +396,8 @@ void task_desk::shutdown_executor(const framework_id& framework,
 void task_desk::transitions_applied(const applied_entry& applied,
                                     bool reported) {
   for (auto& change : applied.transitions) {
+    if (change.became_terminal)
+      context_.ended_tasks.add(change.to);
     if (change.became_terminal && change.to != v1::TASK_FINISHED
         && change.to != v1::TASK_KILLED)
       ++context_.frameworks.tallies[change.key.framework].task_failures;
@@ -396,6 +407,15 @@ void task_desk::transitions_applied(const applied_entry& applied,
 }
 
 void task_desk::agent_lost(const agent_id& agent) {
+  context_.state.for_each_framework([&](const framework_record& framework) {
+    auto session = context_.frameworks.session_of(framework.id);
+    if (session && is_mesos_compatible(framework.info))
+      context_.out.to_scheduler(*session, v1::scheduler::Event::FAILURE)
+        .mutable_failure()
+        ->mutable_agent_id()
+        ->set_value(agent.text());
+    return true;
+  });
   auto* record = context_.state.find_agent(agent);
   if (record == nullptr)
     return;

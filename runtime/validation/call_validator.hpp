@@ -14,4 +14,8 @@ namespace agora {
 /// one costs its framework that task and no more.
 status check_call(const v1::scheduler::Call& call);
 
+/// The part of check_call that a driver makes before it sends: the call has a
+/// type, and the field that the type names.
+status check_call_content(const v1::scheduler::Call& call);
+
 } // namespace agora

@@ -1,0 +1,52 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/master/operator/tool_listings.hpp"
+#include "runtime/base/text_file.hpp"
+#include "runtime/resources/resource_metrics.hpp"
+
+namespace agora {
+
+void tool_listings::metrics(session::MetricList& out) const {
+  auto add = [&](const std::string& name, auto value) {
+    auto& metric = *out.add_metrics();
+    metric.set_name("master/" + name);
+    metric.set_value(static_cast<double>(value));
+  };
+  session::ClusterStatus all;
+  status(all);
+  size_t withheld = 0;
+  size_t impaired = 0;
+  state_.for_each_agent([&](const agent_record& agent) {
+    auto is_impaired
+      = leading_ != nullptr && !leading_->agents.problem_of(agent.id).empty();
+    impaired += is_impaired ? 1 : 0;
+    withheld
+      += is_attached(agent) && (agent.maintenance || is_impaired) ? 1 : 0;
+    return true;
+  });
+  add("elected", leading_ != nullptr);
+  add("slaves_connected", all.agents_attached());
+  add("slaves_disconnected", all.agents_detached());
+  add("slaves_active", all.agents_attached() - withheld);
+  add("slaves_inactive", all.agents_detached() + withheld);
+  add("slaves_impaired", impaired);
+  add("slaves_unreachable", all.agents_unreachable());
+  add("frameworks_active", all.frameworks_connected());
+  add("frameworks_connected", all.frameworks_connected());
+  add("frameworks_inactive", all.frameworks_disconnected());
+  add("frameworks_disconnected", all.frameworks_disconnected());
+  add("outstanding_offers", all.offers_outstanding());
+  add("orphans", all.orphans());
+  for (int number = v1::TaskState_MIN; number <= v1::TaskState_MAX; ++number) {
+    auto state = static_cast<v1::TaskState>(number);
+    auto name = "tasks_" + ascii_lower(v1::TaskState_Name(state).substr(5));
+    if (!is_terminal(state) && state != v1::TASK_UNKNOWN)
+      add(name, state_.counts().of(state));
+    else if (is_terminal(state))
+      add(name, leading_ != nullptr ? leading_->ended_tasks.of(state) : 0);
+  }
+  for (const auto& [name, value] : resource_metrics(all.total(), all.used()))
+    add(name, value);
+}
+
+} // namespace agora

@@ -1,0 +1,98 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/mesos_api/agent/agent_api.hpp"
+
+#include "actors/agent/sandbox/sandbox_layout.hpp"
+#include "actors/mesos_api/agent/agent_views.hpp"
+#include "actors/mesos_api/agent/executor_api.hpp"
+#include "actors/mesos_api/protocol/legacy_json.hpp"
+
+namespace agora::mesos {
+
+agent_api::agent_api(node_facts facts, caf::actor_system& system,
+                     agent_actor agent, const std::filesystem::path& work_dir)
+  : node_api(std::move(facts)),
+    system_(system),
+    agent_(std::move(agent)),
+    sandboxes_(sandbox_root(work_dir).lexically_normal()) {
+  // nop
+}
+
+void agent_api::add_routes(router& routes) {
+  node_api::add_routes(routes);
+  add_executor_api(routes, system_, agent_);
+  auto add = [&](const char* path, lane where,
+                 answer (agent_api::*handle)(exchange&)) {
+    routes.add(path, where, std::bind_front(handle, this));
+  };
+  add("api/v1", lane::quick, &agent_api::operate);
+  add("files/browse", lane::bulk, &agent_api::browse);
+  add("files/read", lane::quick, &agent_api::read);
+  add("files/download", lane::bulk, &agent_api::download);
+  routes.add("files/debug", lane::direct, [this](exchange& asked) {
+    json_answer out{asked};
+    out.object().key(sandboxes_.native()).text(sandboxes_.native()).end();
+    return out.finish();
+  });
+  for (const std::string path :
+       {"state", "state.json", "containers", "monitor/statistics",
+        "monitor/statistics.json"})
+    routes.add(
+      path, lane::bulk,
+      [this, is_state = path.starts_with("state")](exchange& asked) -> answer {
+        auto held = view();
+        if (!held)
+          return std::move(held.error());
+        json_answer out{asked};
+        if (is_state) {
+          add_version(out.object());
+          add_flags(out);
+          out.key("start_time")
+            .number(to_seconds(to_nanoseconds(facts().started)));
+          add_agent_state(out, *held);
+          out.end();
+        } else {
+          write_containers(out, *held);
+        }
+        return out.finish();
+      });
+}
+
+result<session::AgentView> agent_api::view() const {
+  auto response = node_client{system_, agent_}.ask(
+    &session::ToolRequest::mutable_get_agent_view);
+  if (!response)
+    return std::move(response.error());
+  response->mutable_agent_view()->mutable_info()->set_port(
+    facts().address.port);
+  return std::move(*response->mutable_agent_view());
+}
+
+result<metric_values> agent_api::metrics() {
+  auto held = view();
+  if (!held)
+    return std::move(held.error());
+  auto values = agent_metrics(*held);
+  values["slave/uptime_secs"] = uptime_seconds();
+  add_system_metrics(values);
+  return values;
+}
+
+answer agent_api::operate(exchange& asked) {
+  v1::agent::Call call;
+  if (auto refusal = decode_operator_call(asked.request, call))
+    return *refusal;
+  auto format = accepted_codec(asked.request).value_or(codec::json);
+  v1::agent::Response response;
+  if (auto common = answer_common(call, response, format))
+    return *common;
+  auto held = view();
+  if (!held)
+    return std::move(held.error());
+  if (!read_agent_view(call.type(), *held, response))
+    return text_response(501, v1::agent::Call::Type_Name(call.type())
+                                + " is not implemented");
+  return respond(call, response, format);
+}
+
+} // namespace agora::mesos

@@ -1,0 +1,51 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/agent/sandbox/sandbox_files.hpp"
+#include "actors/mesos_api/node/node_api.hpp"
+#include "actors/mesos_api/node/node_client.hpp"
+
+#include <filesystem>
+
+namespace agora::mesos {
+
+/// The HTTP API of an agent.
+class agent_api : public node_api {
+public:
+  agent_api(node_facts facts, caf::actor_system& system, agent_actor agent,
+            const std::filesystem::path& work_dir);
+
+  void add_routes(router& routes) override;
+  result<metric_values> metrics() override;
+  result<v1::node::Files> list_files(const std::string& path) override;
+  result<v1::node::FilePart> read_file(const v1::node::ReadFile& part) override;
+
+private:
+  /// A file or directory that the API may read.
+  struct place {
+    /// A sandbox, or a directory between them and their root.
+    std::filesystem::path base;
+    std::string relative;
+  };
+
+  /// The agent's port is that of this API.
+  result<session::AgentView> view() const;
+
+  /// Takes the path of a file in a sandbox, or Mesos' virtual form of it:
+  /// /frameworks/FRAMEWORK/executors/EXECUTOR/runs/latest/FILE.
+  /// @returns errc::invalid_argument, errc::not_found.
+  result<place> locate(const std::string& path) const;
+
+  answer operate(exchange& asked);
+  answer browse(exchange& asked);
+  answer read(exchange& asked);
+  answer download(exchange& asked);
+
+  caf::actor_system& system_;
+  agent_actor agent_;
+  std::filesystem::path sandboxes_;
+  std::unique_ptr<sandbox_files> files_ = make_posix_sandbox_files();
+};
+
+} // namespace agora::mesos

@@ -1,0 +1,28 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/mesos_api/node/node_metrics.hpp"
+#include "runtime/json/json_stream.hpp"
+
+#include "agora/session/tool.pb.h"
+#include "agora/v1/operator/agent.pb.h"
+
+namespace agora::mesos {
+
+// What an agent holds, in Mesos' forms. There, every command task has an
+// executor of its own, with the task's id.
+
+/// Fills in the answer to a GET call. False for any other call.
+bool read_agent_view(v1::agent::Call::Type type, const session::AgentView& view,
+                     v1::agent::Response& response);
+
+/// The members of /state.
+void add_agent_state(json_stream& out, const session::AgentView& view);
+
+/// /containers and /monitor/statistics. The statistics have limits only.
+void write_containers(json_stream& out, const session::AgentView& view);
+
+metric_values agent_metrics(const session::AgentView& view);
+
+} // namespace agora::mesos

@@ -1,0 +1,84 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/mesos_api/master/master_reader.hpp"
+
+#include "storage/log/log_snapshot.hpp"
+
+namespace agora::mesos {
+
+using session::ToolRequest;
+using session::ToolResponse;
+
+result<session::MasterList> master_reader::masters() {
+  auto response = ask(&ToolRequest::mutable_get_masters);
+  if (!response)
+    return std::move(response.error());
+  return response->masters();
+}
+
+result<session::FrameworkList> master_reader::frameworks() {
+  session::GetFrameworks query;
+  query.set_ended(true);
+  query.set_without_usage(true);
+  return list(&ToolRequest::mutable_get_frameworks, query,
+              &ToolResponse::mutable_frameworks);
+}
+
+result<session::RoleList> master_reader::roles() {
+  return list(&ToolRequest::mutable_get_roles, {},
+              &ToolResponse::mutable_roles);
+}
+
+result<session::AgentList> master_reader::agents(const std::string& only) {
+  session::GetAgents query;
+  query.set_detailed(true);
+  if (!only.empty())
+    query.add_only()->set_value(only);
+  return list(&ToolRequest::mutable_get_agents, query,
+              &ToolResponse::mutable_agents);
+}
+
+result<stored_tasks> master_reader::freeze() {
+  // Any read proves that this master leads, and has applied what is committed.
+  if (auto proof = ask(&ToolRequest::mutable_get_machines); !proof)
+    return std::move(proof.error());
+  std::optional<result<stored_tasks>> frozen;
+  const caf::scoped_actor self{*node_.system, true};
+  self->request(node_.log, std::chrono::seconds{20}, freeze_state{})
+    .receive(
+      [&](frozen_state& state) {
+        frozen.emplace(
+          stored_tasks{std::bind_front(&log_snapshot::scan, state.records),
+                       state.records->mark().last.index});
+      },
+      [&](const caf::error& reason) {
+        frozen.emplace(
+          fail(errc::timeout, "no snapshot of the state: " + text_of(reason)));
+      });
+  return frozen.value_or(fail(errc::timeout, "no snapshot of the state"));
+}
+
+result<cluster_view> master_reader::view(bool with_agents) {
+  auto tasks = freeze();
+  if (!tasks)
+    return std::move(tasks.error());
+  auto all_frameworks = frameworks();
+  if (!all_frameworks)
+    return std::move(all_frameworks.error());
+  auto all_agents
+    = with_agents ? agents() : result<session::AgentList>{session::AgentList{}};
+  if (!all_agents)
+    return std::move(all_agents.error());
+  auto offers
+    = list(&ToolRequest::mutable_get_offers, {}, &ToolResponse::mutable_offers);
+  if (!offers)
+    return std::move(offers.error());
+  cluster_view made{std::move(*tasks), std::move(*all_frameworks),
+                    std::move(*all_agents)};
+  for (auto& summary : *offers->mutable_offers())
+    made.offers[summary.offer().framework_id().value()].emplace_back().Swap(
+      summary.mutable_offer());
+  return made;
+}
+
+} // namespace agora::mesos

@@ -1,0 +1,59 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/mesos_api/master/stored_tasks.hpp"
+#include "actors/mesos_api/node/node_client.hpp"
+
+namespace agora::mesos {
+
+/// The actors of a master that its HTTP API talks to.
+struct master_handles {
+  caf::actor_system* system = nullptr;
+  master_actor master;
+  log_replica_actor log;
+};
+
+/// What the leader knows. The lists come after the tasks were frozen, so they
+/// have every framework and agent that a task names.
+struct cluster_view {
+  stored_tasks tasks;
+  /// Their `used` lacks the tasks.
+  session::FrameworkList frameworks = {};
+  session::AgentList agents = {};
+  /// By framework.
+  std::map<std::string, std::vector<v1::Offer>> offers = {};
+};
+
+/// The reads of a master's HTTP API, for one request on a worker thread. All
+/// but `masters` fail with errc::not_leader on a standby.
+class master_reader : public node_client {
+public:
+  explicit master_reader(const master_handles& node)
+    : node_client(*node.system, node.master), node_(node) {
+    // nop
+  }
+
+  result<session::MasterList> masters();
+  result<session::FrameworkList> frameworks();
+  result<session::RoleList> roles();
+
+  /// @param only One agent's id; empty for all.
+  result<session::AgentList> agents(const std::string& only = {});
+
+  /// Has all that was committed before the call.
+  result<stored_tasks> freeze();
+
+  result<cluster_view> view(bool with_agents = true);
+
+private:
+  master_handles node_;
+};
+
+/// The agents that Mesos would list: neither unreachable, nor awaited by a new
+/// leader.
+inline bool is_registered(const session::AgentSummary& agent) {
+  return agent.state() == "attached" || agent.state() == "detached";
+}
+
+} // namespace agora::mesos

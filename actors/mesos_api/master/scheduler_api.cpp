@@ -1,0 +1,166 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/mesos_api/master/scheduler_api.hpp"
+
+#include "actors/mesos_api/node/call_stream.hpp"
+#include "runtime/validation/call_validator.hpp"
+#include "runtime/validation/framework_roles.hpp"
+#include "runtime/validation/mesos_rules.hpp"
+
+#include <spdlog/spdlog.h>
+
+namespace agora::mesos {
+
+namespace {
+
+using scheduler_call = v1::scheduler::Call;
+using scheduler_table = stream_table<scheduler_call>;
+
+class scheduler_stream
+  : public call_stream<session::SchedulerToMaster, session::MasterToScheduler,
+                       scheduler_call> {
+public:
+  scheduler_stream(caf::actor_config& config, const master_actor& master,
+                   table_ptr table, codec format)
+    : call_stream(config, master, session::SCHEDULER, std::chrono::seconds{15},
+                  std::move(table), format, make_stream_id()) {
+    // nop
+  }
+
+private:
+  void on_input(http_call<scheduler_call>& input) override {
+    ++calls_;
+    if (input.call.type() == scheduler_call::UPDATE_FRAMEWORK)
+      updates_[calls_] = std::move(input.reply);
+    tears_down_ |= input.call.type() == scheduler_call::TEARDOWN;
+    pass(std::move(input.call), std::move(input.reply));
+  }
+
+  void on_body(session::MasterToScheduler& body) override {
+    if (body.has_leadership() && !body.leadership().leads())
+      return end(fail(errc::not_leader, "this master does not lead"));
+    for (const auto& one : body.events())
+      take(one);
+    for (const auto& update : body.updated())
+      answer_update(update.call(), {200});
+    for (const auto& refusal : body.refused()) {
+      tears_down_ &= refusal.type() != scheduler_call::TEARDOWN;
+      // Other calls were answered with 202; Mesos logs these too.
+      if (!answer_update(refusal.call(), text_response(400, refusal.text())))
+        spdlog::warn("call of an HTTP scheduler refused framework={} type={} "
+                     "reason=\"{}\"",
+                     framework_, scheduler_call::Type_Name(refusal.type()),
+                     refusal.text());
+    }
+  }
+
+  void take(const event& what) {
+    // Mesos does not confirm a TEARDOWN.
+    if (what.type() == event::ERROR && tears_down_)
+      return;
+    if (what.type() != event::SUBSCRIBED)
+      return write(what);
+    framework_ = what.subscribed().framework_id().value();
+    enlist(framework_);
+    write(what);
+    // Some clients handle an event only when the next one begins.
+    on_tick();
+  }
+
+  bool answer_update(uint64_t call, http_response response) {
+    auto waiting = updates_.extract(call);
+    if (waiting)
+      waiting.mapped()->send(std::move(response));
+    return !waiting.empty();
+  }
+
+  void on_end(const status& reason) override {
+    updates_.clear();
+    call_stream::on_end(reason);
+  }
+
+  std::string framework_;
+  /// Counted as the master counts them.
+  uint64_t calls_ = 0;
+  /// Answered when they are committed or refused.
+  std::map<uint64_t, http_reply_ptr> updates_;
+  bool tears_down_ = false;
+};
+
+answer subscribe_scheduler(exchange& asked, scheduler_call call, codec format,
+                           const master_handles& node,
+                           const std::shared_ptr<scheduler_table>& streams) {
+  auto masters = master_reader{node}.masters();
+  if (!masters)
+    return std::move(masters.error());
+  if (masters->leader() == 0 || masters->leader() != masters->answered_by())
+    return fail(errc::not_leader, "this master does not lead");
+  make_mesos_compatible(*call.mutable_subscribe()->mutable_framework_info());
+  caf::anon_send(
+    node.system->spawn<scheduler_stream>(node.master, streams, format),
+    http_call<scheduler_call>{std::move(call), asked.reply});
+  return answered();
+}
+
+/// For a call of a framework that has no stream here.
+answer refuse_stranger(const std::string& framework,
+                       const master_handles& node) {
+  auto known = master_reader{node}.frameworks();
+  if (!known)
+    return std::move(known.error());
+  for (const auto& one : known->frameworks())
+    if (one.info().id().value() == framework && one.state() != "ended")
+      return text_response(403, one.state() == "connected"
+                                  ? "Framework is not connected via HTTP"
+                                  : "Framework is not subscribed");
+  return text_response(400, "Framework cannot be found");
+}
+
+} // namespace
+
+void add_scheduler_api(router& routes, const master_handles& node) {
+  auto streams = std::make_shared<scheduler_table>();
+  routes.add(
+    "api/v1/scheduler", lane::direct,
+    [&routes, node, streams](exchange& asked) -> answer {
+      scheduler_call call;
+      if (auto refusal = decode_call(asked.request, call))
+        return *refusal;
+      if (call.has_type() && call.type() == scheduler_call::UNKNOWN)
+        return text_response(501, "UNKNOWN is not implemented");
+      if (auto bad = check_call(call))
+        return bad;
+      if (auto bad = check_mesos_call(call))
+        return bad;
+      auto id = field_value(asked.request.headers, "Mesos-Stream-Id");
+      if (call.type() == scheduler_call::SUBSCRIBE) {
+        auto format = accepted_codec(asked.request);
+        if (!format)
+          return not_acceptable();
+        if (!id.empty())
+          return text_response(
+            400, "SUBSCRIBE must not have a Mesos-Stream-Id header");
+        return routes.run(lane::quick, asked, [=](exchange& same) {
+          return subscribe_scheduler(same, call, *format, node, streams);
+        });
+      }
+      auto stream = streams->find(call.framework_id().value());
+      if (!stream)
+        return routes.run(
+          lane::quick, asked,
+          [node, framework = call.framework_id().value()](exchange&) {
+            return refuse_stranger(framework, node);
+          });
+      if (id != stream->id)
+        return text_response(
+          400,
+          id.empty()
+            ? "The Mesos-Stream-Id header is missing"
+            : "Mesos-Stream-Id is not that of this framework's subscription");
+      caf::anon_send(stream->actor,
+                     http_call<scheduler_call>{std::move(call), asked.reply});
+      return answered();
+    });
+}
+
+} // namespace agora::mesos

@@ -1,0 +1,149 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/mesos_api/node/local_peer.hpp"
+#include "actors/mesos_api/protocol/exchange.hpp"
+
+#include <caf/send.hpp>
+
+#include <map>
+#include <mutex>
+
+namespace agora::mesos {
+
+/// A call of the scheduler or executor API, on its way to the client's stream.
+template <class Call>
+struct http_call {
+  Call call;
+  http_reply_ptr reply;
+};
+
+/// The open event streams of schedulers or executors, for their other calls.
+template <class Call>
+class stream_table {
+public:
+  struct entry {
+    std::string id;
+    local_peer_actor<http_call<Call>> actor;
+  };
+
+  /// Replaces an older stream of the same client.
+  void insert(const std::string& client, entry stream) {
+    const std::lock_guard guard{mutex_};
+    streams_[client] = std::move(stream);
+  }
+
+  void erase(const std::string& client, const std::string& id) {
+    const std::lock_guard guard{mutex_};
+    if (auto found = streams_.find(client);
+        found != streams_.end() && found->second.id == id)
+      streams_.erase(found);
+  }
+
+  std::optional<entry> find(const std::string& client) const {
+    const std::lock_guard guard{mutex_};
+    auto found = streams_.find(client);
+    return found != streams_.end() ? std::optional{found->second}
+                                   : std::nullopt;
+  }
+
+private:
+  mutable std::mutex mutex_;
+  std::map<std::string, entry> streams_;
+};
+
+/// The event stream of one scheduler or executor. Its first input is the
+/// SUBSCRIBE, whose response begins with the first event.
+template <class Request, class Response, class Call>
+class call_stream : public local_peer<Request, Response, http_call<Call>> {
+public:
+  using table_ptr = std::shared_ptr<stream_table<Call>>;
+
+  call_stream(caf::actor_config& config, peer_owner<Request> owner,
+              session::PeerKind kind, std::chrono::seconds heartbeat,
+              table_ptr table, codec format, std::string id)
+    : call_stream::local_peer(config, std::move(owner), kind, heartbeat),
+      table_(std::move(table)),
+      format_(format),
+      id_(std::move(id)) {
+    // nop
+  }
+
+protected:
+  using event =
+    typename std::decay_t<decltype(Response{}.events())>::value_type;
+
+  /// Hands the call to the owner, and then answers 202 unless `reply` is null.
+  void pass(Call call, http_reply_ptr reply) {
+    if (call.type() == Call::SUBSCRIBE)
+      events_ = std::exchange(reply, nullptr);
+    Request body;
+    body.add_calls()->Swap(&call);
+    this->forward(std::move(body), [reply] {
+      if (reply)
+        reply->send({202});
+    });
+  }
+
+  /// From now on, the client's calls find this stream.
+  void enlist(std::string client) {
+    client_ = std::move(client);
+    table_->insert(client_, {id_, typename call_stream::handle{this}});
+  }
+
+  void write(const event& what) {
+    if (!std::exchange(has_begun_, true))
+      begin();
+    events_->write(to_record(encode(what, format_)));
+  }
+
+  void on_tick() override {
+    event heartbeat;
+    heartbeat.set_type(event::HEARTBEAT);
+    if (has_begun_)
+      write(heartbeat);
+  }
+
+  void on_end(const status& reason) override {
+    table_->erase(client_, id_);
+    if (events_ && !has_begun_)
+      events_->send(code_of(reason) == errc::not_found
+                        || code_of(reason) == errc::conflict
+                      ? text_response(400, text_of(reason))
+                      : response_for(reason));
+    events_.reset();
+  }
+
+private:
+  void begin() {
+    http_fields headers{{"Content-Type", media_type(format_)}};
+    if constexpr (std::is_same_v<Call, v1::scheduler::Call>)
+      headers.emplace_back("Mesos-Stream-Id", id_);
+    events_->begin_stream(std::move(headers));
+    events_->on_end([address = this->address()] {
+      if (auto self = caf::actor_cast<peer_actor>(address))
+        caf::anon_send(
+          self, session_close{fail(
+                  errc::session_lost,
+                  "the HTTP client is gone, or does not read its events")});
+    });
+  }
+
+  table_ptr table_;
+  codec format_;
+  std::string id_;
+  std::string client_;
+  http_reply_ptr events_;
+  bool has_begun_ = false;
+};
+
+/// A random UUID, as text.
+std::string make_stream_id();
+
+} // namespace agora::mesos
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(
+  agora::mesos::http_call<agora::v1::scheduler::Call>)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(
+  agora::mesos::http_call<agora::v1::executor::Call>)

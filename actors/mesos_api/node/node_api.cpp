@@ -1,0 +1,151 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/mesos_api/node/node_api.hpp"
+
+#include "runtime/base/mesos_duration.hpp"
+#include "runtime/validation/mesos_rules.hpp"
+
+namespace agora::mesos {
+
+node_api::node_api(node_facts facts) : facts_(std::move(facts)) {
+  // nop
+}
+
+void node_api::add_routes(router& routes) {
+  routes.add("health", lane::direct, [](exchange&) {
+    return http_response{};
+  });
+  routes.add("version", lane::direct, [this](exchange& asked) {
+    json_answer out{asked};
+    add_version(out.object());
+    out.end();
+    return out.finish();
+  });
+  routes.add("flags", lane::direct, [this](exchange& asked) {
+    json_answer out{asked};
+    add_flags(out.object());
+    out.end();
+    return out.finish();
+  });
+  routes.add("logging/toggle", lane::direct, [this](exchange& asked) {
+    return toggle_logging(asked);
+  });
+  routes.add("metrics", lane::quick, [this](exchange&) -> answer {
+    auto values = metrics();
+    if (!values)
+      return std::move(values.error());
+    return http_response{
+      200,
+      {{"Content-Type", "text/plain; version=0.0.4; charset=utf-8"}},
+      to_prometheus_text(to_prometheus(*values))};
+  });
+  routes.add("metrics/snapshot", lane::quick,
+             [this](exchange& asked) -> answer {
+               auto values = metrics();
+               if (!values)
+                 return std::move(values.error());
+               json_answer out{asked};
+               out.object();
+               for (const auto& [name, value] : *values)
+                 out.key(name).number(value);
+               out.end();
+               return out.finish();
+             });
+  routes.add("system/stats.json", lane::direct, [](exchange& asked) {
+    metric_values values;
+    add_system_metrics(values);
+    json_answer out{asked};
+    out.object();
+    for (const std::string name :
+         {"load_1min", "load_5min", "load_15min", "cpus_total",
+          "mem_total_bytes", "mem_free_bytes"})
+      out.key(name.starts_with("load") ? "avg_" + name : name)
+        .number(values["system/" + name]);
+    out.end();
+    return out.finish();
+  });
+}
+
+answer node_api::toggle_logging(const exchange& asked) {
+  if (!asked.target.query.empty()) {
+    auto level = asked.number("level", -1);
+    auto duration = parse_mesos_duration(asked.query("duration"));
+    if (!level || *level < 0 || *level > UINT32_MAX || !duration)
+      return fail(errc::invalid_argument,
+                  "the query must be like level=1&duration=5mins");
+    logging_.set(
+      static_cast<uint32_t>(*level),
+      std::min<std::chrono::milliseconds>(*duration, std::chrono::years{1}));
+  }
+  return text_response(200, std::to_string(logging_.level()));
+}
+
+v1::node::Version node_api::version() const {
+  v1::node::Version version;
+  auto& info = *version.mutable_version_info();
+  info.set_version(mesos_version);
+  info.set_build_date("");
+  info.set_build_time(0);
+  info.set_build_user("");
+  info.set_git_tag(facts_.software);
+  return version;
+}
+
+void node_api::add_version(json_stream& out) const {
+  out.key("version").text(mesos_version).key("git_tag").text(facts_.software);
+  out.key("build_date")
+    .text("")
+    .key("build_time")
+    .number(0)
+    .key("build_user")
+    .text("");
+}
+
+v1::node::Flags node_api::flags() const {
+  v1::node::Flags list;
+  for (const auto& [name, value] : facts_.flags) {
+    auto& flag = *list.add_flags();
+    flag.set_name(name);
+    std::ranges::replace(*flag.mutable_name(), '-', '_');
+    flag.set_value(value);
+  }
+  return list;
+}
+
+void node_api::add_flags(json_stream& out) const {
+  auto list = flags();
+  out.key("flags").object();
+  for (const auto& flag : list.flags())
+    out.key(flag.name()).text(flag.value());
+  out.end();
+}
+
+result<v1::node::Metrics> node_api::metric_list() {
+  auto values = metrics();
+  if (!values)
+    return std::move(values.error());
+  v1::node::Metrics list;
+  for (const auto& [name, value] : *values) {
+    auto& one = *list.add_metrics();
+    one.set_name(name);
+    one.set_value(value);
+  }
+  return list;
+}
+
+double node_api::uptime_seconds() const {
+  return std::chrono::duration<double>(std::chrono::system_clock::now()
+                                       - facts_.started)
+    .count();
+}
+
+result<v1::node::Files> node_api::list_files(const std::string& /*path*/) {
+  return fail(errc::not_found, "only agents have files");
+}
+
+result<v1::node::FilePart>
+node_api::read_file(const v1::node::ReadFile& /*part*/) {
+  return fail(errc::not_found, "only agents have files");
+}
+
+} // namespace agora::mesos

@@ -1,0 +1,65 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/mesos_api/node/node_client.hpp"
+
+#include <caf/after.hpp>
+#include <caf/send.hpp>
+
+namespace agora::mesos {
+
+node_client::node_client(caf::actor_system& system,
+                         peer_owner<session::ToolRequests> node)
+  : self_(system, true), node_(std::move(node)) {
+  self_->monitor(node_);
+  caf::anon_send<peer_priority>(node_, http_session(self_->id(), session::TOOL),
+                                caf::actor_cast<peer_actor>(self_));
+}
+
+node_client::~node_client() {
+  caf::anon_send<peer_priority>(node_, session_down{self_->id(), {}, {}});
+}
+
+result<session::ToolResponse> node_client::ask(session::ToolRequest request) {
+  constexpr std::chrono::seconds timeout{20};
+  session::ToolRequests body;
+  request.set_id(++requests_);
+  body.add_requests()->Swap(&request);
+  caf::anon_send<peer_priority>(node_, session_number{self_->id()},
+                                std::move(body));
+  std::optional<result<session::ToolResponse>> outcome;
+  while (!outcome)
+    self_->receive(
+      [&](const session_body& received) {
+        session::ToolResponses parsed;
+        parsed.ParseFromString(received.bytes);
+        for (auto& response : *parsed.mutable_responses())
+          if (response.id() == requests_ && response.has_error())
+            outcome.emplace(error_of(response));
+          else if (response.id() == requests_)
+            outcome.emplace(std::move(response));
+      },
+      [&](const session_close& note) {
+        // Not a redirect: a change may have been made.
+        outcome.emplace(fail(errc::session_lost, text_of(note.reason)));
+      },
+      [&](const caf::down_msg&) {
+        outcome.emplace(
+          fail(errc::shutting_down, "this node is shutting down"));
+      },
+      caf::after(timeout) >>
+        [&] {
+          outcome.emplace(fail(errc::timeout,
+                               "this node did not answer in time; a change "
+                               "may or may not have been made"));
+        });
+  return std::move(*outcome);
+}
+
+status error_of(const session::ToolResponse& response) {
+  if (!response.has_error())
+    return {};
+  return fail(parse_errc(response.error().code()).value_or(errc::conflict),
+              response.error().text());
+}
+
+} // namespace agora::mesos

@@ -1,0 +1,136 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/mesos_api/node/node_metrics.hpp"
+
+#include <sys/resource.h>
+#include <sys/sysinfo.h>
+
+#include <algorithm>
+#include <array>
+#include <fstream>
+#include <thread>
+#include <unistd.h>
+
+namespace agora::mesos {
+
+namespace {
+
+/// A Mesos name is `before`, the label's value, and `after`.
+struct metric_rule {
+  std::string_view before;
+  std::string_view after;
+  /// Null for no metric.
+  const char* name;
+  const char* label = nullptr;
+  const char* help = "";
+};
+
+constexpr const char* ended_help
+  = "Tasks that have ended since this master began to lead.";
+
+/// The first that matches counts.
+constexpr auto metric_rules = std::to_array<metric_rule>({
+  {"master/elected", "", "agora_master_elected", nullptr,
+   "1 if this master leads."},
+  {"master/has_leader", "", "agora_master_has_leader", nullptr,
+   "1 if this master knows a leader."},
+  {"master/uptime_secs", "", "agora_master_uptime_seconds", nullptr,
+   "Time since the start."},
+  {"master/masters_", "", "agora_master_members", "state",
+   "Masters of the cluster, as this one sees them."},
+  {"master/log_term", "", "agora_master_log_term", nullptr,
+   "The term of the replicated log."},
+  {"master/log_", "_index", "agora_master_log_index", "position",
+   "Positions in this master's copy of the log."},
+  {"master/slaves_", "", "agora_master_agents", "state",
+   "Agents by state; states overlap."},
+  {"master/frameworks_", "connected", nullptr},
+  {"master/frameworks_", "", "agora_master_frameworks", "state",
+   "Frameworks with and without a scheduler."},
+  {"master/outstanding_offers", "", "agora_master_offers", nullptr,
+   "Offers that are not answered yet."},
+  {"master/orphans", "", "agora_master_orphans", nullptr,
+   "Tasks that agents hold and the log lacks."},
+  {"master/tasks_", "ing", "agora_master_tasks", "state",
+   "Tasks that have not ended."},
+  {"master/tasks_", "unreachable", "agora_master_tasks", "state",
+   "Tasks that have not ended."},
+  {"master/tasks_", "", "agora_master_tasks_ended_total", "state", ended_help},
+  {"master/", "_total", "agora_master_resources", "resource",
+   "Resources of attached agents; mem and disk in MiB."},
+  {"master/", "_used", "agora_master_resources_used", "resource",
+   "Resources of tasks and executors; mem and disk in MiB."},
+  {"slave/registered", "", "agora_agent_registered", nullptr,
+   "1 if this agent is attached to a leader."},
+  {"slave/impaired", "", "agora_agent_impaired", nullptr,
+   "1 if this agent cannot start tasks."},
+  {"slave/uptime_secs", "", "agora_agent_uptime_seconds", nullptr,
+   "Time since the start."},
+  {"slave/frameworks_active", "", "agora_agent_frameworks", nullptr,
+   "Frameworks with a task or an executor here."},
+  {"slave/executors_", "", "agora_agent_executors", "state",
+   "Custom executors, and those of task groups."},
+  {"slave/tasks_", "", "agora_agent_tasks", "state",
+   "Tasks that have not ended."},
+  {"slave/", "_total", "agora_agent_resources", "resource",
+   "Resources of this agent; mem and disk in MiB."},
+  {"slave/", "_used", "agora_agent_resources_used", "resource",
+   "Resources of tasks and executors; mem and disk in MiB."},
+  {"process/cpu_secs", "", "process_cpu_seconds_total", nullptr,
+   "User and system CPU time."},
+  {"process/rss_bytes", "", "process_resident_memory_bytes", nullptr,
+   "Resident memory."},
+});
+
+} // namespace
+
+void add_system_metrics(metric_values& values) {
+  struct sysinfo machine {};
+  ::sysinfo(&machine);
+  constexpr double load_scale = 1U << SI_LOAD_SHIFT;
+  values["system/load_1min"]
+    = static_cast<double>(machine.loads[0]) / load_scale;
+  values["system/load_5min"]
+    = static_cast<double>(machine.loads[1]) / load_scale;
+  values["system/load_15min"]
+    = static_cast<double>(machine.loads[2]) / load_scale;
+  values["system/mem_total_bytes"]
+    = static_cast<double>(machine.totalram * machine.mem_unit);
+  values["system/mem_free_bytes"]
+    = static_cast<double>(machine.freeram * machine.mem_unit);
+  values["system/cpus_total"] = std::thread::hardware_concurrency();
+  rusage usage{};
+  ::getrusage(RUSAGE_SELF, &usage);
+  values["process/cpu_secs"]
+    = static_cast<double>(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec)
+      + static_cast<double>(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec)
+          / 1e6;
+  double virtual_pages = 0;
+  double resident_pages = 0;
+  std::ifstream{"/proc/self/statm"} >> virtual_pages >> resident_pages;
+  values["process/rss_bytes"] = resident_pages * ::getpagesize();
+}
+
+std::vector<metric> to_prometheus(const metric_values& values) {
+  std::vector<metric> metrics;
+  for (const auto& [name, value] : values) {
+    const std::string_view full = name;
+    const auto* rule
+      = std::ranges::find_if(metric_rules, [&](const metric_rule& one) {
+          return full.starts_with(one.before) && full.ends_with(one.after);
+        });
+    if (rule == metric_rules.end() || rule->name == nullptr)
+      continue;
+    auto& made = metrics.emplace_back(metric{rule->name, rule->help, value});
+    // An ending with "_" is a unit; any other belongs to the value.
+    auto cut = rule->before.size()
+               + (rule->after.starts_with('_') ? rule->after.size() : 0);
+    if (rule->label != nullptr)
+      made.labels.emplace_back(
+        rule->label, name.substr(rule->before.size(), name.size() - cut));
+  }
+  std::ranges::stable_sort(metrics, {}, &metric::name);
+  return metrics;
+}
+
+} // namespace agora::mesos

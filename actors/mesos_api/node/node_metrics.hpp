@@ -1,0 +1,23 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/metrics/metric_text.hpp"
+
+#include <map>
+#include <string>
+#include <vector>
+
+namespace agora::mesos {
+
+/// The metrics of a node, under Mesos' names: "master/tasks_running".
+using metric_values = std::map<std::string, double>;
+
+/// Adds those of the machine and of this process.
+void add_system_metrics(metric_values& values);
+
+/// The same under Prometheus' conventions: agora_master_tasks{state="running"}.
+/// Values that follow from others are left out.
+std::vector<metric> to_prometheus(const metric_values& values);
+
+} // namespace agora::mesos

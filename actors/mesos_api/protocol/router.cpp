@@ -1,0 +1,87 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/mesos_api/protocol/router.hpp"
+
+#include "runtime/base/words.hpp"
+
+#include <cctype>
+
+namespace agora::mesos {
+
+namespace {
+
+bool is_identifier(const std::string& text) {
+  return is_token(text, "_$.", 128) && std::isdigit(text.front()) == 0
+         && text.front() != '.';
+}
+
+/// A page of another site could read JSONP, which has no Origin header.
+bool is_cross_site(const http_request& request) {
+  return field_value(request.headers, "Sec-Fetch-Site") == "cross-site"
+         && field_value(request.headers, "Sec-Fetch-Mode") != "navigate";
+}
+
+} // namespace
+
+void router::add(const std::string& path, lane where, route_handler handle) {
+  routes_[path] = {where, std::move(handle)};
+}
+
+void router::dispatch(http_request request, http_reply_ptr reply) {
+  auto target = parse_target(request.target);
+  if (!target)
+    return reply->send(text_response(400, "The URL has a malformed escape"));
+  exchange asked{std::move(request), std::move(*target), std::move(reply)};
+  finish(asked, route(asked));
+}
+
+answer router::route(exchange& asked) {
+  if (is_cross_site(asked.request))
+    return fail(errc::permission_denied, "Cross-site requests are refused");
+  if (auto callback = asked.query("jsonp");
+      !callback.empty() && !is_identifier(callback))
+    return fail(errc::invalid_argument, "jsonp must be an identifier");
+  auto& path = asked.target.path;
+  if (!path.empty() && (path[0] == "master" || path[0] == "slave(1)"))
+    path.erase(path.begin());
+  constexpr size_t longest_route = 3;
+  for (auto length = std::min(path.size(), longest_route); length > 0;
+       --length) {
+    auto end = path.begin() + static_cast<ptrdiff_t>(length);
+    auto found = routes_.find(join_words({path.begin(), end}, "/"));
+    if (found == routes_.end())
+      continue;
+    path.erase(path.begin(), end);
+    const auto& [where, handle] = found->second;
+    return where == lane::direct ? handle(asked)
+                                 : run(where, std::move(asked), handle);
+  }
+  auto is_help = path.empty() || path[0] == "help";
+  std::string text = is_help ? "Endpoints:" : "No such endpoint. There are:";
+  for (const auto& [name, handle] : routes_)
+    text += "\n/" + name;
+  return text_response(is_help ? 200 : 404, text);
+}
+
+http_response router::run(lane where, exchange asked, route_handler handle) {
+  auto reply = asked.reply;
+  auto& pool = where == lane::bulk ? bulk_ : quick_;
+  if (!pool.post(
+        [this, asked = std::move(asked), handle = std::move(handle)]() mutable {
+          if (asked.reply->is_open())
+            finish(asked, handle(asked));
+        }))
+    reply->send(text_response(503, "Too many requests are waiting"));
+  return answered();
+}
+
+void router::finish(exchange& asked, answer outcome) const {
+  if (!outcome && code_of(outcome.error()) == errc::not_leader && not_leader_)
+    outcome = not_leader_(asked);
+  if (!outcome)
+    asked.reply->send(response_for(outcome.error()));
+  else if (outcome->status != answered().status)
+    asked.reply->send(std::move(*outcome));
+}
+
+} // namespace agora::mesos

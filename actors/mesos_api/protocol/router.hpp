@@ -1,0 +1,56 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/mesos_api/protocol/exchange.hpp"
+#include "runtime/base/thread_pool.hpp"
+
+#include <map>
+
+namespace agora::mesos {
+
+/// Where a route runs.
+enum class lane : uint8_t {
+  /// On the server's thread: it must not block.
+  direct,
+  /// On a worker, which may wait for the node.
+  quick,
+  /// On a worker of low priority, for answers that grow with the cluster.
+  bulk,
+};
+
+using route_handler = std::function<answer(exchange&)>;
+
+/// The routes of one node. As in Mesos, the longest prefix of the path matches,
+/// and "/master" or "/slave(1)" may come before it.
+class router {
+public:
+  /// @param path Without a leading slash.
+  void add(const std::string& path, lane where, route_handler handle);
+
+  /// Answers, on a worker, the requests whose route has failed with
+  /// errc::not_leader.
+  void on_not_leader(route_handler handle) {
+    not_leader_ = std::move(handle);
+  }
+
+  /// Called by the server.
+  void dispatch(http_request request, http_reply_ptr reply);
+
+  /// Goes on with a request in another lane.
+  http_response run(lane where, exchange asked, route_handler handle);
+
+private:
+  /// Requests that wait for a worker, in each lane.
+  static constexpr size_t queue_limit = 1024;
+
+  void finish(exchange& asked, answer outcome) const;
+  answer route(exchange& asked);
+
+  std::map<std::string, std::pair<lane, route_handler>> routes_;
+  route_handler not_leader_;
+  thread_pool bulk_{4, queue_limit, 10};
+  thread_pool quick_{4, queue_limit};
+};
+
+} // namespace agora::mesos

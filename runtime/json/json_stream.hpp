@@ -1,0 +1,52 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/json/json_codec.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+namespace agora {
+
+/// Writes one compact JSON document piece by piece, so that a large one can be
+/// sent while it is made. Bytes that are no UTF-8 become U+FFFD.
+class json_stream {
+public:
+  json_stream();
+  ~json_stream();
+
+  json_stream& object();
+  json_stream& array();
+
+  /// Ends the innermost object or array.
+  json_stream& end();
+
+  json_stream& key(std::string_view name) {
+    return text(name);
+  }
+
+  json_stream& text(std::string_view value);
+  json_stream& number(double value);
+  json_stream& integer(int64_t value);
+  json_stream& boolean(bool value);
+
+  /// As Mesos writes it: unset fields have their declared defaults, and
+  /// infinity is "Infinity". Agora's own fields (from number 1000) are left
+  /// out, except in a Call or an Event.
+  json_stream& message(const google::protobuf::Message& value);
+
+  /// The bytes that `take` would return.
+  size_t size() const;
+
+  /// What was written since the last call.
+  std::string take();
+
+private:
+  struct state;
+  std::unique_ptr<state> state_;
+};
+
+} // namespace agora
