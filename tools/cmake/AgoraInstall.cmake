@@ -7,7 +7,7 @@
 #   include/agora/        headers, under their paths from the root of this tree,
 #                         and what protoc has made, under agora/
 #   lib/                  the libraries behind agora::framework and
-#                         agora::testing
+#                         agora::testing; libmesos.so, if there is a JDK
 #   lib/cmake/agora/      the CMake package
 #   share/agora/proto/    the .proto files
 include(CMakePackageConfigHelpers)
@@ -69,6 +69,12 @@ install(TARGETS ${libraries} EXPORT agoraTargets)
 set(programs agora agora-fetch agora-load agora-shim agora-word-count
              agora-word-count-executor agorad)
 install(TARGETS ${programs})
+
+if(TARGET mesos)
+  # Agents look for it there.
+  install(TARGETS mesos DESTINATION lib)
+  list(APPEND programs mesos)
+endif()
 
 # All that `cmake --install` needs, and no test.
 add_custom_target(installable)

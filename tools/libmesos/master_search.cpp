@@ -1,0 +1,67 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/libmesos/master_search.hpp"
+
+#include "runtime/base/text_file.hpp"
+#include "runtime/base/words.hpp"
+#include "runtime/http/http_client.hpp"
+#include "runtime/json/json_codec.hpp"
+
+#include "agora/session/masters.pb.h"
+
+namespace agora::libmesos {
+
+result<std::vector<node_address>> parse_masters(const std::string& text) {
+  auto expanded = expand_file_value(text, ',');
+  if (!expanded)
+    return std::move(expanded.error());
+  if (expanded->starts_with("zk://"))
+    return fail(
+      errc::invalid_argument,
+      "Agora has no ZooKeeper: name the masters, as HOST:5050,HOST:5050");
+  auto parts = split_words(*expanded, ", ");
+  for (auto& part : parts)
+    if (part.find(':') == std::string::npos)
+      part += ":5050";
+  return parse_addresses(join_words(parts, ","));
+}
+
+result<std::vector<node_address>>
+find_masters(const std::vector<node_address>& given, const http_getter& get) {
+  std::vector<node_address> found;
+  size_t strangers = 0;
+  for (const auto& address : given) {
+    auto url = "http://" + to_string(address) + "/masters";
+    auto response = get(url);
+    // An actor port hangs up on HTTP; so does a master that dies, but only
+    // once.
+    if (!response && code_of(response.error()) == errc::io_failed)
+      response = get(url);
+    session::MasterList list;
+    if (!response && code_of(response.error()) == errc::io_failed)
+      return given;
+    if (!response || response->status == 503)
+      continue;
+    if (response->status != 200 || from_json(response->body, list))
+      ++strangers;
+    for (const auto& master : list.masters())
+      if (auto parsed = parse_address(master.address()))
+        found.push_back(*parsed);
+    if (!found.empty())
+      return found;
+  }
+  if (strangers == given.size())
+    return fail(errc::invalid_argument, "the server at "
+                                          + to_string(given.front())
+                                          + " is not an Agora master");
+  return found;
+}
+
+result<http_response> get_briefly(const std::string& url) {
+  http_client_options options;
+  options.timeout = std::chrono::seconds{5};
+  options.body_bytes = size_t{1} << 20;
+  return http_exchange({"GET", url, {}, {}, {}}, options);
+}
+
+} // namespace agora::libmesos

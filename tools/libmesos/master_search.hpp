@@ -1,0 +1,30 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/http/http_message.hpp"
+#include "runtime/messaging/address.hpp"
+
+#include <functional>
+#include <vector>
+
+namespace agora::libmesos {
+
+/// Reads what users write after mesos://: HOST[:PORT] several times with commas
+/// between, master@HOST:PORT, or file://PATH with the same in the file.
+/// @returns errc::invalid_argument, also for zk://.
+result<std::vector<node_address>> parse_masters(const std::string& text);
+
+using http_getter
+  = std::function<result<http_response>(const std::string& url)>;
+
+/// The actor addresses of a cluster's masters. Each of `given` is a master's
+/// HTTP address or its actor address.
+/// @returns an empty list if no master answers yet; errc::invalid_argument if
+///          only other HTTP servers do.
+result<std::vector<node_address>>
+find_masters(const std::vector<node_address>& given, const http_getter& get);
+
+result<http_response> get_briefly(const std::string& url);
+
+} // namespace agora::libmesos

@@ -1,0 +1,172 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/libmesos/scheduler_driver.hpp"
+
+#include "actors/scheduler/scheduler_calls.hpp"
+#include "runtime/validation/framework_roles.hpp"
+#include "tools/libmesos/master_search.hpp"
+
+#include <caf/actor_system.hpp>
+#include <caf/send.hpp>
+#include <spdlog/spdlog.h>
+
+#include <array>
+#include <thread>
+#include <unistd.h>
+
+namespace agora::libmesos {
+
+using scheduler_event = v1::scheduler::Event;
+
+void complete_info(v1::FrameworkInfo& info) {
+  if (info.user().empty())
+    info.set_user(current_user());
+  std::array<char, 256> name{};
+  if (info.hostname().empty()
+      && ::gethostname(name.data(), name.size() - 1) == 0)
+    info.set_hostname(name.data());
+  // Agora's driver would make it a week.
+  info.set_failover_timeout(info.failover_timeout());
+  make_mesos_compatible(info);
+}
+
+scheduler_driver::scheduler_driver(settings with, callback deliver)
+  : masters_(std::move(with.masters)), deliver_(std::move(deliver)) {
+  auto& driver = options_.driver;
+  driver.info = std::move(with.info);
+  complete_info(driver.info);
+  driver.explicit_acknowledgements = !with.implicit_acknowledgements;
+  driver.limits.handler_timeout = std::chrono::minutes{10};
+  driver.on_role
+    = [](const scheduler_actor& scheduler, const scheduler_role& role) {
+        if (role.what == scheduler_role::kind::disconnected)
+          caf::anon_send(scheduler, scheduler_event{});
+      };
+  if (!with.suppressed_roles.empty())
+    early_calls_.push_back(calls::suppress(with.suppressed_roles));
+}
+
+v1::Status scheduler_driver::start() {
+  if (life_.start() == v1::DRIVER_NOT_STARTED)
+    std::thread{&scheduler_driver::connect, shared_from_this()}.detach();
+  return life_.status();
+}
+
+status scheduler_driver::find_cluster() {
+  if (auto bad = read_managed_environment(options_);
+      bad || options_.driver.managed)
+    return bad;
+  auto given = parse_masters(masters_);
+  if (!given)
+    return std::move(given.error());
+  // As in Mesos, it waits for a master until it is stopped.
+  for (uint64_t attempt = 0;
+       attempt == 0 || life_.pause(std::chrono::milliseconds{500}); ++attempt) {
+    auto found = find_masters(*given, get_briefly);
+    if (!found)
+      return std::move(found.error());
+    options_.masters = std::move(*found);
+    if (!options_.masters.empty())
+      break;
+    if (attempt % 60 == 0)
+      spdlog::warn("no master answers; trying again masters={}", masters_);
+  }
+  return {};
+}
+
+void scheduler_driver::connect() {
+  auto& system = shared_system();
+  if (auto bad = find_cluster())
+    report_error(bad);
+  const std::lock_guard guard{mutex_};
+  if (!life_.is_running())
+    return life_.actors_ended();
+  driver_
+    = spawn_framework(system, options_,
+                      [self = shared_from_this()](
+                        caf::actor_system&, const framework_driver_actor&) {
+                        return self->spawn_scheduler();
+                      });
+  for (auto& call : std::exchange(early_calls_, {}))
+    caf::anon_send(driver_, std::move(call));
+  driver_->attach_functor(
+    [self = shared_from_this()](const caf::error& reason) {
+      // Not on a worker: the callback may block.
+      std::thread{[self, reason] {
+        self->report_error(reason);
+        self->life_.actors_ended();
+        const std::lock_guard held{self->mutex_};
+        self->driver_ = nullptr;
+      }}.detach();
+    });
+}
+
+scheduler_actor scheduler_driver::spawn_scheduler() {
+  return shared_system().spawn<caf::detached>(
+    [driver = shared_from_this()](
+      scheduler_actor::pointer self) -> scheduler_actor::behavior_type {
+      return {
+        [driver, self](const scheduler_event& event) -> caf::result<void> {
+          if (driver->deliver(event))
+            return caf::unit;
+          self->quit();
+          return caf::make_error(caf::sec::request_receiver_down);
+        }};
+    });
+}
+
+bool scheduler_driver::deliver(const scheduler_event& event) {
+  mark_callback_thread();
+  const std::lock_guard guard{callback_mutex_};
+  // As in Mesos, the driver is aborted before its scheduler hears of an error.
+  if (event.type() == scheduler_event::ERROR
+        ? life_.abort() == v1::DRIVER_RUNNING
+        : life_.is_running())
+    if (!deliver_(event))
+      abort();
+  return life_.is_running();
+}
+
+void scheduler_driver::report_error(const status& reason) {
+  scheduler_event event;
+  event.set_type(scheduler_event::ERROR);
+  event.mutable_error()->set_message(text_of(reason));
+  deliver(event);
+}
+
+v1::Status scheduler_driver::abort() {
+  const std::lock_guard guard{mutex_};
+  if (life_.abort() == v1::DRIVER_RUNNING && driver_)
+    caf::anon_send_exit(driver_, caf::exit_reason::user_shutdown);
+  return life_.status();
+}
+
+v1::Status scheduler_driver::stop(bool failover) {
+  std::unique_lock lock{mutex_};
+  auto before = life_.stop();
+  if (before != v1::DRIVER_RUNNING)
+    return before;
+  // A parent stops a managed scheduler by a signal when it moves or upgrades
+  // it.
+  if (driver_
+      && (failover || (options_.driver.managed && is_ending_by_signal())))
+    caf::anon_send_exit(driver_, caf::exit_reason::user_shutdown);
+  else if (driver_)
+    caf::anon_send(driver_, calls::teardown());
+  lock.unlock();
+  life_.await_actors();
+  return v1::DRIVER_STOPPED;
+}
+
+v1::Status scheduler_driver::send(v1::scheduler::Call call) {
+  const std::lock_guard guard{mutex_};
+  if (!life_.is_running())
+    return life_.status();
+  if (driver_)
+    caf::anon_send(driver_, std::move(call));
+  else if (early_calls_.size() < early_calls_limit)
+    early_calls_.push_back(std::move(call));
+  return v1::DRIVER_RUNNING;
+}
+
+} // namespace agora::libmesos
