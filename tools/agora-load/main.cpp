@@ -98,6 +98,18 @@ int main(int argc, char** argv) {
     return run_failover(failover, rounds);
   });
 
+  load_settings http;
+  uint32_t streams = 10'000;
+  auto& http_command = line.subcommand(
+    "http", "Launches tasks through the Mesos HTTP API, reads the full state, "
+            "and holds idle event streams.");
+  add_options(http_command, http);
+  http_command.flags_only();
+  http_command.option("--streams", streams, "how many idle event streams");
+  http_command.on_run([&] {
+    return run_http(http, streams);
+  });
+
   services_load_settings services;
   auto& services_command = line.subcommand(
     "services", "Deploys many apps with the service framework, changes one, "

@@ -26,6 +26,10 @@ int run_restart(const load_settings& settings);
 /// started twice.
 int run_failover(const load_settings& settings, uint32_t rounds);
 
+/// Measures the Mesos HTTP API: idle event streams, launches against those of
+/// actor frameworks, and the full state while all tasks run.
+int run_http(const load_settings& settings, uint32_t streams);
+
 /// Has `settings.agents` attached and `settings.tasks` running, on agents with
 /// room for more.
 status hold_everything(load_cluster& cluster);
