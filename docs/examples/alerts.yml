@@ -1,0 +1,75 @@
+# Alert rules for Prometheus; see ../monitoring.md.
+groups:
+  - name: agora
+    rules:
+      - alert: AgoraNodeDown
+        expr: up{job="agora"} == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer."
+      - alert: AgoraNoLeader
+        expr: absent(agora_master_elected == 1)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No master leads. Tasks keep running, and none can start."
+      - alert: AgoraMasterLost
+        expr: >-
+          agora_master_members{state="disconnected"} > 0
+          and on (instance) agora_master_elected == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The leader cannot reach every master. See `agora masters`."
+      - alert: AgoraLeaderFlaps
+        expr: changes(agora_master_log_term[15m]) > 3
+        for: 0m
+        labels: {severity: warning}
+        annotations:
+          summary: "The leader keeps changing. Check the disks and the network."
+      - alert: AgoraMasterLags
+        expr: >-
+          scalar(max(agora_master_log_index{position="commit"}))
+          - agora_master_log_index{position="applied"} > 100000
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is behind. See `agora log status`."
+      - alert: AgoraAgentsLost
+        expr: >-
+          agora_master_agents{state=~"disconnected|unreachable"} > 0
+          and on (instance) agora_master_elected == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} agents are {{ $labels.state }}. See `agora agents`."
+      - alert: AgoraAgentImpaired
+        expr: agora_agent_impaired == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot start tasks. See `agora agents`."
+      - alert: AgoraSchedulerAway
+        expr: >-
+          agora_master_frameworks{state="inactive"} > 0
+          and on (instance) agora_master_elected == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A framework has no scheduler. See `agora frameworks`."
+      - alert: AgoraTasksFail
+        expr: >-
+          sum(rate(agora_master_tasks_ended_total{state="failed"}[10m])) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Tasks keep failing. See `agora tasks --all`."
+      - alert: AgoraClusterFull
+        expr: >-
+          agora_master_resources_used / agora_master_resources > 0.9
+          and on (instance) agora_master_elected == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "Over 90 % of {{ $labels.resource }} is in use."
