@@ -99,9 +99,10 @@ func checkMasterState(state *master.Response_GetState, info *mesos.FrameworkInfo
 	check(len(frameworks) == 1 && frameworks[0].Connected &&
 		frameworks[0].FrameworkInfo.ID.Equal(info.ID),
 		"the master's frameworks: %v", frameworks)
+	// The master keeps only an executor's ids and resources.
 	executors := state.GetGetExecutors().GetExecutors()
 	check(len(executors) == 1 &&
-		executors[0].ExecutorInfo.Type == mesos.ExecutorInfo_DEFAULT,
+		executors[0].ExecutorInfo.ExecutorID.Value == "group",
 		"the master's executors: %v", executors)
 	agents := state.GetGetAgents().GetAgents()
 	check(len(agents) == 1 && agents[0].Active &&
@@ -121,6 +122,10 @@ func checkAgentState(info *mesos.FrameworkInfo) {
 	frameworks := state.GetGetFrameworks().GetFrameworks()
 	check(len(frameworks) == 1 && frameworks[0].FrameworkInfo.ID.Equal(info.ID),
 		"the agent's frameworks: %v", frameworks)
+	executors := state.GetGetExecutors().GetExecutors()
+	check(len(executors) == 1 &&
+		executors[0].ExecutorInfo.Type == mesos.ExecutorInfo_DEFAULT,
+		"the agent's executors: %v", executors)
 }
 
 func checkGroupRuns(tasks []mesos.Task) {
