@@ -177,7 +177,9 @@ final class DriverCalls {
       f.driver.acknowledgeStatusUpdate(running);
 
       f.driver.reconcileTasks(List.of());
-      TaskStatus answer = f.await(TaskState.TASK_RUNNING);
+      TaskStatus answer = f.next(f.updates);
+      // Never older than an update that has been delivered.
+      expect(TaskState.TASK_RUNNING, answer.getState());
       expect(id, answer.getTaskId());
       expect(TaskStatus.Reason.REASON_RECONCILIATION, answer.getReason());
       expect(false, answer.hasUuid());
