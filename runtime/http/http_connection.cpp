@@ -264,7 +264,11 @@ void http_connection::begin_stream(const http_fields& headers) {
 }
 
 void http_connection::write_part(shared_text part) {
-  if (queued_bytes_ > server_.options.stream_bytes + reserved_)
+  // If many clients are behind at once, each may be less so.
+  auto limit = server_.queued_bytes > 4 * server_.options.total_body_bytes
+                 ? std::min(server_.options.stream_bytes, room_bytes)
+                 : server_.options.stream_bytes;
+  if (queued_bytes_ > limit + reserved_)
     return close();
   // A large part counts as a body in flight, until the queue is empty.
   if (part->size() > std::max(room_bytes, reserved_)
@@ -273,6 +277,7 @@ void http_connection::write_part(shared_text part) {
   if (part->empty() || is_head_)
     return;
   queued_bytes_ += part->size();
+  server_.queued_bytes += part->size();
   if (version_ == 11)
     queue((std::ostringstream{} << std::hex << part->size() << "\r\n").str());
   output_.push_back(std::move(part));
@@ -300,6 +305,7 @@ void http_connection::reply_dropped() {
 
 void http_connection::queue(std::string text) {
   queued_bytes_ += text.size();
+  server_.queued_bytes += text.size();
   output_.push_back(std::make_shared<const std::string>(std::move(text)));
 }
 
@@ -319,6 +325,7 @@ void http_connection::on_written(error_code error) {
   constexpr std::chrono::seconds linger{2};
   if (error || !*open_)
     return close();
+  server_.queued_bytes -= writing_.size();
   queued_bytes_ -= std::exchange(writing_, {}).size();
   if (queued_bytes_ <= room_bytes)
     room_guard_.reset();

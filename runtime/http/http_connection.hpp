@@ -32,6 +32,8 @@ struct server_state {
   http_server::handler handle;
   size_t connections = 0;
   size_t body_bytes = 0;
+  /// What all connections have queued.
+  size_t queued_bytes = 0;
 };
 
 /// Lets other threads reach the server's for as long as it runs.
@@ -64,6 +66,7 @@ public:
 
   ~http_connection() {
     --server_.connections;
+    server_.queued_bytes -= queued_bytes_;
     reserve_body(0);
     *open_ = false;
   }

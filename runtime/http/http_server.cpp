@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/http/http_server.hpp"
 
+#include "runtime/base/spare_descriptors.hpp"
 #include "runtime/http/http_connection.hpp"
 
 #include <spdlog/spdlog.h>
@@ -60,9 +61,12 @@ private:
     acceptor_.async_accept([this](error_code error, tcp::socket socket) {
       if (error)
         return accept_later();
+      if (is_needed_for_files(socket.native_handle()))
+        return accept();
       // Tasks and other children must not inherit the connection.
       ::fcntl(socket.native_handle(), F_SETFD, FD_CLOEXEC);
       socket.set_option(tcp::no_delay{true}, error);
+      socket.set_option(tcp::socket::keep_alive{true}, error);
       auto client = std::make_shared<http_connection>(std::move(socket), state_,
                                                       mailbox_);
       if (state_.connections <= state_.options.connections)

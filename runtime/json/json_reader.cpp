@@ -26,6 +26,56 @@ std::string_view text_of_value(const json& value) {
   return {value.GetString(), value.GetStringLength()};
 }
 
+/// Builds a document, and converts its numbers itself. RapidJSON's conversion
+/// is approximate, and its exact one reads out of bounds for tiny numbers.
+struct exact_numbers : rapidjson::BaseReaderHandler<> {
+  explicit exact_numbers(rapidjson::Document& into) : out(into) {
+    // nop
+  }
+
+  bool RawNumber(const char* text, rapidjson::SizeType size, bool) {
+    auto read = [&](auto& number) {
+      auto [next, err] = std::from_chars(text, text + size, number);
+      return err == std::errc{} && next == text + size;
+    };
+    if (int64_t whole = 0; read(whole))
+      return out.Int64(whole);
+    if (uint64_t large = 0; read(large))
+      return out.Uint64(large);
+    double number = 0;
+    if (!read(number)) // Out of range: 0 or infinite.
+      number = std::strtod(std::string{text, size}.c_str(), nullptr);
+    return std::isfinite(number) && out.Double(number);
+  }
+
+  bool Null() {
+    return out.Null();
+  }
+  bool Bool(bool value) {
+    return out.Bool(value);
+  }
+  bool String(const char* text, rapidjson::SizeType size, bool copy) {
+    return out.String(text, size, copy);
+  }
+  bool Key(const char* text, rapidjson::SizeType size, bool copy) {
+    return out.Key(text, size, copy);
+  }
+  bool StartObject() {
+    return out.StartObject();
+  }
+  bool EndObject(rapidjson::SizeType members) {
+    return out.EndObject(members);
+  }
+  bool StartArray() {
+    return out.StartArray();
+  }
+  bool EndArray(rapidjson::SizeType items) {
+    return out.EndArray(items);
+  }
+
+  rapidjson::Document& out;
+};
+
 // Reads one document into one message; remembers the first thing that is wrong.
 class message_reader {
 public:
@@ -263,15 +313,24 @@ status from_json(std::string_view text, pb::Message& message,
                   + " bytes; at most " + std::to_string(limits.bytes)
                   + " are read");
   rapidjson::Document document;
-  // Iterative: the depth of hostile input must not become depth of our stack.
-  document
-    .Parse<rapidjson::kParseIterativeFlag | rapidjson::kParseFullPrecisionFlag
-           | rapidjson::kParseValidateEncodingFlag>(text.data(), text.size());
-  if (document.HasParseError())
+  rapidjson::ParseResult parsed;
+  auto parse = [&](rapidjson::Document&) {
+    rapidjson::MemoryStream bytes{text.data(), text.size()};
+    rapidjson::EncodedInputStream<rapidjson::UTF8<>, rapidjson::MemoryStream>
+      input{bytes};
+    exact_numbers builder{document};
+    // Iterative: the depth of hostile input must not become depth of our stack.
+    parsed = rapidjson::Reader{}
+               .Parse<rapidjson::kParseIterativeFlag
+                      | rapidjson::kParseNumbersAsStringsFlag
+                      | rapidjson::kParseValidateEncodingFlag>(input, builder);
+    return !parsed.IsError();
+  };
+  document.Populate(parse);
+  if (parsed.IsError())
     return fail(errc::malformed_message,
-                "no JSON at byte " + std::to_string(document.GetErrorOffset())
-                  + ": "
-                  + rapidjson::GetParseError_En(document.GetParseError()));
+                "no JSON at byte " + std::to_string(parsed.Offset()) + ": "
+                  + rapidjson::GetParseError_En(parsed.Code()));
   return message_reader{limits}.read(document, message);
 }
 

@@ -3,6 +3,7 @@
 #include "runtime/messaging/node_network.hpp"
 
 #include "runtime/base/check.hpp"
+#include "runtime/base/spare_descriptors.hpp"
 #include "runtime/workers/worker_scheduler.hpp"
 
 #include <spdlog/spdlog.h>
@@ -29,17 +30,6 @@ constexpr std::chrono::seconds sweep_interval{1};
 
 /// The number of the descriptor that interrupts.
 constexpr uint64_t interrupts = 0;
-
-/// Kept free for the files of the node's database. It ends if it cannot open
-/// one.
-constexpr rlim_t spare_descriptors = 128;
-
-bool is_needed_for_files(int descriptor) {
-  rlimit limit{};
-  return ::getrlimit(RLIMIT_NOFILE, &limit) == 0
-         && static_cast<rlim_t>(descriptor) + spare_descriptors
-              >= limit.rlim_cur;
-}
 
 owned_socket open_spare() {
   return owned_socket{::open("/dev/null", O_RDONLY | O_CLOEXEC)};

@@ -51,9 +51,9 @@ status check_within_parent(const framework_record& parent,
                    && (!child.has_tenancy() || child.role() != role));
       }))
     return {};
-  return fail(errc::invalid_argument, "role " + child.role()
-                                        + " is not below its parent's role "
-                                        + own.front());
+  return fail(errc::invalid_argument,
+              "role " + child.role() + " is not below its parent's role "
+                + (own.empty() ? "(none)" : own.front()));
 }
 
 /// No other branch of the tree has its path, or shares a tenant's role.

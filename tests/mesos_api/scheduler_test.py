@@ -131,6 +131,8 @@ class SchedulerTest(ApiTest):
         scheduler = self.scheduler(**info)
         self.assertEqual(
             self.cluster.get("/frameworks")["frameworks"][0]["roles"], [])
+        scheduler.call("SET_CHILD", {"child": {"name": "a", "role": "r"}})
+        self.assertIn("not below", str(scheduler.expect("CHILD_RESULT")))
         update = subscription(id=scheduler.id, roles=["a"], **info)["subscribe"]
         self.assertRefused(scheduler.send("UPDATE_FRAMEWORK", {
             **update, "suppressed_roles": ["b"]}), 400, "suppressed role 'b'")
@@ -143,6 +145,14 @@ class SchedulerTest(ApiTest):
         update["framework_info"]["checkpoint"] = True
         self.assertRefused(scheduler.send("UPDATE_FRAMEWORK", update), 400,
                            "checkpoint")
+
+    def test_a_large_reconciliation_waits_for_its_reader(self):
+        scheduler = self.scheduler()
+        names = [f"{i:0250}" for i in range(25_000)]
+        scheduler.call("RECONCILE", {
+            "tasks": [{"task_id": {"value": name}} for name in names]})
+        scheduler.call("TEARDOWN")
+        self.assertEqual(scheduler.rest().count("UPDATE"), len(names))
 
     def test_accept_filters_the_rest_by_default(self):
         scheduler = self.scheduler()

@@ -154,9 +154,9 @@ private:
     return {};
   }
 
-  /// Each actor framework launches tasks one after the other.
+  /// The actor framework launches tasks one after the other.
   status probe(const std::string& name) {
-    constexpr uint64_t probes = 3000;
+    constexpr uint64_t probes = 1000;
     auto bad = cluster_.launch_tasks(
       {.tasks = std::min(probes, cluster_.settings().tasks),
        .command = "true",
@@ -206,6 +206,8 @@ int run_http(const load_settings& settings, uint32_t streams) {
   auto roomy = settings;
   roomy.agents = static_cast<uint32_t>(std::max<uint64_t>(
     settings.agents, std::min(settings.tasks, tasks_limit) / 25 + 1));
+  // So that one task at a time is one in the cluster.
+  roomy.frameworks = 1;
   json_value figures{json_object{{"tasks", settings.tasks}}};
   auto bad = check_settings(roomy);
   if (!bad)

@@ -3,6 +3,7 @@
 #include "tools/agorad/http_listener.hpp"
 
 #include "runtime/node/command_line.hpp"
+#include "runtime/node/descriptor_limit.hpp"
 #include "tools/agorad/software.hpp"
 #include "tools/agorad/work_directory.hpp"
 
@@ -46,6 +47,10 @@ result<mesos::api_options> open_http_port(const cluster_node_settings& settings,
     = {follows_node ? settings.advertised_at(0).host : wanted.host,
        listener->port};
   options.is_public = !is_loopback(wanted.host);
+  // Clients must leave descriptors for sessions and tasks.
+  if (auto descriptors = raise_descriptor_limit())
+    options.connections
+      = std::max<size_t>(16, connections_within(*descriptors, 100'000) * 2 / 3);
   options.software = software_name(settings.node.program);
   options.flags = settings.flags;
   options.flags["http-listen"]

@@ -181,10 +181,6 @@ result<running_node> start(const master_node_settings& settings,
   auto open = open_gate(system, node->gateway, std::move(listener));
   if (!open)
     return open.error();
-  // Clients must leave descriptors for agents.
-  if (auto descriptors = raise_descriptor_limit())
-    http->connections
-      = connections_within(*descriptors, most_connections) * 2 / 3;
   auto api = mesos::serve_master(std::move(*http), system, node->master,
                                  node->log, std::move(info));
   if (!api)

@@ -128,6 +128,9 @@ bool scheduler_driver::deliver(const scheduler_event& event) {
 }
 
 void scheduler_driver::report_error(const status& reason) {
+  // Without waiting for a callback, which may be the one that has stopped it.
+  if (!life_.is_running())
+    return;
   scheduler_event event;
   event.set_type(scheduler_event::ERROR);
   event.mutable_error()->set_message(text_of(reason));

@@ -14,6 +14,8 @@ constexpr std::string_view outage_prefix = "outage-";
 
 void machine_handler::applied(const applied_entry& applied,
                               offer_desk& offers) {
+  if (applied.what == cluster::Entry::kMachinesChanged)
+    context_.schedule_changes = false;
   if (applied.what == cluster::Entry::kMachinesChanged && !applied.rejected)
     return schedule_changed(offers);
   if (context_.state.schedule().empty())

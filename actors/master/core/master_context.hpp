@@ -49,6 +49,9 @@ struct master_context {
   /// The last quota_barrier that the allocator was sent.
   uint64_t barrier = 0;
 
+  /// A change of the maintenance schedule is proposed and not yet applied.
+  bool schedule_changes = false;
+
   /// The tasks that have ended under this leader.
   task_counts ended_tasks = {};
 

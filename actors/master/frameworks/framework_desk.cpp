@@ -51,6 +51,12 @@ status validate_description(const Call& call, const v1::FrameworkInfo& resolved,
         call.framework_info(), context.settings.roles_per_framework,
         known != nullptr ? roles_of(known->info) : std::vector<std::string>{}))
     return bad;
+  // An older master would read no role as "*".
+  if (context.state.version() < mesos_since_version
+      && context.state.version() != 0
+      && roles_of(call.framework_info()).empty())
+    return fail(errc::version_mismatch,
+                "a framework without roles needs every master to be upgraded");
   auto preferences = preferences_in(call, context.settings);
   return preferences ? status{} : std::move(preferences.error());
 }

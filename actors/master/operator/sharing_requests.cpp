@@ -185,6 +185,11 @@ void tool_desk::change_machines(session_number session,
   if (change.ByteSizeLong() > description_bytes_limit)
     return failed(session, request.id(),
                   fail(errc::too_large, "the request is larger than 1 MiB"));
+  // The drains below are judged against the applied schedule.
+  if (std::exchange(context_.schedule_changes, true))
+    return failed(
+      session, request.id(),
+      fail(errc::conflict, "the schedule is being changed; try again"));
   std::vector<cluster::Entry> entries(1);
   *entries[0].mutable_machines_changed() = change;
   entries[0].DiscardUnknownFields();
@@ -202,6 +207,10 @@ void tool_desk::change_machines(session_number session,
     withhold(agent.id);
     return true;
   });
+  // Drains first: if the leader is lost between the entries, START can be
+  // repeated.
+  if (change.step() == session::ChangeMachines::START)
+    std::swap(entries.front(), entries.back());
   for (auto& entry : entries)
     context_.out.propose(
       std::move(entry),

@@ -15,6 +15,13 @@ namespace {
 /// without having confirmed them says so again when it attaches.
 constexpr int tasks_per_confirmation = 10'000;
 
+/// In Mesos, reconciliation never returns an older state than an update has
+/// told. It reads the applied state, so these frameworks get updates once
+/// applied.
+bool waits_for_log(const framework_record* framework) {
+  return framework != nullptr && is_mesos_compatible(framework->info);
+}
+
 } // namespace
 
 task_desk::task_desk(master_context& context) : context_(context) {
@@ -123,7 +130,7 @@ void task_desk::take_status(const agent_id& agent,
   auto bad = can_log_status(context_.state, logged);
   if (!bad) {
     context_.out.propose(std::move(entry));
-    if (!is_terminal(update.state()))
+    if (!is_terminal(update.state()) && !waits_for_log(task->framework))
       forward(key.framework, update);
     return;
   }
@@ -401,7 +408,8 @@ void task_desk::transitions_applied(const applied_entry& applied,
     if (change.became_terminal && change.to != v1::TASK_FINISHED
         && change.to != v1::TASK_KILLED)
       ++context_.frameworks.tallies[change.key.framework].task_failures;
-    if (!reported || change.became_terminal)
+    if (!reported || change.became_terminal
+        || waits_for_log(context_.state.find_framework(change.key.framework)))
       forward(change.key.framework, change.status);
   }
 }

@@ -28,7 +28,7 @@ void agent_api::add_routes(router& routes) {
   add("api/v1", lane::quick, &agent_api::operate);
   add("files/browse", lane::bulk, &agent_api::browse);
   add("files/read", lane::quick, &agent_api::read);
-  add("files/download", lane::bulk, &agent_api::download);
+  add("files/download", lane::download, &agent_api::download);
   routes.add("files/debug", lane::direct, [this](exchange& asked) {
     json_answer out{asked};
     out.object().key(sandboxes_.native()).text(sandboxes_.native()).end();

@@ -144,7 +144,7 @@ void add_scheduler_api(router& routes, const master_handles& node) {
           return subscribe_scheduler(same, call, *format, node, streams);
         });
       }
-      auto stream = streams->find(call.framework_id().value());
+      auto stream = streams->find(call.framework_id().value(), std::string{id});
       if (!stream)
         return routes.run(
           lane::quick, asked,

@@ -28,29 +28,34 @@ public:
     local_peer_actor<http_call<Call>> actor;
   };
 
-  /// Replaces an older stream of the same client.
   void insert(const std::string& client, entry stream) {
     const std::lock_guard guard{mutex_};
-    streams_[client] = std::move(stream);
+    streams_[{client, stream.id}] = std::move(stream.actor);
   }
 
   void erase(const std::string& client, const std::string& id) {
     const std::lock_guard guard{mutex_};
-    if (auto found = streams_.find(client);
-        found != streams_.end() && found->second.id == id)
-      streams_.erase(found);
+    streams_.erase({client, id});
   }
 
-  std::optional<entry> find(const std::string& client) const {
+  /// The client's stream with this id, or else any of its streams. It has two
+  /// until the one that was replaced has ended.
+  std::optional<entry> find(const std::string& client,
+                            const std::string& id = {}) const {
     const std::lock_guard guard{mutex_};
-    auto found = streams_.find(client);
-    return found != streams_.end() ? std::optional{found->second}
-                                   : std::nullopt;
+    auto found = streams_.find({client, id});
+    if (found == streams_.end())
+      found = streams_.lower_bound({client, {}});
+    if (found == streams_.end() || found->first.first != client)
+      return std::nullopt;
+    return entry{found->first.second, found->second};
   }
 
 private:
   mutable std::mutex mutex_;
-  std::map<std::string, entry> streams_;
+  std::map<std::pair<std::string, std::string>,
+           local_peer_actor<http_call<Call>>>
+    streams_;
 };
 
 /// The event stream of one scheduler or executor. Its first input is the

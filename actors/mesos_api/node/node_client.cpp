@@ -21,13 +21,15 @@ node_client::~node_client() {
 
 result<session::ToolResponse> node_client::ask(session::ToolRequest request) {
   constexpr std::chrono::seconds timeout{20};
+  if (ended_)
+    return ended_;
   session::ToolRequests body;
   request.set_id(++requests_);
   body.add_requests()->Swap(&request);
   caf::anon_send<peer_priority>(node_, session_number{self_->id()},
                                 std::move(body));
   std::optional<result<session::ToolResponse>> outcome;
-  while (!outcome)
+  while (!outcome && !ended_)
     self_->receive(
       [&](const session_body& received) {
         session::ToolResponses parsed;
@@ -40,11 +42,10 @@ result<session::ToolResponse> node_client::ask(session::ToolRequest request) {
       },
       [&](const session_close& note) {
         // Not a redirect: a change may have been made.
-        outcome.emplace(fail(errc::session_lost, text_of(note.reason)));
+        ended_ = fail(errc::session_lost, text_of(note.reason));
       },
       [&](const caf::down_msg&) {
-        outcome.emplace(
-          fail(errc::shutting_down, "this node is shutting down"));
+        ended_ = fail(errc::shutting_down, "this node is shutting down");
       },
       caf::after(timeout) >>
         [&] {
@@ -52,6 +53,8 @@ result<session::ToolResponse> node_client::ask(session::ToolRequest request) {
                                "this node did not answer in time; a change "
                                "may or may not have been made"));
         });
+  if (!outcome)
+    return ended_;
   return std::move(*outcome);
 }
 

@@ -54,6 +54,8 @@ private:
   caf::scoped_actor self_;
   peer_owner<session::ToolRequests> node_;
   uint64_t requests_ = 0;
+  /// Why the session has ended, if it has.
+  status ended_;
 };
 
 /// The error of a response, if it has one.

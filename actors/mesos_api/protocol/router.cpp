@@ -65,7 +65,8 @@ answer router::route(exchange& asked) {
 
 http_response router::run(lane where, exchange asked, route_handler handle) {
   auto reply = asked.reply;
-  auto& pool = where == lane::bulk ? bulk_ : quick_;
+  auto& slow = where == lane::bulk ? bulk_ : downloads_;
+  auto& pool = where == lane::quick ? quick_ : slow;
   if (!pool.post(
         [this, asked = std::move(asked), handle = std::move(handle)]() mutable {
           if (asked.reply->is_open())

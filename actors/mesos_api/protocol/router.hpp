@@ -17,6 +17,8 @@ enum class lane : uint8_t {
   quick,
   /// On a worker of low priority, for answers that grow with the cluster.
   bulk,
+  /// The same for files, which may take long.
+  download,
 };
 
 using route_handler = std::function<answer(exchange&)>;
@@ -49,7 +51,9 @@ private:
 
   std::map<std::string, std::pair<lane, route_handler>> routes_;
   route_handler not_leader_;
-  thread_pool bulk_{4, queue_limit, 10};
+  thread_pool downloads_{16, queue_limit, 10};
+  /// Fewer than the snapshots that may wait for the log at once.
+  thread_pool bulk_{12, queue_limit, 10};
   thread_pool quick_{4, queue_limit};
 };
 
