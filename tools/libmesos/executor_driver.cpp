@@ -20,8 +20,8 @@ v1::Status executor_driver::start() {
     return before;
   auto& system = shared_system();
   auto options = executor_options_from([](const char* name) -> const char* {
-    return std::getenv(
-      name); // NOLINT(concurrency-mt-unsafe): the JVM sets none.
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): the JVM sets no variable.
+    return std::getenv(name);
   });
   if (!options) {
     executor_event error;

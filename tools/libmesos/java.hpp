@@ -154,11 +154,11 @@ inline jvalue argument(jobject object) {
 template <class Driver>
 std::shared_ptr<Driver>* driver_of(const java& vm, jobject self) {
   auto* id = vm.find_field(self, "__driver", "J");
-  // NOLINTNEXTLINE(performance-no-int-to-ptr): a Java field cannot hold a
-  // pointer.
-  return id != nullptr ? reinterpret_cast<std::shared_ptr<Driver>*>(
-           vm.env()->GetLongField(self, id))
-                       : nullptr;
+  if (id == nullptr)
+    return nullptr;
+  auto address = vm.env()->GetLongField(self, id);
+  // NOLINTNEXTLINE(performance-no-int-to-ptr): Java has no pointers.
+  return reinterpret_cast<std::shared_ptr<Driver>*>(address);
 }
 
 template <class Driver>

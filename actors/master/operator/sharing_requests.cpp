@@ -211,12 +211,10 @@ void tool_desk::change_machines(session_number session,
   // repeated.
   if (change.step() == session::ChangeMachines::START)
     std::swap(entries.front(), entries.back());
-  for (auto& entry : entries)
-    context_.out.propose(
-      std::move(entry),
-      &entry == &entries.back()
-        ? proposal_context{proposed_for_tool{session, request.id()}}
-        : proposal_context{});
+  for (size_t i = 0; i + 1 < entries.size(); ++i)
+    context_.out.propose(std::move(entries[i]));
+  context_.out.propose(std::move(entries.back()),
+                       proposed_for_tool{session, request.id()});
 }
 
 } // namespace agora

@@ -295,7 +295,7 @@ TEST_F(frameworks, that_make_no_sense_are_refused) {
   EXPECT_THAT(refused([&](auto& what) {
                 what.clear_subscribe();
               }),
-              HasSubstr("subscribe"));
+              HasSubstr("without its content"));
   EXPECT_THAT(refused([&](auto& what) {
                 what.set_type(call::KILL);
               }),

@@ -106,7 +106,7 @@ TEST_F(refused_calls, say_which_call_of_the_session_it_was) {
 
 TEST_F(refused_calls, without_a_type) {
   EXPECT_THAT(refusal(call_of(call::UNKNOWN, framework.id)),
-              HasSubstr("no type"));
+              HasSubstr("type is missing"));
 }
 
 TEST_F(refused_calls, before_the_subscription_end_the_session) {
