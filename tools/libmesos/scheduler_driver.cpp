@@ -78,18 +78,16 @@ void scheduler_driver::connect() {
   auto& system = shared_system();
   if (auto bad = find_cluster())
     report_error(bad);
-  const std::lock_guard guard{mutex_};
   if (!life_.is_running())
     return life_.actors_ended();
-  driver_
+  auto driver
     = spawn_framework(system, options_,
                       [self = shared_from_this()](
-                        caf::actor_system&, const framework_driver_actor&) {
+                        caf::actor_system&, const framework_driver_actor& own) {
+                        self->adopt(own);
                         return self->spawn_scheduler();
                       });
-  for (auto& call : std::exchange(early_calls_, {}))
-    caf::anon_send(driver_, std::move(call));
-  driver_->attach_functor(
+  driver->attach_functor(
     [self = shared_from_this()](const caf::error& reason) {
       // Not on a worker: the callback may block.
       std::thread{[self, reason] {
@@ -99,6 +97,15 @@ void scheduler_driver::connect() {
         self->driver_ = nullptr;
       }}.detach();
     });
+}
+
+void scheduler_driver::adopt(const framework_driver_actor& driver) {
+  const std::lock_guard guard{mutex_};
+  driver_ = driver;
+  for (auto& call : std::exchange(early_calls_, {}))
+    caf::anon_send(driver_, std::move(call));
+  if (!life_.is_running())
+    caf::anon_send_exit(driver_, caf::exit_reason::user_shutdown);
 }
 
 scheduler_actor scheduler_driver::spawn_scheduler() {

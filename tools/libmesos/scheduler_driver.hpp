@@ -51,6 +51,11 @@ private:
 
   void connect();
   status find_cluster();
+
+  /// Called before the driver connects, so that its SUBSCRIBE has the
+  /// suppressed roles.
+  void adopt(const framework_driver_actor& driver);
+
   scheduler_actor spawn_scheduler();
 
   /// @returns false if the event must not be acknowledged.
