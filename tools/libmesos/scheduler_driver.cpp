@@ -87,16 +87,15 @@ void scheduler_driver::connect() {
                         self->adopt(own);
                         return self->spawn_scheduler();
                       });
-  driver->attach_functor(
-    [self = shared_from_this()](const caf::error& reason) {
-      // Not on a worker: the callback may block.
-      std::thread{[self, reason] {
-        self->report_error(reason);
-        self->life_.actors_ended();
-        const std::lock_guard held{self->mutex_};
-        self->driver_ = nullptr;
-      }}.detach();
-    });
+  driver->attach_functor([self = shared_from_this()](const caf::error& reason) {
+    // Not on a worker: the callback may block.
+    std::thread{[self, reason] {
+      self->report_error(reason);
+      self->life_.actors_ended();
+      const std::lock_guard held{self->mutex_};
+      self->driver_ = nullptr;
+    }}.detach();
+  });
 }
 
 void scheduler_driver::adopt(const framework_driver_actor& driver) {

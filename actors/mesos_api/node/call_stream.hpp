@@ -85,10 +85,18 @@ protected:
       events_ = std::exchange(reply, nullptr);
     Request body;
     body.add_calls()->Swap(&call);
-    this->forward(std::move(body), [reply] {
-      if (reply)
-        reply->send({202});
+    // The owner handles calls in batches, so a client that waited for each
+    // would be slow. It waits only if it is far ahead.
+    constexpr size_t calls_ahead = 256;
+    auto late
+      = ++unhandled_ > calls_ahead ? std::exchange(reply, nullptr) : nullptr;
+    this->forward(std::move(body), [this, late] {
+      --unhandled_;
+      if (late)
+        late->send({202});
     });
+    if (reply)
+      reply->send({202});
   }
 
   /// From now on, the client's calls find this stream.
@@ -141,6 +149,7 @@ private:
   std::string client_;
   http_reply_ptr events_;
   bool has_begun_ = false;
+  size_t unhandled_ = 0;
 };
 
 /// A random UUID, as text.
