@@ -264,10 +264,11 @@ void http_connection::begin_stream(const http_fields& headers) {
 }
 
 void http_connection::write_part(shared_text part) {
-  // If many clients are behind at once, each may be less so.
-  auto limit = server_.queued_bytes > 4 * server_.options.total_body_bytes
-                 ? std::min(server_.options.stream_bytes, room_bytes)
-                 : server_.options.stream_bytes;
+  // If many clients are behind at once, those furthest behind go first.
+  auto limit = server_.options.stream_bytes;
+  if (server_.queued_bytes > 4 * server_.options.total_body_bytes)
+    limit = std::min(
+      limit, std::max(room_bytes, server_.queued_bytes / server_.connections));
   if (queued_bytes_ > limit + reserved_)
     return close();
   // A large part counts as a body in flight, until the queue is empty.
@@ -362,6 +363,7 @@ void http_connection::expire_after(std::chrono::milliseconds timeout) {
 void http_connection::close() {
   *open_ = false;
   output_.clear();
+  server_.queued_bytes -= std::exchange(queued_bytes_, 0);
   room_guard_.reset();
   close_guard_.reset();
   error_code ignored;

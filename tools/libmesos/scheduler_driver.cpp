@@ -130,6 +130,8 @@ bool scheduler_driver::deliver(const scheduler_event& event) {
         : life_.is_running())
     if (!deliver_(event))
       abort();
+  // A `stop` on another thread sends its TEARDOWN before the scheduler quits.
+  const std::lock_guard stopped{mutex_};
   return life_.is_running();
 }
 

@@ -207,10 +207,9 @@ void tool_desk::change_machines(session_number session,
     withhold(agent.id);
     return true;
   });
-  // Drains first: if the leader is lost between the entries, START can be
+  // Agents first: if the leader is lost between the entries, the call can be
   // repeated.
-  if (change.step() == session::ChangeMachines::START)
-    std::swap(entries.front(), entries.back());
+  std::swap(entries.front(), entries.back());
   for (size_t i = 0; i + 1 < entries.size(); ++i)
     context_.out.propose(std::move(entries[i]));
   context_.out.propose(std::move(entries.back()),

@@ -5,6 +5,7 @@
 #include "runtime/resources/resource_operations.hpp"
 
 #include <algorithm>
+#include <mutex>
 
 namespace agora::mesos {
 
@@ -181,6 +182,9 @@ status change_quota(const Call& call, master_reader& master) {
 }
 
 status change_machines(const Call& call, master_reader& master) {
+  // The master takes one change of the schedule at a time.
+  static std::mutex one_at_a_time;
+  const std::lock_guard guard{one_at_a_time};
   ToolRequest request;
   auto& change = *request.mutable_change_machines();
   if (call.type() == Call::UPDATE_MAINTENANCE_SCHEDULE) {

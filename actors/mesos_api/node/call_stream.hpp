@@ -7,8 +7,10 @@
 
 #include <caf/send.hpp>
 
+#include <algorithm>
 #include <map>
 #include <mutex>
+#include <vector>
 
 namespace agora::mesos {
 
@@ -30,32 +32,34 @@ public:
 
   void insert(const std::string& client, entry stream) {
     const std::lock_guard guard{mutex_};
-    streams_[{client, stream.id}] = std::move(stream.actor);
+    streams_[client].push_back(std::move(stream));
   }
 
   void erase(const std::string& client, const std::string& id) {
     const std::lock_guard guard{mutex_};
-    streams_.erase({client, id});
+    auto& streams = streams_[client];
+    std::erase_if(streams, [&](const entry& one) {
+      return one.id == id;
+    });
+    if (streams.empty())
+      streams_.erase(client);
   }
 
-  /// The client's stream with this id, or else any of its streams. It has two
-  /// until the one that was replaced has ended.
+  /// The client's stream with this id, or else its newest. It has two until the
+  /// one that was replaced has ended.
   std::optional<entry> find(const std::string& client,
                             const std::string& id = {}) const {
     const std::lock_guard guard{mutex_};
-    auto found = streams_.find({client, id});
+    auto found = streams_.find(client);
     if (found == streams_.end())
-      found = streams_.lower_bound({client, {}});
-    if (found == streams_.end() || found->first.first != client)
       return std::nullopt;
-    return entry{found->first.second, found->second};
+    auto named = std::ranges::find(found->second, id, &entry::id);
+    return named != found->second.end() ? *named : found->second.back();
   }
 
 private:
   mutable std::mutex mutex_;
-  std::map<std::pair<std::string, std::string>,
-           local_peer_actor<http_call<Call>>>
-    streams_;
+  std::map<std::string, std::vector<entry>> streams_;
 };
 
 /// The event stream of one scheduler or executor. Its first input is the
@@ -88,8 +92,12 @@ protected:
     // The owner handles calls in batches, so a client that waited for each
     // would be slow. It waits only if it is far ahead.
     constexpr size_t calls_ahead = 256;
+    // The server counts a body as in flight until it is answered.
+    constexpr size_t small_call_bytes = size_t{64} << 10;
     auto late
-      = ++unhandled_ > calls_ahead ? std::exchange(reply, nullptr) : nullptr;
+      = ++unhandled_ > calls_ahead || body.ByteSizeLong() > small_call_bytes
+          ? std::exchange(reply, nullptr)
+          : nullptr;
     this->forward(std::move(body), [this, late] {
       --unhandled_;
       if (late)
