@@ -4,6 +4,7 @@
 add_subdirectory(agent)
 add_subdirectory(allocator)
 add_subdirectory(client)
+add_subdirectory(container)
 add_subdirectory(discovery)
 add_subdirectory(executor)
 add_subdirectory(frameworks)

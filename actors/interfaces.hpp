@@ -206,6 +206,12 @@ using containerizer_actor = caf::typed_actor<
   caf::reacts_to<container_signal>,
   // From the agent.
   caf::reacts_to<containers_forget>, caf::reacts_to<containers_known>,
+  caf::reacts_to<container_resize>,
+  // From the agent, for a tool. Fails: not_found, already_exists, conflict,
+  // invalid_argument, limit_reached, launch_failed.
+  caf::replies_to<session::ContainerRequest>::with<session::ContainerList>,
+  // From its worker threads.
+  caf::reacts_to<actor_continuation>,
   // From the agent, for a tool. Fails: not_found, invalid_argument (path leads
   // out of the sandbox, not a file), permission_denied, io_failed.
   caf::replies_to<sandbox_read>::with<session::FileChunk>,

@@ -3,6 +3,7 @@
 add_subdirectory(base)
 add_subdirectory(validation)
 add_subdirectory(http)
+add_subdirectory(isolation)
 add_subdirectory(json)
 add_subdirectory(messaging)
 add_subdirectory(workers)

@@ -344,6 +344,8 @@ void spawn_children(agent_ptr self) {
   with.fetcher = options.fetcher;
   with.own_user = state.seams.own_user;
   with.clock = state.seams.clock;
+  with.output = options.output;
+  with.host = state.seams.containers;
   sandbox_keepers keepers;
   keepers.maker = keeper();
   keepers.fetcher = state.seams.file_threads ? keeper() : keepers.maker;

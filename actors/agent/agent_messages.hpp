@@ -10,6 +10,7 @@
 #include "storage/store/write_batch.hpp"
 
 #include "agora/session/agent.pb.h"
+#include "agora/session/containers.pb.h"
 #include "agora/v1/agents.pb.h"
 #include "agora/v1/commands.pb.h"
 #include "agora/v1/tasks.pb.h"
@@ -19,6 +20,8 @@
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -33,6 +36,9 @@ namespace agora {
 /// Names one attempt to run a process, among all that ever ran on this
 /// machine. It is the launcher's key.
 using container_id = strong_id<struct container_id_tag>;
+
+struct container_config;
+using container_config_ptr = std::shared_ptr<const container_config>;
 
 // -- containers: to the containerizer -----------------------------------------
 
@@ -52,6 +58,12 @@ struct container_start {
   bool shares_sandbox = false;
   /// Persistent volumes, each linked at its container path.
   std::vector<resource_tag> volumes = {};
+  /// Null for a check.
+  container_config_ptr config = {};
+  /// The running container whose namespaces, cgroups and variables it gets.
+  container_id parent = {};
+  /// If set, all output replaces this file of the sandbox.
+  std::string log_file = {};
 };
 
 /// Takes a container of an earlier agent process over: the same answers as
@@ -62,6 +74,18 @@ struct container_reattach {
   /// The agent knows that it was started, whatever the launcher finds.
   bool started = false;
   std::vector<resource_tag> volumes = {};
+  container_config_ptr config = {};
+};
+
+/// A custom executor's tasks have changed, and with them its limits.
+struct container_resize {
+  container_id container;
+  container_config_ptr config;
+};
+
+/// From a worker thread: what its actor is to do next.
+struct actor_continuation {
+  std::function<void()> run;
 };
 
 /// Asks a container to end, or ends it. Ignored if it has ended. One that is
@@ -94,6 +118,10 @@ struct sandbox_read {
   /// A negative one counts from the file's end.
   int64_t offset = 0;
   size_t length = 0;
+  /// Offsets count from the first byte ever written, across rotations.
+  bool spans_rotations = false;
+  /// If not 0, rotated files before `offset` are removed until fewer are left.
+  size_t consume_below = 0;
 };
 
 struct volume_link {
@@ -164,6 +192,8 @@ struct sandboxes_idle {
 struct container_started {
   container_id container;
   bool reattached = false;
+  /// Its address on the bridge network.
+  std::string address = {};
 };
 
 /// The command was not executed, and never will be.
@@ -181,6 +211,10 @@ struct container_failed {
 struct container_exited {
   container_id container;
   exit_status status;
+  /// Set if it was killed for exceeding a limit.
+  std::optional<v1::TaskStatus::Reason> limit = {};
+  /// "it exceeded its memory limit of 64 MiB".
+  std::string limit_text = {};
 };
 
 using container_event
@@ -226,6 +260,8 @@ struct checks_start {
   std::chrono::nanoseconds ran_for{0};
   std::optional<bool> healthy;
   v1::CheckStatusInfo check_status;
+  /// The file of the task's network namespace; empty on the host network.
+  std::string network_namespace = {};
 };
 
 struct checks_stop {
@@ -340,6 +376,8 @@ struct agent_status {
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::container_start)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::container_reattach)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::container_signal)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::container_resize)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::actor_continuation)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::containers_forget)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::containers_known)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::sandbox_read)

@@ -4,6 +4,7 @@
 
 #include "runtime/messaging/address.hpp"
 
+#include "agora/session/containers.pb.h"
 #include "agora/v1/agents.pb.h"
 
 #include <chrono>
@@ -95,6 +96,14 @@ struct fetcher_settings {
   std::vector<std::pair<std::string, std::string>> environment;
 };
 
+/// How much of a task's stdout, and of its stderr, is kept.
+struct output_settings {
+  /// A file is rotated at this size; 0: never.
+  uint64_t file_bytes = uint64_t{16} << 20;
+  /// With the current one; at least 3.
+  uint32_t files = 5;
+};
+
 /// Everything an agent is told. Plain values; reading them from flags and
 /// files is the daemon's work.
 struct agent_options {
@@ -120,6 +129,9 @@ struct agent_options {
   std::string ip = {};
   /// The path of libmesos.so, for their executors; may be empty.
   std::string java_library = {};
+  output_settings output = {};
+  /// What it tells the masters about its host.
+  session::IsolationSupport isolation = {};
 };
 
 } // namespace agora

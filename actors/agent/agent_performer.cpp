@@ -126,6 +126,10 @@ struct performer {
     self->send(state.containers, std::move(what.what));
   }
 
+  void operator()(container_resize& what) {
+    self->send(state.containers, std::move(what));
+  }
+
   void operator()(forget_containers& what) {
     self->send(state.containers, std::move(what.what));
   }

@@ -7,6 +7,7 @@
 #include "actors/agent/core/resource_fit.hpp"
 #include "actors/agent/host/host_check.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
+#include "actors/container/container_host.hpp"
 #include "actors/session/connector_actor.hpp"
 #include "runtime/base/check.hpp"
 #include "runtime/process/kernel_features.hpp"
@@ -72,9 +73,9 @@ spawn_checkpoint_writer(caf::actor_system& system, store& disk,
   return system.spawn(checkpoint_writer, &disk, std::move(on_failed));
 }
 
-result<agent_seams> make_agent_seams(caf::actor_system& system,
-                                     const agent_options& options,
-                                     link_actor link) {
+result<agent_seams>
+make_agent_seams(caf::actor_system& system, const agent_options& options,
+                 link_actor link, std::shared_ptr<container_host> containers) {
   if (auto err = check_kernel_features())
     return err;
   auto boot = read_boot_id();
@@ -97,6 +98,10 @@ result<agent_seams> make_agent_seams(caf::actor_system& system,
   seams.probe = make_network_prober(options.info.hostname());
   posix_launcher_options with;
   with.shim_program = std::move(*shim);
+  if (containers)
+    with.destroy_cgroups
+      = std::bind_front(&container_host::destroy_cgroups, containers);
+  seams.containers = std::move(containers);
   seams.make_launcher = [with](launcher::listener listener) {
     return make_posix_launcher(with, std::move(listener));
   };

@@ -22,6 +22,8 @@
 
 namespace agora {
 
+class container_host;
+
 /// What an agent stands on: everything that simulation, load and tests put
 /// something else in the place of.
 struct agent_seams {
@@ -49,6 +51,9 @@ struct agent_seams {
 
   /// Where sandboxes are; make_posix_sandbox_files.
   std::shared_ptr<sandbox_files> files;
+
+  /// Null for agents without a machine: their containers are plain processes.
+  std::shared_ptr<container_host> containers;
 
   /// Empty for agents without a machine: they are never checked.
   host_checker check_host;
@@ -83,9 +88,10 @@ spawn_checkpoint_writer(caf::actor_system& system, store& disk,
 /// the shim beside this program. `disk` and `writer` are up to the caller.
 /// @returns errc::io_failed, errc::invalid_argument, errc::launch_failed (the
 ///          kernel lacks a feature).
-result<agent_seams> make_agent_seams(caf::actor_system& system,
-                                     const agent_options& options,
-                                     link_actor link);
+result<agent_seams>
+make_agent_seams(caf::actor_system& system, const agent_options& options,
+                 link_actor link,
+                 std::shared_ptr<container_host> containers = {});
 
 /// Starts the agent: reads what an earlier process has stored, takes over its
 /// tasks, keeps sessions to all masters and attaches to the one that leads.

@@ -4,5 +4,5 @@ agora_library(actors/executor ACTORS
   SOURCES command_executor_actor.cpp command_task_machine.cpp
           executor_driver_actor.cpp executor_driver_machine.cpp
           executor_program.cpp
-  DEPENDS agora::actors_session agora::runtime_node agora::runtime_process
-          agora::runtime_resources spdlog::spdlog)
+  DEPENDS agora::actors_container agora::actors_session agora::runtime_node
+          spdlog::spdlog)

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/executor/command_task_machine.hpp"
 
-#include "runtime/resources/tag_codec.hpp"
+#include "actors/container/container_config.hpp"
 
 #include <algorithm>
 #include <cstring>
@@ -62,33 +62,18 @@ void command_task_machine::launch(const v1::TaskInfo& info) {
       std::chrono::nanoseconds{info.max_completion_time().nanoseconds()},
       longest_completion_time);
   by_container_[where.container] = id;
+  auto start = configure_task(framework_, executor_, info, agent_,
+                              where.container, where.sandbox);
+  fresh.names_container = start.config->wants_isolation
+                          || start.config->streams.open_input()
+                          || start.config->options.terminal;
   if (where.reattach) {
-    outputs_.push_back(container_reattach{where.container, where.sandbox,
-                                          where.reported == v1::TASK_RUNNING,
-                                          volumes_in(info.resources())});
+    outputs_.push_back(container_reattach{
+      where.container, where.sandbox, where.reported == v1::TASK_RUNNING,
+      std::move(start.volumes), std::move(start.config)});
     return;
   }
   report(id, v1::TASK_STARTING, {});
-  container_start start;
-  start.container = where.container;
-  start.sandbox = where.sandbox;
-  start.command = info.command();
-  start.limits = info.container().rlimit_info();
-  start.volumes = volumes_in(info.resources());
-  start.user
-    = info.command().has_user() ? info.command().user() : framework_.user();
-  auto sandbox = where.sandbox.string();
-  auto executor = executor_.executor_id().value();
-  start.environment = {
-    {"AGORA_FRAMEWORK_ID", executor_.framework_id().value()},
-    {"AGORA_TASK_ID", id.text()},
-    {"MESOS_DIRECTORY", sandbox},
-    {"MESOS_EXECUTOR_ID", executor.empty() ? id.text() : executor},
-    {"MESOS_FRAMEWORK_ID", executor_.framework_id().value()},
-    {"MESOS_SANDBOX", sandbox},
-    {"MESOS_SLAVE_ID", agent_},
-    {"MESOS_TASK_ID", id.text()},
-  };
   outputs_.push_back(std::move(start));
 }
 
@@ -146,19 +131,30 @@ void command_task_machine::container_changed(const container_event& event,
       auto& which = tasks_.at(id);
       using what_type = std::decay_t<decltype(what)>;
       if constexpr (std::is_same_v<what_type, container_started>)
-        started(id, which, now);
+        started(id, which, what.address, now);
       else if constexpr (std::is_same_v<what_type, container_failed>)
         failed(id, which, what);
       else
-        exited(id, which, what.status);
+        exited(id, which, what);
     },
     event);
 }
 
 void command_task_machine::started(const task_id& id, task& which,
-                                   time_point now) {
-  if (which.reported == v1::TASK_STAGING || which.reported == v1::TASK_STARTING)
+                                   const std::string& address, time_point now) {
+  if (which.reported == v1::TASK_STAGING
+      || which.reported == v1::TASK_STARTING) {
     report(id, v1::TASK_RUNNING, {});
+    auto& news = std::get<v1::TaskStatus>(outputs_.back());
+    if (which.names_container)
+      news.mutable_container_status()->mutable_container_id()->set_value(
+        which.container.text());
+    if (!address.empty())
+      news.mutable_container_status()
+        ->add_network_infos()
+        ->add_ip_addresses()
+        ->set_ip_address(address);
+  }
   if (!which.completion_time || which.kill_asked)
     return;
   auto left = std::max(*which.completion_time - which.ran_for,
@@ -192,15 +188,21 @@ void command_task_machine::failed(const task_id& id, task& which,
 }
 
 void command_task_machine::exited(const task_id& id, task& which,
-                                  const exit_status& how) {
+                                  const container_exited& event) {
+  auto& how = event.status;
   v1::TaskStatus news;
-  news.set_message(describe_command_end(how));
+  news.set_message(describe_command_end(how)
+                   + (event.limit ? ": " + event.limit_text : ""));
   news.set_source(v1::TaskStatus::SOURCE_EXECUTOR);
   if (which.overdue) {
     news.set_state(v1::TASK_FAILED);
     news.set_reason(v1::TaskStatus::REASON_MAX_COMPLETION_TIME_REACHED);
   } else if (which.kill_asked) {
     news.set_state(v1::TASK_KILLED);
+  } else if (event.limit) {
+    news.set_state(v1::TASK_FAILED);
+    news.set_source(v1::TaskStatus::SOURCE_AGENT);
+    news.set_reason(*event.limit);
   } else if (how.success()) {
     news.set_state(v1::TASK_FINISHED);
   } else {

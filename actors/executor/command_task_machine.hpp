@@ -89,6 +89,8 @@ private:
     std::chrono::nanoseconds ran_for{0};
     v1::TaskState reported = v1::TASK_STAGING;
     std::optional<std::chrono::nanoseconds> completion_time;
+    /// Its TASK_RUNNING has the id that the attach calls need.
+    bool names_container = false;
     bool kill_asked = false;
     /// It ran for longer than it may: that is a failure, not a kill.
     bool overdue = false;
@@ -102,9 +104,10 @@ private:
   void set_deadline(const task_id& id, task& which,
                     std::optional<time_point> at);
   void report(const task_id& id, v1::TaskState state, std::string text);
-  void started(const task_id& id, task& which, time_point now);
+  void started(const task_id& id, task& which, const std::string& address,
+               time_point now);
   void failed(const task_id& id, task& which, const container_failed& how);
-  void exited(const task_id& id, task& which, const exit_status& how);
+  void exited(const task_id& id, task& which, const container_exited& event);
   void end(const task_id& id, v1::TaskStatus news, time_point now);
 
   v1::FrameworkInfo framework_;

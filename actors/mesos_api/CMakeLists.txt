@@ -8,9 +8,10 @@ agora_library(actors/mesos_protocol ACTORS
           agora::runtime_metrics agora::storage_cluster)
 
 agora_library(actors/mesos_api ACTORS
-  SOURCES agent/agent_api.cpp agent/agent_files.cpp agent/executor_api.cpp
-          api_server.cpp master/event_api.cpp master/legacy_calls.cpp
-          master/legacy_reads.cpp master/master_api.cpp master/master_reader.cpp
+  SOURCES agent/agent_api.cpp agent/agent_files.cpp agent/container_api.cpp
+          agent/container_streams.cpp agent/executor_api.cpp api_server.cpp
+          master/event_api.cpp master/legacy_calls.cpp master/legacy_reads.cpp
+          master/master_api.cpp master/master_reader.cpp
           master/operator_changes.cpp master/operator_reads.cpp
           master/scheduler_api.cpp node/call_stream.cpp node/logging_switch.cpp
           node/node_api.cpp node/node_client.cpp

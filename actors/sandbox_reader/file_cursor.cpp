@@ -22,6 +22,8 @@ session::ToolRequest file_cursor::next_request() const {
   read.set_path(request_.path);
   read.set_offset(offset_);
   read.set_length(request_.chunk_bytes);
+  if (request_.consume)
+    read.set_consume(true);
   return request;
 }
 
@@ -35,6 +37,11 @@ file_step file_cursor::pause() {
 file_step file_cursor::received(const session::FileChunk& chunk) {
   failures_ = 0;
   was_reached_ = true;
+  if (request_.whole && chunk.offset() > offset_)
+    return {file_step::failed,
+            {},
+            fail(errc::too_large, std::to_string(chunk.offset() - offset_)
+                                    + " bytes were removed by log rotation")};
   // A file that was cut short is read from its begin, as tail does.
   if (chunk.data().empty() && chunk.size() < offset_) {
     offset_ = 0;

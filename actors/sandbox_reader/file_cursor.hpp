@@ -22,6 +22,11 @@ struct file_request {
   int64_t offset = 0;
   /// Go on while the task runs.
   bool follow = false;
+  /// For a task whose output waits for its reader: lets the agent remove what
+  /// was read.
+  bool consume = false;
+  /// Fail if rotation has removed a part, rather than skip it.
+  bool whole = false;
 
   /// Asked for at once; an agent sends no more than 1 MiB.
   uint32_t chunk_bytes = 256 * 1024;

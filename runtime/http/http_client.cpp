@@ -6,9 +6,12 @@
 
 #include <algorithm>
 #include <atomic>
+#include <fcntl.h>
 #include <map>
 #include <mutex>
+#include <sched.h>
 #include <thread>
+#include <unistd.h>
 
 namespace agora {
 
@@ -33,6 +36,13 @@ public:
     set(CURLOPT_WRITEDATA, this);
     if (!options_.unix_socket.empty())
       set(CURLOPT_UNIX_SOCKET_PATH, options_.unix_socket.c_str());
+    if (!options_.network_namespace.empty()) {
+      set(CURLOPT_OPENSOCKETFUNCTION, open_socket);
+      set(CURLOPT_OPENSOCKETDATA, this);
+      // Connections are cached by address, whatever their namespace.
+      set(CURLOPT_FRESH_CONNECT, 1L);
+      set(CURLOPT_FORBID_REUSE, 1L);
+    }
     set_method();
     set_limits();
   }
@@ -70,6 +80,10 @@ private:
   void set_method() {
     if (request_.method == "HEAD") {
       set(CURLOPT_NOBODY, 1L);
+    } else if (options_.next_part) {
+      set(CURLOPT_POST, 1L);
+      set(CURLOPT_READFUNCTION, on_read);
+      set(CURLOPT_READDATA, this);
     } else if (request_.method != "GET") {
       set(CURLOPT_CUSTOMREQUEST, request_.method.c_str());
       set(CURLOPT_POSTFIELDSIZE_LARGE,
@@ -83,7 +97,9 @@ private:
 
   void set_limits() {
     const long timeout = options_.timeout.count();
-    if (options_.on_data) {
+    if (options_.next_part) {
+      set(CURLOPT_CONNECTTIMEOUT_MS, timeout);
+    } else if (options_.on_data) {
       set(CURLOPT_CONNECTTIMEOUT_MS, timeout);
       set(CURLOPT_XFERINFOFUNCTION, on_progress);
       set(CURLOPT_XFERINFODATA, this);
@@ -116,15 +132,40 @@ private:
              : errc::io_failed;
   }
 
+  static curl_socket_t open_socket(void* context, curlsocktype,
+                                   curl_sockaddr* to) {
+    const auto& path
+      = static_cast<curl_transfer*>(context)->options_.network_namespace;
+    curl_socket_t made = CURL_SOCKET_BAD;
+    // A socket stays in the namespace of the thread that made it.
+    std::thread{[&] {
+      auto space = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+      if (::setns(space, CLONE_NEWNET) == 0)
+        made = ::socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
+      ::close(space);
+    }}.join();
+    return made;
+  }
+
+  static size_t on_read(char* data, size_t, size_t size, void* context) {
+    auto& self = *static_cast<curl_transfer*>(context);
+    auto& unsent = self.request_.body;
+    if (unsent.empty())
+      unsent = self.options_.next_part();
+    auto count = unsent.copy(data, size);
+    unsent.erase(0, count);
+    return count;
+  }
+
   static size_t on_body(char* data, size_t, size_t size, void* context) {
     auto& self = *static_cast<curl_transfer*>(context);
-    self.heard_ = std::chrono::steady_clock::now();
     if (self.options_.until == http_progress::header)
       self.satisfied_ = true;
     else if (self.options_.on_data && self.status_code() == 200)
       self.satisfied_ = !self.options_.on_data({data, size});
     else
       self.response_.body.append(data, size);
+    self.heard_ = std::chrono::steady_clock::now();
     self.too_large_ = self.response_.body.size() > self.options_.body_bytes;
     return self.satisfied_ || self.too_large_ ? 0 : size;
   }

@@ -30,6 +30,11 @@ struct http_client_options {
   std::function<bool(std::string_view)> on_data;
   /// If set, the connection goes to this Unix socket and not to the URL's host.
   std::string unix_socket = {};
+  /// If set, the connection is made in the network namespace of this file.
+  std::string network_namespace = {};
+  /// Gives the request's body in parts, and may block; empty at its end. The
+  /// exchange then has no time limit.
+  std::function<std::string()> next_part = {};
 };
 
 /// Blocks until the exchange is over.

@@ -72,6 +72,26 @@ public:
     dropped.wait();
   }
 
+  std::optional<std::string> read_body() override {
+    auto promise = std::make_shared<std::promise<std::string>>();
+    auto part = promise->get_future();
+    post([promise = std::move(promise)](http_connection& to) {
+      to.read_part(promise);
+    });
+    try {
+      auto bytes = part.get();
+      return bytes.empty() ? std::nullopt : std::optional{std::move(bytes)};
+    } catch (const std::future_error&) { // The client is gone.
+      return std::nullopt;
+    }
+  }
+
+  void set_write_timeout(std::chrono::milliseconds timeout) override {
+    post([timeout](http_connection& to) {
+      to.stream_timeout = timeout;
+    });
+  }
+
   void abort() override {
     post([](http_connection& to) {
       to.close();
@@ -164,7 +184,35 @@ void http_connection::on_header(error_code error) {
     queue("HTTP/1.1 100 Continue\r\n\r\n");
     flush();
   }
-  on_body({});
+  const auto& streamed = server_.options.streamed_type;
+  if (streamed.empty() || !parser_->chunked()
+      || ascii_lower(head[http::field::content_type]) != streamed)
+    return on_body({});
+  parser_->body_limit(UINT64_MAX);
+  dispatch();
+}
+
+void http_connection::read_part(
+  std::shared_ptr<std::promise<std::string>> part) {
+  wanted_part_ = std::move(part);
+  on_part({});
+}
+
+void http_connection::on_part(error_code error) {
+  // Clients of such streams send heartbeats.
+  constexpr std::chrono::minutes silence_limit{10};
+  if (error || !wanted_part_)
+    return close();
+  auto& body = parser_->get().body();
+  if (!body.empty() || parser_->is_done()) {
+    // The handler may take long to pass it on. The timer keeps this alive.
+    expire_after(std::chrono::hours{24});
+    return std::exchange(wanted_part_, nullptr)
+      ->set_value(std::exchange(body, {}));
+  }
+  expire_after(silence_limit);
+  http::async_read_some(socket_, input_, *parser_,
+                        then(&http_connection::on_part));
 }
 
 void http_connection::on_body(error_code error) {
@@ -177,15 +225,20 @@ void http_connection::on_body(error_code error) {
     return http::async_read_some(socket_, input_, *parser_,
                                  then(&http_connection::on_body));
   }
-  auto message = parser_->release();
+  dispatch();
+}
+
+void http_connection::dispatch() {
+  auto& message = parser_->get();
+  error_code error;
   version_ = message.version();
-  keep_alive_ = message.keep_alive();
+  keep_alive_ = message.keep_alive() && parser_->is_done();
   is_head_ = message.method() == http::verb::head;
   accept_encoding_ = message[http::field::accept_encoding];
   http_request request{message.method_string(),
                        message.target(),
                        {},
-                       std::move(message.body()),
+                       std::exchange(message.body(), {}),
                        socket_.remote_endpoint(error).address().to_string()};
   for (const auto& field : message)
     request.headers.emplace_back(field.name_string(), field.value());
@@ -317,7 +370,7 @@ void http_connection::flush() {
   for (; !output_.empty() && writing_.size() < write_bytes; output_.pop_front())
     writing_ += *output_.front();
   if (streaming_)
-    expire_after(server_.options.write_timeout);
+    expire_after(stream_timeout.value_or(server_.options.write_timeout));
   asio::async_write(socket_, asio::buffer(writing_),
                     then(&http_connection::on_written));
 }
@@ -353,7 +406,7 @@ void http_connection::expire_after(std::chrono::milliseconds timeout) {
     // The deadline may have moved after this handler was queued.
     if (error || self->timer_.expiry() > std::chrono::steady_clock::now())
       return;
-    if (self->awaited_ != 0 && !self->streaming_)
+    if (self->awaited_ != 0 && !self->streaming_ && !self->wanted_part_)
       self->reply_dropped();
     else
       self->close();
@@ -366,6 +419,7 @@ void http_connection::close() {
   server_.queued_bytes -= std::exchange(queued_bytes_, 0);
   room_guard_.reset();
   close_guard_.reset();
+  wanted_part_.reset();
   error_code ignored;
   socket_.close(ignored);
   timer_.cancel();

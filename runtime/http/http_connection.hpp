@@ -14,6 +14,7 @@
 #include <array>
 #include <atomic>
 #include <deque>
+#include <future>
 #include <mutex>
 
 // For http_server.cpp only: Boost.Beast is slow to compile.
@@ -71,6 +72,8 @@ public:
     *open_ = false;
   }
 
+  std::optional<std::chrono::milliseconds> stream_timeout;
+
   void read_request();
 
   /// Answers without reading the rest of the request, and closes.
@@ -86,6 +89,10 @@ public:
   void write_part(shared_text part);
   void reply_dropped();
   void close();
+
+  /// Fulfils `part` with what has come of a streamed body, once that is
+  /// anything; with nothing at its end.
+  void read_part(std::shared_ptr<std::promise<std::string>> part);
 
   /// Keeps `guard` until little is queued.
   void hold_until_room(std::shared_ptr<void> guard);
@@ -107,6 +114,8 @@ private:
 
   void on_header(error_code error);
   void on_body(error_code error);
+  void on_part(error_code error);
+  void dispatch();
   void on_written(error_code error);
   void discard_input(error_code error);
   void read_failed(error_code error);
@@ -143,6 +152,7 @@ private:
   /// The end of the response is queued.
   bool complete_ = false;
   std::array<char, 1024> discarded_{};
+  std::shared_ptr<std::promise<std::string>> wanted_part_;
   std::shared_ptr<void> room_guard_;
   std::shared_ptr<void> close_guard_;
 };

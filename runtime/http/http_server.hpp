@@ -34,6 +34,11 @@ public:
     // nop
   }
 
+  /// Replaces `write_timeout` for this stream.
+  virtual void set_write_timeout(std::chrono::milliseconds /*timeout*/) {
+    // nop
+  }
+
   /// Ends a stream so that the client sees that it is incomplete.
   virtual void abort() {
     // nop
@@ -42,6 +47,12 @@ public:
   /// Has `callback` called once, on any thread, when the stream has ended.
   virtual void on_end(const std::function<void()>& /*callback*/) {
     // nop
+  }
+
+  /// The next part of a request body of `streamed_type`; nothing at its end.
+  /// Blocks, so it is not for the server's thread.
+  virtual std::optional<std::string> read_body() {
+    return std::nullopt;
   }
 
   /// False once the client is gone.
@@ -70,6 +81,9 @@ struct http_server_options {
   /// `host_names` pass, which defeats DNS rebinding.
   bool any_host = false;
   std::vector<std::string> host_names;
+  /// A chunked request of this Content-Type reaches the handler before its
+  /// body, which has no limit.
+  std::string streamed_type;
 };
 
 /// An HTTP/1.1 server on a thread of its own. Errors of its own are JSON

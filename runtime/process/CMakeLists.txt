@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 agora_library(runtime/process
-  SOURCES fetch_protocol.cpp kernel_features.cpp launch_failure.cpp launcher.cpp
-          leftover_sweep.cpp posix_launcher.cpp process_identity.cpp
-          shim_record.cpp shim_spawn.cpp shim_watcher.cpp
-          shim_watcher_outcome.cpp user_lookup.cpp
+  SOURCES cgroup_files.cpp fetch_protocol.cpp isolation_spec.cpp
+          kernel_features.cpp launch_failure.cpp launcher.cpp leftover_sweep.cpp
+          posix_launcher.cpp process_identity.cpp shim_record.cpp shim_spawn.cpp
+          shim_watcher.cpp shim_watcher_outcome.cpp user_lookup.cpp
   DEPENDS agora::runtime_base Threads::Threads)

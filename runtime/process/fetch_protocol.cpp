@@ -76,4 +76,27 @@ std::string redacted_url(const std::string& url) {
   return shown.substr(0, shown.find_first_of("?#"));
 }
 
+std::vector<std::string> pull_plan_arguments(const pull_plan& plan) {
+  return {"agora-fetch",
+          "image",
+          plan.work_dir,
+          plan.key,
+          plan.reference,
+          plan.always_pulls ? "always" : "missing",
+          plan.is_insecure ? "insecure" : "secure",
+          std::to_string(plan.cache_bytes),
+          std::to_string(plan.timeout_ms)};
+}
+
+pull_plan read_pull_plan(std::vector<std::string> arguments) {
+  arguments.resize(9);
+  return {arguments[2],
+          arguments[3],
+          arguments[4],
+          arguments[5] == "always",
+          arguments[6] == "insecure",
+          std::strtoull(arguments[7].c_str(), nullptr, 10),
+          std::strtoull(arguments[8].c_str(), nullptr, 10)};
+}
+
 } // namespace agora

@@ -57,4 +57,22 @@ read_fetch_plan(const std::function<std::string(const std::string&)>& variable);
 /// `url` without its user, password, query and fragment, for messages.
 std::string redacted_url(const std::string& url);
 
+/// What `agora-fetch image` is told, as its further arguments.
+struct pull_plan {
+  std::string work_dir;
+  /// Of the container, which gets a lease on the image.
+  std::string key;
+  std::string reference;
+  /// Asks the registry even if the reference is cached.
+  bool always_pulls = false;
+  /// Allows HTTP and unverified certificates.
+  bool is_insecure = false;
+  uint64_t cache_bytes = 0;
+  uint64_t timeout_ms = 0;
+};
+
+std::vector<std::string> pull_plan_arguments(const pull_plan& plan);
+
+pull_plan read_pull_plan(std::vector<std::string> arguments);
+
 } // namespace agora

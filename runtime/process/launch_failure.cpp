@@ -60,8 +60,11 @@ process_start_failed explain_start_failure(std::string key,
   event.key = std::move(key);
   event.step = to_string(failure.step);
   event.error_number = failure.error_number;
-  event.text = "cannot " + event.step + object_of(failure.step, story);
-  if (!story.user.empty() && failure.step > shim::start_step::switch_user)
+  event.text = "cannot " + event.step
+               + (failure.detail.empty() ? object_of(failure.step, story)
+                                         : quoted(failure.detail));
+  if (!story.user.empty() && failure.step > shim::start_step::switch_user
+      && failure.step <= shim::start_step::execute)
     event.text += " as user \"" + story.user + "\"";
   if (failure.error_number != 0)
     event.text += std::string{": "} + std::strerror(failure.error_number);

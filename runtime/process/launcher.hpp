@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -16,6 +17,8 @@
 #include <vector>
 
 namespace agora {
+
+struct isolation_spec;
 
 /// A limit of the kernel's on one process, as setrlimit(2) takes it.
 struct process_limit {
@@ -66,6 +69,9 @@ struct launch_spec {
 
   /// Set before the user is switched.
   std::vector<process_limit> limits;
+
+  /// Cgroups, namespaces and standard streams; null for a plain process.
+  std::shared_ptr<const isolation_spec> isolation = {};
 };
 
 inline constexpr size_t max_key_bytes = 200;
@@ -124,6 +130,8 @@ struct exit_status {
   int signal = 0;
   bool core_dumped = false;
   cause reason = cause::none;
+  /// It was killed for exceeding its memory limit.
+  bool out_of_memory = false;
 
   static exit_status make_exited(int code);
   static exit_status make_signaled(int signal, bool core_dumped = false);
@@ -148,6 +156,8 @@ struct process_started {
   process_identity task;
   /// Found by `reattach`, rather than started by `launch`.
   bool reattached = false;
+  /// Its shim isolates, and lets other processes join. Older shims do not.
+  bool can_be_joined = false;
 };
 
 /// The task's program was not executed; nothing is left running.

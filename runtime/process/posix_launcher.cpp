@@ -85,7 +85,8 @@ make_posix_launcher(posix_launcher_options options,
                                           + options.shim_program.string() + ": "
                                           + std::strerror(errno));
   shim_watcher::options inner{std::move(options.shim_program), options.max_keys,
-                              std::move(options.boot_id)};
+                              std::move(options.boot_id),
+                              std::move(options.destroy_cgroups)};
   if (inner.boot_id.empty()) {
     auto found = read_boot_id();
     if (!found)

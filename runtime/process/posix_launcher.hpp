@@ -21,6 +21,9 @@ struct posix_launcher_options {
 
   /// Empty: the machine's own. Tests give another one, to have rebooted.
   std::string boot_id;
+
+  /// Called with the key of a task whose shim has died, until it returns true.
+  std::function<bool(const std::string&)> destroy_cgroups = {};
 };
 
 /// Where agora-shim is installed: beside the running program. Fails: io_failed.

@@ -20,10 +20,11 @@
 // `<key>.state`, where a later agent finds them, and to a pipe, which ends when
 // the shim ends, whatever the reason.
 //
-//   agora-shim 1 BOOT_ID SHIM_PID SHIM_START_TICKS
-//   failed STEP ERRNO                          the task was not executed (even
+//   agora-shim 2 BOOT_ID SHIM_PID SHIM_START_TICKS
+//   failed STEP ERRNO [DETAIL]                 the task was not executed (even
 //                                              in place of the first line), or
 //   task PID START_TICKS                       it was, and then
+//   out-of-memory                              if it exceeded its limit, and
 //   exited CODE                                it ended by itself, or
 //   signaled SIGNAL CORE_DUMPED(0|1)           it was ended
 //
@@ -39,7 +40,9 @@
 
 namespace agora::shim {
 
-inline constexpr int version = 1;
+/// Shims of version 1 do not isolate. Their records are still read.
+inline constexpr int version = 2;
+/// Stays open: the shims of nested containers read it.
 inline constexpr int spec_fd = 0;
 inline constexpr int report_fd = 3;
 
@@ -54,6 +57,10 @@ inline constexpr std::string_view program_name = "agora-shim";
 
 inline constexpr std::string_view record_magic = "agora-shim";
 inline constexpr std::string_view abandoned_line = "abandoned\n";
+
+/// Beside `<key>.state`: the FIFOs of standard input and of a session's output.
+inline constexpr std::string_view input_suffix = ".in";
+inline constexpr std::string_view session_suffix = ".out";
 
 /// Far more than a record takes.
 inline constexpr size_t max_record_bytes = 4096;
@@ -71,18 +78,41 @@ enum class start_step : uint8_t {
   open_stdout,
   open_stderr,
   execute,
+  create_cgroup,
+  create_namespaces,
+  mount,
+  join_container,
+  open_streams,
+  enter_directory,
+  drop_privileges,
 };
 
 /// Names of the steps in the record, in the order above.
 inline constexpr std::string_view step_names[] = {
-  "none",        "read-specification", "create-record", "create-process",
-  "set-limit",   "switch-user",        "open-null",     "enter-sandbox",
-  "open-stdout", "open-stderr",        "execute",
+  "none",
+  "read-specification",
+  "create-record",
+  "create-process",
+  "set-limit",
+  "switch-user",
+  "open-null",
+  "enter-sandbox",
+  "open-stdout",
+  "open-stderr",
+  "execute",
+  "create-cgroup",
+  "create-namespaces",
+  "mount",
+  "join-container",
+  "open-streams",
+  "enter-directory",
+  "drop-privileges",
 };
 
 /// The specification begins with this; behind it stand `limits` limits,
 /// `groups` group ids, and the strings, each with its zero byte: record's path,
-/// sandbox, boot id, program, arguments, environment.
+/// sandbox, boot id, program, arguments, environment, and the isolation_spec if
+/// there is one.
 struct spec_header {
   char magic[8];
   uint64_t bytes; // the whole specification
@@ -93,7 +123,7 @@ struct spec_header {
   uint32_t switch_user; // 0: keep the user, ignoring the ids
   uint32_t uid;
   uint32_t gid;
-  uint32_t reserved; // 0
+  uint32_t has_isolation;
 };
 
 inline constexpr char spec_magic[8] = {'a', 'g', 's', 'p', 'e', 'c', '0', '1'};
@@ -119,6 +149,8 @@ struct spec_view {
   char* program = nullptr;
   /// `arguments` strings, one behind the other, then `variables` more.
   char* strings = nullptr;
+  /// Encoded; null if there is none.
+  char* isolation = nullptr;
 };
 
 /// The string behind `text`.
@@ -140,7 +172,8 @@ inline bool parse_spec(char* bytes, size_t size, spec_view& out) {
                  + header->groups * sizeof(gid_t);
   if (fixed >= size || bytes[size - 1] != '\0')
     return false;
-  auto wanted = uint64_t{4} + header->arguments + header->variables;
+  auto wanted = uint64_t{4} + header->arguments + header->variables
+                + header->has_isolation;
   uint64_t found = 0;
   for (auto at = bytes + fixed; at < bytes + size; at = next_string(at)) {
     switch (found++) {
@@ -158,7 +191,8 @@ inline bool parse_spec(char* bytes, size_t size, spec_view& out) {
         out.strings = next_string(at);
         break;
       default:
-        break;
+        if (header->has_isolation != 0)
+          out.isolation = at;
     }
   }
   if (found != wanted || header->arguments == 0)

@@ -44,9 +44,8 @@ bool read_identity(std::string_view line, std::string boot_id,
 }
 
 bool read_first_line(std::string_view line, shim_record& out) {
-  uint64_t found_version = 0;
-  if (take_word(line) != shim::record_magic || !take_number(line, found_version)
-      || found_version != shim::version)
+  if (take_word(line) != shim::record_magic || !take_number(line, out.version)
+      || out.version < 1 || out.version > shim::version)
     return false;
   std::string boot_id{take_word(line)};
   return !boot_id.empty() && read_identity(line, std::move(boot_id), out.shim);
@@ -58,22 +57,26 @@ bool read_failure(std::string_view line, shim_record& out) {
     = std::find(std::begin(shim::step_names), std::end(shim::step_names), name);
   uint64_t number[1] = {};
   if (step == std::end(shim::step_names) || out.task
-      || !read_numbers(line, number, {4095}))
+      || !read_numbers(take_word(line), number, {4095}))
     return false;
   auto index = std::distance(std::begin(shim::step_names), step);
-  out.failed = shim_record::failure{static_cast<shim::start_step>(index),
-                                    static_cast<int>(number[0])};
+  out.failed
+    = shim_record::failure{static_cast<shim::start_step>(index),
+                           static_cast<int>(number[0]), std::string{line}};
   return true;
 }
 
 bool read_end(std::string_view word, std::string_view line, shim_record& out) {
   if (!out.task || out.ended)
     return false;
+  if (word == "out-of-memory")
+    return out.out_of_memory = line.empty();
   if (word == "exited") {
     uint64_t number[1] = {};
     if (!read_numbers(line, number, {255}))
       return false;
     out.ended = exit_status::make_exited(static_cast<int>(number[0]));
+    out.ended->out_of_memory = out.out_of_memory;
     return true;
   }
   uint64_t numbers[2] = {};
@@ -81,6 +84,7 @@ bool read_end(std::string_view word, std::string_view line, shim_record& out) {
     return false;
   out.ended
     = exit_status::make_signaled(static_cast<int>(numbers[0]), numbers[1] == 1);
+  out.ended->out_of_memory = out.out_of_memory;
   return true;
 }
 

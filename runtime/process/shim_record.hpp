@@ -19,10 +19,14 @@ struct shim_record {
   struct failure {
     shim::start_step step = shim::start_step::none;
     int error_number = 0;
+    /// The path in question, if the step does not tell it.
+    std::string detail = {};
   };
 
   /// A launcher has given the key up before a shim took it.
   bool abandoned = false;
+  uint64_t version = 0;
+  bool out_of_memory = false;
 
   /// Unset until the first line is complete.
   std::optional<process_identity> shim;

@@ -3,6 +3,7 @@
 #include "runtime/process/shim_spawn.hpp"
 
 #include "runtime/base/check.hpp"
+#include "runtime/process/isolation_spec.hpp"
 #include "runtime/process/shim_protocol.hpp"
 #include "runtime/process/shim_record.hpp"
 
@@ -181,6 +182,10 @@ std::string encode_shim_spec(const launch_spec& spec,
   for (auto& argument : arguments)
     append_string(bytes, argument);
   header.variables = append_environment(bytes, spec);
+  if (spec.isolation) {
+    header.has_isolation = 1;
+    append_string(bytes, encode_isolation(*spec.isolation));
+  }
   header.bytes = bytes.size();
   std::memcpy(bytes.data(), &header, sizeof(header));
   return bytes;

@@ -4,6 +4,7 @@
 
 #include "runtime/base/check.hpp"
 #include "runtime/base/directories.hpp"
+#include "runtime/process/isolation_spec.hpp"
 #include "runtime/process/shim_protocol.hpp"
 #include "runtime/process/shim_spawn.hpp"
 
@@ -236,13 +237,15 @@ void shim_watcher::start(entry& target, launch_spec& spec) {
   }
   if (auto err = ensure_directory(spec.run_directory))
     return tell_failed(target, "make run directory", 0, text_of(err));
-  // In front: the task's own variables win.
-  spec.environment.insert(
-    spec.environment.begin(),
-    {{"HOME", user->home.empty() ? spec.sandbox.string() : user->home},
-     {"LOGNAME", user->name},
-     {"SHELL", user->shell.empty() ? "/bin/sh" : user->shell},
-     {"USER", user->name}});
+  // In front: the task's own variables win. One that joins a container gets
+  // these from there.
+  if (!spec.isolation || !spec.isolation->takes_parents_user)
+    spec.environment.insert(
+      spec.environment.begin(),
+      {{"HOME", user->home.empty() ? spec.sandbox.string() : user->home},
+       {"LOGNAME", user->name},
+       {"SHELL", user->shell.empty() ? "/bin/sh" : user->shell},
+       {"USER", user->name}});
   auto ids = ::geteuid() == 0 ? std::optional{*user} : std::nullopt;
   auto spawned = spawn_shim(options_.shim_program, spec.task_key,
                             encode_shim_spec(spec, options_.boot_id, ids));
@@ -294,6 +297,10 @@ status shim_watcher::ensure_directory(const std::filesystem::path& directory) {
 void shim_watcher::remove(entry& target) {
   if (!target.foreign_record)
     ::unlink(shim_record_path(target.run_directory, target.key).c_str());
+  // A shim that was killed has left it.
+  if (target.verdict.reason != exit_status::cause::none)
+    ::unlink(
+      (target.run_directory / target.key).concat(shim::input_suffix).c_str());
   std::lock_guard guard{mutex_};
   keys_.erase(target.key);
 }

@@ -38,6 +38,7 @@ public:
     std::filesystem::path shim_program;
     size_t max_keys = 0;
     std::string boot_id;
+    std::function<bool(const std::string&)> destroy_cgroups;
   };
 
   shim_watcher(options settings, launcher::listener on_event);

@@ -211,7 +211,10 @@ void shim_watcher::sweep() {
   std::vector<entry_ptr> done;
   for (size_t i = 0; i < swept_.size(); ++i) {
     auto& target = swept_[i];
-    auto alive = tasks[i].killed > 0 && ++target->sweeps < max_sweeps;
+    auto in_cgroup
+      = options_.destroy_cgroups && !options_.destroy_cgroups(target->key);
+    auto alive
+      = (tasks[i].killed > 0 || in_cgroup) && ++target->sweeps < max_sweeps;
     (alive ? again : done).push_back(std::move(target));
   }
   swept_ = std::move(again);
@@ -233,8 +236,8 @@ void shim_watcher::tell_started(entry& target, const shim_record& record) {
   target.told_started = true;
   target.task = record.task;
   target.story = {};
-  listener_(
-    process_started{target.key, *record.shim, *record.task, target.reattached});
+  listener_(process_started{target.key, *record.shim, *record.task,
+                            target.reattached, record.version > 1});
 }
 
 void shim_watcher::tell_failed(entry& target, std::string step,

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/process/user_lookup.hpp"
 
+#include "runtime/base/words.hpp"
+#include "runtime/process/proc_stat.hpp"
 #include "runtime/process/shim_protocol.hpp"
 
 #include <cerrno>
@@ -16,9 +18,28 @@ namespace {
 /// Entries of remote databases can be long; beyond this they are nonsense.
 constexpr size_t max_entry_bytes = 1024 * 1024;
 
+result<user_ids> numeric_user(const std::string& text) {
+  std::vector<gid_t> numbers;
+  for (const auto& word : split_words(text, ":,")) {
+    std::string_view rest = word;
+    uint64_t number = 0;
+    if (!take_number(rest, number) || !rest.empty() || number > INT32_MAX)
+      return fail(errc::not_found, "unknown user \"" + text + "\"");
+    numbers.push_back(static_cast<gid_t>(number));
+  }
+  if (numbers.size() < 2)
+    return fail(errc::not_found, "unknown user \"" + text + "\"");
+  return user_ids{numbers[0],
+                  numbers[1],
+                  {numbers.begin() + 1, numbers.end()},
+                  std::to_string(numbers[0])};
+}
+
 } // namespace
 
 result<user_ids> look_up_user(const std::string& name) {
+  if (name.find(':') != std::string::npos)
+    return numeric_user(name);
   passwd entry{};
   passwd* found = nullptr;
   std::vector<char> bytes(4096);

@@ -24,8 +24,8 @@ struct user_ids {
 
 /// Looks `name` up in the system's databases; may block on the network where
 /// these are remote. (The static shim cannot do it: they are plug-ins of libc.)
-/// An empty name is the user of this process. Fails: not_found; too_large (more
-/// than 65,536 groups); io_failed.
+/// An empty name is the user of this process; "UID:GID[,GID...]" needs no
+/// account. Fails: not_found; too_large (more than 65,536 groups); io_failed.
 result<user_ids> look_up_user(const std::string& name);
 
 } // namespace agora

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/validation/mesos_rules.hpp"
 
+#include "runtime/base/words.hpp"
 #include "runtime/validation/framework_roles.hpp"
 
 #include <algorithm>
@@ -47,9 +48,10 @@ status check_mesos_process(const Info& info, std::string_view role) {
         && !variable.has_value())
       return against_mesos("environment variable '" + variable.name()
                            + "' has no value");
-  if (info.container().has_hostname())
-    return against_mesos("container.hostname needs a network of the "
-                         "container's own, which is not supported");
+  if (const auto& name = info.container().hostname();
+      !name.empty() && !is_token(name, "-._", 64))
+    return against_mesos(
+      "container.hostname must be 1 to 64 letters, digits, '-', '.' or '_'");
   return {};
 }
 

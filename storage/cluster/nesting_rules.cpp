@@ -313,4 +313,21 @@ std::vector<framework_id> subtree_of(const framework_record& top) {
   return all;
 }
 
+bool belongs_to_tenant(const cluster_state& state,
+                       const framework_record& framework) {
+  // A tenant's role has a configuration.
+  if (state.roles().empty())
+    return false;
+  auto roles = roles_of(framework.info);
+  auto found = false;
+  state.for_each_framework([&](const framework_record& one) {
+    found = is_tenant(one) && !one.has_ended()
+            && std::ranges::any_of(roles, [&](const std::string& role) {
+                 return is_within_role(role, one.lineage->declaration().role());
+               });
+    return !found;
+  });
+  return found;
+}
+
 } // namespace agora

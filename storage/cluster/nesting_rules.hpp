@@ -45,6 +45,10 @@ status check_scheduler_task(const cluster_state& state,
 /// Fails with errc::conflict if a managed framework sets the role's quota.
 status check_not_managed(const cluster_state& state, const std::string& role);
 
+/// Whether one of the framework's roles is a tenant's, or below it.
+bool belongs_to_tenant(const cluster_state& state,
+                       const framework_record& framework);
+
 /// A framework and all below it, each after its children.
 std::vector<framework_id> subtree_of(const framework_record& top);
 

@@ -8,9 +8,11 @@
 #include "actors/mesos_api/protocol/v1_views.hpp"
 #include "runtime/base/check.hpp"
 #include "runtime/base/mesos_duration.hpp"
+#include "runtime/base/record_io.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/json/json_value.hpp"
 #include "runtime/validation/call_validator.hpp"
+#include "runtime/validation/container_options.hpp"
 #include "runtime/validation/mesos_rules.hpp"
 #include "storage/cluster/maintenance_schedule.hpp"
 #include "tests/fuzz/fuzz_target.hpp"
@@ -34,6 +36,7 @@ void show_tasks(const v1::scheduler::Call& call) {
   for (const auto& operation : call.accept().operations())
     for (const auto& info : operation.launch().task_infos()) {
       static_cast<void>(check_mesos_task(info, "*"));
+      static_cast<void>(read_container(info.container()));
       session::TaskSummary summary;
       *summary.mutable_info() = info;
       *summary.mutable_resources() = info.resources();
@@ -77,5 +80,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   static_cast<void>(check_mesos_call(decoded<v1::executor::Call>(request)));
   schedule_machines(decoded<v1::master::Call>(request));
   decoded<v1::agent::Call>(request);
+  record_reader records;
+  records.add(input);
+  for (auto next = records.next(); next && *next;)
+    next = records.next();
   return 0;
 }

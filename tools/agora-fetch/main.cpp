@@ -4,6 +4,7 @@
 // it in the sandbox before the task; runtime/process/fetch_protocol.hpp has its
 // input. As a process of its own it can be killed, runs beside other fetchers,
 // and handles untrusted data with the rights of the task only.
+// As `agora-fetch image` it pulls a task's image, as root.
 
 #include "runtime/base/directories.hpp"
 #include "runtime/base/utf8.hpp"
@@ -13,6 +14,7 @@
 #include "runtime/process/user_lookup.hpp"
 #include "tools/agora-fetch/download_cache.hpp"
 #include "tools/agora-fetch/extraction.hpp"
+#include "tools/agora-fetch/image_pull.hpp"
 
 #include <sys/prctl.h>
 #include <sys/stat.h>
@@ -154,13 +156,17 @@ status fetch(const fetch_plan& plan) {
 } // namespace agora
 
 // NOLINTBEGIN(concurrency-mt-unsafe): the fetcher has one thread.
-int main() {
+int main(int count, char** arguments) {
   // libarchive converts the names in an archive to the locale's encoding.
   std::setlocale(LC_CTYPE, "C.UTF-8");
-  auto err = agora::fetch(agora::read_fetch_plan([](const std::string& name) {
+  auto variable = [](const std::string& name) {
     const auto* value = std::getenv(name.c_str());
     return std::string{value != nullptr ? value : ""};
-  }));
+  };
+  auto err = count > 1 && std::string_view{arguments[1]} == "image"
+               ? agora::pull_image(
+                 agora::read_pull_plan({arguments, arguments + count}))
+               : agora::fetch(agora::read_fetch_plan(variable));
   if (err)
     std::fprintf(stderr, "%s\n", agora::printable(agora::text_of(err)).c_str());
   return err ? 1 : 0;

@@ -8,6 +8,8 @@
 
 #include "runtime/process/proc_stat.hpp"
 #include "runtime/process/shim_protocol.hpp"
+#include "tools/agora-shim/container_cgroups.hpp"
+#include "tools/agora-shim/container_init.hpp"
 #include "tools/agora-shim/task_start.hpp"
 #include "tools/agora-shim/task_watch.hpp"
 
@@ -16,6 +18,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <fcntl.h>
@@ -63,28 +66,20 @@ uint64_t start_ticks_of(pid_t pid) {
   return load_process_stat(path.view().data(), found) ? found.start_ticks : 0;
 }
 
-[[noreturn]] void give_up(record& to, start_step step, int error_number) {
+int give_up(record& to, const start_failure& failure) {
+  std::string detail = failure.detail.data();
+  std::ranges::replace(detail, '\n', ' ');
   record_text line;
   line.add("failed ")
-    .add(step_names[static_cast<size_t>(step)])
+    .add(step_names[static_cast<size_t>(failure.step)])
     .add(" ")
-    .add(static_cast<uint64_t>(error_number))
+    .add(static_cast<uint64_t>(failure.error_number))
+    .add(detail.empty() ? "" : " ")
+    .add(detail)
     .add("\n");
   to.add(line);
   to.send();
-  _exit(1);
-}
-
-/// Maps the specification into memory, where it can be changed freely.
-bool map_spec(char*& bytes, size_t& size) {
-  struct stat found;
-  if (fstat(spec_fd, &found) != 0 || found.st_size <= 0)
-    return false;
-  size = static_cast<size_t>(found.st_size);
-  auto memory = mmap(nullptr, size, PROT_READ | PROT_WRITE,
-                     MAP_PRIVATE | MAP_POPULATE, spec_fd, 0);
-  bytes = static_cast<char*>(memory);
-  return memory != MAP_FAILED;
+  return 1;
 }
 
 record_text describe_end(const task_end& end) {
@@ -97,19 +92,7 @@ record_text describe_end(const task_end& end) {
     .add(end.code == CLD_DUMPED ? " 1\n" : " 0\n");
 }
 
-int run() {
-  // Signals are awaited, never handled; so SIGHUP and SIGPIPE do nothing.
-  sigset_t all;
-  sigfillset(&all);
-  sigprocmask(SIG_SETMASK, &all, nullptr);
-  record record;
-  spec_view spec;
-  char* bytes = nullptr;
-  size_t size = 0;
-  if (!map_spec(bytes, size) || !parse_spec(bytes, size, spec))
-    give_up(record, start_step::read_specification, 0);
-  if (!record.create(spec.record_path))
-    give_up(record, start_step::create_record, errno);
+bool begin_record(record& to, const spec_view& spec) {
   auto self = getpid();
   record_text first;
   first.add(record_magic)
@@ -122,26 +105,65 @@ int run() {
     .add(" ")
     .add(start_ticks_of(self))
     .add("\n");
-  if (!record.add(first))
-    give_up(record, start_step::create_record, errno);
-  prctl(PR_SET_CHILD_SUBREAPER, 1);
-  start_failure failure;
-  auto task = start_task(spec, failure);
-  if (task == 0)
-    give_up(record, failure.step, failure.error_number);
-  record_text second;
-  second.add("task ")
-    .add(static_cast<uint64_t>(task))
-    .add(" ")
-    .add(start_ticks_of(task))
-    .add("\n");
-  record.add(second);
-  record.send();
-  // Not held for as long as the task runs: the memory, and a file system.
-  munmap(bytes, size);
-  close(spec_fd);
+  return to.create(spec.record_path) && to.add(first);
+}
+
+/// Starts the task, and returns when nothing of it runs any more.
+task_end run_task(launch_plan& plan, container_cgroups& cgroups, record& to,
+                  start_failure& failure) {
+  pid_t init = 0;
+
+  if (!plan.is_nested() && cgroups.create(plan.isolation.cgroups, failure)
+      && plan.isolation.namespaces != 0)
+    init = start_init(plan, failure);
+  task_streams streams{plan};
+  auto is_ready = failure.step == start_step::none && streams.open(failure);
+  auto task = is_ready ? start_task(plan, streams, failure) : 0;
+  streams.task_ends = {};
+  if (task != 0) {
+    record_text second;
+    second.add("task ")
+      .add(static_cast<uint64_t>(task))
+      .add(" ")
+      .add(start_ticks_of(task))
+      .add("\n");
+    to.add(second);
+    to.send();
+  }
+  // A file system is not held for as long as the task runs.
   [[maybe_unused]] auto moved = chdir("/");
-  auto end = watch_task(task);
+  return watch_task(task, init, cgroups.memory_alarm(), streams);
+}
+
+int run(char** arguments) {
+  // Signals are awaited, never handled; so SIGHUP and SIGPIPE do nothing.
+  sigset_t all;
+  sigfillset(&all);
+  sigprocmask(SIG_SETMASK, &all, nullptr);
+  umask(022);
+  auto* shared = mmap(nullptr, sizeof(start_failure), PROT_READ | PROT_WRITE,
+                      MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  record record;
+  launch_plan plan;
+  if (shared == MAP_FAILED || !read_launch_plan(spec_fd, plan))
+    return give_up(record, {start_step::read_specification});
+  auto& failure = *new (shared) start_failure;
+  if (plan.is_nested()
+      && (!inherit_from_parent(plan)
+          || (!plan.isolation.overlay.empty()
+              && !run_from_sealed_copy(arguments))))
+    failure.set(start_step::join_container);
+  if (!begin_record(record, plan.spec))
+    return give_up(record, {start_step::create_record, errno});
+  prctl(PR_SET_CHILD_SUBREAPER, 1);
+  container_cgroups cgroups;
+  auto end = run_task(plan, cgroups, record, failure);
+  auto out_of_memory = cgroups.was_out_of_memory();
+  cgroups.destroy();
+  if (failure.step != start_step::none)
+    return give_up(record, failure);
+  if (out_of_memory)
+    record.add(record_text{}.add("out-of-memory\n"));
   auto kept = record.add(describe_end(end));
   record.send();
   return kept ? 0 : 1;
@@ -150,6 +172,6 @@ int run() {
 } // namespace
 } // namespace agora::shim
 
-int main() {
-  _exit(agora::shim::run());
+int main(int, char** arguments) {
+  _exit(agora::shim::run(arguments));
 }

@@ -2,35 +2,29 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora-shim/task_start.hpp"
 
+#include "tools/agora-shim/container_cgroups.hpp"
 #include "tools/agora-shim/process_defaults.hpp"
 #include "tools/agora-shim/program_search.hpp"
 
-#include <sys/mman.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <sys/capability.h>
+#include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <cstdint>
 #include <fcntl.h>
 #include <grp.h>
-#include <initializer_list>
+#include <sched.h>
 #include <unistd.h>
 
 namespace agora::shim {
 namespace {
-
-/// What the child shares with the shim. It runs in the shim's memory, while the
-/// shim waits (vfork: no copy of page tables, and its failures need no pipe).
-struct child_plan {
-  const spec_view& spec;
-  char** arguments;
-  char** environment;
-  pid_t shim;
-  start_failure* failure;
-};
 
 bool set_limits(const spec_view& spec) {
   for (uint32_t i = 0; i < spec.header->limits; ++i) {
@@ -70,7 +64,7 @@ void reset_signals() {
 
 /// Tells the task's user, too, where they will look for output. The agent
 /// learns it by the record.
-void explain(const child_plan& plan) {
+void explain(const launch_plan& plan) {
   record_text line;
   line.add("agora-shim: cannot execute ")
     .add(std::string_view{plan.spec.program}.substr(0, 256))
@@ -93,86 +87,146 @@ void explain(const child_plan& plan) {
   [[maybe_unused]] auto written = write(2, text.data(), text.size());
 }
 
-/// All that happens between vfork and execution. Returns the step that failed,
-/// with errno.
-start_step become_task(const child_plan& plan) {
-  auto& spec = plan.spec;
+/// Must come before the change of user, which takes the right to do it.
+bool limit_capabilities(const isolation_spec& spec) {
+  for (cap_value_t one = 0; one < cap_max_bits(); ++one)
+    if (((spec.bounding_capabilities >> one) & 1) == 0
+        && cap_drop_bound(one) != 0)
+      return false;
+  return prctl(PR_SET_KEEPCAPS, 1) == 0;
+}
+
+bool set_capabilities(const isolation_spec& spec) {
+  // Other users keep capabilities across an execution only as ambient ones.
+  auto is_root = geteuid() == 0;
+  auto wanted = is_root ? spec.root_capabilities : spec.user_capabilities;
+  std::vector<cap_value_t> kept;
+  for (cap_value_t one = 0; one < cap_max_bits(); ++one)
+    if (((wanted >> one) & 1) != 0 && cap_get_bound(one) > 0)
+      kept.push_back(one);
+  auto* state = cap_init();
+  for (auto set : {CAP_PERMITTED, CAP_EFFECTIVE, CAP_INHERITABLE})
+    if (!kept.empty() && (set != CAP_INHERITABLE || !is_root))
+      cap_set_flag(state, set, static_cast<int>(kept.size()), kept.data(),
+                   CAP_SET);
+  return cap_set_proc(state) == 0
+         && (is_root || std::ranges::all_of(kept, [](cap_value_t one) {
+               return cap_set_ambient(one, CAP_SET) == 0;
+             }));
+}
+
+bool load_seccomp_filter(std::vector<uint64_t> instructions) {
+  static_assert(sizeof(sock_filter) == sizeof(uint64_t));
+  const sock_fprog filter{static_cast<unsigned short>(instructions.size()),
+                          reinterpret_cast<sock_filter*>(instructions.data())};
+  return instructions.empty()
+         || prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter) == 0;
+}
+
+bool enter_container(const launch_plan& plan) {
+  constexpr int others
+    = CLONE_NEWNS | CLONE_NEWIPC | CLONE_NEWUTS | CLONE_NEWNET;
+  // An image sees its own cgroups as the root ones.
+  return !plan.init
+         || (setns(plan.init.get(), others) == 0
+             && (plan.isolation.overlay.empty()
+                 || unshare(CLONE_NEWCGROUP) == 0));
+}
+
+bool take_rights(const launch_plan& plan, start_failure& failure) {
+  const auto& spec = plan.isolation;
+  auto sets_capabilities = spec.drops_privileges && spec.namespaces != 0;
+  if ((plan.is_nested() && !set_limits(plan.parent)) || !set_limits(plan.spec))
+    return failure.set(start_step::set_limit);
+  if (sets_capabilities && !limit_capabilities(spec))
+    return failure.set(start_step::drop_privileges);
+  if (!switch_user(plan.user))
+    return failure.set(start_step::switch_user);
+  return ((!sets_capabilities || set_capabilities(spec))
+          && (!spec.drops_privileges
+              || prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0)
+          && load_seccomp_filter(spec.seccomp))
+         || failure.set(start_step::drop_privileges);
+}
+
+/// Leaves no descriptor of the host but the standard streams, so that no path
+/// through /proc/self/fd leads out of the container.
+bool take_streams(const launch_plan& plan, const task_streams& streams) {
+  const auto& ends = streams.task_ends;
+  if (close_range(0, report_fd, 0) != 0
+      || (ends[0] ? dup2(ends[0].get(), 0) : open("/dev/null", O_RDWR)) != 0)
+    return false;
+  if (ends[1] && (dup2(ends[1].get(), 1) < 0 || dup2(ends[2].get(), 2) < 0))
+    return false;
+  return close_range(report_fd, ~0U, 0) == 0
+         && (!plan.isolation.terminal || ioctl(0, TIOCSCTTY, 0) == 0);
+}
+
+/// All that happens between the fork and the execution. Returns only with
+/// `failure` set.
+bool become_task(const launch_plan& plan, const task_streams& streams, int shim,
+                 start_failure& failure) {
   if (setsid() < 0)
-    return start_step::create_process;
+    return failure.set(start_step::create_process);
   set_process_defaults();
-  if (!set_limits(spec))
-    return start_step::set_limit;
-  if (!switch_user(spec))
-    return start_step::switch_user;
+  if (!enter_container(plan))
+    return failure.set(start_step::join_container);
+  if (!take_rights(plan, failure))
+    return false;
   // Only now: a change of user clears it. Had the shim died before, its
   // death would go unnoticed.
-  if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != plan.shim)
-    return start_step::create_process;
-  // The lowest free descriptors are then 0, 1 and 2.
-  if (close_range(0, report_fd, 0) != 0 || open("/dev/null", O_RDWR) != 0)
-    return start_step::open_null;
-  if (chdir(spec.sandbox) != 0)
-    return start_step::enter_sandbox;
+  pollfd shim_ended{shim, POLLIN, 0};
+  if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || poll(&shim_ended, 1, 0) != 0)
+    return failure.set(start_step::create_process);
+  if (!take_streams(plan, streams))
+    return failure.set(start_step::open_null);
+  const auto& directory = plan.isolation.working_directory;
+  // Another user may be barred from the directory of the container that it
+  // joins.
+  if (chdir(directory.empty() ? plan.spec.sandbox : directory.c_str()) != 0
+      && (plan.isolation.takes_parents_user || !plan.is_nested()
+          || chdir("/") != 0))
+    return failure.set(directory.empty() ? start_step::enter_sandbox
+                                         : start_step::enter_directory,
+                       directory);
   // O_NONBLOCK: opening a pipe that the task's user put there must not hang.
   constexpr auto flags
     = O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_NOCTTY | O_NONBLOCK;
-  if (open("stdout", flags, 0644) != 1)
-    return start_step::open_stdout;
-  if (open("stderr", flags, 0644) != 2)
-    return start_step::open_stderr;
+  if (!streams.task_ends[1] && open("stdout", flags, 0644) != 1)
+    return failure.set(start_step::open_stdout);
+  if (!streams.task_ends[2] && open("stderr", flags, 0644) != 2)
+    return failure.set(start_step::open_stderr);
   reset_signals();
-  execute_program(spec.program, plan.arguments, plan.environment);
-  auto error_number = errno;
+  auto arguments = plan.arguments;
+  auto environment = plan.environment;
+  execute_program(plan.spec.program, arguments.data(), environment.data());
+  failure.set(start_step::execute);
   explain(plan);
-  errno = error_number;
-  return start_step::execute;
-}
-
-[[noreturn]] void run_child(const child_plan& plan) {
-  auto step = become_task(plan);
-  plan.failure->error_number = errno;
-  plan.failure->step = step;
-  _exit(127);
-}
-
-/// Points to `count` strings at `text`, and behind them to nothing; returns the
-/// string after them.
-char* point_to(char* text, uint32_t count, char** pointers) {
-  for (uint32_t i = 0; i < count; ++i, text = next_string(text))
-    pointers[i] = text;
-  pointers[count] = nullptr;
-  return text;
+  return false;
 }
 
 } // namespace
 
-pid_t start_task(const spec_view& spec, start_failure& failure) {
-  auto& header = *spec.header;
-  auto slots = size_t{header.arguments} + header.variables + 2;
-  auto memory = mmap(nullptr, slots * sizeof(char*), PROT_READ | PROT_WRITE,
-                     MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-  if (memory == MAP_FAILED) {
-    failure = {start_step::create_process, errno};
+pid_t start_task(const launch_plan& plan, const task_streams& streams,
+                 start_failure& failure) {
+  // This puts only later children into the pid namespace.
+  if (plan.init && setns(plan.init.get(), CLONE_NEWPID) != 0) {
+    failure.set(start_step::join_container);
     return 0;
   }
-  auto pointers = static_cast<char**>(memory);
-  auto variables = pointers + header.arguments + 1;
-  auto rest = point_to(spec.strings, header.arguments, pointers);
-  point_to(rest, header.variables, variables);
-  child_plan plan{spec, pointers, variables, getpid(), &failure};
-  auto pid = vfork();
-  if (pid == 0)
-    run_child(plan);
+  const unique_fd shim{static_cast<int>(syscall(SYS_pidfd_open, getpid(), 0))};
+  // Until it executes, the child has the host's descriptors, and a running
+  // container can see it.
+  prctl(PR_SET_DUMPABLE, plan.init ? 0 : 1);
+  auto pid = fork_into(plan.isolation.cgroups, failure);
+  if (pid == 0) {
+    become_task(plan, streams, shim.get(), failure);
+    _exit(127);
+  }
   if (pid < 0)
-    failure = {start_step::create_process, errno};
-  munmap(memory, slots * sizeof(char*));
-  // The compiler must not assume that what it stored before vfork still holds.
-  auto failed = static_cast<volatile start_failure&>(failure).step;
-  if (failed == start_step::none)
-    return pid;
-  if (pid > 0)
-    waitpid(pid, nullptr, 0);
-  return 0;
+    failure.set(start_step::create_process);
+  prctl(PR_SET_DUMPABLE, 1);
+  return failure.step == start_step::none ? pid : 0;
 }
 
 } // namespace agora::shim

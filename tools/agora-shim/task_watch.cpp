@@ -3,20 +3,24 @@
 #include "tools/agora-shim/task_watch.hpp"
 
 #include "runtime/process/shim_protocol.hpp"
+#include "tools/agora-shim/container_init.hpp"
 #include "tools/agora-shim/descendants.hpp"
 
+#include <sys/signalfd.h>
 #include <sys/wait.h>
 
 #include <csignal>
-#include <ctime>
 #include <unistd.h>
 
 namespace agora::shim {
 namespace {
 
-/// How often children are looked for again while some are dying. Each death
-/// wakes the shim as well; this only bounds what a missed one costs.
-constexpr timespec kill_interval{0, 50'000'000};
+/// How often children are looked for again while some are dying, and a full log
+/// is looked at. Each death wakes the shim as well.
+constexpr int retry_ms = 10;
+
+/// After the task's end. A process outside of it may still write to its pipe.
+constexpr int last_copies = 256;
 
 /// Reaps all children that have ended by now. Returns true once the task is
 /// among them, with `end` set; its group is killed then, unless `in_grace`.
@@ -41,56 +45,85 @@ bool reap_until_task(pid_t task, bool in_grace, task_end& end) {
   }
 }
 
-/// Reaps until no child is left or the grace period is over.
-void await_descendants(const sigset_t& awaited) {
-  for (;;) {
-    auto pid = waitpid(-1, nullptr, WNOHANG);
-    if (pid < 0 || (pid == 0 && sigwaitinfo(&awaited, nullptr) == kill_signal))
-      return;
+/// Reaps the children that have ended. Returns false if none is left.
+bool reap_others() {
+  pid_t pid = 0;
+  while ((pid = waitpid(-1, nullptr, WNOHANG)) > 0) {
   }
+  return pid == 0;
 }
 
-/// Kills and reaps until no child is left.
-void end_descendants(const sigset_t& child_ended) {
-  for (;;) {
-    auto pid = waitpid(-1, nullptr, WNOHANG);
-    if (pid < 0)
-      return;
-    if (pid > 0)
-      continue;
-    kill_children();
-    sigtimedwait(&child_ended, nullptr, &kill_interval);
+class task_watch {
+public:
+  task_watch(pid_t task, pid_t init, int alarm, task_streams& streams)
+    : task_(task), init_(init), alarm_(alarm), streams_(streams) {
+    sigset_t awaited;
+    sigemptyset(&awaited);
+    for (auto signal : {SIGCHLD, terminate_signal, kill_signal})
+      sigaddset(&awaited, signal);
+    signals_.reset(signalfd(-1, &awaited, SFD_CLOEXEC | SFD_NONBLOCK));
   }
-}
+
+  task_end run() {
+    task_end end;
+    while (task_ != 0 && !reap_until_task(task_, in_grace_, end))
+      wait_for_change(false);
+    task_ = 0;
+    if (in_grace_ && init_ != 0)
+      kill(init_, release_signal);
+    while (reap_others()) {
+      if (!in_grace_)
+        kill_children();
+      wait_for_change(!in_grace_);
+    }
+    streams_.stop_waiting();
+    for (int copies = 0; copies < last_copies; ++copies) {
+      while (streams_.has_unsent_output() && !is_killed_)
+        wait_for_change(false);
+      if (!streams_.copy())
+        break;
+    }
+    return end;
+  }
+
+private:
+  void wait_for_change(bool hurries) {
+    interests_
+      = {{signals_.get(), POLLIN, 0}, {is_killed_ ? -1 : alarm_, POLLIN, 0}};
+    hurries = streams_.add_interests(interests_) || hurries || !signals_;
+    poll(interests_.data(), interests_.size(), hurries ? retry_ms : -1);
+    streams_.copy();
+    signalfd_siginfo info{};
+    auto has_signal = interests_[0].revents != 0
+                      && read(signals_.get(), &info, sizeof(info)) > 0;
+    auto signal = has_signal ? static_cast<int>(info.ssi_signo) : 0;
+    if (streams_.notice_abandonment() || signal == kill_signal
+        || interests_[1].revents != 0) {
+      in_grace_ = false;
+      is_killed_ = true;
+      if (task_ != 0)
+        kill(-task_, SIGKILL);
+      kill_children();
+    } else if (signal == terminate_signal && task_ != 0) {
+      in_grace_ = !is_killed_;
+      terminate_descendants(task_);
+    }
+  }
+
+  pid_t task_;
+  pid_t init_;
+  int alarm_;
+  task_streams& streams_;
+  unique_fd signals_;
+  std::vector<pollfd> interests_;
+  bool in_grace_ = false;
+  bool is_killed_ = false;
+};
 
 } // namespace
 
-task_end watch_task(pid_t task) {
-  sigset_t child_ended;
-  sigemptyset(&child_ended);
-  sigaddset(&child_ended, SIGCHLD);
-  auto awaited = child_ended;
-  sigaddset(&awaited, terminate_signal);
-  sigaddset(&awaited, kill_signal);
-  task_end end;
-  auto in_grace = false;
-  auto killed = false;
-  while (!reap_until_task(task, in_grace, end)) {
-    auto signal = sigwaitinfo(&awaited, nullptr);
-    if (signal == terminate_signal) {
-      in_grace = !killed;
-      terminate_descendants(task);
-    } else if (signal == kill_signal) {
-      in_grace = false;
-      killed = true;
-      kill(-task, SIGKILL);
-      kill_children();
-    }
-  }
-  if (in_grace)
-    await_descendants(awaited);
-  end_descendants(child_ended);
-  return end;
+task_end watch_task(pid_t task, pid_t init, int alarm, task_streams& streams) {
+  return task_watch{task, init, alarm, streams}.run();
 }
 
 } // namespace agora::shim

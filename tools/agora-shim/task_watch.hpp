@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "tools/agora-shim/task_streams.hpp"
+
 #include <sys/types.h>
 
 namespace agora::shim {
@@ -19,6 +21,11 @@ struct task_end {
 ///
 /// All signals must be blocked. Descendants that this process may not kill
 /// (set-user-id programs, under an agent that is not root) are waited for.
-task_end watch_task(pid_t task);
+///
+/// Meanwhile it copies `streams`.
+/// @param task 0 if it has not started: only what else runs is ended.
+/// @param init Of the container; or 0.
+/// @param alarm A descriptor that asks for a kill by being readable; or -1.
+task_end watch_task(pid_t task, pid_t init, int alarm, task_streams& streams);
 
 } // namespace agora::shim

@@ -10,9 +10,10 @@ agora_library(tools/agorad_supervisor
 
 agora_program(agorad ACTORS
   SOURCES agent_node.cpp cluster_node.cpp discovery_node.cpp
-          discovery_outputs.cpp http_listener.cpp main.cpp master_node.cpp
-          restore.cpp services_node.cpp supervised_proxy.cpp
-  DEPENDS agora::actors_agent agora::actors_discovery
+          discovery_outputs.cpp http_listener.cpp isolation_flags.cpp main.cpp
+          master_node.cpp restore.cpp services_node.cpp supervised_proxy.cpp
+  DEPENDS agora::actors_agent agora::actors_agent_isolation
+          agora::actors_discovery
           agora::actors_frameworks_service
           agora::actors_gateway agora::actors_master agora::actors_mesos_api
           agora::runtime_resources agora::storage_inspection

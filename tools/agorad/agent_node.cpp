@@ -209,6 +209,9 @@ result<running_node> start(const agent_node_settings& settings,
   auto opened = open_agent_store(*options);
   if (!opened)
     return opened.error();
+  auto containers = make_container_host(settings.isolation, *options);
+  if (!containers)
+    return containers.error();
   disk = std::move(*opened);
   warn_if_unreachable(work_dir);
   note_port(work_dir, settings.common.listens_at().port, listener);
@@ -222,7 +225,7 @@ result<running_node> start(const agent_node_settings& settings,
   options->ip = mesos::numeric_address(options->info.hostname());
   options->java_library = java_library_beside(options->fetcher.program);
   auto link = system.spawn(tcp_link, tcp_link_options{});
-  auto seams = make_agent_seams(system, *options, link);
+  auto seams = make_agent_seams(system, *options, link, std::move(*containers));
   if (!seams)
     return seams.error();
   seams->checkpoints = disk.get();
@@ -294,6 +297,7 @@ void add_agent_options(command& cmd, agent_node_settings& settings) {
              "fraction of the disk to keep free by removing them earlier");
   cmd.option("--fetcher-cache-size", settings.fetcher_cache,
              "disk space for each user's cached downloads; 0: no cache");
+  add_isolation_options(cmd, settings.isolation);
   add_node_options(cmd, settings.common.node);
   cmd.accept_config_file();
 }

@@ -6,6 +6,7 @@
 #include "runtime/messaging/address.hpp"
 #include "runtime/node/setting_values.hpp"
 #include "tools/agorad/cluster_node.hpp"
+#include "tools/agorad/isolation_flags.hpp"
 
 #include <string>
 #include <vector>
@@ -25,6 +26,7 @@ struct agent_node_settings {
   agent_timeouts timeouts;
   sandbox_gc_settings gc;
   byte_size fetcher_cache{fetcher_settings{}.cache_bytes};
+  isolation_flags isolation;
 };
 
 /// Declares the settings of `agorad agent`.

@@ -6,7 +6,10 @@
 #include "actors/agent/containerizer/volume_locks.hpp"
 #include "actors/agent/sandbox/clock_jumps.hpp"
 #include "actors/agent/sandbox/sandbox_files.hpp"
+#include "actors/container/container_host.hpp"
+#include "actors/container/container_machine.hpp"
 #include "actors/interfaces.hpp"
+#include "runtime/base/thread_pool.hpp"
 #include "runtime/base/wall_clock.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
@@ -32,6 +35,9 @@ struct containerizer_options {
   /// The agent's own user: no switch is needed for it. Empty: unknown.
   std::string own_user;
   wall_clock clock = system_wall_clock();
+  output_settings output = {};
+  /// Null: containers are plain processes.
+  std::shared_ptr<container_host> host = {};
 };
 
 /// Who works on sandboxes. None waits for another; they may be one actor.
@@ -47,22 +53,32 @@ struct sandbox_keepers {
 struct containerizer_state {
   static inline const char* name = "containerizer";
 
-  enum class phase : uint8_t { preparing, unpacking, launched };
-
   struct container {
+    container_machine machine;
+    /// Null for a nested container.
     caf::actor_addr owner;
     container_start what;
-    phase at = phase::preparing;
-    bool cancelled = false;
     bool reattached = false;
     /// As in container_reattach.
     bool started = false;
+    /// What one phase leaves for a later one.
+    provisioned_container provisioned = {};
+    std::vector<fetch_step> fetch_steps = {};
+    std::string address = {};
+    /// Once it runs.
+    process_started process = {};
+    uint64_t disk_used = 0;
+    /// Of a nested container: the answer to its launch, and how it has ended.
+    std::function<void(const status&)> on_launched = {};
+    std::optional<container_event> end = {};
   };
 
   containerizer_options options;
   std::unique_ptr<launcher> processes;
   sandbox_keepers keepers;
   std::unordered_map<container_id, container> containers;
+  /// By their top-level container, oldest first.
+  std::map<container_id, std::vector<container_id>> nested;
   /// Found running after a restart, and not wanted.
   std::unordered_map<std::string, bool> strays;
   /// Recovered containers that were still fetching: they have not run.
@@ -77,7 +93,18 @@ struct containerizer_state {
   std::set<std::filesystem::path> spared;
   clock_jumps jumps;
   volume_locks volumes;
+
+  /// For the host's blocking work. A container has one job at a time, so the
+  /// agent's limit of tasks bounds each queue.
+  static constexpr size_t jobs_limit = 1'000'000;
+  thread_pool quick_jobs{1, jobs_limit};
+  /// One thread: it orders the set-up of a group before its removal.
+  thread_pool group_jobs{1, jobs_limit};
+  thread_pool slow_jobs{2, jobs_limit, 10};
 };
+
+using containerizer_ptr
+  = containerizer_actor::stateful_pointer<containerizer_state>;
 
 /// Makes the launcher that tells `listener`.
 using launcher_factory

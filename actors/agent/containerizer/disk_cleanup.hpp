@@ -8,9 +8,6 @@ namespace agora {
 
 // What the containerizer removes from the agent's disk.
 
-using containerizer_ptr
-  = containerizer_actor::stateful_pointer<containerizer_state>;
-
 /// Removes the volume once no container uses it.
 caf::typed_response_promise<caf::ok_atom>
 destroy_volume(containerizer_ptr self, const volume_remove& what);

@@ -4,7 +4,10 @@
 
 #include "actors/agent/containerizer/process_limits.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
+#include "runtime/process/container_names.hpp"
+#include "runtime/process/shim_record.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace agora {
@@ -12,6 +15,7 @@ namespace agora {
 namespace {
 
 constexpr std::string_view unpack_ending = ".unpack";
+constexpr std::string_view pull_ending = ".pull";
 
 launch_spec spec_for(const container_start& what, std::string key,
                      const std::filesystem::path& run_directory,
@@ -25,28 +29,154 @@ launch_spec spec_for(const container_start& what, std::string key,
   return spec;
 }
 
-} // namespace
+/// As Docker does for its containers, and as Mesos does for others.
+std::vector<std::string> image_command(const v1::CommandInfo& command,
+                                       const container_options& options,
+                                       const image_defaults& image) {
+  std::vector<std::string> arguments{command.arguments().begin(),
+                                     command.arguments().end()};
+  if (!command.value().empty())
+    arguments.insert(arguments.begin(), command.value());
+  auto words = image.entrypoint;
+  if (options.entrypoint)
+    words.assign(options.entrypoint->empty() ? 0 : 1, *options.entrypoint);
+  else if (arguments.empty())
+    arguments = image.command;
+  words.insert(words.end(), arguments.begin(), arguments.end());
+  return words;
+}
 
-result<launch_spec> process_spec(const container_start& what,
-                                 const std::filesystem::path& run_directory,
-                                 const std::string& own_user) {
-  auto limits = process_limits_of(what.limits);
-  if (!limits)
-    return std::move(limits.error());
-  auto spec = spec_for(what, what.container.text(), run_directory, own_user);
-  auto& command = what.command;
+void set_command(const container_start& what, const image_defaults& image,
+                 launch_spec& spec) {
+  const auto& command = what.command;
   spec.shell = command.shell();
   spec.command = command.value();
   // A shell's command has no arguments; in the field they are ignored.
-  if (!spec.shell)
-    spec.arguments = {command.arguments().begin(), command.arguments().end()};
-  // The last of several values counts.
-  spec.environment.emplace_back("PATH", default_path);
-  spec.environment.insert(spec.environment.end(), what.environment.begin(),
-                          what.environment.end());
-  for (auto& variable : command.environment().variables())
-    spec.environment.emplace_back(variable.name(), variable.value());
+  if (spec.shell)
+    return;
+  spec.arguments = {command.arguments().begin(), command.arguments().end()};
+  if (!what.config || what.config->options.image.empty()
+      || (!what.config->options.is_docker && !command.value().empty()))
+    return;
+  spec.arguments = image_command(command, what.config->options, image);
+  spec.command = spec.arguments.empty() ? "" : spec.arguments.front();
+}
+
+/// The last of several values counts.
+void set_environment(const container_start& what, const launch_context& context,
+                     launch_spec& spec) {
+  auto& variables = spec.environment;
+  auto add = [&](const auto& more) {
+    variables.insert(variables.end(), more.begin(), more.end());
+  };
+  auto has_image = what.config && !what.config->options.image.empty();
+  if (context.parent_shim == 0)
+    variables.emplace_back("PATH", default_path);
+  add(context.provisioned.environment);
+  for (const auto& variable : context.provisioned.image.environment)
+    if (auto equals = variable.find('=');
+        equals != std::string::npos && equals > 0)
+      variables.emplace_back(variable.substr(0, equals),
+                             variable.substr(equals + 1));
+  add(what.environment);
+  const auto nested = what.config ? what.config->nested_directory : "";
+  auto sandbox
+    = has_image || context.parent_has_image ? image_sandbox : what.sandbox;
+  if (sandbox != what.sandbox || !nested.empty())
+    variables.emplace_back("MESOS_SANDBOX",
+                           nested.empty() ? sandbox : sandbox / nested);
+  if (what.config) {
+    if (what.config->options.terminal)
+      variables.emplace_back("TERM", "xterm");
+    add(what.config->options.environment);
+  }
+  for (const auto& variable : what.command.environment().variables())
+    variables.emplace_back(variable.name(), variable.value());
+}
+
+output_spec rotated_output(const container_config& config,
+                           const output_settings& settings) {
+  auto overflow = config.streams.overflow();
+  // A container can only lower the agent's limits.
+  auto lower = [](uint64_t limit, uint64_t wanted) {
+    return wanted == 0 || (limit != 0 && limit < wanted) ? limit : wanted;
+  };
+  constexpr uint64_t smallest_file = 4096;
+  auto bytes = lower(settings.file_bytes, config.options.log_file_bytes);
+  if (overflow == v1::TaskStreams::WAIT_FOR_READER)
+    return {output_spec::mode::wait_for_reader,
+            {},
+            settings.file_bytes,
+            settings.files - 1};
+  // Readers need one rotated file, to know the offset of the current one.
+  return {
+    output_spec::mode::drop_oldest, config.nested_directory,
+    overflow == v1::TaskStreams::KEEP_ALL || bytes == 0
+      ? 0
+      : std::max(bytes, smallest_file),
+    std::max<uint64_t>(lower(settings.files, config.options.log_files), 2)};
+}
+
+void set_streams(const container_start& what, const launch_context& context,
+                 isolation_spec& spec) {
+  if (!what.log_file.empty())
+    spec.output = {output_spec::mode::one_file, what.log_file};
+  if (!what.config)
+    return;
+  const auto& config = *what.config;
+  auto fifo = (context.run_directory / what.container.text()).string();
+  spec.output = what.parent.empty() || !config.nested_directory.empty()
+                  ? rotated_output(config, context.output)
+                  : output_spec{output_spec::mode::session,
+                                fifo + std::string{shim::session_suffix}};
+  const auto& terminal = config.options.terminal;
+  if (terminal || config.streams.open_input())
+    spec.input = fifo + std::string{shim::input_suffix};
+  if (terminal) {
+    spec.terminal = true;
+    spec.rows = terminal->window_size().rows();
+    spec.columns = terminal->window_size().columns();
+  }
+}
+
+void set_parent(const container_start& what, const launch_context& context,
+                isolation_spec& spec) {
+  if (what.config && !what.config->nested_directory.empty())
+    spec.working_directory
+      = (context.parent_has_image ? image_sandbox : what.sandbox)
+        / what.config->nested_directory;
+  if (context.parent_shim == 0)
+    return;
+  spec.parent_shim = static_cast<uint64_t>(context.parent_shim);
+  spec.parent_record
+    = shim_record_path(context.run_directory, what.parent.text());
+  spec.takes_parents_user = !what.config || !what.command.has_user();
+}
+
+} // namespace
+
+result<launch_spec> process_spec(const container_start& what,
+                                 launch_context context) {
+  auto limits = process_limits_of(what.limits);
+  if (!limits)
+    return std::move(limits.error());
+  auto spec = spec_for(what, what.container.text(), context.run_directory,
+                       context.own_user);
   spec.limits = std::move(*limits);
+  set_command(what, context.provisioned.image, spec);
+  if (spec.command.empty() && what.config
+      && !what.config->options.image.empty())
+    return fail(errc::invalid_argument,
+                "neither the task nor its image has a command");
+  set_environment(what, context, spec);
+  if (!context.isolation)
+    return spec;
+  set_streams(what, context, *context.isolation);
+  set_parent(what, context, *context.isolation);
+  if (context.isolation->takes_parents_user)
+    spec.user.clear();
+  spec.isolation
+    = std::make_shared<isolation_spec>(std::move(*context.isolation));
   return spec;
 }
 
@@ -71,12 +201,20 @@ std::string unpack_key(const container_id& container) {
   return container.text() + std::string{unpack_ending};
 }
 
-container_id unpacked_container(const std::string& key) {
-  std::string_view text = key;
-  if (!text.ends_with(unpack_ending))
-    return {};
-  text.remove_suffix(unpack_ending.size());
-  return container_id{std::string{text}};
+std::string pull_key(const container_id& container) {
+  return container.text() + std::string{pull_ending};
+}
+
+container_id helped_container(const std::string& key) {
+  for (auto ending : {unpack_ending, pull_ending})
+    if (key.ends_with(ending))
+      return container_id{key.substr(0, key.size() - ending.size())};
+  return {};
+}
+
+container_id top_container(const container_id& container) {
+  return container_id{
+    container.text().substr(0, container.text().find(nested_mark))};
 }
 
 } // namespace agora

@@ -109,7 +109,8 @@ using agent_effect
                  tell_executor, place_task, spawn_executor, stop_executor,
                  start_process, reattach_process, signal_process,
                  forget_containers, know_containers, close_session, start_tasks,
-                 drop_framework, dial_masters, checks_start, checks_stop>;
+                 drop_framework, dial_masters, checks_start, checks_stop,
+                 container_resize>;
 
 /// Collects what decisions want.
 struct agent_effects {

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/core/recovery.hpp"
 
+#include "actors/agent/executors/executor_contract.hpp"
 #include "actors/agent/executors/executor_lifecycle.hpp"
 #include "actors/agent/health/task_checks.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
@@ -58,6 +59,11 @@ void recover_executors(agent_books& books,
     } else {
       executor.asked = true;
       executor.used = record.used();
+      if (record.has_wants_isolation())
+        executor.wants_isolation = record.wants_isolation();
+      if (record.has_memory_limit())
+        executor.memory_limit = record.memory_limit();
+      executor.disk_limit = record.disk_limit();
       executor.recovered = true;
       executor.deadline
         = now.steady + books.options.timeouts.executor_reregistration;
@@ -66,7 +72,8 @@ void recover_executors(agent_books& books,
         begin_end(books, executor, now);
       out.now.push_back(
         reattach_process{{executor.container, executor.sandbox, executor.used,
-                          volumes_in(executor.info.resources())}});
+                          volumes_in(executor.info.resources()),
+                          executor_process(books, executor).config}});
     }
     books.executors.insert(std::move(executor));
   }

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/executors/executor_contract.hpp"
 
-#include "runtime/resources/tag_codec.hpp"
+#include "actors/container/container_config.hpp"
 #include "runtime/validation/framework_roles.hpp"
 #include "runtime/validation/mesos_rules.hpp"
 
@@ -24,6 +24,21 @@ const v1::FrameworkInfo& framework_of(const agent_books& books,
   auto found = books.frameworks.find(executor.key.framework);
   return found == books.frameworks.end() ? v1::FrameworkInfo::default_instance()
                                          : found->second;
+}
+
+/// A lower limit would kill it for what its earlier tasks have left.
+container_config_ptr with_earlier_limits(container_config config,
+                                         const held_executor& executor) {
+  auto& limits = config.resources;
+  config.wants_isolation
+    = executor.wants_isolation.value_or(config.wants_isolation);
+  if (executor.memory_limit && limits.memory_limit != 0)
+    limits.memory_limit
+      = *executor.memory_limit == 0
+          ? 0
+          : std::max(limits.memory_limit, *executor.memory_limit);
+  limits.disk = std::max(limits.disk, executor.disk_limit);
+  return std::make_shared<container_config>(std::move(config));
 }
 
 /// Where the variables of Mesos differ from those of Agora's own frameworks.
@@ -60,33 +75,25 @@ void use_mesos_variables(const agent_books& books,
 
 container_start executor_process(const agent_books& books,
                                  const held_executor& executor) {
-  container_start start;
-  start.container = executor.container;
-  start.sandbox = executor.sandbox;
-  start.command = executor.info.command();
-  start.user = start.command.has_user() ? start.command.user()
-                                        : framework_of(books, executor).user();
-  start.limits = executor.info.container().rlimit_info();
-  start.volumes = volumes_in(executor.info.resources());
+  auto start = configure_executor(framework_of(books, executor), executor.info,
+                                  books.tasks.unended_of(executor.key),
+                                  books.identity.agent_id(), executor.container,
+                                  executor.sandbox);
+  start.config = with_earlier_limits(*start.config, executor);
   auto& timeouts = books.options.timeouts;
   auto agent = to_string(books.options.own_address);
-  auto sandbox = executor.sandbox.string();
-  start.environment = {
-    {"AGORA_AGENT", agent},
-    {"AGORA_EXECUTOR_ID", executor.key.executor.text()},
-    {"AGORA_FRAMEWORK_ID", executor.key.framework.text()},
-    {"MESOS_AGENT_ENDPOINT", agent},
-    {"MESOS_CHECKPOINT", "1"},
-    {"MESOS_DIRECTORY", sandbox},
-    {"MESOS_EXECUTOR_ID", executor.key.executor.text()},
-    {"MESOS_EXECUTOR_SHUTDOWN_GRACE_PERIOD",
-     seconds_text(shutdown_grace(books, executor))},
-    {"MESOS_FRAMEWORK_ID", executor.key.framework.text()},
-    {"MESOS_RECOVERY_TIMEOUT", seconds_text(timeouts.executor_recovery)},
-    {"MESOS_SANDBOX", sandbox},
-    {"MESOS_SLAVE_ID", books.identity.agent_id()},
-    {"MESOS_SUBSCRIPTION_BACKOFF_MAX", "2secs"},
-  };
+  start.environment.insert(
+    start.environment.end(),
+    {
+      {"AGORA_AGENT", agent},
+      {"AGORA_EXECUTOR_ID", executor.key.executor.text()},
+      {"MESOS_AGENT_ENDPOINT", agent},
+      {"MESOS_CHECKPOINT", "1"},
+      {"MESOS_EXECUTOR_SHUTDOWN_GRACE_PERIOD",
+       seconds_text(shutdown_grace(books, executor))},
+      {"MESOS_RECOVERY_TIMEOUT", seconds_text(timeouts.executor_recovery)},
+      {"MESOS_SUBSCRIPTION_BACKOFF_MAX", "2secs"},
+    });
   if (is_mesos_compatible(framework_of(books, executor)))
     use_mesos_variables(books, executor, start);
   return start;
@@ -102,7 +109,8 @@ v1::executor::Event subscribed_event(const agent_books& books,
   *subscribed->mutable_agent_info() = books.options.info;
   subscribed->mutable_agent_info()->mutable_id()->set_value(
     books.identity.agent_id());
-  if (is_mesos_compatible(subscribed->framework_info())) {
+  if (is_mesos_compatible(subscribed->framework_info())
+      && !executor.built_in()) {
     strip_extensions(*subscribed->mutable_framework_info());
     subscribed->mutable_executor_info()->mutable_framework_id()->set_value(
       executor.key.framework.text());

@@ -103,6 +103,8 @@ bool start_anew(agent_books& books, held_executor& executor, moment now,
   executor.sandbox = sandbox_path(books, key.framework, key.executor.text(),
                                   executor.container);
   executor.recovered = false;
+  executor.wants_isolation
+    = executor_process(books, executor).config->wants_isolation;
   executor.deadline.reset();
   out.batch.put(books.keys.executor(key),
                 executor.to_checkpoint().SerializeAsString());
@@ -216,6 +218,10 @@ void executor_process_changed(agent_books& books, const container_event& what,
       } else {
         executor->wait_status = wait_status_of(event.status);
         auto how = "the executor " + to_string(event.status);
+        if (event.limit) {
+          how += ": " + event.limit_text;
+          executor->end_reason = *event.limit;
+        }
         executor->end_text
           = executor->end_text.empty() ? how : executor->end_text + "; " + how;
         executor->phase = executor_phase::draining;

@@ -24,6 +24,12 @@ checkpoint::ExecutorCheckpoint held_executor::to_checkpoint() const {
   if (shutdown_requested_ns != 0)
     record.set_shutdown_requested_ns(shutdown_requested_ns);
   record.set_used(used);
+  if (wants_isolation)
+    record.set_wants_isolation(*wants_isolation);
+  if (memory_limit) {
+    record.set_memory_limit(*memory_limit);
+    record.set_disk_limit(disk_limit);
+  }
   return record;
 }
 

@@ -70,6 +70,10 @@ struct held_executor {
   bool used = false;
   /// Its process was started by an earlier agent process.
   bool recovered = false;
+  /// As in ExecutorCheckpoint.
+  std::optional<bool> wants_isolation;
+  std::optional<uint64_t> memory_limit;
+  uint64_t disk_limit = 0;
   /// Why its tasks fail when its process is over.
   v1::TaskStatus::Reason end_reason
     = v1::TaskStatus::REASON_EXECUTOR_TERMINATED;

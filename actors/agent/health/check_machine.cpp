@@ -110,6 +110,7 @@ void check_machine::start(checks_start what, time_point now) {
   stop(what.task);
   auto& task = tasks_[what.task];
   task.context = std::move(what.context);
+  task.network_namespace = std::move(what.network_namespace);
   task.healthy = what.healthy;
   task.check_status = std::move(what.check_status);
   auto started = now - what.ran_for;
@@ -167,12 +168,18 @@ void check_machine::begin_attempt(const check_key& key, time_point now) {
   attempts_.emplace(which.attempt, key);
   due_.set(key, now + attempt_timeout(which.definition));
   if (which.definition.type() != v1::HealthCheck::COMMAND) {
-    outputs_.emplace_back(probe_of(which.definition, which.attempt));
+    auto probe = probe_of(which.definition, which.attempt);
+    probe.network_namespace = task.network_namespace;
+    outputs_.emplace_back(std::move(probe));
     return;
   }
   auto command = task.context;
   command.container = check_container(task.context, which.attempt);
-  command.command = with_own_output(which.definition.command(), key.second);
+  command.command = which.definition.command();
+  if (command.log_file.empty())
+    command.command = with_own_output(command.command, key.second);
+  else
+    command.log_file += "-" + std::to_string(key.second) + ".log";
   command.shares_sandbox = true;
   commands_.emplace(command.container, which.attempt);
   outputs_.emplace_back(std::move(command));

@@ -60,6 +60,7 @@ private:
     container_start context;
     std::optional<bool> healthy;
     v1::CheckStatusInfo check_status;
+    std::string network_namespace;
   };
 
   using check_key = std::pair<task_key, size_t>;

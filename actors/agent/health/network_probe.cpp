@@ -24,6 +24,7 @@ void probe_host(http_client& client, const network_probe& probe,
   http_client_options options;
   options.timeout = probe.timeout;
   options.verify_certificate = false;
+  options.network_namespace = probe.network_namespace;
   options.until = is_tcp ? http_progress::connected : http_progress::header;
   client.send(std::move(request), options,
               [&client, probe, next_host = std::move(next_host),
@@ -45,7 +46,8 @@ network_prober make_network_prober(std::string hostname) {
     [client = std::make_shared<http_client>(), hostname = std::move(hostname)](
       const network_probe& probe, std::function<void(probe_done)> done) {
       const std::string loopback = probe.ipv6 ? "::1" : "127.0.0.1";
-      auto has_other_address = !probe.ipv6 && hostname != loopback;
+      auto has_other_address = !probe.ipv6 && hostname != loopback
+                               && probe.network_namespace.empty();
       probe_host(*client, probe, loopback, has_other_address ? hostname : "",
                  std::move(done));
     };

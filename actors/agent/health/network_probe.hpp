@@ -20,6 +20,8 @@ struct network_probe {
   std::string path;
   bool ipv6 = false;
   std::chrono::milliseconds timeout{};
+  /// As in checks_start.
+  std::string network_namespace = {};
 };
 
 /// Starts a probe without blocking, and reports its end from any thread.

@@ -2,7 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/health/task_checks.hpp"
 
+#include "actors/agent/executors/executor_contract.hpp"
+#include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/tasks/kill_tasks.hpp"
+#include "actors/container/container_config.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -15,6 +18,19 @@ bool has_checks(const v1::TaskInfo& info) {
   return info.has_health_check() || info.has_check();
 }
 
+/// Of the container that the task runs in.
+container_config_ptr config_of(agent_books& books, const held_task& task) {
+  const auto* executor = books.executors.find(task.executor);
+  if (executor != nullptr && !executor->built_in())
+    return executor_process(books, *executor).config;
+  return configure_task(books.frameworks[task.key.framework],
+                        executor != nullptr
+                          ? executor->info
+                          : v1::ExecutorInfo::default_instance(),
+                        task.info, {}, task.container, task.sandbox)
+    .config;
+}
+
 container_start check_context(agent_books& books, const held_task& task) {
   const auto* executor = books.executors.find(task.executor);
   auto is_custom = executor != nullptr && !executor->built_in();
@@ -22,6 +38,7 @@ container_start check_context(agent_books& books, const held_task& task) {
     = is_custom ? executor->info.command() : task.info.command();
   container_start context;
   context.container = books.next_container();
+  context.parent = is_custom ? executor->container : task.container;
   context.sandbox = is_custom ? executor->sandbox : task.sandbox;
   context.user = command.has_user()
                    ? command.user()
@@ -48,6 +65,13 @@ void start_checks(agent_books& books, held_task& task,
   if (task.info.has_check())
     start.check = task.info.check();
   start.context = check_context(books, task);
+  auto config = config_of(books, task);
+  // An image may have no shell, and its working directory is not the sandbox.
+  if (!config->options.image.empty())
+    start.context.log_file = "check";
+  if (config->options.network != network_mode::host)
+    start.network_namespace
+      = group_directory(books.options.work_dir, config->group) / "net";
   start.ran_for = ran_for;
   if (latest.has_healthy())
     start.healthy = latest.healthy();

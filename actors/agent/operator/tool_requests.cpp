@@ -95,6 +95,10 @@ void read_file(agent_ptr self, session_number number, uint64_t id,
                   ? std::min(limit, static_cast<size_t>(request.length()))
                   : limit;
   sandbox_read what{files->sandbox, request.path(), request.offset(), length};
+  what.spans_rotations
+    = request.path() == "stdout" || request.path() == "stderr";
+  if (request.consume())
+    what.consume_below = state.books->options.output.files - 1;
   // Asked before the file is read: an ended task's file is complete then.
   auto ended = files->ended;
   self->request(state.containers, read_timeout, std::move(what))
@@ -104,6 +108,21 @@ void read_file(agent_ptr self, session_number number, uint64_t id,
         response.set_id(id);
         chunk.set_ended(ended);
         *response.mutable_file_chunk() = std::move(chunk);
+        respond(self, number, std::move(response));
+      },
+      [self, number, id](const caf::error& reason) {
+        respond_error(self, number, id, reason);
+      });
+}
+
+void ask_containerizer(agent_ptr self, session_number number, uint64_t id,
+                       const session::ContainerRequest& request) {
+  self->request(self->state.containers, read_timeout, request)
+    .then(
+      [self, number, id](session::ContainerList& list) {
+        session::ToolResponse response;
+        response.set_id(id);
+        *response.mutable_containers() = std::move(list);
         respond(self, number, std::move(response));
       },
       [self, number, id](const caf::error& reason) {
@@ -127,6 +146,8 @@ void answer_tool(agent_ptr self, session_number number,
   for (auto& request : requests.requests())
     if (request.has_read_file())
       read_file(self, number, request.id(), request.read_file());
+    else if (request.has_containers())
+      ask_containerizer(self, number, request.id(), request.containers());
     else if (request.has_get_agent_view())
       send_view(self, number, request.id());
     else

@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/sandbox/command_files.hpp"
+#include "actors/agent/sandbox/rotated_logs.hpp"
 #include "actors/agent/sandbox/sandbox_files.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/sandbox/sandbox_listing.hpp"
@@ -157,6 +158,11 @@ public:
                                        "by age, or because the disk ran low")
                : file_error("cannot open the sandbox", errno);
     unique_fd file{open_beneath(sandbox.get(), what.path)};
+    auto error = errno;
+    if (what.spans_rotations)
+      if (auto segment = find_log_segment(sandbox.get(), what, file))
+        return read_segment(*segment, what, name);
+    errno = error;
     if (!file)
       return errno == EXDEV || errno == ELOOP ? fail(
                errc::invalid_argument, name + " leads out of the sandbox")
@@ -283,6 +289,20 @@ private:
       return file_error("cannot give '" + sandbox.string() + "' to its user",
                         errno);
     return {};
+  }
+
+  static result<session::FileChunk> read_segment(const log_segment& segment,
+                                                 sandbox_read what,
+                                                 const std::string& name) {
+    auto wanted
+      = what.offset < 0 ? segment.stream_bytes + what.offset : what.offset;
+    what.offset = std::max(wanted - segment.offset, int64_t{0});
+    auto chunk = read_part(segment.file.get(), segment.bytes, what, name);
+    if (chunk) {
+      chunk->set_offset(segment.offset + chunk->offset());
+      chunk->set_size(segment.stream_bytes);
+    }
+    return chunk;
   }
 
   static result<session::FileChunk> read_part(int file, int64_t size,

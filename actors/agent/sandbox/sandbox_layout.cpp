@@ -82,4 +82,14 @@ bool is_inside(const std::filesystem::path& relative) {
   return relative.string().find('\0') == std::string::npos;
 }
 
+std::filesystem::path container_directory(const std::filesystem::path& work_dir,
+                                          std::string_view container) {
+  return work_dir / "containers" / container;
+}
+
+std::filesystem::path group_directory(const std::filesystem::path& work_dir,
+                                      std::string_view group) {
+  return work_dir / "groups" / path_element(group);
+}
+
 } // namespace agora

@@ -12,6 +12,9 @@
 //   <work>/volumes/<role>/<id>/   persistent volumes
 //   <work>/fetched/<uid>/   each user's download cache
 //   <work>/run/          the shims' records
+//   <work>/images/       the image cache
+//   <work>/containers/<container>/   its overlay, and its files for /etc
+//   <work>/groups/<group>/   what containers share, and their network
 
 namespace agora {
 
@@ -38,6 +41,12 @@ std::filesystem::path relocated_sandbox(const std::filesystem::path& work_dir,
 std::filesystem::path fetch_cache_root(const std::filesystem::path& work_dir);
 
 std::filesystem::path run_directory(const std::filesystem::path& work_dir);
+
+std::filesystem::path container_directory(const std::filesystem::path& work_dir,
+                                          std::string_view container);
+
+std::filesystem::path group_directory(const std::filesystem::path& work_dir,
+                                      std::string_view group);
 
 /// A directory's name for an id with any bytes: what is not a letter, digit,
 /// '-', '_' or '.' becomes %XX, likewise a leading '.', so that different ids

@@ -3,6 +3,7 @@
 #include "actors/agent/tasks/launch_validator.hpp"
 
 #include "actors/agent/containerizer/process_limits.hpp"
+#include "runtime/validation/container_options.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 
@@ -14,8 +15,9 @@ namespace agora {
 namespace {
 
 std::string check_command(const v1::CommandInfo& command,
-                          const std::string& field) {
-  if (command.value().empty())
+                          const std::string& field,
+                          const v1::ContainerInfo& container) {
+  if (command.value().empty() && !has_image(container))
     return field + ".value is missing: there is nothing to run";
   for (auto& variable : command.environment().variables())
     if (variable.type() == v1::Environment::Variable::SECRET)
@@ -26,11 +28,10 @@ std::string check_command(const v1::CommandInfo& command,
 
 std::string check_container(const v1::ContainerInfo& container,
                             const std::string& field) {
-  if (container.has_docker() || container.mesos().has_image())
-    return field + ": images are not supported by this agent";
-  if (container.volumes_size() > 0)
-    return field + ".volumes are not supported by this agent";
-  if (auto limits = process_limits_of(container.rlimit_info()); !limits)
+  auto options = read_container(container);
+  if (!options)
+    return field + ": " + text_of(options.error());
+  if (auto limits = process_limits_of(options->rlimits); !limits)
     return field + ".rlimit_info." + text_of(limits.error());
   return {};
 }
@@ -48,7 +49,7 @@ std::string check_task(const v1::TaskInfo& task, bool in_default_executor,
     return field
            + (in_default_executor ? "command is missing"
                                   : "neither command nor executor is set");
-  return check_command(task.command(), field + "command");
+  return check_command(task.command(), field + "command", task.container());
 }
 
 launch_judgement refused(launch_judgement judged, std::string text) {
@@ -110,7 +111,8 @@ launch_judgement judge_launch(const session::TaskLaunch& launch) {
                     ? executor_kind::group
                     : executor_kind::custom;
     if (judged.kind == executor_kind::custom) {
-      if (auto text = check_command(executor.command(), "executor.command");
+      if (auto text = check_command(executor.command(), "executor.command",
+                                    executor.container());
           !text.empty())
         return refused(judged, std::move(text));
     }

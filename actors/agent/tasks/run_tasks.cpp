@@ -27,6 +27,11 @@ void take_framework(agent_books& books, const v1::FrameworkInfo& info,
   checkpoint::FrameworkCheckpoint record;
   *record.mutable_info() = info;
   out.batch.put(books.keys.framework(id), record.SerializeAsString());
+  // Whether its tasks are isolated may have changed.
+  for (auto& key : books.executors.of_framework(id))
+    if (auto executor = books.executors.find(key);
+        executor->built_in() && executor->asked)
+      out.now.push_back(tell_executor{key, subscribed_event(books, *executor)});
 }
 
 /// The executor that a launch asks for; with an empty id if it asks for none.

@@ -4,6 +4,7 @@
 
 #include "actors/agent/executors/executor_contract.hpp"
 #include "actors/agent/executors/executor_lifecycle.hpp"
+#include "actors/container/container_config.hpp"
 
 #include <cstdint>
 #include <map>
@@ -43,8 +44,28 @@ void launch(agent_books& books, held_executor& executor,
 /// What one executor is to launch, by group; group 0 is a list of loners.
 using launch_list = std::map<uint64_t, std::vector<held_task*>>;
 
+/// Gives a custom executor's container room for its tasks.
+void resize_executor(agent_books& books, held_executor& executor,
+                     agent_effects& out) {
+  if (!executor.wants_isolation.value_or(true)
+      && books.options.isolation.mode() != "strict")
+    return;
+  auto config = executor_process(books, executor).config;
+  const auto& limits = config->resources;
+  if (executor.memory_limit != limits.memory_limit
+      || executor.disk_limit != limits.disk) {
+    executor.memory_limit = limits.memory_limit;
+    executor.disk_limit = limits.disk;
+    out.batch.put(books.keys.executor(executor.key),
+                  executor.to_checkpoint().SerializeAsString());
+  }
+  out.now.push_back(container_resize{executor.container, std::move(config)});
+}
+
 void launch_all(agent_books& books, held_executor& executor,
                 const launch_list& list, agent_effects& out) {
+  if (!executor.built_in() && !list.empty())
+    resize_executor(books, executor, out);
   for (auto& [group, tasks] : list) {
     if (group != 0)
       launch(books, executor, tasks, out);
@@ -60,8 +81,11 @@ void ask_for(agent_books& books, held_executor& executor, agent_effects& out) {
   executor.asked = true;
   if (executor.built_in())
     out.now.push_back(spawn_executor{executor.key});
-  else
-    out.now.push_back(start_process{executor_process(books, executor)});
+  else {
+    auto start = executor_process(books, executor);
+    executor.wants_isolation = start.config->wants_isolation;
+    out.now.push_back(start_process{std::move(start)});
+  }
 }
 
 } // namespace

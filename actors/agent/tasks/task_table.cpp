@@ -137,4 +137,14 @@ bool task_table::has_framework(const framework_id& id) const {
   return first != by_executor_.end() && first->first.framework == id;
 }
 
+std::vector<const v1::TaskInfo*>
+task_table::unended_of(const executor_key& key) const {
+  std::vector<const v1::TaskInfo*> infos;
+  if (auto found = by_executor_.find(key); found != by_executor_.end())
+    for (const auto& one : found->second)
+      if (const auto& task = tasks_.at(one); !task.ended())
+        infos.push_back(&task.info);
+  return infos;
+}
+
 } // namespace agora

@@ -125,6 +125,8 @@ public:
   /// In the order of their keys.
   std::vector<held_task*> of_executor(const executor_key& key);
 
+  std::vector<const v1::TaskInfo*> unended_of(const executor_key& key) const;
+
   bool has_executor(const executor_key& key) const;
   bool has_framework(const framework_id& id) const;
 

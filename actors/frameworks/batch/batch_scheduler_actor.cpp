@@ -90,6 +90,10 @@ v1::TaskInfo task_for(batch_self self, size_t index, const v1::Offer& offer) {
   auto mem = static_cast<double>(what.size.mem_mib_milli) / 1000;
   auto task = calls::shell_task(offer, id.text(), what.command, cpus, mem);
   task.set_name(what.name);
+  if (what.isolated)
+    (*task.mutable_limits())["mem"].set_value(mem);
+  if (!self->state.options.output_folder.empty())
+    task.mutable_streams()->set_overflow(v1::TaskStreams::KEEP_ALL);
   for (auto& [name, value] : what.env) {
     auto& variable
       = *task.mutable_command()->mutable_environment()->add_variables();
@@ -186,6 +190,7 @@ void fetch_stream(batch_self self, size_t index, const std::string& stream,
   what.agent = entry.agent;
   what.file.framework = state.framework;
   what.file.task.set_value(entry.task.text());
+  what.file.whole = !state.options.output_folder.empty();
   what.file.path = stream;
   what.sink = [to](std::string_view data) {
     return to->write(data);

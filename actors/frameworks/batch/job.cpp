@@ -79,8 +79,8 @@ result<unsigned> read_retries(const Value& value, unsigned limit) {
 /// Sets one field of `to`.
 status read_field(const std::string& name, const Value& value,
                   const job_list_limits& limits, job& to) {
-  static const std::set<std::string> optional{"name", "cpus", "mem", "env",
-                                              "retries"};
+  static const std::set<std::string> optional{"name", "cpus",    "mem",
+                                              "env",  "retries", "isolated"};
   if (value.has_null_value() && optional.contains(name))
     return {};
   auto is_text = value.kind_case() == Value::kStringValue;
@@ -110,6 +110,10 @@ status read_field(const std::string& name, const Value& value,
       to.env.insert_or_assign(key, text);
     return {};
   }
+  if (name == "isolated") {
+    to.isolated = value.bool_value();
+    return value.has_bool_value() ? status{} : bad_field(name, "true or false");
+  }
   if (name == "retries") {
     auto retries = read_retries(value, limits.retries);
     if (!retries)
@@ -120,7 +124,7 @@ status read_field(const std::string& name, const Value& value,
   return fail(errc::invalid_argument,
               "\"" + name
                 + "\" is unknown; a job has name, command, cpus, "
-                  "mem, env and retries");
+                  "mem, env, retries and isolated");
 }
 
 result<job> read_object(std::string_view json, job defaults,
@@ -230,6 +234,8 @@ std::string job_line(const job& what) {
   fields["mem"].set_number_value(static_cast<double>(what.size.mem_mib_milli)
                                  / 1000);
   fields["retries"].set_number_value(what.retries);
+  if (what.isolated)
+    fields["isolated"].set_bool_value(true);
   auto& env = *fields["env"].mutable_struct_value()->mutable_fields();
   for (auto& [name, value] : what.env)
     env[name].set_string_value(value);

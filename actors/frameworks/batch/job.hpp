@@ -35,6 +35,8 @@ struct job {
   std::map<std::string, std::string> env;
   /// How often it is run again after it failed.
   unsigned retries = 0;
+  /// Its size is enforced, and it gets namespaces.
+  bool isolated = false;
 
   friend bool operator==(const job&, const job&) = default;
 };
@@ -56,10 +58,10 @@ result<int64_t> to_milli(double amount, std::string_view what);
 bool is_job_name(std::string_view name);
 
 /// Reads a list of jobs, one a line: either a shell command, or an object
-/// {"name", "command", "cpus", "mem", "env", "retries"} in JSON of which only
-/// the command is needed. Empty lines and those that begin with '#' count for
-/// nothing; job_entries.hpp has the other layouts. A job without a name is
-/// called after its line: "job-17".
+/// {"name", "command", "cpus", "mem", "env", "retries", "isolated"} in JSON of
+/// which only the command is needed. Empty lines and those that begin with '#'
+/// count for nothing; job_entries.hpp has the other layouts. A job without a
+/// name is called after its line: "job-17".
 /// @param defaults What a line does not say; its name and command are ignored.
 /// @returns errc::invalid_argument or errc::too_large with the line's number
 ///          and what is wrong with it; an empty list is an error, too.

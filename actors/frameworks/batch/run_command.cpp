@@ -8,6 +8,7 @@
 #include "actors/scheduler/framework_program.hpp"
 #include "actors/scheduler/managed_scheduler.hpp"
 #include "runtime/node/node_program.hpp"
+#include "runtime/validation/container_options.hpp"
 
 #include <caf/actor_system.hpp>
 
@@ -48,7 +49,7 @@ file_sink copy_to(int fd) {
 } // namespace
 
 int run_command(run_options options) {
-  if (options.command.empty()) {
+  if (options.command.empty() && !has_image(options.container)) {
     std::fprintf(stderr, "error: there is no command\n");
     return exit_not_run;
   }

@@ -5,7 +5,10 @@
 #include "actors/frameworks/batch/job.hpp"
 #include "runtime/messaging/address.hpp"
 
+#include "agora/v1/tasks.pb.h"
+
 #include <chrono>
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -19,7 +22,7 @@ struct run_options {
   /// For a master that leads to be reached, at the start.
   std::chrono::milliseconds master_timeout{15'000};
 
-  /// Program and arguments; no shell. At least one.
+  /// Program and arguments; no shell. May be empty with an image.
   std::vector<std::string> command;
 
   /// Of the task; the framework is called "run" and this.
@@ -32,6 +35,17 @@ struct run_options {
 
   /// Empty: the default role.
   std::string role;
+
+  /// Its size is enforced, and it gets namespaces.
+  bool isolated = false;
+  /// In MiB; 0: no limit.
+  double disk = 0;
+  /// 0: it may use idle cpus.
+  double cpus_limit = 0;
+  v1::ContainerInfo container;
+  /// If set, the task gets standard input. Called once it runs, and must not
+  /// block.
+  std::function<void(const v1::TaskStatus&)> attach_input;
 };
 
 /// Runs the command as a framework of its own in this process, with no

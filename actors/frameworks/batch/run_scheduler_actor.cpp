@@ -6,6 +6,7 @@
 #include "actors/scheduler/offer_pool.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 #include "runtime/base/utf8.hpp"
+#include "runtime/validation/container_options.hpp"
 
 #include <cstdio>
 #include <memory>
@@ -50,17 +51,44 @@ std::string next_task_id(run_self self) {
          + std::to_string(++state.attempts);
 }
 
+void confine(v1::TaskInfo& task, const run_options& options, double mem) {
+  task.mutable_streams()->set_overflow(v1::TaskStreams::WAIT_FOR_READER);
+  if (options.attach_input)
+    task.mutable_streams()->set_open_input(true);
+  if (options.container.has_type())
+    *task.mutable_container() = options.container;
+  if (options.isolated)
+    (*task.mutable_limits())["mem"].set_value(mem);
+  if (options.cpus_limit > 0)
+    (*task.mutable_limits())["cpus"].set_value(options.cpus_limit);
+  if (options.disk > 0)
+    *task.add_resources() = calls::scalar("disk", options.disk);
+}
+
+bool fits(const run_options& options, const v1::Offer& offer) {
+  double disk = 0;
+  for (const auto& resource : offer.resources())
+    if (resource.name() == "disk" && !resource.has_disk())
+      disk += resource.scalar().value();
+  return options.size.fits_into(room_of(offer)) && options.disk <= disk;
+}
+
 v1::TaskInfo task_for(run_self self, const v1::Offer& offer) {
   auto& state = self->state;
   auto& options = state.options;
-  auto task
-    = calls::shell_task(offer, next_task_id(self), options.command.front(),
-                        static_cast<double>(options.size.cpus_milli) / 1000,
-                        static_cast<double>(options.size.mem_mib_milli) / 1000);
+  auto mem = static_cast<double>(options.size.mem_mib_milli) / 1000;
+  auto task = calls::shell_task(
+    offer, next_task_id(self),
+    options.command.empty() ? "" : options.command.front(),
+    static_cast<double>(options.size.cpus_milli) / 1000, mem);
   task.set_name(options.name);
+  confine(task, options, mem);
   offer_pool{offer}.assign(task);
   auto& command = *task.mutable_command();
   command.set_shell(false);
+  // The words are arguments of an image's entrypoint.
+  if (has_image(options.container))
+    command.clear_value();
   command.mutable_arguments()->Assign(options.command.begin(),
                                       options.command.end());
   for (auto& [name, value] : options.env) {
@@ -75,7 +103,7 @@ void on_offers(run_self self, const Event::Offers& event) {
   auto& state = self->state;
   std::vector<v1::OfferID> unused;
   for (auto& offer : event.offers()) {
-    if (state.launched || !state.options.size.fits_into(room_of(offer))) {
+    if (state.launched || !fits(state.options, offer)) {
       unused.push_back(offer.id());
       continue;
     }
@@ -115,14 +143,18 @@ void kill_task(run_self self) {
   send(self, calls::kill(self->state.task));
 }
 
-void copy_failed(run_self self, const char* stream, bool nobody_reads,
-                 const caf::error& why) {
-  auto& state = self->state;
+void report_cut(run_outcome& outcome, const char* stream,
+                const caf::error& why) {
   std::fprintf(stderr, "cannot copy %s: %s\n", stream,
                printable(describe(why)).c_str());
-  state.outcome->output_is_cut = true;
-  // As a program that writes to a closed pipe ends.
-  if (nobody_reads && !state.ended)
+  outcome.output_is_cut = true;
+}
+
+void copy_failed(run_self self, const char* stream, const caf::error& why) {
+  auto& state = self->state;
+  report_cut(*state.outcome, stream, why);
+  // As a program that writes to a closed pipe ends. It would wait for ever.
+  if (!state.ended)
     kill_task(self);
   --state.copying;
   end_if_done(self);
@@ -137,12 +169,20 @@ void copy(run_self self, const char* stream, file_sink sink) {
   what.file.task = state.task;
   what.file.path = stream;
   what.file.follow = true;
+  what.file.consume = what.file.whole = true;
+  // A person who types waits for the echo.
+  if (state.options.attach_input)
+    what.file.poll_first = what.file.poll_last = 20ms;
   what.file.away_limit = away_limit;
-  auto nobody_reads = std::make_shared<bool>(false);
-  what.sink = [nobody_reads, sink = std::move(sink)](std::string_view data) {
-    auto failed = sink(data);
-    *nobody_reads = code_of(failed) == errc::session_lost;
-    return failed;
+  // If a file cannot take the output, the task goes on and the rest is dropped.
+  what.sink = [outcome = state.outcome, stream, sink = std::move(sink),
+               is_dropped = false](std::string_view data) mutable {
+    auto failed = is_dropped ? status{} : sink(data);
+    if (!failed || code_of(failed) == errc::session_lost)
+      return failed;
+    is_dropped = true;
+    report_cut(*outcome, stream, failed);
+    return status{};
   };
   self->request(state.reader, copy_timeout, std::move(what))
     .then(
@@ -150,8 +190,8 @@ void copy(run_self self, const char* stream, file_sink sink) {
         --self->state.copying;
         end_if_done(self);
       },
-      [self, stream, nobody_reads](const caf::error& reason) {
-        copy_failed(self, stream, *nobody_reads, reason);
+      [self, stream](const caf::error& reason) {
+        copy_failed(self, stream, reason);
       });
 }
 
@@ -194,7 +234,16 @@ void on_update(run_self self, const v1::TaskStatus& status) {
   auto ran
     = status.state() == v1::TASK_RUNNING || status.state() == v1::TASK_FINISHED
       || status.state() == v1::TASK_FAILED || status.state() == v1::TASK_KILLED;
-  if (ran)
+  if (status.state() == v1::TASK_RUNNING && state.options.attach_input
+      && !state.copy_begun)
+    state.options.attach_input(status);
+  // A container that has not started may have no sandbox. The message says why.
+  auto has_no_output
+    = state.options.container.has_type() && status.has_reason()
+      && (status.reason() == v1::TaskStatus::REASON_CONTAINER_LAUNCH_FAILED
+          || status.reason()
+               == v1::TaskStatus::REASON_TASK_KILLED_DURING_LAUNCH);
+  if (ran && !has_no_output)
     copy_output(self);
   if (!terminal)
     return;

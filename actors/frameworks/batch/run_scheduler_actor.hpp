@@ -8,6 +8,7 @@
 
 #include <caf/typed_event_based_actor.hpp>
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
@@ -26,7 +27,7 @@ struct run_outcome {
   /// The newest status; has no state if the task was never launched.
   v1::TaskStatus status;
   /// Some of what the task wrote could not be read, or not be written here.
-  bool output_is_cut = false;
+  std::atomic<bool> output_is_cut = false;
 };
 
 /// Takes what the task writes. errc::session_lost: whoever read it has ended.

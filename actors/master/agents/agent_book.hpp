@@ -9,6 +9,7 @@
 #include "agora/session/agent.pb.h"
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -85,6 +86,21 @@ public:
     attached_.at(agent).http_port = port;
   }
 
+  /// What the attached agent can isolate; null if its version cannot.
+  const session::IsolationSupport* isolation_of(const agent_id& agent) const {
+    auto found = attached_.find(agent);
+    return found != attached_.end() ? found->second.isolation.get() : nullptr;
+  }
+
+  /// @pre The agent is attached.
+  void set_isolation(const agent_id& agent,
+                     const session::AttachAgent& attach) {
+    attached_.at(agent).isolation
+      = attach.has_isolation()
+          ? std::make_shared<session::IsolationSupport>(attach.isolation())
+          : nullptr;
+  }
+
   /// Gives an attached agent a new attachment number, which voids the plans
   /// that are under way for it.
   void renumber(const agent_id& agent) {
@@ -141,6 +157,7 @@ private:
     bool runs_checks = false;
     bool keeps_volumes = false;
     uint32_t http_port = 0;
+    std::shared_ptr<const session::IsolationSupport> isolation = {};
   };
 
   uint64_t last_attachment_ = 0;

@@ -380,6 +380,7 @@ void agent_desk::welcome(const applied_entry& applied,
   context_.agents.set_runs_checks(agent, why.request.runs_checks());
   context_.agents.set_keeps_volumes(agent, why.request.keeps_volumes());
   context_.agents.set_http_port(agent, why.request.http_port());
+  context_.agents.set_isolation(agent, why.request);
   // The answer comes before anything else that the agent is told.
   auto at = context_.out.agents[why.session].size();
   context_.out.to_agent(why.session).mutable_attached();

@@ -7,6 +7,7 @@
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/resources_text.hpp"
 #include "runtime/resources/tag_codec.hpp"
+#include "runtime/validation/container_options.hpp"
 #include "runtime/validation/mesos_rules.hpp"
 #include "storage/cluster/operation_rules.hpp"
 #include "storage/cluster/record_links.hpp"
@@ -184,7 +185,20 @@ private:
     return {};
   }
 
+  status check_versions(const v1::ContainerInfo& container) const {
+    return !request_.agent_isolates
+               && (needs_isolation(container) || container.has_tty_info())
+             ? needs_upgrade("run containers")
+             : status{};
+  }
+
   status check_in_context(const v1::TaskInfo& task) const {
+    for (const auto* container :
+         {&task.container(), &task.executor().container()})
+      if (auto bad = check_versions(*container))
+        return bad;
+    if (task.streams().open_input() && !request_.agent_isolates)
+      return needs_upgrade("take standard input");
     if (request_.is_mesos)
       if (auto bad = check_mesos_task(task, request_.role))
         return bad;
@@ -233,6 +247,8 @@ private:
       bad = check_mesos_executor(executor, request_.role);
     if (!bad)
       bad = check_versions(executor.resources());
+    if (!bad)
+      bad = check_versions(executor.container());
     for (auto& task : group.tasks())
       if (!bad)
         bad = check_in_context(task);

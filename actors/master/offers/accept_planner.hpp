@@ -29,6 +29,7 @@ struct accept_request {
   size_t task_infos_room = SIZE_MAX;
   bool agent_runs_checks = true;
   bool agent_keeps_volumes = true;
+  bool agent_isolates = true;
   /// The framework is MESOS_COMPATIBLE.
   bool is_mesos = false;
   /// The ids of the framework's operations that are proposed; may be null.

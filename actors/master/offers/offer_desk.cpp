@@ -5,6 +5,7 @@
 #include "actors/master/agents/agent_announcements.hpp"
 #include "actors/master/tasks/task_statuses.hpp"
 #include "runtime/resources/resources_codec.hpp"
+#include "storage/cluster/nesting_rules.hpp"
 #include "storage/cluster/record_links.hpp"
 
 #include <algorithm>
@@ -229,6 +230,7 @@ void offer_desk::accept(const framework_id& framework, const call_origin& from,
   request.is_mesos = is_mesos;
   request.agent_runs_checks = context_.agents.runs_checks(first.agent);
   request.agent_keeps_volumes = context_.agents.keeps_volumes(first.agent);
+  request.agent_isolates = context_.agents.isolation_of(first.agent) != nullptr;
   request.pending_operations = &context_.overlay.operations_of(framework);
   for (auto& offer : taken.offers)
     request.offered += offer.amount;
@@ -463,6 +465,9 @@ void offer_desk::run_tasks(const agent_id& agent, const framework_id& framework,
     if (run == nullptr || bytes > run_tasks_bytes) {
       run = context_.out.to_agent(*session).mutable_run_tasks();
       *run->mutable_framework() = record->info;
+      if (belongs_to_tenant(context_.state, *record))
+        run->mutable_framework()->add_capabilities()->set_type(
+          v1::FrameworkInfo::Capability::ISOLATED);
       bytes = 0;
     }
     auto& wire = *run->add_launches();

@@ -6,6 +6,7 @@
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "runtime/resources/tag_codec.hpp"
+#include "runtime/validation/container_options.hpp"
 #include "runtime/validation/required_fields.hpp"
 #include "storage/cluster/cluster_rules.hpp"
 
@@ -24,16 +25,7 @@ status check_duration(const char* field, const v1::DurationInfo& value) {
   return {};
 }
 
-status check_command(const char* field, const v1::CommandInfo& command) {
-  if (command.shell() && command.value().empty())
-    return fail(errc::invalid_argument,
-                std::string{field}
-                  + ".value is empty: there is nothing for the shell to run");
-  if (!command.shell() && command.value().empty()
-      && command.arguments().empty())
-    return fail(errc::invalid_argument,
-                std::string{field}
-                  + ".value and arguments are empty: there is no program");
+status check_variables(const char* field, const v1::CommandInfo& command) {
   for (auto& variable : command.environment().variables()) {
     if (variable.type() == v1::Environment::Variable::SECRET)
       return fail(errc::invalid_argument,
@@ -48,19 +40,84 @@ status check_command(const char* field, const v1::CommandInfo& command) {
   return {};
 }
 
-/// What a task or executor may ask for, and this version cannot give: better
-/// refused than run without.
-status check_container(const char* field, const v1::ContainerInfo& container) {
-  if (container.type() == v1::ContainerInfo::DOCKER || container.has_docker()
-      || container.mesos().has_image() || container.volumes_size() > 0
-      || container.network_infos_size() > 0 || container.has_tty_info()
-      || container.has_linux_info())
-    return fail(
-      errc::invalid_argument,
-      std::string{field}
-        + ": images, volumes, networks, terminals and cgroups are not "
-          "supported yet");
+status check_command(const char* field, const v1::CommandInfo& command) {
+  if (command.shell() && command.value().empty())
+    return fail(errc::invalid_argument,
+                std::string{field}
+                  + ".value is empty: there is nothing for the shell to run");
+  if (!command.shell() && command.value().empty()
+      && command.arguments().empty())
+    return fail(errc::invalid_argument,
+                std::string{field}
+                  + ".value and arguments are empty: there is no program");
+  return check_variables(field, command);
+}
+
+bool holds_port(const wire_resources& list, uint32_t port) {
+  auto amount = resources_from_wire(list);
+  return amount && amount->ports().contains(port);
+}
+
+/// @param held All that the container and its tasks have.
+status check_mapped_ports(const char* field, const v1::ContainerInfo& container,
+                          const wire_resources& held) {
+  auto options = read_container(container);
+  if (!options)
+    return {};
+  for (const auto& port : options->ports)
+    if (!holds_port(held, port.host_port()))
+      return fail(errc::invalid_argument,
+                  std::string{field} + ": host port "
+                    + std::to_string(port.host_port())
+                    + " is mapped, but not among the resources");
   return {};
+}
+
+status check_container(const char* field, const v1::ContainerInfo& container) {
+  auto options = read_container(container);
+  return options ? status{}
+                 : fail(errc::invalid_argument,
+                        std::string{field} + ": " + text_of(options.error()));
+}
+
+/// It is no process, so it has only what its tasks share.
+/// @pre The container has passed check_container.
+status check_default_executor(const v1::ContainerInfo& container) {
+  auto options = *read_container(container);
+  if (options.image.empty() && options.volumes.empty() && !options.terminal
+      && !options.bounding && !options.shares_pids
+      && !options.shares_ipc.value_or(false))
+    return {};
+  return fail(errc::invalid_argument,
+              "executor.container: the default executor has no image, volumes, "
+              "tty_info or "
+              "capabilities, and shares no namespace with the host");
+}
+
+/// @pre Likewise.
+status check_group_member(const v1::ContainerInfo& container) {
+  auto options = *read_container(container);
+  if (options.network != network_mode::host)
+    return fail(errc::invalid_argument,
+                "a group's network is set on its executor");
+  if (options.shares_pids)
+    return fail(errc::invalid_argument,
+                "share_pid_namespace is not supported in a group");
+  if (options.shm_bytes != 0 && options.shares_ipc.value_or(true))
+    return fail(errc::invalid_argument, "shm_size needs the ipc_mode PRIVATE");
+  return {};
+}
+
+/// `Info` is a task or an executor. An image may bring its own command.
+template <class Info>
+status check_process(const char* field, const Info& info) {
+  if (info.has_container())
+    if (auto bad
+        = check_mapped_ports("container", info.container(), info.resources()))
+      return bad;
+  return has_image(info.container()) && !info.command().shell()
+           ? check_variables(field, info.command())
+           : check_command(field, info.command());
 }
 
 /// @param why_not Set where no volume can be mounted.
@@ -111,8 +168,7 @@ status check_custom_executor(const char* field,
     return fail(errc::invalid_argument,
                 std::string{field}
                   + ".command is missing: nothing says how to start it");
-  return check_command((std::string{field} + ".command").c_str(),
-                       executor.command());
+  return check_process((std::string{field} + ".command").c_str(), executor);
 }
 
 /// What tasks alone and in groups have in common.
@@ -147,6 +203,8 @@ status check_common(const v1::TaskInfo& task, const agent_id& agent,
   if (task.has_container())
     if (auto bad = check_container("container", task.container()))
       return bad;
+  if (task.has_streams() && in_custom_executor)
+    return fail(errc::invalid_argument, "streams is for commands only");
   if (auto bad = validate_checks(task, check_command))
     return bad;
   if (task.has_kill_policy() && task.kill_policy().has_grace_period())
@@ -170,7 +228,7 @@ status validate_task(const v1::TaskInfo& task, const framework_id& framework,
     return fail(errc::invalid_argument,
                 "exactly one of command and executor must be set");
   if (task.has_command())
-    return check_command("command", task.command());
+    return check_process("command", task);
   if (task.executor().type() == v1::ExecutorInfo::DEFAULT)
     return fail(errc::invalid_argument,
                 "executor.type: the default executor runs task groups only");
@@ -197,6 +255,11 @@ status validate_group(const v1::ExecutorInfo& executor,
   if (executor.type() != v1::ExecutorInfo::DEFAULT)
     if (auto bad = check_custom_executor("executor", executor))
       return bad;
+  if (auto bad = executor.type() == v1::ExecutorInfo::DEFAULT
+                   ? check_default_executor(executor.container())
+                   : status{})
+    return bad;
+  auto held = executor.resources();
   for (auto& task : group.tasks()) {
     auto name = "task " + task.task_id().value() + ": ";
     if (auto bad = check_common(task, agent,
@@ -205,13 +268,18 @@ status validate_group(const v1::ExecutorInfo& executor,
     if (task.has_executor())
       return fail(errc::invalid_argument,
                   name + "executor must not be set in a group");
+    if (auto bad = executor.type() == v1::ExecutorInfo::DEFAULT
+                     ? check_group_member(task.container())
+                     : status{})
+      return fail(code_of(bad), name + text_of(bad));
+    held.MergeFrom(task.resources());
     if (executor.type() == v1::ExecutorInfo::DEFAULT && !task.has_command())
       return fail(errc::invalid_argument, name + "command is missing");
     if (task.has_command())
-      if (auto bad = check_command("command", task.command()))
+      if (auto bad = check_process("command", task))
         return fail(code_of(bad), name + text_of(bad));
   }
-  return {};
+  return check_mapped_ports("executor.container", executor.container(), held);
 }
 
 // Frameworks without MULTI_ROLE still come with the old field.

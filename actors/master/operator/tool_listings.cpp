@@ -185,6 +185,9 @@ void tool_listings::describe(const agent_record& agent, bool detailed,
     put(leading_->offers.offered_of(agent.id), *one.mutable_offered());
     if (auto problem = leading_->agents.problem_of(agent.id); !problem.empty())
       one.set_problem(std::string{problem});
+    if (const auto* support = leading_->agents.isolation_of(agent.id);
+        support != nullptr && support->has_mode())
+      *one.mutable_isolation() = *support;
   }
   one.set_tasks(static_cast<uint32_t>(agent.counts.live()));
   if (agent.maintenance)

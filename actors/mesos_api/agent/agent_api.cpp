@@ -14,7 +14,8 @@ agent_api::agent_api(node_facts facts, caf::actor_system& system,
   : node_api(std::move(facts)),
     system_(system),
     agent_(std::move(agent)),
-    sandboxes_(sandbox_root(work_dir).lexically_normal()) {
+    sandboxes_(sandbox_root(work_dir).lexically_normal()),
+    containers_(system, agent_, run_directory(work_dir)) {
   // nop
 }
 
@@ -25,7 +26,18 @@ void agent_api::add_routes(router& routes) {
                  answer (agent_api::*handle)(exchange&)) {
     routes.add(path, where, std::bind_front(handle, this));
   };
-  add("api/v1", lane::quick, &agent_api::operate);
+  routes.add(
+    "api/v1", lane::direct, [this, &routes](exchange& asked) -> answer {
+      if (ascii_lower(field_value(asked.request.headers, "Content-Type"))
+          == recordio_type)
+        return routes.run(
+          lane::attached, asked,
+          std::bind_front(&container_api::attach_input, &containers_));
+      return routes.run(lane::quick, std::move(asked),
+                        [this, &routes](exchange& again) {
+                          return operate(routes, again);
+                        });
+    });
   add("files/browse", lane::bulk, &agent_api::browse);
   add("files/read", lane::quick, &agent_api::read);
   add("files/download", lane::download, &agent_api::download);
@@ -52,7 +64,9 @@ void agent_api::add_routes(router& routes) {
           add_agent_state(out, *held);
           out.end();
         } else {
-          write_containers(out, *held);
+          auto usage = containers_.list();
+          write_containers(out, *held,
+                           usage ? *usage : session::ContainerList{});
         }
         return out.finish();
       });
@@ -78,7 +92,20 @@ result<metric_values> agent_api::metrics() {
   return values;
 }
 
-answer agent_api::operate(exchange& asked) {
+std::vector<metric> agent_api::labelled_metrics() {
+  auto usage = containers_.list();
+  return usage ? container_metrics(*usage) : std::vector<metric>{};
+}
+
+answer agent_api::operate(router& routes, exchange& asked) {
+  auto& headers = asked.request.headers;
+  // The records of a stream have a type of their own.
+  auto stream_type = ascii_lower(field_value(headers, "Accept"));
+  if (stream_type == recordio_type) {
+    std::string records{field_value(headers, "Message-Accept")};
+    headers.emplace(headers.begin(), "Accept",
+                    records.empty() ? "*/*" : records);
+  }
   v1::agent::Call call;
   if (auto refusal = decode_operator_call(asked.request, call))
     return *refusal;
@@ -86,10 +113,18 @@ answer agent_api::operate(exchange& asked) {
   v1::agent::Response response;
   if (auto common = answer_common(call, response, format))
     return *common;
+  if (auto done = containers_.operate(routes, asked, call, stream_type))
+    return *done;
   auto held = view();
   if (!held)
     return std::move(held.error());
-  if (!read_agent_view(call.type(), *held, response))
+  if (call.type() == v1::agent::Call::GET_CONTAINERS) {
+    auto usage = containers_.list();
+    if (!usage)
+      return std::move(usage.error());
+    list_containers(*held, *usage, call.get_containers().show_nested(),
+                    *response.mutable_get_containers());
+  } else if (!read_agent_view(call.type(), *held, response))
     return text_response(501, v1::agent::Call::Type_Name(call.type())
                                 + " is not implemented");
   return respond(call, response, format);

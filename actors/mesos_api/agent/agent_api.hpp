@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/agent/sandbox/sandbox_files.hpp"
+#include "actors/mesos_api/agent/container_api.hpp"
 #include "actors/mesos_api/node/node_api.hpp"
 #include "actors/mesos_api/node/node_client.hpp"
 
@@ -18,6 +19,7 @@ public:
 
   void add_routes(router& routes) override;
   result<metric_values> metrics() override;
+  std::vector<metric> labelled_metrics() override;
   result<v1::node::Files> list_files(const std::string& path) override;
   result<v1::node::FilePart> read_file(const v1::node::ReadFile& part) override;
 
@@ -37,7 +39,7 @@ private:
   /// @returns errc::invalid_argument, errc::not_found.
   result<place> locate(const std::string& path) const;
 
-  answer operate(exchange& asked);
+  answer operate(router& routes, exchange& asked);
   answer browse(exchange& asked);
   answer read(exchange& asked);
   answer download(exchange& asked);
@@ -45,6 +47,7 @@ private:
   caf::actor_system& system_;
   agent_actor agent_;
   std::filesystem::path sandboxes_;
+  container_api containers_;
   std::unique_ptr<sandbox_files> files_ = make_posix_sandbox_files();
 };
 

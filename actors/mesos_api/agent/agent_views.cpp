@@ -6,9 +6,12 @@
 #include "actors/mesos_api/protocol/v1_views.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/wall_clock.hpp"
+#include "runtime/process/container_names.hpp"
 #include "runtime/resources/resource_metrics.hpp"
 #include "runtime/validation/mesos_rules.hpp"
 #include "runtime/validation/task_states.hpp"
+
+#include <algorithm>
 
 namespace agora::mesos {
 
@@ -85,7 +88,45 @@ void fill(const session::AgentView& view, agent_response::GetFrameworks& out) {
     strip_extensions(*out.add_frameworks()->mutable_framework_info() = info);
 }
 
-v1::ResourceStatistics statistics_of(const executor_entry& entry) {
+using containers_by_id
+  = std::map<std::string, const session::ContainerSummary*>;
+
+containers_by_id index_of(const session::ContainerList& usage) {
+  containers_by_id all;
+  for (const auto& one : usage.containers())
+    all[one.id()] = &one;
+  return all;
+}
+
+v1::ContainerID container_id_of(const std::string& key) {
+  v1::ContainerID id;
+  auto* level = &id;
+  auto rest = key;
+  for (size_t at = 0; (at = rest.rfind(nested_mark)) != std::string::npos;
+       rest.resize(at)) {
+    level->set_value(rest.substr(at + nested_mark.size()));
+    level = level->mutable_parent();
+  }
+  level->set_value(rest);
+  return id;
+}
+
+void add_usage(const v1::ResourceStatistics& part,
+               v1::ResourceStatistics& sum) {
+  sum.set_cpus_user_time_secs(sum.cpus_user_time_secs()
+                              + part.cpus_user_time_secs());
+  sum.set_cpus_system_time_secs(sum.cpus_system_time_secs()
+                                + part.cpus_system_time_secs());
+  sum.set_mem_total_bytes(sum.mem_total_bytes() + part.mem_total_bytes());
+  sum.set_mem_rss_bytes(sum.mem_rss_bytes() + part.mem_rss_bytes());
+  sum.set_mem_cache_bytes(sum.mem_cache_bytes() + part.mem_cache_bytes());
+  sum.set_processes(sum.processes() + part.processes());
+  sum.set_threads(sum.threads() + part.threads());
+}
+
+/// Where there is no limit, Mesos gives the request.
+v1::ResourceStatistics statistics_of(const executor_entry& entry,
+                                     const containers_by_id& usage) {
   auto amounts = resource_metrics(entry.used(), {});
   v1::ResourceStatistics statistics;
   statistics.set_timestamp(
@@ -93,18 +134,15 @@ v1::ResourceStatistics statistics_of(const executor_entry& entry) {
   statistics.set_cpus_limit(amounts["cpus_total"]);
   statistics.set_mem_limit_bytes(
     static_cast<uint64_t>(amounts["mem_total"] * 1024 * 1024));
+  auto is_group = entry.executor.info().type() == v1::ExecutorInfo::DEFAULT;
+  if (auto own = usage.find(entry.executor.container());
+      own != usage.end() && !is_group)
+    statistics.MergeFrom(own->second->statistics());
+  for (const auto* task : entry.tasks)
+    if (auto part = usage.find(task->container());
+        part != usage.end() && is_group)
+      add_usage(part->second->statistics(), statistics);
   return statistics;
-}
-
-void fill(const session::AgentView& view, agent_response::GetContainers& out) {
-  for (const auto& [key, entry] : executors_of(view)) {
-    auto& container = *out.add_containers();
-    *container.mutable_framework_id() = entry.executor.info().framework_id();
-    *container.mutable_executor_id() = entry.executor.info().executor_id();
-    container.set_executor_name(entry.executor.info().name());
-    container.mutable_container_id()->set_value(entry.executor.container());
-    *container.mutable_resource_statistics() = statistics_of(entry);
-  }
 }
 
 void write_executor(json_stream& out, const executor_entry& entry) {
@@ -153,9 +191,6 @@ bool read_agent_view(v1::agent::Call::Type type, const session::AgentView& view,
     case call::GET_FRAMEWORKS:
       fill(view, *response.mutable_get_frameworks());
       return true;
-    case call::GET_CONTAINERS:
-      fill(view, *response.mutable_get_containers());
-      return true;
     case call::GET_AGENT:
       *response.mutable_get_agent()->mutable_agent_info() = view.info();
       return true;
@@ -188,7 +223,72 @@ void add_agent_state(json_stream& out, const session::AgentView& view) {
   out.end().key("completed_frameworks").array().end();
 }
 
-void write_containers(json_stream& out, const session::AgentView& view) {
+void list_containers(const session::AgentView& view,
+                     const session::ContainerList& usage, bool nested,
+                     agent_response::GetContainers& out) {
+  auto unlisted = index_of(usage);
+  for (const auto& [key, entry] : executors_of(view)) {
+    auto& container = *out.add_containers();
+    *container.mutable_framework_id() = entry.executor.info().framework_id();
+    *container.mutable_executor_id() = entry.executor.info().executor_id();
+    container.set_executor_name(entry.executor.info().name());
+    container.mutable_container_id()->set_value(entry.executor.container());
+    *container.mutable_resource_statistics() = statistics_of(entry, unlisted);
+    if (auto own = unlisted.extract(entry.executor.container());
+        own && own.mapped()->has_pid())
+      container.mutable_container_status()->set_executor_pid(
+        own.mapped()->pid());
+  }
+  for (const auto& [id, one] : nested ? unlisted : containers_by_id{}) {
+    if (one->state() == "ended")
+      continue;
+    auto& container = *out.add_containers();
+    container.mutable_framework_id()->set_value(one->framework_id());
+    *container.mutable_container_id() = container_id_of(id);
+    if (one->has_statistics())
+      *container.mutable_resource_statistics() = one->statistics();
+  }
+}
+
+std::vector<metric> container_metrics(const session::ContainerList& usage) {
+  std::vector<metric> all;
+  for (const auto& one : usage.containers()) {
+    const auto& used = one.statistics();
+    auto add
+      = [&](bool is_known, const char* name, const char* help, auto value) {
+          if (is_known && one.state() == "running")
+            all.push_back({std::string{"agora_container_"} + name,
+                           help,
+                           static_cast<double>(value),
+                           {{"container", one.id()},
+                            {"framework", one.framework_id()},
+                            {"task", one.task_id()},
+                            {"executor", one.executor_id()}}});
+        };
+    add(used.has_cpus_user_time_secs(), "cpu_seconds_total",
+        "User and system CPU time.",
+        used.cpus_user_time_secs() + used.cpus_system_time_secs());
+    add(used.has_cpus_throttled_time_secs(), "cpu_throttled_seconds_total",
+        "Time spent waiting at the CPU limit.",
+        used.cpus_throttled_time_secs());
+    add(used.has_mem_total_bytes(), "memory_bytes",
+        "Memory, with the page cache.", used.mem_total_bytes());
+    add(used.has_mem_rss_bytes(), "memory_rss_bytes", "Anonymous memory.",
+        used.mem_rss_bytes());
+    add(used.has_mem_limit_bytes(), "memory_limit_bytes", "The enforced limit.",
+        used.mem_limit_bytes());
+    add(used.has_threads(), "threads", "Threads of all processes.",
+        used.threads());
+    add(used.has_disk_used_bytes(), "disk_bytes", "Disk use at the last scan.",
+        used.disk_used_bytes());
+  }
+  std::ranges::stable_sort(all, {}, &metric::name);
+  return all;
+}
+
+void write_containers(json_stream& out, const session::AgentView& view,
+                      const session::ContainerList& usage) {
+  auto by_id = index_of(usage);
   out.array();
   for (const auto& [key, entry] : executors_of(view)) {
     const auto& info = entry.executor.info();
@@ -202,7 +302,7 @@ void write_containers(json_stream& out, const session::AgentView& view) {
       .key("source")
       .text(info.executor_id().value());
     out.key("container_id").text(entry.executor.container());
-    out.key("statistics").message(statistics_of(entry)).end();
+    out.key("statistics").message(statistics_of(entry, by_id)).end();
   }
   out.end();
 }

@@ -20,8 +20,18 @@ bool read_agent_view(v1::agent::Call::Type type, const session::AgentView& view,
 /// The members of /state.
 void add_agent_state(json_stream& out, const session::AgentView& view);
 
-/// /containers and /monitor/statistics. The statistics have limits only.
-void write_containers(json_stream& out, const session::AgentView& view);
+/// /containers and /monitor/statistics.
+void write_containers(json_stream& out, const session::AgentView& view,
+                      const session::ContainerList& usage);
+
+/// One for each executor. With `nested`, also the tasks of groups and what was
+/// launched in other containers.
+void list_containers(const session::AgentView& view,
+                     const session::ContainerList& usage, bool nested,
+                     v1::agent::Response::GetContainers& out);
+
+/// The usage of each container, for Prometheus.
+std::vector<metric> container_metrics(const session::ContainerList& usage);
 
 metric_values agent_metrics(const session::AgentView& view);
 

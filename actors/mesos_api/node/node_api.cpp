@@ -37,7 +37,8 @@ void node_api::add_routes(router& routes) {
     return http_response{
       200,
       {{"Content-Type", "text/plain; version=0.0.4; charset=utf-8"}},
-      to_prometheus_text(to_prometheus(*values))};
+      to_prometheus_text(to_prometheus(*values))
+        + to_prometheus_text(labelled_metrics())};
   });
   routes.add("metrics/snapshot", lane::quick,
              [this](exchange& asked) -> answer {

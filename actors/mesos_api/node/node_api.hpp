@@ -44,6 +44,10 @@ public:
 
   // These block.
   virtual result<metric_values> metrics() = 0;
+  /// Those that only Prometheus gets.
+  virtual std::vector<metric> labelled_metrics() {
+    return {};
+  }
   virtual result<v1::node::Files> list_files(const std::string& path);
   virtual result<v1::node::FilePart> read_file(const v1::node::ReadFile& part);
 
@@ -86,7 +90,7 @@ std::optional<http_response> decode_operator_call(const http_request& request,
     return text_response(400, "type is missing or unknown");
   const auto* field = Call::descriptor()->FindFieldByName(
     ascii_lower(Call::Type_Name(call.type())));
-  if (field != nullptr && call.type() != Call::GET_METRICS
+  if (field != nullptr && !field->name().starts_with("get_")
       && !Call::GetReflection()->HasField(call, field))
     return text_response(400, field->name() + " is missing");
   return accepted_codec(request) ? std::nullopt

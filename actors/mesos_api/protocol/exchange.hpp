@@ -46,6 +46,8 @@ enum class codec : uint8_t { json, protobuf };
 
 const char* media_type(codec format);
 
+inline constexpr const char* recordio_type = "application/recordio";
+
 std::string encode(const google::protobuf::Message& message, codec format);
 
 /// `bytes` as one RecordIO record. Some clients need each in a chunk of its

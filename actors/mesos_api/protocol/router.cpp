@@ -65,7 +65,8 @@ answer router::route(exchange& asked) {
 
 http_response router::run(lane where, exchange asked, route_handler handle) {
   auto reply = asked.reply;
-  auto& slow = where == lane::bulk ? bulk_ : downloads_;
+  auto& lasting = where == lane::download ? downloads_ : attached_;
+  auto& slow = where == lane::bulk ? bulk_ : lasting;
   auto& pool = where == lane::quick ? quick_ : slow;
   if (!pool.post(
         [this, asked = std::move(asked), handle = std::move(handle)]() mutable {

@@ -19,6 +19,8 @@ enum class lane : uint8_t {
   bulk,
   /// The same for files, which may take long.
   download,
+  /// On a worker that it may keep for as long as a container runs.
+  attached,
 };
 
 using route_handler = std::function<answer(exchange&)>;
@@ -51,6 +53,7 @@ private:
 
   std::map<std::string, std::pair<lane, route_handler>> routes_;
   route_handler not_leader_;
+  thread_pool attached_{512, 64};
   thread_pool downloads_{16, queue_limit, 10};
   /// Fewer than the snapshots that may wait for the log at once.
   thread_pool bulk_{12, queue_limit, 10};

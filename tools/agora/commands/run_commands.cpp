@@ -7,12 +7,17 @@
 #include "actors/frameworks/batch/run_batch.hpp"
 #include "actors/frameworks/batch/run_command.hpp"
 #include "runtime/resources/role_name.hpp"
+#include "runtime/validation/docker_parameters.hpp"
 #include "tools/agora/client/cluster_client.hpp"
+#include "tools/agora/client/container_client.hpp"
 #include "tools/agora/client/lookup.hpp"
 
 #include <algorithm>
+#include <csignal>
 #include <cstdlib>
 #include <map>
+#include <thread>
+#include <unistd.h>
 #include <utility>
 
 namespace agora {
@@ -25,8 +30,10 @@ result<job_size> size_of(const work_settings& work) {
   auto cpus = to_milli(work.cpus, "--cpus");
   if (!cpus)
     return cpus.error();
-  auto mem
-    = to_milli(static_cast<double>(work.mem.bytes) / bytes_per_mib, "--mem");
+  double mib = work.image.empty() ? 32 : 128;
+  if (work.mem)
+    mib = static_cast<double>(work.mem->bytes) / bytes_per_mib;
+  auto mem = to_milli(mib, "--mem");
   if (!mem)
     return mem.error();
   return job_size{*cpus, *mem};
@@ -69,6 +76,7 @@ result<std::vector<job>> jobs_of(const batch_settings& batch) {
   defaults.size = *size;
   defaults.env = std::move(*variables);
   defaults.retries = batch.retries;
+  defaults.isolated = batch.each.mem.has_value();
   auto jobs = parse_jobs(*text, defaults);
   if (!jobs)
     return fail(code_of(jobs.error()),
@@ -140,6 +148,54 @@ result<std::string> role_of(const tool_settings& settings,
   return work.role.empty() ? role : work.role;
 }
 
+result<v1::ContainerInfo> container_for(const work_settings& work) {
+  v1::ContainerInfo info;
+  if (!work.image.empty()) {
+    info.mutable_mesos()->mutable_image()->set_type(v1::Image::DOCKER);
+    info.mutable_mesos()->mutable_image()->mutable_docker()->set_name(
+      work.image);
+  }
+  if (work.network != "host")
+    info.add_network_infos()->set_name(work.network);
+  if (work.terminal)
+    *info.mutable_tty_info() = own_terminal();
+  for (const auto& text : work.volumes) {
+    container_options parsed;
+    if (apply_docker_parameter("volume", text, parsed))
+      return fail(errc::invalid_config,
+                  "--volume: write /HOST_PATH:PATH, or that with :ro");
+    auto& volume = *info.add_volumes();
+    volume.set_host_path(parsed.volumes[0].from);
+    volume.set_container_path(parsed.volumes[0].to);
+    volume.set_mode(parsed.volumes[0].read_only ? v1::Volume::RO
+                                                : v1::Volume::RW);
+  }
+  if (info.ByteSizeLong() > 0)
+    info.set_type(v1::ContainerInfo::MESOS);
+  if (auto checked = read_container(info); !checked)
+    return fail(errc::invalid_config, text_of(checked.error()));
+  if (work.cpus_limit != 0 && !(work.cpus_limit >= work.cpus))
+    return fail(errc::invalid_config,
+                "--cpus-limit: must be 0, or at least --cpus");
+  return info;
+}
+
+/// If input is lost, the task is killed: it would take the rest for all of it.
+void pass_input_on(const tool_settings& settings, bool has_terminal,
+                   const v1::TaskStatus& running) {
+  auto agent = [&] {
+    cluster_client cluster{settings.masters, settings.timeout};
+    return agent_http_address(cluster, running.agent_id());
+  }();
+  auto err = agent ? send_input(
+               *agent, running.container_status().container_id(), has_terminal)
+                   : agent.error();
+  if (!err)
+    return;
+  report(fail(code_of(err), "cannot pass standard input on: " + text_of(err)));
+  ::kill(::getpid(), SIGTERM);
+}
+
 int refuse(const status& why) {
   report(why);
   return static_cast<int>(tool_exit::usage);
@@ -149,7 +205,7 @@ int refuse(const status& why) {
 
 int run_in_cluster(const tool_settings& settings, const work_settings& work,
                    const std::vector<std::string>& words) {
-  if (words.empty())
+  if (words.empty() && work.image.empty())
     return refuse(fail(errc::invalid_config,
                        "run: what? Put the command after --, as in: agora run "
                        "-- echo hello"));
@@ -178,6 +234,21 @@ int run_in_cluster(const tool_settings& settings, const work_settings& work,
   options.size = *size;
   options.env = std::move(*variables);
   options.quiet = settings.json();
+  auto container = container_for(work);
+  if (!container)
+    return refuse(container.error());
+  options.container = std::move(*container);
+  options.disk = static_cast<double>(work.disk.bytes) / bytes_per_mib;
+  options.cpus_limit = work.cpus_limit;
+  options.isolated = work.mem || options.disk > 0;
+  std::optional<raw_terminal> raw;
+  if (work.interactive)
+    options.attach_input = [&](const v1::TaskStatus& running) {
+      if (work.terminal)
+        raw.emplace();
+      // It may wait for input until this process ends.
+      std::thread{pass_input_on, settings, work.terminal, running}.detach();
+    };
   return run_command(std::move(options));
 }
 

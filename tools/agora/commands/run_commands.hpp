@@ -6,6 +6,7 @@
 #include "tools/agora/output/console.hpp"
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,12 +17,22 @@ namespace agora {
 /// What each job gets.
 struct work_settings {
   double cpus = 0.1;
-  memory_size mem{{size_t{32} << 20}};
+  /// If set, it is enforced.
+  std::optional<memory_size> mem;
   std::string name;
   /// Empty: the default role.
   std::string role;
   /// NAME=VALUE, or NAME to hand on the tool's own.
   std::vector<std::string> env;
+
+  // Only `agora run` has these.
+  std::string image;
+  memory_size disk{};
+  double cpus_limit = 0;
+  std::vector<std::string> volumes;
+  std::string network = "host";
+  bool interactive = false;
+  bool terminal = false;
 };
 
 /// Runs a command and waits for it. Returns its exit code.

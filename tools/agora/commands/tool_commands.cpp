@@ -40,6 +40,7 @@ tool_commands::tool_commands() {
   add_log();
   add_backup();
   add_work();
+  add_container_commands(line, settings, containers);
   line.subcommand("version", "Prints the version.").on_run([this] {
     session::ToolVersion version;
     version.set_version(AGORA_VERSION);
@@ -263,7 +264,9 @@ void tool_commands::add_backup() {
 void tool_commands::add_work_options(command& cmd, work_settings& into) {
   cmd.flags_only();
   cmd.option("--cpus", into.cpus, "cpus of each task");
-  cmd.option("--mem", into.mem, "memory of each task; MiB without a unit");
+  cmd.option("--mem", into.mem,
+             "memory limit of each task, MiB without a unit; if unset, it "
+             "requests 32 MiB and has no limit");
   cmd.option("--role", into.role,
              "the role whose share, quota and reservations the tasks use");
   cmd.repeated("--env", into.env, "NAME=VALUE",
@@ -276,6 +279,18 @@ void tool_commands::add_work() {
            "it does.");
   add_work_options(run, work);
   run.option("--name", work.name, "name of the task");
+  run.option("--image", work.image,
+             "as Docker names it, or oci:PATH[:TAG] or docker-archive:PATH; "
+             "--mem defaults to 128MiB");
+  run.option("--disk", work.disk, "disk limit; MiB without a unit");
+  run.option("--cpus-limit", work.cpus_limit,
+             "the most cpus it may use; 0: all that are idle");
+  run.repeated("-v,--volume", work.volumes, "HOST_PATH:PATH[:ro]",
+               "a path of the agent's host, if the agent allows it");
+  run.choice("--network", work.network, {"host", "bridge", "none"},
+             "the network that it is in");
+  run.flag("-i,--interactive", work.interactive, "pass standard input on");
+  run.flag("-t,--tty", work.terminal, "give it a terminal");
   run.rest("CMD...", words, "the command; no shell is involved");
   run.on_run([this] {
     return run_in_cluster(settings, work, words);

@@ -5,6 +5,7 @@
 #include "runtime/node/command_line.hpp"
 #include "tools/agora/commands/app_commands.hpp"
 #include "tools/agora/commands/backup_command.hpp"
+#include "tools/agora/commands/container_commands.hpp"
 #include "tools/agora/commands/inspect_commands.hpp"
 #include "tools/agora/commands/log_commands.hpp"
 #include "tools/agora/commands/nesting_commands.hpp"
@@ -29,6 +30,7 @@ struct tool_commands {
   app_settings app;
   sharing_settings sharing;
   nesting_settings nesting;
+  container_settings containers;
   log_query log;
   backup_query backup;
   std::vector<std::string> words;

@@ -3,6 +3,7 @@
 #include "tools/agora/output/views.hpp"
 
 #include "runtime/base/utf8.hpp"
+#include "tools/agora/output/container_views.hpp"
 #include "tools/agora/output/framework_views.hpp"
 #include "tools/agora/output/human.hpp"
 
@@ -201,7 +202,8 @@ std::string view_of(const session::AgentList& list, const view_style& style) {
               {"TASKS", true},
               {"CPUS", true},
               {"MEM", true},
-              {"DISK", true}}};
+              {"DISK", true},
+              {"ISOLATION"}}};
   std::string problems;
   for (const auto& agent : list.agents()) {
     const auto& total = agent.info().resources();
@@ -217,9 +219,9 @@ std::string view_of(const session::AgentList& list, const view_style& style) {
        count_cell(agent.tasks(), tone::plain),
        used_of(agent.used(), total, "cpus"),
        used_mib_of(agent.used(), total, "mem"),
-       used_mib_of(agent.used(), total, "disk")});
+       used_mib_of(agent.used(), total, "disk"), isolation_summary(agent)});
   }
-  return rows.render(style.colour) + problems;
+  return rows.render(style.colour) + problems + isolation_notes(list);
 }
 
 std::string view_of(const session::FrameworkList& list,

@@ -364,8 +364,10 @@ TEST(LaunchValidatorTest, SaysWhatIsWrong) {
   EXPECT_EQ(refused(launch), "fine");
   EXPECT_EQ(judge_launch(launch).kind, executor_kind::custom);
   task.mutable_container()->mutable_docker();
-  EXPECT_EQ(refused(launch),
-            "task 't': container: images are not supported by this agent");
+  EXPECT_EQ(
+    refused(launch),
+    "task 't': container: image \"\" must be [REGISTRY/]NAME[:TAG][@DIGEST], "
+    "or oci:, oci-archive: or docker-archive: with an absolute path");
 }
 
 TEST(AgentCheckpointTest, IdsWithAnyBytesGetKeysOfTheirOwn) {

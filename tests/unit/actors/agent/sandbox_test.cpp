@@ -128,14 +128,14 @@ TEST(ProcessSpecTest, CommandsOwnVariablesComeLast) {
   auto variable = start.command.mutable_environment()->add_variables();
   variable->set_name("A");
   variable->set_value("task");
-  auto spec = process_spec(start, "/run", "root");
+  auto spec = process_spec(start, {"/run", "root"});
   ASSERT_TRUE(spec);
   EXPECT_EQ(spec->user, "bob");
   EXPECT_EQ(spec->environment.front().first, "PATH");
   EXPECT_EQ(spec->environment.back().second, "task");
-  EXPECT_EQ(process_spec(start, "/run", "bob")->user, "");
-  EXPECT_EQ(unpacked_container(unpack_key(start.container)), start.container);
-  EXPECT_TRUE(unpacked_container("c").empty());
+  EXPECT_EQ(process_spec(start, {"/run", "bob"})->user, "");
+  EXPECT_EQ(helped_container(unpack_key(start.container)), start.container);
+  EXPECT_TRUE(helped_container("c").empty());
 }
 
 class SandboxFilesTest : public ::testing::Test {

@@ -44,6 +44,13 @@ TEST(ShimRecordTest, EachStageIsRead) {
   EXPECT_TRUE(parse("abandoned\n").abandoned);
 }
 
+TEST(ShimRecordTest, ReadsWhatAnIsolatingShimAdds) {
+  const std::string begun = "agora-shim 2 boot 17 4711\n";
+  EXPECT_TRUE(parse(begun + "task 18 1\nout-of-memory\nsignaled 9 0\n")
+                .ended->out_of_memory);
+  EXPECT_EQ(parse(begun + "failed mount 2 /a b\n").failed->detail, "/a b");
+}
+
 TEST(ShimRecordTest, LineCountsOnlyWithItsNewline) {
   auto whole = first + std::string{"task 18 4712\nexited 25\n"};
   auto first_end = std::string{first}.size();
@@ -60,7 +67,7 @@ TEST(ShimRecordTest, AnythingElseIsRefused) {
   auto with_task = first + std::string{"task 18 4712\n"};
   for (auto& text : {std::string{"\n"},
                      std::string{"nonsense\n"},
-                     std::string{"agora-shim 2 boot 17 4711\n"},
+                     std::string{"agora-shim 3 boot 17 4711\n"},
                      std::string{"agora-shim 1  17 4711\n"},
                      std::string{"agora-shim 1 boot 0 4711\n"},
                      std::string{"agora-shim 1 boot 99999999 1\n"},

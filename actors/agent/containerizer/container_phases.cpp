@@ -1,0 +1,526 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/agent/containerizer/container_phases.hpp"
+
+#include "actors/agent/containerizer/process_spec.hpp"
+#include "actors/agent/sandbox/sandbox_layout.hpp"
+#include "actors/agent/sandbox/volume_files.hpp"
+#include "runtime/base/text_file.hpp"
+#include "runtime/base/utf8.hpp"
+
+#include <spdlog/spdlog.h>
+
+namespace agora {
+
+namespace {
+
+using held_container = containerizer_state::container;
+
+void phase_done(containerizer_ptr self, const container_id& id,
+                bool needs_helper = false) {
+  if (auto* which = find_container(self, id))
+    advance(self, id, which->machine.phase_done(needs_helper));
+}
+
+void phase_failed(containerizer_ptr self, const container_id& id,
+                  const std::string& text, bool never_started = false) {
+  if (auto* which = find_container(self, id))
+    advance(self, id, which->machine.phase_failed(text, never_started));
+}
+
+void cannot_start(containerizer_ptr self, const container_id& id,
+                  const status& why) {
+  phase_failed(self, id, "cannot start: " + text_of(why));
+}
+
+bool has_host_files(containerizer_ptr self, const container_start& what) {
+  const auto& host = self->state.options.host;
+  return host && what.config && what.parent.empty()
+         && host->has_files(*what.config);
+}
+
+void remove_host_files(containerizer_ptr self, const container_id& id,
+                       const status& cleaned) {
+  auto complain = [id](const status& err) {
+    if (err)
+      spdlog::warn("container not cleaned up container={} reason={}", id.text(),
+                   describe(err));
+  };
+  // The files say what is left, for the next start of the agent to try again.
+  if (cleaned)
+    return complain(cleaned);
+  on_host(
+    self, self->state.slow_jobs,
+    [id](container_host& host) {
+      return host.remove_files(id);
+    },
+    complain);
+}
+
+std::string helper_failure(const held_container& which) {
+  return which.machine.phase() == container_phase::pulling
+           ? "cannot pull image " + which.what.config->options.image + ": "
+           : "cannot fetch its files: ";
+}
+
+/// Carries out one output of one container's machine.
+struct phase_performer {
+  containerizer_ptr self;
+  held_container& which;
+  container_id id;
+  containerizer_state& state = self->state;
+
+  void operator()(container_phase phase) {
+    switch (phase) {
+      case container_phase::locking:
+        return lock_volumes();
+      case container_phase::provisioning:
+        return provision();
+      case container_phase::pulling:
+        return run_helper(state.options.host->puller(which.what));
+      case container_phase::preparing:
+        return prepare();
+      case container_phase::fetching:
+        return run_helper(
+          fetcher_spec(which.what, std::exchange(which.fetch_steps, {}),
+                       state.options.fetcher, state.options.work_dir,
+                       state.options.own_user));
+      case container_phase::isolating:
+        return isolate();
+      case container_phase::launching:
+        return launch();
+      default:
+        return clean_up();
+    }
+  }
+
+  void operator()(abort_phase) {
+    auto phase = which.machine.phase();
+    if (phase == container_phase::locking)
+      state.volumes.cancel(id);
+    else if (phase == container_phase::pulling
+             || phase == container_phase::fetching)
+      static_cast<void>(state.processes->signal(helper_key(), kill_mode::kill));
+  }
+
+  void operator()(kill_mode mode) {
+    if (auto err = state.processes->signal(id.text(), mode))
+      spdlog::debug("signal not sent container={} reason={}", id.text(),
+                    describe(err));
+  }
+
+  void operator()(container_event& event) {
+    const auto* failed = std::get_if<container_failed>(&event);
+    if (!std::holds_alternative<container_started>(event)) {
+      state.volumes.release(id);
+      signal_nested();
+      which.end = event;
+    }
+    if (auto answer = std::exchange(which.on_launched, {}))
+      answer(failed != nullptr ? fail(errc::launch_failed, failed->text)
+                               : status{});
+    if (which.owner) {
+      state.news[which.owner].events.push_back(event);
+      if (!std::exchange(state.flush_sent, true))
+        self->send(self, caf::flush_atom::value);
+    }
+    if (failed == nullptr)
+      return;
+    if (!which.what.shares_sandbox)
+      self->send(state.keepers.janitor,
+                 sandboxes_idle{{which.what.sandbox}, state.options.clock()});
+    erase_container(self, id);
+  }
+
+  /// Without cgroups, nothing else would end them.
+  void signal_nested() {
+    if (auto found = state.nested.find(id); found != state.nested.end())
+      for (const auto& child : found->second)
+        static_cast<void>(
+          state.processes->signal(child.text(), kill_mode::kill));
+  }
+
+  std::string helper_key() const {
+    return which.machine.phase() == container_phase::pulling ? pull_key(id)
+                                                             : unpack_key(id);
+  }
+
+  thread_pool& pool_for_files() const {
+    return which.what.config->group.empty() ? state.quick_jobs
+                                            : state.group_jobs;
+  }
+
+  void lock_volumes() {
+    state.volumes.acquire(
+      id, links_of(self, which.what.volumes),
+      self->clock().now() + state.options.prepare_timeout,
+      [actor = self, key = id](bool acquired) {
+        if (acquired)
+          return phase_done(actor, key);
+        phase_failed(actor, key,
+                     "cannot start: another task still uses its volume");
+      });
+  }
+
+  void provision() {
+    on_host(
+      self, state.quick_jobs,
+      [what = which.what](container_host& host) {
+        return host.provision(what);
+      },
+      [actor = self, key = id](result<provisioned_container> found) {
+        auto* held = find_container(actor, key);
+        if (!found || held == nullptr)
+          return cannot_start(actor, key, found ? status{} : found.error());
+        held->provisioned = std::move(*found);
+        if (!held->provisioned.user.empty())
+          held->what.user = held->provisioned.user;
+        phase_done(actor, key, held->provisioned.needs_pull);
+      });
+  }
+
+  void run_helper(launch_spec spec) {
+    spec.task_key = helper_key();
+    spec.run_directory = run_directory(state.options.work_dir);
+    if (auto err = state.processes->launch(std::move(spec)))
+      phase_failed(self, id, helper_failure(which) + text_of(err));
+  }
+
+  void prepare() {
+    const auto& what = which.what;
+    sandbox_prepare files{id, what.sandbox,
+                          what.user == state.options.own_user ? "" : what.user,
+                          what.command, links_of(self, what.volumes)};
+    self
+      ->request(what.command.uris().empty() ? state.keepers.maker
+                                            : state.keepers.fetcher,
+                state.options.prepare_timeout, std::move(files))
+      .then(
+        [actor = self, key = id](sandbox_prepared& how) {
+          auto needs_fetcher = !how.steps.empty();
+          if (auto* held = find_container(actor, key))
+            held->fetch_steps = std::move(how.steps);
+          phase_done(actor, key, needs_fetcher);
+        },
+        [actor = self, key = id](const caf::error& reason) {
+          cannot_start(actor, key, reason);
+        });
+  }
+
+  void isolate() {
+    on_host(
+      self, pool_for_files(),
+      [what = which.what](container_host& host) {
+        return host.isolate(what);
+      },
+      [actor = self, key = id](result<std::string> address) {
+        auto* held = find_container(actor, key);
+        if (!address || held == nullptr)
+          return cannot_start(actor, key, address ? status{} : address.error());
+        held->address = std::move(*address);
+        phase_done(actor, key);
+      });
+  }
+
+  void launch() {
+    launch_context context{run_directory(state.options.work_dir),
+                           state.options.own_user, state.options.output,
+                           std::exchange(which.provisioned, {})};
+    const auto& host = state.options.host;
+    const auto* parent = find_container(self, which.what.parent);
+    if (!which.what.parent.empty()
+        && (parent == nullptr
+            || parent->machine.phase() != container_phase::running))
+      return phase_failed(self, id, "cannot start: its container does not run");
+    // The check of a plain process is a plain process.
+    if (host && parent != nullptr && parent->process.can_be_joined
+        && (which.what.config || is_isolated(self, *parent))) {
+      context.parent_shim = parent->process.shim.pid;
+      context.parent_has_image = !parent->what.config->options.image.empty();
+    }
+    if (host)
+      context.isolation = which.what.config && parent == nullptr
+                            ? host->plan(which.what, context.provisioned)
+                            : isolation_spec{};
+    auto spec = process_spec(which.what, std::move(context));
+    if (auto err
+        = spec ? state.processes->launch(std::move(*spec)) : spec.error())
+      cannot_start(self, id, err);
+  }
+
+  void clean_up() {
+    on_host(
+      self, pool_for_files(),
+      [key = id](container_host& host) {
+        return host.clean_up(key);
+      },
+      [actor = self, key = id](const status& err) {
+        remove_host_files(actor, key, err);
+        phase_done(actor, key);
+      });
+  }
+};
+
+/// Fails the container with the helper's last line, which says why.
+void helper_failed(containerizer_ptr self, const held_container& which,
+                   const exit_status& how) {
+  constexpr int64_t tail_bytes = 2048;
+  const auto& options = self->state.options;
+  const auto& id = which.what.container;
+  auto give_up = [self, id, how,
+                  text = helper_failure(which)](std::string_view output) {
+    auto why = trim_blanks(output);
+    why.remove_prefix(why.rfind('\n') + 1);
+    phase_failed(
+      self, id,
+      text + (why.empty() ? "the fetcher " + to_string(how) : valid_utf8(why)));
+  };
+  auto directory = which.machine.phase() == container_phase::pulling
+                     ? container_directory(options.work_dir, id.text())
+                     : which.what.sandbox;
+  self
+    ->request(self->state.keepers.maker, options.file_timeout,
+              sandbox_read{directory, "stderr", -tail_bytes, tail_bytes})
+    .then(
+      [give_up](const session::FileChunk& tail) {
+        give_up(tail.data());
+      },
+      [give_up](const caf::error&) {
+        give_up({});
+      });
+}
+
+void helper_changed(containerizer_ptr self, const container_id& id,
+                    const process_event& event) {
+  if (std::holds_alternative<process_started>(event))
+    return;
+  self->state.processes->forget(key_of(event));
+  const auto* which = find_container(self, id);
+  const auto* exited = std::get_if<process_exited>(&event);
+  if (which == nullptr)
+    return;
+  if (exited == nullptr)
+    phase_failed(self, id,
+                 helper_failure(*which)
+                   + std::get<process_start_failed>(event).text);
+  else if (exited->status.success())
+    phase_done(self, id);
+  else
+    helper_failed(self, *which, exited->status);
+}
+
+/// A re-attached container without a record is started anew, unless anything
+/// shows that it has run. The shim creates stdout before it executes a command.
+void start_failed(containerizer_ptr self, held_container& which,
+                  const process_start_failed& how) {
+  auto id = which.what.container;
+  std::error_code ignored;
+  auto has_run = which.reattached
+                 && (which.started
+                     || (self->state.interrupted_fetches.erase(id) == 0
+                         && std::filesystem::exists(
+                           which.what.sandbox / "stdout", ignored)));
+  // With an errno, the record is there and says why nothing ran.
+  if (has_run && how.error_number == 0)
+    advance(self, id,
+            which.machine.process_exited(
+              exit_status::make_unknown(exit_status::cause::record_lost)));
+  else
+    phase_failed(self, id, "cannot start: " + valid_utf8(how.text),
+                 which.reattached);
+}
+
+void process_runs(containerizer_ptr self, held_container& which,
+                  const process_started& how) {
+  auto id = which.what.container;
+  which.process = how;
+  if (how.reattached && has_host_files(self, which.what))
+    which.address = self->state.options.host->address_of(id);
+  // Its limits may have changed while it was being launched.
+  if (is_isolated(self, which) && !which.what.config->executor.empty()
+      && !how.reattached)
+    self->state.options.host->resize(id, *which.what.config);
+  advance(self, id,
+          which.machine.process_started({id, how.reattached, which.address}));
+}
+
+void process_ended(containerizer_ptr self, held_container& which,
+                   const exit_status& how) {
+  auto id = which.what.container;
+  if (how.out_of_memory && which.what.config)
+    which.machine.limit_exceeded(
+      v1::TaskStatus::REASON_CONTAINER_LIMITATION_MEMORY,
+      "it exceeded its memory limit of "
+        + mebibytes(which.what.config->resources.memory_limit));
+  advance(self, id, which.machine.process_exited(how));
+}
+
+/// After a restart of the agent, a check may be due before its container has
+/// been taken over.
+void start_after_parent(containerizer_ptr self, const container_id& id,
+                        int looks) {
+  constexpr int looks_limit = 1000;
+  auto* which = find_container(self, id);
+  if (which == nullptr)
+    return;
+  const auto* parent = find_container(self, which->what.parent);
+  if (which->what.parent.empty() || looks == looks_limit
+      || (parent != nullptr
+          && parent->machine.phase() >= container_phase::running))
+    return advance(self, id, which->machine.start());
+  self->delayed_send(self, std::chrono::milliseconds{10},
+                     actor_continuation{[self, id, looks] {
+                       start_after_parent(self, id, looks + 1);
+                     }});
+}
+
+} // namespace
+
+held_container* find_container(containerizer_ptr self, const container_id& id) {
+  auto found = self->state.containers.find(id);
+  return found == self->state.containers.end() ? nullptr : &found->second;
+}
+
+bool is_isolated(containerizer_ptr self, const held_container& which) {
+  const auto& host = self->state.options.host;
+  return host && which.what.config && which.what.parent.empty()
+         && which.process.can_be_joined && host->isolates(*which.what.config);
+}
+
+std::vector<volume_link> links_of(containerizer_ptr self,
+                                  const std::vector<resource_tag>& volumes) {
+  std::vector<volume_link> links;
+  links.reserve(volumes.size());
+  for (const auto& tag : volumes)
+    links.push_back({volume_directory(self->state.options.work_dir, tag.role(),
+                                      tag.volume()->id),
+                     tag.volume()->container_path, tag.is_shared()});
+  return links;
+}
+
+void advance(containerizer_ptr self, const container_id& id,
+             container_machine::outputs outputs) {
+  for (auto& output : outputs)
+    if (auto* which = find_container(self, id))
+      std::visit(phase_performer{self, *which, id}, output);
+}
+
+status add_container(containerizer_ptr self, container_start what,
+                     caf::actor_addr owner,
+                     std::function<void(const status&)> on_launched) {
+  auto& state = self->state;
+  auto id = what.container;
+  const auto* parent = find_container(self, what.parent);
+  auto has_files = has_host_files(self, what);
+  // A user of its own is one of its parent's image.
+  auto needs_user = what.config && what.command.has_user() && parent != nullptr
+                    && is_isolated(self, *parent)
+                    && !parent->what.config->options.image.empty();
+  const container_needs needs{!what.volumes.empty(), has_files || needs_user,
+                              !what.shares_sandbox, has_files};
+  auto refusal = state.options.host && what.config && what.parent.empty()
+                   ? state.options.host->check(*what.config)
+                   : status{};
+  auto [place, is_new] = state.containers.try_emplace(
+    id, held_container{{id, needs}, std::move(owner), std::move(what)});
+  if (!is_new)
+    return fail(errc::already_exists, "container " + id.text() + " exists");
+  place->second.on_launched = std::move(on_launched);
+  if (refusal)
+    cannot_start(self, id, refusal);
+  else
+    start_after_parent(self, id, 0);
+  return {};
+}
+
+void reattach_container(containerizer_ptr self, container_reattach what,
+                        caf::actor_addr owner) {
+  auto& state = self->state;
+  const auto& id = what.container;
+  container_start start;
+  start.container = id;
+  start.sandbox = std::move(what.sandbox);
+  start.volumes = std::move(what.volumes);
+  start.config = std::move(what.config);
+  start.parent = top_container(id) == id ? container_id{} : top_container(id);
+  start.shares_sandbox = !start.parent.empty();
+  // The agent's settings may have changed since it was started.
+  auto has_files
+    = state.options.host && start.config
+      && (!start.config->group.empty() || !start.config->options.image.empty());
+  state.volumes.hold(id, links_of(self, start.volumes));
+  state.containers
+    .insert_or_assign(id, held_container{{id, {.host_files = has_files}},
+                                         std::move(owner),
+                                         std::move(start),
+                                         true,
+                                         what.started})
+    .first->second.machine.reattach();
+  if (auto err = state.processes->reattach(
+        id.text(), run_directory(state.options.work_dir)))
+    phase_failed(self, id, "cannot be taken over: " + text_of(err));
+}
+
+void process_changed(containerizer_ptr self, const process_event& event) {
+  auto& state = self->state;
+  const auto& key = key_of(event);
+  if (state.strays.contains(key)) {
+    if (!std::holds_alternative<process_started>(event)) {
+      state.processes->forget(key);
+      state.strays.erase(key);
+    }
+    return;
+  }
+  auto* which = find_container(self, container_id{key});
+  if (which == nullptr) {
+    if (auto helped = helped_container(key); !helped.empty())
+      helper_changed(self, helped, event);
+  } else if (const auto* started = std::get_if<process_started>(&event)) {
+    process_runs(self, *which, *started);
+  } else if (const auto* exited = std::get_if<process_exited>(&event)) {
+    process_ended(self, *which, exited->status);
+  } else {
+    start_failed(self, *which, std::get<process_start_failed>(event));
+  }
+}
+
+void kill_stray(containerizer_ptr self, const std::string& key) {
+  if (!self->state.processes->signal(key, kill_mode::kill))
+    self->state.strays[key] = true;
+}
+
+void clean_up_stray(containerizer_ptr self, const container_id& id) {
+  on_host(
+    self, self->state.group_jobs,
+    [id](container_host& host) {
+      return host.clean_up(id);
+    },
+    [self, id](const status& err) {
+      remove_host_files(self, id, err);
+    });
+}
+
+// NOLINTNEXTLINE(misc-no-recursion): nested containers have no list of their
+// own.
+void erase_container(containerizer_ptr self, const container_id& id) {
+  auto& state = self->state;
+  if (auto children = state.nested.extract(id))
+    for (const auto& child : children.mapped())
+      erase_container(self, child);
+  state.processes->forget(id.text());
+  auto erased = state.containers.extract(id);
+  state.volumes.cancel(id);
+  state.volumes.release(id);
+  if (erased.empty() || erased.mapped().owner)
+    return;
+  auto& nested = erased.mapped();
+  if (auto siblings = state.nested.find(nested.what.parent);
+      siblings != state.nested.end())
+    std::erase(siblings->second, id);
+  if (nested.on_launched)
+    nested.on_launched(fail(errc::conflict, "its container has ended"));
+  if (!nested.end)
+    kill_stray(self, id.text());
+}
+
+} // namespace agora

@@ -1,0 +1,66 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/agent/containerizer/containerizer_actor.hpp"
+
+#include <caf/send.hpp>
+
+#include <utility>
+
+namespace agora {
+
+// Carries out what the containers' machines decide.
+
+/// @returns errc::already_exists.
+status add_container(containerizer_ptr self, container_start what,
+                     caf::actor_addr owner,
+                     std::function<void(const status&)> on_launched = {});
+
+/// Takes over a container of an earlier agent process.
+void reattach_container(containerizer_ptr self, container_reattach what,
+                        caf::actor_addr owner);
+
+void advance(containerizer_ptr self, const container_id& id,
+             container_machine::outputs outputs);
+
+/// An event of a container's process, or of its puller or fetcher.
+void process_changed(containerizer_ptr self, const process_event& event);
+
+/// Forgets a container, with those nested in it.
+void erase_container(containerizer_ptr self, const container_id& id);
+
+/// Kills the process with this key, and then forgets it.
+void kill_stray(containerizer_ptr self, const std::string& key);
+
+/// Removes what the host has of a container that is over.
+void clean_up_stray(containerizer_ptr self, const container_id& id);
+
+/// Null if there is none.
+containerizer_state::container* find_container(containerizer_ptr self,
+                                               const container_id& id);
+
+/// Whether it was started with limits and namespaces.
+bool is_isolated(containerizer_ptr self,
+                 const containerizer_state::container& which);
+
+std::vector<volume_link> links_of(containerizer_ptr self,
+                                  const std::vector<resource_tag>& volumes);
+
+/// Runs `work(host)` on a thread of `pool`, and then `then(its result)` in the
+/// actor. The result must be constructible from an error.
+template <class Work, class Then>
+void on_host(containerizer_ptr self, thread_pool& pool, Work work, Then then) {
+  auto job
+    = [weak = self->address(), host = self->state.options.host, work, then] {
+        actor_continuation next{[then, outcome = work(*host)]() mutable {
+          then(std::move(outcome));
+        }};
+        if (auto actor = caf::actor_cast<containerizer_actor>(weak))
+          caf::anon_send(actor, std::move(next));
+      };
+  if (!pool.post(std::move(job)))
+    then(fail(errc::limit_reached, "the agent has too much to do"));
+}
+
+} // namespace agora

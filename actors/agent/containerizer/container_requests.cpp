@@ -1,0 +1,256 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/agent/containerizer/container_requests.hpp"
+
+#include "actors/agent/containerizer/container_phases.hpp"
+#include "actors/agent/containerizer/process_spec.hpp"
+#include "runtime/base/words.hpp"
+#include "runtime/process/container_names.hpp"
+
+#include <algorithm>
+
+namespace agora {
+
+namespace {
+
+using list_promise = caf::typed_response_promise<session::ContainerList>;
+using listed_container = containerizer_state::container;
+
+void describe_end(const container_event& end, session::ContainerSummary& out) {
+  const auto* exited = std::get_if<container_exited>(&end);
+  if (exited == nullptr)
+    return;
+  out.set_message(to_string(exited->status));
+  if (exited->status.how != exit_status::kind::unknown)
+    out.set_wait_status(exited->status.code * 256 + exited->status.signal);
+}
+
+void describe_limits(containerizer_ptr self, const listed_container& which,
+                     v1::ResourceStatistics& out) {
+  const auto& resources = which.what.config->resources;
+  auto is_limited = is_isolated(self, which);
+  out.set_timestamp(
+    static_cast<double>(to_nanoseconds(self->state.options.clock())) / 1e9);
+  out.set_cpus_soft_limit(resources.cpus);
+  out.set_mem_soft_limit_bytes(resources.memory);
+  if (is_limited && resources.cpus_limit > 0)
+    out.set_cpus_limit(resources.cpus_limit);
+  if (is_limited && resources.memory_limit > 0)
+    out.set_mem_limit_bytes(resources.memory_limit);
+  if (is_limited && resources.disk > 0) {
+    out.set_disk_limit_bytes(resources.disk);
+    out.set_disk_used_bytes(which.disk_used);
+  }
+}
+
+session::ContainerSummary summary_of(containerizer_ptr self,
+                                     const listed_container& which) {
+  const auto& what = which.what;
+  const auto* top
+    = what.parent.empty() ? &which : find_container(self, what.parent);
+  session::ContainerSummary out;
+  out.set_id(what.container.text());
+  auto is_running = which.machine.phase() >= container_phase::running;
+  const auto* state_before_end = is_running ? "running" : "starting";
+  out.set_state(which.end ? "ended" : state_before_end);
+  if (which.end)
+    describe_end(*which.end, out);
+  else if (is_running)
+    out.set_pid(static_cast<uint32_t>(which.process.task.pid));
+  if (!what.parent.empty())
+    out.set_parent(what.parent.text());
+  if (top == nullptr || !top->what.config)
+    return out;
+  const auto& config = *top->what.config;
+  out.set_framework_id(config.framework);
+  if (config.task.empty())
+    out.set_executor_id(config.executor);
+  else
+    out.set_task_id(config.task);
+  out.set_isolated(is_isolated(self, *top));
+  if (!config.options.image.empty())
+    out.set_image(config.options.image);
+  out.set_sandbox(top->what.sandbox);
+  if (top == &which) {
+    out.set_output_directory("");
+    describe_limits(self, which, *out.mutable_statistics());
+  } else if (!what.config || !what.config->nested_directory.empty()) {
+    out.set_output_directory(nested_directory(what.container.text()));
+  }
+  return out;
+}
+
+void answer_with(containerizer_ptr self, const container_id& id,
+                 list_promise& answer) {
+  session::ContainerList list;
+  if (const auto* which = find_container(self, id))
+    *list.add_containers() = summary_of(self, *which);
+  answer.deliver(std::move(list));
+}
+
+void list_containers(containerizer_ptr self, bool with_usage,
+                     list_promise answer) {
+  session::ContainerList list;
+  for (const auto& [id, which] : self->state.containers)
+    if (which.what.config || !which.owner)
+      *list.add_containers() = summary_of(self, which);
+  if (!with_usage || !self->state.options.host) {
+    answer.deliver(std::move(list));
+    return;
+  }
+  on_host(
+    self, self->state.quick_jobs,
+    [list](container_host& host) -> result<session::ContainerList> {
+      auto measured = list;
+      for (auto& one : *measured.mutable_containers())
+        if (one.has_statistics())
+          host.read_usage(container_id{one.id()}, *one.mutable_statistics());
+      return measured;
+    },
+    [answer](result<session::ContainerList> measured) mutable {
+      if (measured)
+        answer.deliver(std::move(*measured));
+      else
+        answer.deliver(std::move(measured.error()));
+    });
+}
+
+status check_nested_launch(const session::ContainerRequest::Launch& launch) {
+  auto refuse = [](const std::string& text) {
+    return fail(errc::invalid_argument, text);
+  };
+  if (!is_token(launch.name(), "-_", max_key_bytes)
+      || check_task_key(nested_key(launch.parent(), launch.name())))
+    return refuse("a container's id has letters, digits, '-' and '_', and with "
+                  "its parents' at most 200");
+  if (launch.command().value().empty())
+    return refuse("command.value is missing");
+  if (!launch.command().uris().empty())
+    return refuse("command.uris is not supported for a nested container");
+  for (const auto& variable : launch.command().environment().variables())
+    if (variable.has_secret())
+      return refuse("command.environment: secrets are not supported");
+  auto rest = launch.container();
+  // This is what it does anyway.
+  if (rest.linux_info().share_pid_namespace())
+    rest.mutable_linux_info()->clear_share_pid_namespace();
+  if (rest.linux_info().share_cgroups())
+    rest.mutable_linux_info()->clear_share_cgroups();
+  if (rest.linux_info().ByteSizeLong() == 0)
+    rest.clear_linux_info();
+  if (needs_isolation(rest) || rest.has_hostname())
+    return refuse("a nested container shares all with its parent; only "
+                  "tty_info and rlimit_info can be set");
+  return {};
+}
+
+container_start
+configure_nested(const listed_container& top,
+                 const session::ContainerRequest::Launch& launch) {
+  auto config = std::make_shared<container_config>();
+  container_start start;
+  start.container = container_id{nested_key(launch.parent(), launch.name())};
+  start.parent = top.what.container;
+  start.sandbox = top.what.sandbox;
+  start.shares_sandbox = true;
+  start.command = launch.command();
+  start.user = launch.command().has_user() ? launch.command().user()
+                                           : top.what.config->user;
+  start.limits = launch.container().rlimit_info();
+  if (launch.container().has_tty_info())
+    config->options.terminal = launch.container().tty_info();
+  config->streams.set_open_input(launch.session());
+  if (!launch.session())
+    config->nested_directory = nested_directory(start.container.text());
+  start.config = std::move(config);
+  return start;
+}
+
+status make_room(containerizer_ptr self, const container_id& top) {
+  auto& siblings = self->state.nested[top];
+  if (siblings.size() < nested_containers_limit)
+    return {};
+  auto oldest = std::ranges::find_if(siblings, [self](const container_id& id) {
+    return find_container(self, id)->end.has_value();
+  });
+  if (oldest == siblings.end())
+    return fail(errc::limit_reached, std::to_string(siblings.size())
+                                       + " containers run in this one");
+  erase_container(self, container_id{*oldest});
+  return {};
+}
+
+status launch_nested(containerizer_ptr self,
+                     const session::ContainerRequest::Launch& launch,
+                     list_promise answer) {
+  const container_id parent{launch.parent()};
+  const auto* top = find_container(self, top_container(parent));
+  if (top == nullptr || !top->what.config
+      || find_container(self, parent) == nullptr)
+    return fail(errc::not_found,
+                "there is no container " + quoted_excerpt(launch.parent()));
+  if (find_container(self, parent)->machine.phase() != container_phase::running)
+    return fail(errc::conflict,
+                "container " + launch.parent() + " does not run");
+  if (auto err = check_nested_launch(launch))
+    return err;
+  auto start = configure_nested(*top, launch);
+  auto id = start.container;
+  if (find_container(self, id) != nullptr)
+    return fail(errc::already_exists, "container " + id.text() + " exists");
+  if (auto err = make_room(self, start.parent))
+    return err;
+  self->state.nested[start.parent].push_back(id);
+  return add_container(self, std::move(start), {},
+                       [self, id, answer](const status& err) mutable {
+                         if (err)
+                           answer.deliver(err);
+                         else
+                           answer_with(self, id, answer);
+                       });
+}
+
+status change_container(containerizer_ptr self,
+                        const session::ContainerRequest& request,
+                        const container_id& id) {
+  auto* which = find_container(self, id);
+  if (which == nullptr)
+    return fail(errc::not_found,
+                "there is no container " + quoted_excerpt(id.text()));
+  if (request.has_inspect())
+    return {};
+  if (which->owner)
+    return fail(errc::invalid_argument,
+                "this is no nested container; kill its task");
+  if (request.has_remove() && !which->end)
+    return fail(errc::conflict, "container " + id.text() + " has not ended");
+  if (request.has_remove())
+    erase_container(self, id);
+  else
+    advance(self, id,
+            which->machine.signal(request.kill().gently() ? kill_mode::terminate
+                                                          : kill_mode::kill));
+  return {};
+}
+
+} // namespace
+
+list_promise
+answer_container_request(containerizer_ptr self,
+                         const session::ContainerRequest& request) {
+  auto answer = self->make_response_promise<session::ContainerList>();
+  const container_id id{request.inspect() + request.remove()
+                        + request.kill().id()};
+  status err;
+  if (request.has_list())
+    list_containers(self, request.list(), answer);
+  else if (request.has_launch())
+    err = launch_nested(self, request.launch(), answer);
+  else if (err = change_container(self, request, id); !err)
+    answer_with(self, id, answer);
+  if (err)
+    answer.deliver(std::move(err));
+  return answer;
+}
+
+} // namespace agora

@@ -1,0 +1,410 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/agent/isolation/isolation_planner.hpp"
+
+#include "actors/agent/sandbox/sandbox_layout.hpp"
+#include "actors/agent/sandbox/volume_files.hpp"
+#include "runtime/base/words.hpp"
+#include "runtime/isolation/group_namespaces.hpp"
+
+#include <arpa/inet.h>
+#include <linux/capability.h>
+
+#include <algorithm>
+#include <sched.h>
+
+namespace agora {
+
+namespace {
+
+namespace fs = std::filesystem;
+using mount_kind = mount_spec::kind;
+
+/// Docker's, without MKNOD and NET_RAW: no cgroup guards devices, and the
+/// network is the host's or shared with neighbours.
+constexpr capability_set default_capabilities = [] {
+  capability_set set = 0;
+  for (auto one : {CAP_AUDIT_WRITE, CAP_CHOWN, CAP_DAC_OVERRIDE, CAP_FOWNER,
+                   CAP_FSETID, CAP_KILL, CAP_NET_BIND_SERVICE, CAP_SETFCAP,
+                   CAP_SETGID, CAP_SETPCAP, CAP_SETUID, CAP_SYS_CHROOT})
+    set |= capability_set{1} << one;
+  return set;
+}();
+
+/// Added ones win, so that "drop ALL, add one" works; but "add ALL" does not.
+capability_set adjusted(capability_set set, const container_options& options) {
+  return options.added == ~capability_set{0}
+           ? ~options.dropped
+           : (set & ~options.dropped) | options.added;
+}
+
+capability_set bounding_set(const container_options& options) {
+  return adjusted(options.bounding.value_or(default_capabilities), options);
+}
+
+/// `path` relative to `base`; nothing if it is not within it.
+std::optional<fs::path> path_within(const fs::path& path,
+                                    const fs::path& base) {
+  auto rest = (path / "").lexically_normal().lexically_relative(
+    (base / "").lexically_normal());
+  if (rest.empty() || *rest.begin() == "..")
+    return std::nullopt;
+  return rest.has_filename() ? rest : rest.parent_path();
+}
+
+bool shares_group_ipc(const container_config& config) {
+  return config.in_task_group && config.options.shares_ipc.value_or(true);
+}
+
+bool shares_host_ipc(const container_config& config) {
+  return !config.in_task_group && config.options.shares_ipc.value_or(false);
+}
+
+mount_spec bind_mount(const fs::path& source, const fs::path& target,
+                      bool read_only = false) {
+  return {mount_kind::bind, target, {}, source, {}, read_only};
+}
+
+mount_spec new_mount(const char* type, const fs::path& target,
+                     std::string options = {}, bool read_only = false) {
+  return {mount_kind::file_system, target,   type, {},
+          std::move(options),      read_only};
+}
+
+void add_masks(mount_kind how, std::initializer_list<const char*> paths,
+               isolation_spec& spec) {
+  for (const auto* path : paths)
+    spec.mounts.emplace_back(mount_spec{how, path}).creates_target = false;
+}
+
+/// It comes last, so that no other target can lead through its links.
+void add_proc(const container_options& options, isolation_spec& spec) {
+  spec.mounts.push_back(new_mount("proc", "/proc", "noexec,"));
+  if (options.privileged)
+    return;
+  add_masks(mount_kind::make_read_only,
+            {"/sys", "/proc/sys", "/proc/sysrq-trigger"}, spec);
+  if (options.image.empty())
+    return;
+  add_masks(mount_kind::make_read_only, {"/proc/bus", "/proc/fs", "/proc/irq"},
+            spec);
+  add_masks(mount_kind::hide,
+            {"/proc/acpi", "/proc/kcore", "/proc/keys", "/proc/scsi",
+             "/proc/timer_list", "/sys/firmware"},
+            spec);
+}
+
+} // namespace
+
+bool has_name_files(const container_options& options) {
+  return !options.image.empty() || options.network != network_mode::host;
+}
+
+std::string hostname_of(const container_config& config) {
+  if (!config.options.hostname.empty()
+      || config.options.network == network_mode::host)
+    return config.options.hostname;
+  constexpr size_t name_bytes = 12;
+  return "agora-"
+         + std::to_string(std::hash<std::string>{}(config.group))
+             .substr(0, name_bytes);
+}
+
+status check_isolation_settings(const isolation_settings& settings) {
+  if (!is_token(settings.cgroups_root, "/._-", 200)
+      || !is_inside(settings.cgroups_root)
+      || fs::path{settings.cgroups_root}.lexically_normal() == ".")
+    return fail(errc::invalid_config,
+                "cgroups-root: a relative path, such as agora");
+  for (const auto& name : settings.allowed_capabilities)
+    if (auto one = parse_capability(name); !one)
+      return fail(errc::invalid_config,
+                  "allowed-capabilities: " + text_of(one.error()));
+  for (const auto& path : settings.allowed_host_paths)
+    if (!path.starts_with('/')
+        || (path.find(':') != std::string::npos && !path.ends_with(":ro")))
+      return fail(errc::invalid_config,
+                  "allowed-host-paths: " + quoted_excerpt(path)
+                    + " must be /PATH or /PATH:ro");
+  auto slash = settings.bridge.subnet.find('/');
+  auto bits = std::strtol(settings.bridge.subnet.substr(slash + 1).c_str(),
+                          nullptr, 10);
+  if (in_addr address{};
+      slash == std::string::npos || bits < 8 || bits > 30
+      || ::inet_pton(AF_INET, settings.bridge.subnet.substr(0, slash).c_str(),
+                     &address)
+           != 1)
+    return fail(errc::invalid_config,
+                "bridge-subnet: an IPv4 network, such as 172.27.0.0/20");
+  if (settings.pull_timeout.count() <= 0)
+    return fail(errc::invalid_config, "image-pull-timeout: must be above 0");
+  return {};
+}
+
+isolation_planner::isolation_planner(isolation_settings settings,
+                                     host_facts facts)
+  : settings_(std::move(settings)),
+    facts_(std::move(facts)),
+    allowed_(settings_.allow_privileged ? ~capability_set{0}
+                                        : default_capabilities) {
+  for (const auto& name : settings_.allowed_capabilities)
+    if (auto one = parse_capability(name))
+      allowed_ |= *one;
+}
+
+bool isolation_planner::isolates(const container_config& config) const {
+  return settings_.mode == "strict"
+         || (settings_.mode == "auto" && config.wants_isolation);
+}
+
+bool isolation_planner::has_namespaces(const container_config& config) const {
+  return isolates(config) && !facts_.support.missing().contains("namespaces");
+}
+
+bool isolation_planner::has_files(const container_config& config) const {
+  return has_namespaces(config)
+         && (!config.options.image.empty() || !config.group.empty());
+}
+
+status isolation_planner::require(const std::string& feature) const {
+  auto missing = facts_.support.missing().find(feature);
+  if (missing == facts_.support.missing().end())
+    return {};
+  return fail(errc::permission_denied,
+              "this agent has no " + feature + ": " + missing->second);
+}
+
+fs::path isolation_planner::allowed_base(const volume_option& volume) const {
+  fs::path widest;
+  for (const auto& allowed : settings_.allowed_host_paths) {
+    const fs::path base = allowed.substr(0, allowed.find(':'));
+    if ((volume.read_only || !allowed.ends_with(":ro"))
+        && path_within(volume.from, base)
+        && (widest.empty() || path_within(widest, base)))
+      widest = base;
+  }
+  return widest;
+}
+
+status
+isolation_planner::check_privileges(const container_config& config) const {
+  const auto& options = config.options;
+  if (!settings_.allow_privileged
+      && (options.privileged || options.unconfined || options.shares_pids
+          || shares_host_ipc(config)))
+    return fail(errc::permission_denied,
+                "a container that is privileged, has no seccomp filter, or "
+                "shares the host's pids or "
+                "IPC needs the agent's --allow-privileged");
+  if (auto refused = bounding_set(options) & ~allowed_; refused != 0)
+    return fail(errc::permission_denied,
+                "the agent's --allowed-capabilities lack "
+                  + capability_names(refused));
+  for (const auto& volume : options.volumes) {
+    if (volume.source == volume_option::kind::host
+        && allowed_base(volume).empty())
+      return fail(errc::permission_denied,
+                  "the agent's --allowed-host-paths do not allow "
+                    + std::string{volume.read_only ? "" : "writing to "}
+                    + volume.from);
+    if (volume.source == volume_option::kind::group && !config.in_task_group)
+      return fail(errc::invalid_argument,
+                  "only a task of a group has a PARENT sandbox");
+  }
+  return {};
+}
+
+status isolation_planner::check(const container_config& config) const {
+  auto err = config.options.image.empty() ? status{} : require("images");
+  if (!err && config.options.network == network_mode::bridge)
+    err = require("bridge");
+  if (!err && config.needs_namespaces)
+    err = require("namespaces");
+  return err ? err : check_privileges(config);
+}
+
+bool isolation_planner::is_insecure(const std::string& reference) const {
+  auto name = reference.substr(reference.starts_with("docker://") ? 9 : 0);
+  auto registry = name.substr(0, name.find('/'));
+  auto host = registry.substr(0, registry.find(':'));
+  auto is_loopback
+    = host == "localhost" || registry.starts_with("[::1]")
+      || (host.starts_with("127.")
+          && host.find_first_not_of("0123456789.") == std::string::npos);
+  return registry != name
+         && (is_loopback
+             || std::ranges::count(settings_.insecure_registries, registry)
+                  > 0);
+}
+
+cgroup_limits
+isolation_planner::limits_of(const container_config& config) const {
+  const auto& resources = config.resources;
+  auto processes = settings_.max_processes;
+  if (auto wanted = config.options.processes;
+      wanted != 0 && (processes == 0 || wanted < processes))
+    processes = wanted;
+  constexpr uint64_t most_pids = uint64_t{1} << 22;
+  return {resources.cpus, resources.cpus_limit, resources.memory,
+          resources.memory_limit, std::min(processes, most_pids)};
+}
+
+void isolation_planner::plan_privileges(const container_options& options,
+                                        isolation_spec& spec) const {
+  spec.drops_privileges = !options.privileged;
+  spec.bounding_capabilities = bounding_set(options);
+  spec.root_capabilities
+    = adjusted(options.effective.value_or(spec.bounding_capabilities), options);
+  spec.user_capabilities = adjusted(options.effective.value_or(0), options);
+  if (!options.image.empty() && !options.privileged && !options.unconfined)
+    spec.seccomp = facts_.seccomp_filter;
+}
+
+void isolation_planner::plan_namespaces(const container_start& what,
+                                        isolation_spec& spec) const {
+  const auto& config = *what.config;
+  const auto& options = config.options;
+  auto group = group_directory(facts_.work_dir, config.group);
+  spec.namespaces
+    = CLONE_NEWNS | CLONE_NEWUTS | (options.shares_pids ? 0 : CLONE_NEWPID);
+  spec.hostname = hostname_of(config);
+  if (options.network != network_mode::host)
+    spec.shared_namespaces.push_back(group / "net");
+  if (shares_group_ipc(config)) {
+    spec.shared_namespaces.push_back(group / "ipc");
+    spec.mounts.push_back(bind_mount(group / "shm", "/dev/shm"));
+  } else if (shares_host_ipc(config)) {
+    spec.mounts.push_back(bind_mount("/dev/shm", "/dev/shm"));
+  } else {
+    spec.namespaces |= CLONE_NEWIPC;
+    spec.mounts.push_back(
+      new_mount("tmpfs", "/dev/shm", shm_options(options.shm_bytes)));
+  }
+}
+
+void isolation_planner::add_image_mounts(const container_options& options,
+                                         isolation_spec& spec) const {
+  auto& mounts = spec.mounts;
+  if (options.privileged) {
+    mounts.push_back(bind_mount("/dev", "/dev"));
+  } else {
+    mounts.push_back({mount_kind::devices, "/dev"});
+    mounts.push_back(
+      new_mount("devpts", "/dev/pts", "newinstance,ptmxmode=0666,mode=0620"));
+  }
+  mounts.push_back(new_mount("sysfs", "/sys", "noexec,", !options.privileged));
+  // Runtimes such as the JVM size themselves by these files.
+  const std::string cgroup_mount = "/sys/fs/cgroup";
+  mounts.push_back(new_mount("tmpfs", cgroup_mount, "mode=755"));
+  for (const auto& group : spec.cgroups)
+    for (const auto& name : facts_.cgroups.names_of(group.path))
+      mounts.push_back(bind_mount(group.path, cgroup_mount + name, true));
+}
+
+void isolation_planner::add_own_files(const container_start& what,
+                                      isolation_spec& spec) const {
+  const auto& options = what.config->options;
+  auto& mounts = spec.mounts;
+  auto has_image = !options.image.empty();
+  if (has_name_files(options))
+    for (const std::string name : {"hostname", "hosts", "resolv.conf"})
+      if (has_image || name != "hostname")
+        mounts
+          .emplace_back(bind_mount(
+            container_directory(facts_.work_dir, what.container.text()) / name,
+            "/etc/" + name))
+          .creates_target
+          = has_image;
+  // These hide the neighbours' files.
+  if (!has_image)
+    for (const auto& root :
+         {sandbox_root(facts_.work_dir), volume_root(facts_.work_dir)})
+      mounts.push_back(new_mount("tmpfs", root, "mode=755"));
+  mounts.push_back(
+    bind_mount(what.sandbox, has_image ? image_sandbox : what.sandbox));
+  // The sandbox has links to these paths.
+  for (const auto& tag : what.volumes) {
+    auto directory
+      = volume_directory(facts_.work_dir, tag.role(), tag.volume()->id);
+    mounts.push_back(bind_mount(directory, directory));
+  }
+}
+
+mount_spec isolation_planner::volume_mount(const container_start& what,
+                                           const volume_option& volume) const {
+  using kind = volume_option::kind;
+  auto has_image = !what.config->options.image.empty();
+  auto target = ((has_image ? image_sandbox : what.sandbox) / volume.to / "")
+                  .lexically_normal()
+                  .parent_path();
+  auto mount = volume.source == kind::tmpfs
+                 ? new_mount("tmpfs", target, volume.from, volume.read_only)
+                 : bind_mount(what.sandbox, target, volume.read_only);
+  mount.target_is_users = !volume.to.starts_with('/');
+  // Without an image, it would be created on the host.
+  mount.creates_target = has_image || mount.target_is_users;
+  if (volume.source == kind::tmpfs)
+    return mount;
+  mount.creates_source = !volume.read_only || volume.source != kind::host;
+  mount.source_is_users = volume.source != kind::host;
+  mount.source = volume.from;
+  mount.source_is_shared = volume.source == kind::group;
+  if (volume.source == kind::host) {
+    mount.base = allowed_base(volume);
+    mount.source = path_within(volume.from, mount.base).value_or("");
+  } else if (volume.source == kind::group) {
+    mount.base = group_directory(facts_.work_dir, what.config->group) / "files";
+  } else {
+    for (const auto& tag : what.volumes)
+      if (auto rest = path_within(volume.from, tag.volume()->container_path)) {
+        mount.base
+          = volume_directory(facts_.work_dir, tag.role(), tag.volume()->id);
+        mount.source = *rest;
+      }
+  }
+  // An allowed path may be a file.
+  if (mount.source == ".") {
+    mount.source.clear();
+    mount.creates_source = false;
+  }
+  return mount;
+}
+
+isolation_spec
+isolation_planner::plan(const container_start& what,
+                        const provisioned_container& provisioned) const {
+  const auto& config = *what.config;
+  const auto& options = config.options;
+  isolation_spec spec;
+  spec.cgroups = facts_.cgroups.plan(
+    what.container.text(),
+    isolates(config) ? std::optional{limits_of(config)} : std::nullopt);
+  if (isolates(config))
+    plan_privileges(options, spec);
+  if (!has_namespaces(config))
+    return spec;
+  if (!options.image.empty()) {
+    spec.overlay = container_directory(facts_.work_dir, what.container.text());
+    spec.read_only_root = options.read_only_root;
+    spec.working_directory = image_sandbox;
+    for (const auto* directory :
+         {&provisioned.image.working_directory, &options.working_directory})
+      if (!directory->empty())
+        spec.working_directory = fs::path{"/"} / *directory;
+    add_image_mounts(options, spec);
+  }
+  plan_namespaces(what, spec);
+  add_own_files(what, spec);
+  auto first_volume = std::ssize(spec.mounts);
+  for (const auto& volume : options.volumes)
+    spec.mounts.push_back(volume_mount(what, volume));
+  // A volume inside another comes after it.
+  std::ranges::stable_sort(spec.mounts.begin() + first_volume,
+                           spec.mounts.end(), {}, &mount_spec::target);
+  if (!options.image.empty())
+    spec.mounts.push_back({mount_kind::directory, spec.working_directory});
+  add_proc(options, spec);
+  return spec;
+}
+
+} // namespace agora

@@ -1,0 +1,41 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/isolation/bridge_network.hpp"
+
+#include <chrono>
+#include <string>
+#include <vector>
+
+namespace agora {
+
+/// What an agent's operator decides about isolation.
+struct isolation_settings {
+  /// auto: containers that ask for it; strict: all; none: no cgroups either.
+  std::string mode = "auto";
+  /// Below the mount of each hierarchy.
+  std::string cgroups_root = "agora";
+  /// Threads of one container; 0: no limit.
+  uint64_t max_processes = 4096;
+  /// 0: disks are not scanned.
+  std::chrono::milliseconds disk_interval{5'000};
+
+  /// Privileged containers, the host's pid and IPC namespaces, and no seccomp.
+  bool allow_privileged = false;
+  /// Beyond the default ones.
+  std::vector<std::string> allowed_capabilities;
+  /// PATH or PATH:ro, each with all below it.
+  std::vector<std::string> allowed_host_paths;
+
+  uint64_t image_cache_bytes = uint64_t{20} << 30;
+  std::chrono::milliseconds pull_timeout{600'000};
+  /// HOST[:PORT] that may use HTTP, as loopback always may.
+  std::vector<std::string> insecure_registries;
+  /// In the format of Docker's config.json.
+  std::string registry_auth_file;
+
+  bridge_settings bridge;
+};
+
+} // namespace agora

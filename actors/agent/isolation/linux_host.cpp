@@ -1,0 +1,315 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/agent/isolation/linux_host.hpp"
+
+#include "actors/agent/isolation/container_groups.hpp"
+#include "actors/agent/isolation/isolation_planner.hpp"
+#include "actors/agent/isolation/name_files.hpp"
+#include "actors/agent/sandbox/sandbox_layout.hpp"
+#include "actors/agent/sandbox/tree_removal.hpp"
+#include "actors/agent/sandbox/volume_files.hpp"
+#include "runtime/base/directories.hpp"
+#include "runtime/isolation/disk_usage.hpp"
+#include "runtime/isolation/group_namespaces.hpp"
+#include "runtime/isolation/host_program.hpp"
+#include "runtime/isolation/image_cache.hpp"
+#include "runtime/isolation/image_config.hpp"
+#include "runtime/isolation/seccomp_profile.hpp"
+#include "runtime/process/cgroup_files.hpp"
+
+#include <linux/magic.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+
+#include <fcntl.h>
+#include <fstream>
+
+namespace agora {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+std::string missing_for_images(host_facts& facts) {
+  for (const std::string tool : {"skopeo", "umoci"})
+    if (find_host_program(tool).empty())
+      return "install " + tool;
+  if (struct statfs disk{}; ::statfs(facts.work_dir.c_str(), &disk) == 0
+                            && disk.f_type == OVERLAYFS_SUPER_MAGIC)
+    return "its work directory is on an overlay";
+  auto filter = default_seccomp_filter();
+  if (!filter)
+    return text_of(filter.error());
+  facts.seccomp_filter = std::move(*filter);
+  return {};
+}
+
+host_facts probe_host(const isolation_settings& settings,
+                      const fs::path& work_dir) {
+  host_facts facts;
+  facts.work_dir = work_dir;
+  auto& support = facts.support;
+  auto note = [&](const char* feature, const std::string& why_not) {
+    if (why_not.empty())
+      support.add_features(feature);
+    else
+      (*support.mutable_missing())[feature] = why_not;
+  };
+  const std::string turned_off
+    = settings.mode == "none" ? "it has --isolation none" : "";
+  const auto barred
+    = turned_off.empty() && ::geteuid() != 0 ? "it is not root" : turned_off;
+  if (barred.empty())
+    facts.cgroups
+      = cgroups{read_small_file("/proc/self/mounts"), settings.cgroups_root};
+  support.set_mode(settings.mode);
+  if (!facts.cgroups.version().empty())
+    support.set_cgroups(facts.cgroups.version());
+  for (auto [feature, controller] :
+       {std::pair{"cpu", "cpu"}, {"mem", "memory"}, {"pids", "pids"}})
+    note(feature, !barred.empty() || facts.cgroups.has(controller)
+                    ? barred
+                    : std::string{"it cannot write to the cgroup controller "}
+                        + controller);
+  note("disk", settings.disk_interval.count() == 0
+                 ? "it has --disk-check-interval 0"
+                 : turned_off);
+  auto no_namespaces = barred.empty() ? missing_for_namespaces() : barred;
+  note("namespaces", no_namespaces);
+  note("images",
+       no_namespaces.empty() ? missing_for_images(facts) : no_namespaces);
+  note("bridge", no_namespaces.empty() ? missing_for_bridge(settings.bridge)
+                                       : no_namespaces);
+  return facts;
+}
+
+/// systemd-resolved has the real name servers in a file of its own.
+std::string host_resolver(const container_options& options) {
+  auto upstream = options.network == network_mode::host
+                    ? ""
+                    : read_small_file("/run/systemd/resolve/resolv.conf");
+  return upstream.empty() ? read_small_file("/etc/resolv.conf") : upstream;
+}
+
+std::string user_text(const user_ids& user) {
+  auto text = std::to_string(user.uid) + ":" + std::to_string(user.gid);
+  for (auto group : user.groups)
+    text += "," + std::to_string(group);
+  return text;
+}
+
+status remove_whole(const fs::path& path) {
+  const unique_fd parent{
+    ::open(path.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  auto code
+    = parent ? remove_tree(parent.get(), path.filename()) : std::error_code{};
+  return code && code != std::errc::no_such_file_or_directory
+           ? fail(errc::io_failed,
+                  "cannot remove " + path.string() + ": " + code.message())
+           : status{};
+}
+
+class linux_host final : public container_host {
+public:
+  linux_host(const isolation_settings& settings, const fs::path& work_dir,
+             fetcher_settings fetcher)
+    : planner_(settings, probe_host(settings, work_dir)),
+      work_dir_(work_dir),
+      fetcher_(std::move(fetcher)),
+      images_(work_dir),
+      groups_(work_dir, settings.bridge) {
+    planner_.facts().cgroups.remove_abandoned();
+  }
+
+  const session::IsolationSupport& support() const override {
+    return planner_.facts().support;
+  }
+
+  std::chrono::milliseconds disk_interval() const override {
+    return planner_.settings().disk_interval;
+  }
+
+  bool isolates(const container_config& config) const override {
+    return planner_.isolates(config);
+  }
+
+  bool has_files(const container_config& config) const override {
+    return planner_.has_files(config);
+  }
+
+  status check(const container_config& config) const override {
+    return planner_.check(config);
+  }
+
+  isolation_spec plan(const container_start& what,
+                      const provisioned_container& provisioned) const override {
+    return planner_.plan(what, provisioned);
+  }
+
+  launch_spec puller(const container_start& what) const override {
+    const auto& settings = planner_.settings();
+    const auto& options = what.config->options;
+    launch_spec spec;
+    spec.sandbox = directory_of(what.container);
+    spec.shell = false;
+    spec.command = fetcher_.program;
+    spec.arguments = pull_plan_arguments(
+      {work_dir_, what.container.text(), options.image, options.always_pulls,
+       planner_.is_insecure(options.image), settings.image_cache_bytes,
+       static_cast<uint64_t>(settings.pull_timeout.count())});
+    spec.environment = fetcher_.environment;
+    // Without this, skopeo would use the logins of the agent's user.
+    spec.environment.emplace_back("HOME", spec.sandbox);
+    spec.environment.emplace_back("REGISTRY_AUTH_FILE",
+                                  settings.registry_auth_file.empty()
+                                    ? (spec.sandbox / "auth.json").string()
+                                    : settings.registry_auth_file);
+    return spec;
+  }
+
+  void resize(const container_id& container,
+              const container_config& config) override {
+    planner_.facts().cgroups.update(container.text(),
+                                    planner_.limits_of(config));
+  }
+
+  bool destroy_cgroups(const std::string& key) override {
+    return planner_.facts().cgroups.destroy(key);
+  }
+
+  result<provisioned_container>
+  provision(const container_start& what) override {
+    if (!what.parent.empty())
+      return with_user(what.parent, what.command.user(), {});
+    const auto& key = what.container.text();
+    const auto& options = what.config->options;
+    if (auto code = make_directories(directory_of(what.container), 0700))
+      return fail(errc::io_failed,
+                  "cannot make the container's directory: " + code.message());
+    if (auto err = what.config->group.empty() ? status{}
+                                              : groups_.join(key, *what.config))
+      return err;
+    if (options.image.empty())
+      return provisioned_container{};
+    std::error_code ignored;
+    if (!fs::exists(images_.lease_of(key), ignored)
+        && (options.always_pulls
+            || !images_.lease(
+              images_.digest_of(image_cache::name_of(options.image)), key)))
+      return provisioned_container{true};
+    auto image = read_image_defaults(images_.lease_of(key));
+    if (!image)
+      return image.error();
+    auto user = what.user;
+    for (const auto& named : {image->user, what.command.user(), options.user})
+      user = named.empty() ? user : named;
+    return with_user(what.container, user.empty() ? "0" : user,
+                     std::move(*image));
+  }
+
+  result<std::string> isolate(const container_start& what) override {
+    const auto& config = *what.config;
+    auto address = config.group.empty()
+                     ? std::string{}
+                     : groups_.set_up(what.container.text(), config);
+    if (!address || !has_name_files(config.options))
+      return address;
+    auto name = hostname_of(config);
+    for (const auto& [file, text] :
+         {std::pair{"hostname", name.empty()
+                                  ? read_small_file("/proc/sys/kernel/hostname")
+                                  : name + "\n"},
+          {"hosts", hosts_file(read_small_file("/etc/hosts"), config.options,
+                               name, *address)},
+          {"resolv.conf",
+           resolver_file(host_resolver(config.options), config.options)}}) {
+      auto path = directory_of(what.container) / file;
+      if (!(std::ofstream{path} << text << std::flush)
+          || ::chmod(path.c_str(), 0644) != 0)
+        return fail(errc::io_failed, "cannot write " + path.string());
+    }
+    return address;
+  }
+
+  status clean_up(const container_id& container) override {
+    return groups_.leave(container.text());
+  }
+
+  status remove_files(const container_id& container) override {
+    for (const auto* name : {"net", "ipc", "shm"})
+      ::umount2((directory_of(container) / "dissolved" / name).c_str(),
+                MNT_DETACH);
+    auto err = remove_whole(images_.staging(container.text()));
+    return err ? err : remove_whole(directory_of(container));
+  }
+
+  std::vector<container_id> list() override {
+    std::vector<container_id> all;
+    std::error_code ignored;
+    for (const auto& entry :
+         fs::directory_iterator{container_directory(work_dir_, ""), ignored})
+      all.emplace_back(entry.path().filename().string());
+    return all;
+  }
+
+  std::string address_of(const container_id& container) override {
+    return groups_.address_of(container.text());
+  }
+
+  void read_usage(const container_id& container,
+                  v1::ResourceStatistics& out) override {
+    planner_.facts().cgroups.read_usage(container.text(), out);
+  }
+
+  uint64_t disk_usage(const fs::path& directory,
+                      const container_id& container) override {
+    auto bytes = agora::disk_usage(directory);
+    if (!container.empty())
+      for (const auto* part :
+           {"upper", "group/files", "hostname", "hosts", "resolv.conf"})
+        bytes += agora::disk_usage(directory_of(container) / part);
+    return bytes;
+  }
+
+private:
+  fs::path directory_of(const container_id& container) const {
+    return container_directory(work_dir_, container.text());
+  }
+
+  result<provisioned_container> with_user(const container_id& container,
+                                          const std::string& name,
+                                          image_defaults image) const {
+    auto user = look_up_image_user(images_.lease_of(container.text()), name);
+    if (!user)
+      return user.error();
+    return provisioned_container{
+      false,
+      std::move(image),
+      user_text(*user),
+      {{"HOME", user->home.empty() ? std::string{image_sandbox} : user->home},
+       {"LOGNAME", user->name},
+       {"USER", user->name}}};
+  }
+
+  isolation_planner planner_;
+  fs::path work_dir_;
+  fetcher_settings fetcher_;
+  image_cache images_;
+  container_groups groups_;
+};
+
+} // namespace
+
+result<std::shared_ptr<container_host>>
+make_linux_host(const isolation_settings& settings, const fs::path& work_dir,
+                const fetcher_settings& fetcher) {
+  if (auto err = check_isolation_settings(settings))
+    return err;
+  // A container would create it with its own mode.
+  make_directories(volume_root(work_dir), 0755);
+  return std::shared_ptr<container_host>{
+    std::make_shared<linux_host>(settings, work_dir, fetcher)};
+}
+
+} // namespace agora

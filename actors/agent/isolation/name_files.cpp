@@ -1,0 +1,48 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/agent/isolation/name_files.hpp"
+
+#include "runtime/base/words.hpp"
+
+namespace agora {
+
+std::string hosts_file(const std::string& host,
+                       const container_options& options,
+                       const std::string& hostname,
+                       const std::string& address) {
+  auto text = options.hosts
+              + (options.network == network_mode::host
+                   ? host + "\n"
+                   : "127.0.0.1 localhost\n::1 localhost\n");
+  if (!hostname.empty())
+    text += (address.empty() ? "127.0.1.1" : address) + " " + hostname + "\n";
+  return text;
+}
+
+std::string resolver_file(const std::string& host,
+                          const container_options& options) {
+  std::string text;
+  for (const auto& line : split_words(host, "\n")) {
+    auto words = split_words(line);
+    words.resize(2);
+    auto is_unreachable
+      = options.network != network_mode::host
+        && (words[1].starts_with("127.") || words[1] == "::1");
+    auto is_replaced
+      = (words[0] == "nameserver"
+         && (is_unreachable || !options.name_servers.empty()))
+        || (words[0] == "search" && !options.search_domains.empty())
+        || (words[0] == "options" && !options.resolver_options.empty());
+    if (!is_replaced)
+      text += line + "\n";
+  }
+  for (const auto& server : options.name_servers)
+    text += "nameserver " + server + "\n";
+  if (!options.search_domains.empty())
+    text += "search " + join_words(options.search_domains) + "\n";
+  if (!options.resolver_options.empty())
+    text += "options " + join_words(options.resolver_options) + "\n";
+  return text;
+}
+
+} // namespace agora

@@ -1,0 +1,6 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+agora_library(actors/container ACTORS
+  SOURCES container_config.cpp container_machine.cpp
+  DEPENDS agora::runtime_process agora::runtime_resources
+          agora::runtime_validation)

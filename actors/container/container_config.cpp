@@ -1,0 +1,178 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/container/container_config.hpp"
+
+#include "runtime/resources/resources_codec.hpp"
+#include "runtime/resources/tag_codec.hpp"
+#include "runtime/validation/framework_roles.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <map>
+#include <sstream>
+
+namespace agora {
+
+namespace {
+
+constexpr double bytes_per_mebibyte = 1024.0 * 1024.0;
+
+/// As in Mesos, a smaller request is not the limit: definitions that were
+/// written for it count on that.
+constexpr double smallest_implied_limit = 32;
+
+/// Beyond this, infinity included, a limit is none.
+constexpr double largest_limit = 1e11;
+
+double requested(const wire_resources& list, std::string_view name) {
+  double sum = 0;
+  for (const auto& resource : list)
+    if (resource.name() == name && !resource.disk().has_persistence())
+      sum += resource.scalar().value();
+  return sum;
+}
+
+container_resources
+resources_of(const v1::ExecutorInfo& executor,
+             const std::vector<const v1::TaskInfo*>& tasks) {
+  auto cpus = requested(executor.resources(), "cpus");
+  auto mem = requested(executor.resources(), "mem");
+  auto disk = requested(executor.resources(), "disk");
+  std::map<std::string, double> excess;
+  for (const auto* task : tasks) {
+    cpus += requested(task->resources(), "cpus");
+    mem += requested(task->resources(), "mem");
+    disk += requested(task->resources(), "disk");
+    for (const auto& [name, limit] : task->limits())
+      excess[name]
+        += std::max(0.0, limit.value() - requested(task->resources(), name));
+  }
+  auto limit = [&](const char* name, double request, double implied) {
+    auto found = excess.find(name);
+    auto value = found != excess.end() ? request + found->second : implied;
+    return value < largest_limit ? value : 0;
+  };
+  auto bytes = [](double size) {
+    return static_cast<uint64_t>(std::clamp(size, 0.0, largest_limit)
+                                 * bytes_per_mebibyte);
+  };
+  return {cpus, limit("cpus", cpus, 0), bytes(mem),
+          bytes(limit("mem", mem,
+                      mem > 0 ? std::max(mem, smallest_implied_limit) : 0)),
+          bytes(disk)};
+}
+
+/// The launch was validated, so its container can be read.
+container_options options_of(const v1::ContainerInfo& info) {
+  auto options = read_container(info);
+  return options ? std::move(*options) : container_options{};
+}
+
+/// `Info` is the task or the executor that has the command.
+template <class Info>
+container_start configure(const v1::FrameworkInfo& framework, const Info& info,
+                          container_config config, const std::string& agent,
+                          const container_id& container,
+                          const std::filesystem::path& sandbox) {
+  container_start start;
+  start.container = container;
+  start.sandbox = sandbox;
+  start.command = info.command();
+  start.user = config.user
+    = info.command().has_user() ? info.command().user() : framework.user();
+  start.limits = config.options.rlimits;
+  start.volumes = volumes_in(info.resources());
+  start.environment = {
+    {"AGORA_FRAMEWORK_ID", config.framework},
+    {"MESOS_DIRECTORY", sandbox},
+    {"MESOS_FRAMEWORK_ID", config.framework},
+    {"MESOS_SANDBOX", sandbox},
+    {"MESOS_SLAVE_ID", agent},
+  };
+  config.needs_namespaces |= needs_isolation(info.container());
+  config.wants_isolation |= config.needs_namespaces || isolates_all(framework);
+  if (config.group.empty() && config.options.network != network_mode::host)
+    config.group = container.text();
+  start.config = std::make_shared<container_config>(std::move(config));
+  return start;
+}
+
+void join_task_group(const v1::ExecutorInfo& executor,
+                     container_config& config) {
+  auto shared = options_of(executor.container());
+  auto& own = config.options;
+  config.in_task_group = true;
+  config.group = config.framework + "/" + executor.executor_id().value();
+  config.needs_namespaces = needs_isolation(executor.container());
+  own.network = shared.network;
+  own.ports = std::move(shared.ports);
+  if (own.hostname.empty())
+    own.hostname = std::move(shared.hostname);
+  if (own.shares_ipc.value_or(true))
+    own.shm_bytes = shared.shm_bytes;
+  own.unconfined |= shared.unconfined;
+}
+
+} // namespace
+
+bool isolates_all(const v1::FrameworkInfo& framework) {
+  return is_mesos_compatible(framework)
+         || is_capable(framework, v1::FrameworkInfo::Capability::ISOLATED);
+}
+
+container_start configure_task(const v1::FrameworkInfo& framework,
+                               const v1::ExecutorInfo& executor,
+                               const v1::TaskInfo& task,
+                               const std::string& agent,
+                               const container_id& container,
+                               const std::filesystem::path& sandbox) {
+  const auto& id = task.task_id().value();
+  const auto& group = executor.executor_id().value();
+  container_config config;
+  config.framework = executor.framework_id().value();
+  config.task = id;
+  config.options = options_of(task.container());
+  config.resources
+    = resources_of(v1::ExecutorInfo::default_instance(), {&task});
+  config.streams = task.streams();
+  config.wants_isolation = !task.limits().empty();
+  if (!group.empty())
+    join_task_group(executor, config);
+  auto start
+    = configure(framework, task, std::move(config), agent, container, sandbox);
+  start.environment.insert(start.environment.end(),
+                           {{"AGORA_TASK_ID", id},
+                            {"MESOS_EXECUTOR_ID", group.empty() ? id : group},
+                            {"MESOS_TASK_ID", id}});
+  return start;
+}
+
+container_start configure_executor(
+  const v1::FrameworkInfo& framework, const v1::ExecutorInfo& executor,
+  const std::vector<const v1::TaskInfo*>& tasks, const std::string& agent,
+  const container_id& container, const std::filesystem::path& sandbox) {
+  container_config config;
+  config.framework = executor.framework_id().value();
+  config.executor = executor.executor_id().value();
+  config.options = options_of(executor.container());
+  config.resources = resources_of(executor, tasks);
+  config.wants_isolation = std::ranges::any_of(tasks, [](const auto* task) {
+    return !task->limits().empty();
+  });
+  auto start = configure(framework, executor, std::move(config), agent,
+                         container, sandbox);
+  start.environment.emplace_back("MESOS_EXECUTOR_ID",
+                                 executor.executor_id().value());
+  return start;
+}
+
+std::string mebibytes(uint64_t bytes) {
+  std::ostringstream text;
+  text.precision(10);
+  text << std::round(static_cast<double>(bytes) / bytes_per_mebibyte * 100)
+            / 100
+       << " MiB";
+  return text.str();
+}
+
+} // namespace agora

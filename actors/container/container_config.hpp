@@ -1,0 +1,67 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/agent/agent_messages.hpp"
+#include "runtime/validation/container_options.hpp"
+
+#include "agora/v1/frameworks.pb.h"
+
+namespace agora {
+
+/// What a container requests, and may use at most. A limit of 0 is none.
+struct container_resources {
+  double cpus = 0;
+  double cpus_limit = 0;
+  uint64_t memory = 0;
+  uint64_t memory_limit = 0;
+  /// Without its persistent volumes.
+  uint64_t disk = 0;
+};
+
+/// What a container is to be, apart from its command. It follows from what the
+/// agent has checkpointed, so a restarted agent gets the same.
+struct container_config {
+  std::string framework;
+  /// One of these two is set, unless it is nested.
+  std::string task;
+  std::string executor;
+  std::string user;
+  container_options options;
+  container_resources resources;
+  v1::TaskStreams streams;
+  /// It gets limits and namespaces, as far as the agent has them.
+  bool wants_isolation = false;
+  /// It cannot run without.
+  bool needs_namespaces = false;
+  /// Set for the tasks of one default executor, which share their network, IPC
+  /// and some volumes; and for any container with a network of its own.
+  std::string group;
+  bool in_task_group = false;
+  /// Of a nested container: its files, in its parent's sandbox. Empty for a
+  /// session.
+  std::string nested_directory;
+};
+
+/// The container of a command, with the variables that all containers get.
+/// @param executor The built-in one that runs it.
+container_start configure_task(const v1::FrameworkInfo& framework,
+                               const v1::ExecutorInfo& executor,
+                               const v1::TaskInfo& task,
+                               const std::string& agent,
+                               const container_id& container,
+                               const std::filesystem::path& sandbox);
+
+/// The same for a custom executor, whose limits cover those of its `tasks`.
+container_start configure_executor(
+  const v1::FrameworkInfo& framework, const v1::ExecutorInfo& executor,
+  const std::vector<const v1::TaskInfo*>& tasks, const std::string& agent,
+  const container_id& container, const std::filesystem::path& sandbox);
+
+/// Whether all of the framework's containers want isolation.
+bool isolates_all(const v1::FrameworkInfo& framework);
+
+/// "64 MiB".
+std::string mebibytes(uint64_t bytes);
+
+} // namespace agora

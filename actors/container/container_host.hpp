@@ -1,0 +1,90 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/container/container_config.hpp"
+#include "runtime/process/image_defaults.hpp"
+#include "runtime/process/isolation_spec.hpp"
+
+namespace agora {
+
+/// Where an image's container sees its sandbox, as in Mesos.
+inline constexpr std::string_view image_sandbox = "/mnt/mesos/sandbox";
+
+struct provisioned_container {
+  /// The image is not in the cache, and nothing else is set.
+  bool needs_pull = false;
+  image_defaults image = {};
+  /// As launch_spec takes it; empty: the one that the container names.
+  std::string user = {};
+  /// HOME and the like, of that user.
+  std::vector<std::pair<std::string, std::string>> environment = {};
+};
+
+/// What the containerizer does to its machine, as a seam. From any thread.
+class container_host {
+public:
+  virtual ~container_host() = default;
+
+  virtual const session::IsolationSupport& support() const = 0;
+
+  /// Between two scans of the disks; 0: none.
+  virtual std::chrono::milliseconds disk_interval() const = 0;
+
+  /// Whether the container gets limits and namespaces here.
+  virtual bool isolates(const container_config& config) const = 0;
+
+  /// Whether it needs `provision`, `isolate` and `clean_up`.
+  virtual bool has_files(const container_config& config) const = 0;
+
+  /// Refuses what this agent cannot do, or does not allow.
+  virtual status check(const container_config& config) const = 0;
+
+  /// The cgroups, namespaces and privileges of a container that has passed
+  /// `check`.
+  virtual isolation_spec
+  plan(const container_start& what,
+       const provisioned_container& provisioned) const = 0;
+
+  /// The process that pulls the container's image, without key and run
+  /// directory.
+  virtual launch_spec puller(const container_start& what) const = 0;
+
+  virtual void resize(const container_id& container,
+                      const container_config& config)
+    = 0;
+
+  /// See posix_launcher_options.
+  virtual bool destroy_cgroups(const std::string& key) = 0;
+
+  // -- these block ------------------------------------------------------------
+
+  virtual result<provisioned_container> provision(const container_start& what)
+    = 0;
+
+  /// @returns its address on the bridge, if it is there.
+  virtual result<std::string> isolate(const container_start& what) = 0;
+
+  /// Leaves its group. The last one to do so takes the network down.
+  virtual status clean_up(const container_id& container) = 0;
+
+  /// After `clean_up`. May take long.
+  virtual status remove_files(const container_id& container) = 0;
+
+  /// Those that have files.
+  virtual std::vector<container_id> list() = 0;
+
+  /// As `isolate` has returned it.
+  virtual std::string address_of(const container_id& container) = 0;
+
+  virtual void read_usage(const container_id& container,
+                          v1::ResourceStatistics& out)
+    = 0;
+
+  /// The bytes in `directory`, and in the root of `container` if one is named.
+  virtual uint64_t disk_usage(const std::filesystem::path& directory,
+                              const container_id& container)
+    = 0;
+};
+
+} // namespace agora

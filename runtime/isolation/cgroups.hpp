@@ -1,0 +1,76 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/process/isolation_spec.hpp"
+
+#include "agora/v1/statistics.pb.h"
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace agora {
+
+/// 0 means none.
+struct cgroup_limits {
+  double cpus_request = 0;
+  double cpus_limit = 0;
+  uint64_t memory_request = 0;
+  uint64_t memory_limit = 0;
+  uint64_t processes = 0;
+};
+
+/// The cgroups of containers, on a host with cgroup v2, v1 or both. Each
+/// container has one, named by its key, in each hierarchy that it needs.
+class cgroups {
+public:
+  /// None are usable.
+  cgroups() = default;
+
+  /// Creates `root` in the hierarchies of `mounts`, which is the text of
+  /// /proc/self/mounts. Those where that fails are left out.
+  cgroups(const std::string& mounts, const std::string& root);
+
+  /// "v1", "v2" or "hybrid"; empty if none are usable.
+  std::string version() const;
+
+  /// For "cpu", "memory" and "pids".
+  bool has(const std::string& controller) const {
+    return roots_.contains(controller);
+  }
+
+  /// Without limits, these are for accounting and kills only.
+  std::vector<cgroup_spec>
+  plan(const std::string& key,
+       const std::optional<cgroup_limits>& limits) const;
+
+  /// Where a container expects the cgroup `path`, below /sys/fs/cgroup.
+  std::vector<std::string> names_of(const std::string& path) const;
+
+  void update(const std::string& key, const cgroup_limits& limits) const;
+
+  /// Sets the fields that the host can tell.
+  void read_usage(const std::string& key, v1::ResourceStatistics& out) const;
+
+  /// See destroy_cgroup.
+  bool destroy(const std::string& key) const;
+
+  /// Removes the empty cgroups of containers that no agent has recovered.
+  void remove_abandoned() const;
+
+private:
+  void add_unified(const std::string& mount, const std::string& root);
+  bool is_unified(const std::string& controller) const;
+  std::string read(const std::string& controller, const std::string& key,
+                   const char* file) const;
+  std::vector<cgroup_setting> cpu_settings(const cgroup_limits& limits) const;
+  std::vector<cgroup_setting>
+  memory_settings(const cgroup_limits& limits) const;
+
+  /// By controller. "unified" is the v2 hierarchy, with or without controllers.
+  std::map<std::string, std::string> roots_;
+};
+
+} // namespace agora

@@ -1,0 +1,96 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/isolation/group_namespaces.hpp"
+
+#include "runtime/process/unique_fd.hpp"
+
+#include <linux/capability.h>
+#include <net/if.h>
+#include <sys/ioctl.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+
+#include <fcntl.h>
+#include <functional>
+#include <sched.h>
+#include <thread>
+
+namespace agora {
+
+namespace {
+
+/// Runs `work` on a thread with new namespaces. Returns an errno.
+int in_new_namespaces(int flags, const std::function<bool()>& work) {
+  auto error = 0;
+  std::thread{[&] {
+    error = ::unshare(flags) == 0 && work() ? 0 : errno;
+  }}.join();
+  return error;
+}
+
+bool keep_namespace(const std::filesystem::path& file) {
+  auto own = "/proc/thread-self/ns/" + file.filename().string();
+  return unique_fd{::open(file.c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0400)}
+         && ::mount(own.c_str(), file.c_str(), nullptr, MS_BIND, nullptr) == 0;
+}
+
+status namespace_outcome(const char* kind, int error) {
+  return error == 0
+           ? status{}
+           : fail(errc::io_failed,
+                  std::string{"cannot create the "} + kind
+                    + " namespace: " + std::generic_category().message(error));
+}
+
+} // namespace
+
+std::string missing_for_namespaces() {
+  auto error = in_new_namespaces(
+    CLONE_NEWNS | CLONE_NEWIPC | CLONE_NEWUTS | CLONE_NEWPID, [] {
+      mount_attr attributes{};
+      attributes.propagation = MS_SLAVE;
+      return ::mount_setattr(AT_FDCWD, "/", AT_RECURSIVE, &attributes,
+                             sizeof(attributes))
+               == 0
+             && ::mount("tmpfs", "/proc", "tmpfs", 0, nullptr) == 0;
+    });
+  if (error == 0 && ::prctl(PR_CAPBSET_READ, CAP_SYS_PTRACE) != 1)
+    return "it lacks CAP_SYS_PTRACE";
+  if (error == ENOSYS)
+    return "it needs Linux 5.12";
+  return error == 0
+           ? ""
+           : "the host refuses them: " + std::generic_category().message(error);
+}
+
+status make_network_namespace(const std::filesystem::path& group) {
+  return namespace_outcome(
+    "network", in_new_namespaces(CLONE_NEWNET, [&] {
+      const unique_fd any{::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
+      ifreq loopback{{"lo"}, {}};
+      loopback.ifr_flags = IFF_UP;
+      return ::ioctl(any.get(), SIOCSIFFLAGS, &loopback) == 0
+             && keep_namespace(group / "net");
+    }));
+}
+
+status make_ipc_namespace(const std::filesystem::path& group,
+                          uint64_t shm_bytes) {
+  auto shm = group / "shm";
+  ::mkdir(shm.c_str(), 0700);
+  return namespace_outcome("IPC", in_new_namespaces(CLONE_NEWIPC, [&] {
+                             return ::mount("tmpfs", shm.c_str(), "tmpfs",
+                                            MS_NOSUID | MS_NODEV,
+                                            shm_options(shm_bytes).c_str())
+                                      == 0
+                                    && keep_namespace(group / "ipc");
+                           }));
+}
+
+std::string shm_options(uint64_t bytes) {
+  return bytes == 0 ? "mode=1777" : "mode=1777,size=" + std::to_string(bytes);
+}
+
+} // namespace agora

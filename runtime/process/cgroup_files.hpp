@@ -1,0 +1,28 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace agora {
+
+// Shared with agora-shim, so it uses no exceptions.
+
+/// Empty if the file cannot be read.
+std::string read_small_file(const std::string& path);
+
+/// Writes to a file that exists. False with errno.
+bool write_small_file(const std::string& path, std::string_view value);
+
+/// The number on the line "NAME NUMBER" of `text`.
+std::optional<uint64_t> keyed_number(std::string_view text,
+                                     std::string_view name);
+
+/// Removes the cgroup and those below it; if they have processes, kills these
+/// instead. Repeat it until it returns true: the cgroup is gone.
+bool destroy_cgroup(const std::string& path);
+
+} // namespace agora

@@ -1,0 +1,20 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+#include <vector>
+
+namespace agora {
+
+/// How an image wants to be run.
+struct image_defaults {
+  std::vector<std::string> entrypoint;
+  std::vector<std::string> command;
+  /// NAME=VALUE.
+  std::vector<std::string> environment;
+  std::string user;
+  std::string working_directory;
+};
+
+} // namespace agora

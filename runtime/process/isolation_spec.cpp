@@ -1,0 +1,103 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/process/isolation_spec.hpp"
+
+#include "runtime/process/proc_stat.hpp"
+
+#include <type_traits>
+
+namespace agora {
+
+namespace {
+
+template <class Archive, class Record>
+void visit_fields(Archive& field, Record& x) {
+  using type = std::remove_const_t<Record>;
+  if constexpr (std::is_same_v<type, cgroup_setting>)
+    field(x.file, x.value, x.optional);
+  else if constexpr (std::is_same_v<type, cgroup_spec>)
+    field(x.path, x.unified, x.settings, x.limits_memory);
+  else if constexpr (std::is_same_v<type, mount_spec>)
+    field(x.what, x.target, x.source, x.base, x.options, x.read_only,
+          x.creates_source, x.creates_target, x.source_is_users,
+          x.target_is_users, x.source_is_shared);
+  else if constexpr (std::is_same_v<type, output_spec>)
+    field(x.how, x.path, x.file_bytes, x.files);
+  else
+    field(x.cgroups, x.namespaces, x.shared_namespaces, x.hostname, x.overlay,
+          x.read_only_root, x.mounts, x.working_directory, x.drops_privileges,
+          x.bounding_capabilities, x.root_capabilities, x.user_capabilities,
+          x.seccomp, x.parent_shim, x.parent_record, x.takes_parents_user,
+          x.output, x.input, x.terminal, x.rows, x.columns);
+}
+
+/// A number is its digits and a space. A text or a list follows its length.
+struct field_writer {
+  std::string text;
+
+  template <class... Fields>
+  void operator()(const Fields&... fields) {
+    (put(fields), ...);
+  }
+
+  template <class Field>
+  void put(const Field& field) {
+    if constexpr (std::is_scalar_v<Field>) {
+      text += std::to_string(static_cast<uint64_t>(field)) + " ";
+    } else if constexpr (std::is_same_v<Field, std::string>) {
+      put(field.size());
+      text += field;
+    } else if constexpr (requires { field.size(); }) {
+      put(field.size());
+      for (const auto& item : field)
+        put(item);
+    } else {
+      visit_fields(*this, field);
+    }
+  }
+};
+
+struct field_parser {
+  std::string_view rest;
+  bool is_sound = true;
+
+  template <class... Fields>
+  void operator()(Fields&... fields) {
+    (take(fields), ...);
+  }
+
+  template <class Field>
+  void take(Field& field) {
+    uint64_t number = 0;
+    if constexpr (std::is_scalar_v<Field>) {
+      is_sound = is_sound && take_number(rest, number);
+      field = static_cast<Field>(number);
+    } else if constexpr (requires { field.size(); }) {
+      is_sound = is_sound && take_number(rest, number) && number <= rest.size();
+      field.resize(is_sound ? number : 0);
+      if constexpr (std::is_same_v<Field, std::string>)
+        rest.remove_prefix(rest.copy(field.data(), field.size()));
+      else
+        for (auto& item : field)
+          take(item);
+    } else {
+      visit_fields(*this, field);
+    }
+  }
+};
+
+} // namespace
+
+std::string encode_isolation(const isolation_spec& spec) {
+  field_writer writer;
+  writer.put(spec);
+  return std::move(writer.text);
+}
+
+bool decode_isolation(std::string_view text, isolation_spec& spec) {
+  field_parser parser{text};
+  parser.take(spec);
+  return parser.is_sound && parser.rest.empty();
+}
+
+} // namespace agora

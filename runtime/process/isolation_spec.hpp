@@ -1,0 +1,130 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace agora {
+
+// How agora-shim confines a process. The agent decides all of it; the shim only
+// carries it out. Shared with the shim, so it uses no exceptions.
+
+struct cgroup_setting {
+  std::string file;
+  std::string value;
+  /// Some kernels lack the file.
+  bool optional = false;
+};
+
+struct cgroup_spec {
+  /// The shim creates it, and removes it when the container ends.
+  std::string path;
+  /// It is of cgroup v2.
+  bool unified = false;
+  std::vector<cgroup_setting> settings = {};
+  /// It has the memory limit.
+  bool limits_memory = false;
+};
+
+struct mount_spec {
+  enum class kind : uint8_t {
+    /// Mounts `source`, which cannot lead out of the host directory `base`.
+    bind,
+    /// Mounts a new file system of the type `source`.
+    file_system,
+    /// Mounts a tmpfs with the usual device files.
+    devices,
+    /// These two do nothing if the target is missing.
+    make_read_only,
+    hide,
+    /// Only creates the target.
+    directory,
+  };
+
+  kind what = kind::bind;
+  /// As the container sees it.
+  std::string target;
+  std::string source = {};
+  std::string base = {};
+  std::string options = {};
+  bool read_only = false;
+  bool creates_source = false;
+  bool creates_target = true;
+  /// It is created with the rights of the container's user.
+  bool source_is_users = false;
+  bool target_is_users = false;
+  /// The source is created writable for all users.
+  bool source_is_shared = false;
+};
+
+struct output_spec {
+  enum class mode : uint8_t {
+    /// The process writes to the files itself.
+    direct,
+    /// The shim copies from pipes to files, and rotates them.
+    drop_oldest,
+    /// The same, but the process blocks until a reader removes the oldest.
+    wait_for_reader,
+    /// The shim copies to the FIFO `path`, and kills when its reader leaves.
+    session,
+    /// The process writes both streams to the sandbox's file `path`.
+    one_file,
+  };
+
+  mode how = mode::direct;
+  /// For the rotating modes: the files' directory in the sandbox, or empty.
+  std::string path = {};
+  /// 0: no rotation.
+  uint64_t file_bytes = 0;
+  uint64_t files = 0;
+};
+
+struct isolation_spec {
+  /// The first one is used to kill.
+  std::vector<cgroup_spec> cgroups;
+
+  /// CLONE_NEW* flags. With 0, nothing down to `mounts` counts.
+  uint64_t namespaces = 0;
+  /// Files of namespaces to enter.
+  std::vector<std::string> shared_namespaces;
+  std::string hostname;
+  /// Holds image/rootfs, and gets the overlay's directories. Empty: the host's
+  /// root.
+  std::string overlay;
+  bool read_only_root = false;
+  std::vector<mount_spec> mounts;
+
+  /// Empty: the sandbox.
+  std::string working_directory;
+  /// Sets no_new_privs and the capabilities below.
+  bool drops_privileges = false;
+  uint64_t bounding_capabilities = 0;
+  uint64_t root_capabilities = 0;
+  uint64_t user_capabilities = 0;
+  /// The instructions of a seccomp filter.
+  std::vector<uint64_t> seccomp;
+
+  /// The shim of the container to join, and the path of its record. All above,
+  /// the limits and the variables then come from that container.
+  uint64_t parent_shim = 0;
+  std::string parent_record;
+  bool takes_parents_user = false;
+
+  output_spec output;
+  /// The FIFO that the shim creates for standard input; empty: /dev/null.
+  std::string input;
+  bool terminal = false;
+  uint64_t rows = 0;
+  uint64_t columns = 0;
+};
+
+/// Has no zero byte, unless a text in `spec` has one.
+std::string encode_isolation(const isolation_spec& spec);
+
+/// False if `text` is not what encode_isolation makes.
+bool decode_isolation(std::string_view text, isolation_spec& spec);
+
+} // namespace agora

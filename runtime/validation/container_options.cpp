@@ -1,0 +1,280 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/validation/container_options.hpp"
+
+#include "runtime/base/text_file.hpp"
+#include "runtime/base/words.hpp"
+#include "runtime/validation/docker_parameters.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <filesystem>
+#include <set>
+
+namespace agora {
+
+namespace {
+
+constexpr int capability_base = 1000;
+constexpr size_t container_list_limit = 256;
+
+status bad_container(std::string text) {
+  return fail(errc::invalid_argument, std::move(text));
+}
+
+status not_supported(const std::string& field) {
+  return bad_container(field + " is not supported");
+}
+
+capability_set set_of(const v1::CapabilityInfo& info) {
+  capability_set set = 0;
+  for (auto one : info.capabilities())
+    if (one >= capability_base)
+      set |= capability_set{1} << (one - capability_base);
+  return set;
+}
+
+bool is_plain_path(const std::string& text) {
+  const std::filesystem::path path{text};
+  return !text.empty() && text.size() <= 1024
+         && text.find('\0') == std::string::npos
+         && std::ranges::count(path, "..") == 0;
+}
+
+status read_volume(const v1::Volume& from, container_options& to) {
+  using source = v1::Volume::Source;
+  volume_option volume{volume_option::kind::host, from.host_path(),
+                       from.container_path(), from.mode() == v1::Volume::RO};
+  const auto& origin = from.source();
+  if (from.has_image())
+    return not_supported("volumes.image");
+  if (from.has_host_path() == from.has_source())
+    return bad_container("volumes: each needs either host_path or source");
+  if (origin.type() == source::HOST_PATH) {
+    if (origin.host_path().mount_propagation().mode()
+        == v1::MountPropagation::BIDIRECTIONAL)
+      return not_supported("volumes: bidirectional mount propagation");
+    volume.from = origin.host_path().path();
+  } else if (origin.type() == source::SANDBOX_PATH) {
+    volume.from = origin.sandbox_path().path();
+    volume.source = origin.sandbox_path().type() == source::SandboxPath::PARENT
+                      ? volume_option::kind::group
+                      : volume_option::kind::sandbox;
+  } else if (from.has_source()) {
+    return not_supported("volumes.source " + source::Type_Name(origin.type()));
+  }
+  if (from.has_host_path() && !volume.from.starts_with('/'))
+    volume.source = volume_option::kind::sandbox;
+  to.volumes.push_back(std::move(volume));
+  return {};
+}
+
+status read_image(const v1::Image& image, container_options& to) {
+  if (image.type() != v1::Image::DOCKER)
+    return not_supported("mesos.image of type APPC");
+  // The credential's accessor is deprecated.
+  v1::Image::Docker bare;
+  bare.set_name(image.docker().name());
+  if (bare.ByteSizeLong() < image.docker().ByteSizeLong())
+    return bad_container("mesos.image.docker: credentials are not supported "
+                         "here; use the agent's --registry-auth-file");
+  to.image = image.docker().name();
+  to.always_pulls = !image.cached();
+  return check_image_reference(to.image);
+}
+
+status read_docker(const v1::ContainerInfo::DockerInfo& docker,
+                   container_options& to) {
+  using info = v1::ContainerInfo::DockerInfo;
+  if (docker.network() == info::USER)
+    return not_supported("docker.network USER");
+  if (info::GetReflection()->HasField(
+        docker, info::descriptor()->FindFieldByName("volume_driver")))
+    return not_supported("docker.volume_driver");
+  to.image = docker.image();
+  to.is_docker = true;
+  to.always_pulls = docker.force_pull_image();
+  to.privileged = docker.privileged();
+  if (docker.network() != info::HOST)
+    to.network = docker.network() == info::BRIDGE ? network_mode::bridge
+                                                  : network_mode::none;
+  for (const auto& mapping : docker.port_mappings())
+    to.ports.emplace_back().ParseFromString(mapping.SerializeAsString());
+  for (const auto& parameter : docker.parameters())
+    if (auto bad
+        = apply_docker_parameter(parameter.key(), parameter.value(), to))
+      return bad_container("docker.parameters: " + text_of(bad));
+  return check_image_reference(to.image);
+}
+
+status read_network(const v1::NetworkInfo& network, container_options& to) {
+  const auto& name = network.name();
+  if (name == "bridge" || name == "mesos-bridge")
+    to.network = network_mode::bridge;
+  else if (name == "none")
+    to.network = network_mode::none;
+  else if (!name.empty())
+    return bad_container("network_infos: there is no network "
+                         + quoted_excerpt(name) + ", only bridge and none");
+  for (const auto& address : network.ip_addresses())
+    if (address.has_ip_address() || address.protocol() != v1::NetworkInfo::IPv4)
+      return not_supported("network_infos: a fixed or IPv6 address");
+  if (!network.groups().empty())
+    return not_supported("network_infos.groups");
+  to.ports.insert(to.ports.end(), network.port_mappings().begin(),
+                  network.port_mappings().end());
+  return {};
+}
+
+status read_linux(const v1::LinuxInfo& info, container_options& to) {
+  if (!info.seccomp().profile_name().empty())
+    return not_supported("linux_info.seccomp.profile_name");
+  const auto* old_field
+    = v1::LinuxInfo::descriptor()->FindFieldByName("capability_info");
+  if (v1::LinuxInfo::GetReflection()->HasField(info, old_field))
+    to.effective = set_of(dynamic_cast<const v1::CapabilityInfo&>(
+      v1::LinuxInfo::GetReflection()->GetMessage(info, old_field)));
+  if (info.has_effective_capabilities())
+    to.effective = set_of(info.effective_capabilities());
+  to.bounding = info.has_bounding_capabilities()
+                  ? set_of(info.bounding_capabilities())
+                  : to.effective;
+  if (to.bounding && (to.effective.value_or(0) & ~*to.bounding) != 0)
+    return bad_container(
+      "linux_info: the effective capabilities exceed the bounding ones");
+  to.unconfined = info.seccomp().unconfined();
+  to.shares_pids = info.share_pid_namespace();
+  if (info.ipc_mode() != v1::LinuxInfo::UNKNOWN)
+    to.shares_ipc = info.ipc_mode() == v1::LinuxInfo::SHARE_PARENT;
+  to.shm_bytes = uint64_t{info.shm_size()} << 20;
+  return {};
+}
+
+status check_port_mappings(container_options& options) {
+  if (!options.ports.empty() && options.network != network_mode::bridge)
+    return bad_container("port_mappings need the bridge network");
+  std::set<std::pair<uint32_t, std::string>> taken;
+  for (auto& port : options.ports) {
+    port.set_protocol(port.protocol().empty() ? "tcp"
+                                              : ascii_lower(port.protocol()));
+    if (port.protocol() != "tcp" && port.protocol() != "udp")
+      return bad_container("port_mappings: the protocol must be tcp or udp");
+    for (auto number : {port.host_port(), port.container_port()})
+      if (number == 0 || number > UINT16_MAX)
+        return bad_container("port_mappings: ports must be from 1 to 65535");
+    if (!taken.emplace(port.host_port(), port.protocol()).second)
+      return bad_container("port_mappings: host port "
+                           + std::to_string(port.host_port()) + " comes twice");
+  }
+  return {};
+}
+
+status check_whole(container_options& options) {
+  if (options.volumes.size() > container_list_limit)
+    return bad_container("volumes: there are more than "
+                         + std::to_string(container_list_limit));
+  for (const auto& volume : options.volumes)
+    if (auto bad = check_volume(volume))
+      return bad_container("volumes: " + text_of(bad));
+  if (!options.hostname.empty() && !is_token(options.hostname, "-._", 64))
+    return bad_container(
+      "hostname must be 1 to 64 letters, digits, '-', '.' or '_'");
+  return check_port_mappings(options);
+}
+
+} // namespace
+
+result<capability_set> parse_capability(std::string_view name) {
+  std::string upper;
+  for (auto c : name)
+    upper += static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  if (upper == "ALL")
+    return ~capability_set{0};
+  v1::CapabilityInfo::Capability one{};
+  if (!v1::CapabilityInfo::Capability_Parse(
+        upper.substr(upper.starts_with("CAP_") ? 4 : 0), &one)
+      || one < capability_base)
+    return bad_container(quoted_excerpt(name) + " is no capability");
+  return capability_set{1} << (one - capability_base);
+}
+
+std::string capability_names(capability_set set) {
+  std::vector<std::string> names;
+  for (int one = capability_base; v1::CapabilityInfo::Capability_IsValid(one);
+       ++one)
+    if (((set >> (one - capability_base)) & 1) != 0)
+      names.push_back(v1::CapabilityInfo::Capability_Name(one));
+  return join_words(names, ", ");
+}
+
+status check_image_reference(const std::string& reference) {
+  for (const std::string_view local :
+       {"oci:/", "oci-archive:/", "docker-archive:/"})
+    if (reference.starts_with(local) && is_plain_path(reference))
+      return {};
+  auto name = reference.substr(reference.starts_with("docker://") ? 9 : 0);
+  auto is_local = name.starts_with("oci:") || name.starts_with("oci-archive:")
+                  || name.starts_with("docker-archive:");
+  if (is_local || !is_token(name, "._-/:@[]", 512) || name.starts_with('-')
+      || name.starts_with('/') || name.starts_with('.'))
+    return bad_container(
+      "image " + quoted_excerpt(reference)
+      + " must be [REGISTRY/]NAME[:TAG][@DIGEST], or oci:, oci-archive: or "
+        "docker-archive: with an absolute path");
+  return {};
+}
+
+status check_volume(const volume_option& volume) {
+  using kind = volume_option::kind;
+  auto target = std::filesystem::path{volume.to}.lexically_normal();
+  if (!is_plain_path(volume.to) || target == "/" || target == ".")
+    return bad_container(quoted_excerpt(volume.to)
+                         + " cannot be a mount point");
+  if (volume.source != kind::tmpfs
+      && (!is_plain_path(volume.from)
+          || volume.from.starts_with('/') != (volume.source == kind::host)))
+    return bad_container(
+      quoted_excerpt(volume.from) + " must be "
+      + (volume.source == kind::host ? "an absolute" : "a relative")
+      + " path without \"..\"");
+  return {};
+}
+
+bool needs_isolation(const v1::ContainerInfo& info) {
+  return (info.has_type() && info.type() == v1::ContainerInfo::DOCKER)
+         || info.has_docker() || info.mesos().has_image()
+         || !info.volumes().empty() || !info.network_infos().empty()
+         || info.has_linux_info();
+}
+
+result<container_options> read_container(const v1::ContainerInfo& info) {
+  container_options options;
+  options.rlimits = info.rlimit_info();
+  if (info.has_tty_info())
+    options.terminal = info.tty_info();
+  if (!needs_isolation(info)) {
+    if (is_token(info.hostname(), "-._", 64))
+      options.hostname = info.hostname();
+    return options;
+  }
+  options.hostname = info.hostname();
+  auto is_docker = info.type() == v1::ContainerInfo::DOCKER;
+  if (is_docker != info.has_docker() || (is_docker && info.mesos().has_image()))
+    return bad_container("docker must be set for type DOCKER, and only for it");
+  if (info.network_infos_size() > 1)
+    return not_supported("network_infos: more than one network");
+  auto bad = read_linux(info.linux_info(), options);
+  if (!bad && is_docker)
+    bad = read_docker(info.docker(), options);
+  if (!bad && info.mesos().has_image())
+    bad = read_image(info.mesos().image(), options);
+  for (const auto& network : info.network_infos())
+    bad = bad ? bad : read_network(network, options);
+  for (const auto& volume : info.volumes())
+    bad = bad ? bad : read_volume(volume, options);
+  if (auto first = bad ? bad : check_whole(options))
+    return first;
+  return options;
+}
+
+} // namespace agora

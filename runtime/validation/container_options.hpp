@@ -1,0 +1,100 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/base/result.hpp"
+
+#include "agora/v1/containers.pb.h"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace agora {
+
+/// Bit N is the kernel's capability N.
+using capability_set = uint64_t;
+
+/// Takes "NET_ADMIN", "cap_net_admin" or "ALL".
+/// @returns errc::invalid_argument.
+result<capability_set> parse_capability(std::string_view name);
+
+/// "NET_ADMIN, SYS_TIME".
+std::string capability_names(capability_set set);
+
+struct volume_option {
+  enum class kind : uint8_t { host, sandbox, group, tmpfs };
+
+  kind source = kind::host;
+  /// Absolute for the host, else relative; the mount options of a tmpfs.
+  std::string from;
+  /// Absolute, or relative to the sandbox.
+  std::string to;
+  bool read_only = false;
+};
+
+enum class network_mode : uint8_t { host, bridge, none };
+
+/// What a ContainerInfo asks for, whether as a Mesos or a Docker container.
+struct container_options {
+  std::string image;
+  bool always_pulls = false;
+  /// The command's value is an argument of the entrypoint, not its replacement.
+  bool is_docker = false;
+  std::optional<std::string> entrypoint;
+  std::string user;
+  std::string working_directory;
+  std::vector<std::pair<std::string, std::string>> environment;
+  v1::RLimitInfo rlimits;
+  std::optional<v1::TTYInfo> terminal;
+
+  network_mode network = network_mode::host;
+  std::vector<v1::NetworkInfo::PortMapping> ports;
+  std::string hostname;
+  /// Lines for /etc/hosts.
+  std::string hosts;
+  std::vector<std::string> name_servers;
+  std::vector<std::string> search_domains;
+  std::vector<std::string> resolver_options;
+
+  std::vector<volume_option> volumes;
+  bool read_only_root = false;
+  /// 0: the default.
+  uint64_t shm_bytes = 0;
+  uint64_t processes = 0;
+  uint64_t log_file_bytes = 0;
+  uint64_t log_files = 0;
+
+  bool privileged = false;
+  bool unconfined = false;
+  /// With the host; in a task group, IPC is shared with the group.
+  bool shares_pids = false;
+  std::optional<bool> shares_ipc;
+  std::optional<capability_set> bounding;
+  std::optional<capability_set> effective;
+  capability_set added = 0;
+  capability_set dropped = 0;
+};
+
+/// @returns errc::invalid_argument, naming the field or Docker parameter that
+///          is wrong or not supported.
+result<container_options> read_container(const v1::ContainerInfo& info);
+
+inline bool has_image(const v1::ContainerInfo& info) {
+  return info.has_docker() || info.mesos().has_image();
+}
+
+/// Whether the container cannot run as a plain process.
+bool needs_isolation(const v1::ContainerInfo& info);
+
+/// Takes a reference as Docker does, or oci:PATH[:TAG], oci-archive:PATH or
+/// docker-archive:PATH.
+/// @returns errc::invalid_argument.
+status check_image_reference(const std::string& reference);
+
+/// @returns errc::invalid_argument.
+status check_volume(const volume_option& volume);
+
+} // namespace agora

@@ -1,0 +1,221 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/validation/docker_parameters.hpp"
+
+#include "runtime/base/text_file.hpp"
+#include "runtime/base/words.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <charconv>
+#include <map>
+
+namespace agora {
+
+namespace {
+
+using parameter_text = const std::string&;
+
+/// Returns false for a value that it cannot take.
+using parameter_reader = bool (*)(parameter_text, container_options&);
+
+struct docker_parameter {
+  /// What the value must be.
+  const char* form;
+  parameter_reader read;
+};
+
+std::pair<std::string, std::string> split_at(parameter_text text, char mark) {
+  auto at = text.find(mark);
+  return {text.substr(0, at),
+          at == std::string::npos ? "" : text.substr(at + 1)};
+}
+
+bool read_count(std::string_view text, uint64_t& count) {
+  const auto* end = text.data() + text.size();
+  auto parsed = std::from_chars(text.data(), end, count);
+  return parsed.ec == std::errc{} && parsed.ptr == end;
+}
+
+/// "64m", "1GB" or "4096".
+bool read_docker_size(parameter_text text, uint64_t& bytes) {
+  auto size = ascii_lower(text);
+  if (size.ends_with('b'))
+    size.pop_back();
+  auto unit = size.empty() ? std::string::npos
+                           : std::string_view{"kmg"}.find(size.back());
+  if (unit != std::string::npos)
+    size.pop_back();
+  auto shift = 10 * (unit + 1);
+  if (!read_count(size, bytes) || bytes > (UINT64_MAX >> (shift + 1)))
+    return false;
+  bytes <<= shift;
+  return true;
+}
+
+bool read_switch(parameter_text text, bool& flag) {
+  flag = text.empty() || text == "true";
+  return flag || text == "false";
+}
+
+bool read_capabilities(parameter_text text, capability_set& set) {
+  auto one = parse_capability(text);
+  set |= one ? *one : 0;
+  return static_cast<bool>(one);
+}
+
+bool read_resolver_word(parameter_text text, std::vector<std::string>& list) {
+  list.push_back(text);
+  return is_token(text, ".:-_%", 255);
+}
+
+bool read_ulimit(parameter_text text, container_options& to) {
+  auto [name, values] = split_at(text, '=');
+  auto [soft, hard] = split_at(values, ':');
+  for (auto& c : name)
+    c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  v1::RLimitInfo::RLimit::Type type{};
+  auto read = [](parameter_text number, uint64_t& limit) {
+    limit = UINT64_MAX;
+    return number == "-1" || read_count(number, limit);
+  };
+  uint64_t low = 0;
+  uint64_t high = 0;
+  if (!v1::RLimitInfo::RLimit::Type_Parse("RLMT_" + name, &type)
+      || !read(soft, low) || !read(hard.empty() ? soft : hard, high)
+      || low > high)
+    return false;
+  auto& limit = *to.rlimits.add_rlimits();
+  limit.set_type(type);
+  limit.set_soft(low);
+  limit.set_hard(high);
+  return true;
+}
+
+bool read_docker_volume(parameter_text text, container_options& to) {
+  auto [from, rest] = split_at(text, ':');
+  auto [target, mode] = split_at(rest, ':');
+  to.volumes.push_back({volume_option::kind::host, from, target, mode == "ro"});
+  return from.starts_with('/')
+         && (mode.empty() || mode == "ro" || mode == "rw");
+}
+
+bool read_tmpfs(parameter_text text, container_options& to) {
+  auto [target, options] = split_at(text, ':');
+  volume_option volume{volume_option::kind::tmpfs, "mode=1777", target};
+  for (const auto& option : split_words(options, ",")) {
+    auto [name, value] = split_at(option, '=');
+    if ((name == "size" || name == "mode" || name == "uid" || name == "gid")
+        && is_token(value, "%", 20))
+      volume.from += "," + option;
+    else if (option == "ro")
+      volume.read_only = true;
+    else if (option == "noexec")
+      volume.from.insert(0, "noexec,");
+    else if (option != "rw" && option != "exec" && option != "nosuid"
+             && option != "nodev")
+      return false;
+  }
+  to.volumes.push_back(std::move(volume));
+  return true;
+}
+
+bool read_extra_host(parameter_text text, container_options& to) {
+  auto [name, address]
+    = split_at(text, text.find('=') == std::string::npos ? ':' : '=');
+  to.hosts += address + " " + name + "\n";
+  return is_token(name, ".-_", 255) && is_token(address, ".:", 45);
+}
+
+bool read_docker_network(parameter_text text, container_options& to) {
+  if (text == "host")
+    to.network = network_mode::host;
+  else
+    to.network = text == "none" ? network_mode::none : network_mode::bridge;
+  return text == "host" || text == "bridge" || text == "none";
+}
+
+bool read_log_option(parameter_text text, container_options& to) {
+  auto [name, value] = split_at(text, '=');
+  return name == "max-size"
+           ? read_docker_size(value, to.log_file_bytes)
+           : name == "max-file" && read_count(value, to.log_files);
+}
+
+bool read_security_option(parameter_text text, container_options& to) {
+  auto lifts = text == "seccomp=unconfined" || text == "seccomp:unconfined";
+  to.unconfined |= lifts;
+  return lifts || text == "no-new-privileges"
+         || text == "no-new-privileges:true"
+         || text == "no-new-privileges=true";
+}
+
+bool is_always_on(parameter_text text, container_options&) {
+  return text.empty() || text == "true";
+}
+
+// clang-format off
+#define AGORA_READ(...) [](parameter_text text, [[maybe_unused]] container_options& to) -> bool { __VA_ARGS__; }
+const std::map<std::string, docker_parameter>& docker_parameters() {
+  static const std::map<std::string, docker_parameter> all{
+    {"add-host", {"NAME:ADDRESS", read_extra_host}},
+    {"cap-add", {"a capability", AGORA_READ(return read_capabilities(text, to.added))}},
+    {"cap-drop", {"a capability", AGORA_READ(return read_capabilities(text, to.dropped))}},
+    {"dns", {"an address", AGORA_READ(return read_resolver_word(text, to.name_servers))}},
+    {"dns-option", {"one word", AGORA_READ(return read_resolver_word(text, to.resolver_options))}},
+    {"dns-search", {"a domain", AGORA_READ(return read_resolver_word(text, to.search_domains))}},
+    {"entrypoint", {"", AGORA_READ(to.entrypoint = text; return true)}},
+    {"env", {"NAME=VALUE", AGORA_READ(to.environment.push_back(split_at(text, '='));
+                                      return text.find('=') + 1 > 1)}},
+    {"hostname", {"", AGORA_READ(to.hostname = text; return true)}},
+    {"init", {"true", is_always_on}},
+    {"ipc", {"host or private", AGORA_READ(to.shares_ipc = text == "host";
+                                           return text == "host" || text == "private")}},
+    // Labels are metadata, which stays readable in the task's definition.
+    {"label", {"NAME[=VALUE]", AGORA_READ(return !text.empty())}},
+    {"log-driver", {"json-file or local", AGORA_READ(return text == "json-file" || text == "local")}},
+    {"log-opt", {"max-size=SIZE or max-file=COUNT", read_log_option}},
+    {"network", {"host, bridge or none", read_docker_network}},
+    {"pid", {"host", AGORA_READ(return to.shares_pids = text == "host")}},
+    {"pids-limit", {"a count", AGORA_READ(return read_count(text, to.processes))}},
+    {"privileged", {"true or false", AGORA_READ(return read_switch(text, to.privileged))}},
+    {"read-only", {"true or false", AGORA_READ(return read_switch(text, to.read_only_root))}},
+    {"rm", {"true", is_always_on}},
+    {"security-opt", {"no-new-privileges or seccomp=unconfined", read_security_option}},
+    {"shm-size", {"a size", AGORA_READ(return read_docker_size(text, to.shm_bytes))}},
+    {"tmpfs", {"PATH[:OPTIONS], with size, mode, uid, gid, ro or noexec", read_tmpfs}},
+    {"ulimit", {"NAME=SOFT[:HARD]", read_ulimit}},
+    {"user", {"USER[:GROUP]", AGORA_READ(to.user = text; return is_token(text, ":._-$", 128))}},
+    {"volume", {"/HOST_PATH:PATH[:ro]", read_docker_volume}},
+    {"workdir", {"an absolute path", AGORA_READ(to.working_directory = text;
+                                                return text.starts_with('/'))}},
+  };
+  return all;
+}
+#undef AGORA_READ
+// clang-format on
+
+} // namespace
+
+status apply_docker_parameter(const std::string& key, const std::string& value,
+                              container_options& to) {
+  static const std::map<std::string, std::string> aliases{
+    {"dns-opt", "dns-option"}, {"e", "env"},
+    {"h", "hostname"},         {"l", "label"},
+    {"net", "network"},        {"u", "user"},
+    {"v", "volume"},           {"w", "workdir"}};
+  auto alias = aliases.find(key);
+  auto found
+    = docker_parameters().find(alias != aliases.end() ? alias->second : key);
+  if (found == docker_parameters().end())
+    return fail(errc::invalid_argument, "the Docker parameter "
+                                          + quoted_excerpt(key)
+                                          + " is not supported");
+  if (value.find('\0') != std::string::npos || !found->second.read(value, to))
+    return fail(errc::invalid_argument, "the Docker parameter " + key
+                                          + " must be " + found->second.form
+                                          + ", not " + quoted_excerpt(value));
+  return {};
+}
+
+} // namespace agora

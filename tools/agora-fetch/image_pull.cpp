@@ -1,0 +1,261 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agora-fetch/image_pull.hpp"
+
+#include "runtime/base/directories.hpp"
+#include "runtime/base/text_file.hpp"
+#include "runtime/base/words.hpp"
+#include "runtime/isolation/disk_usage.hpp"
+#include "runtime/isolation/host_program.hpp"
+#include "runtime/isolation/image_cache.hpp"
+#include "runtime/json/json_value.hpp"
+#include "runtime/process/cgroup_files.hpp"
+#include "tools/agora-fetch/layer_check.hpp"
+
+#include <sys/file.h>
+#include <sys/statvfs.h>
+
+#include <fcntl.h>
+#include <fstream>
+#include <thread>
+
+namespace agora {
+
+namespace {
+
+namespace fs = std::filesystem;
+using pull_clock = std::chrono::steady_clock;
+
+/// A registry that does not name a digest within this time hangs.
+constexpr std::chrono::seconds inspect_timeout{60};
+constexpr size_t parallel_pulls = 4;
+constexpr size_t reference_locks = 256;
+
+std::string hex_of(const std::string& digest) {
+  return digest.substr(digest.find(':') + 1);
+}
+
+class image_pull {
+public:
+  explicit image_pull(const pull_plan& plan)
+    : plan_(plan),
+      cache_(plan.work_dir),
+      staging_(cache_.staging(plan.key)),
+      name_(image_cache::name_of(plan.reference)),
+      deadline_(pull_clock::now()
+                + std::chrono::milliseconds{plan.timeout_ms}) {
+    // nop
+  }
+
+  image_pull(const image_pull&) = delete;
+  image_pull& operator=(const image_pull&) = delete;
+
+  ~image_pull() {
+    std::error_code ignored;
+    fs::remove_all(staging_, ignored);
+  }
+
+  status run() {
+    if (auto code = make_directories(staging_ / "trash", 0700))
+      return fail(errc::io_failed,
+                  "cannot write in the image cache: " + code.message());
+    // Of many instances of one image, the first one pulls.
+    auto turn = await_lock(
+      "reference-", std::hash<std::string>{}(name_) % reference_locks, 1);
+    if (!turn)
+      return turn.error();
+    if (!plan_.always_pulls && cache_.lease(cache_.digest_of(name_), plan_.key))
+      return {};
+    // A local image can change while it is read, so its copy names it.
+    auto is_local = is_local_image(plan_.reference);
+    auto digest = is_local ? std::string{} : resolve_digest();
+    if (!digest)
+      return digest.error();
+    if (!is_local && !cache_.insert({}, hex_of(*digest), name_, plan_.key))
+      return {};
+    auto slot = await_lock("slot-", 0, parallel_pulls);
+    auto err = slot ? unpack(*digest) : slot.error();
+    if (!err)
+      err = cache_.insert(
+        staging_ / "image",
+        hex_of(is_local ? copied_manifest()["digest"].text() : *digest), name_,
+        plan_.key);
+    // On a full disk, the next attempt gets the room of all unused images.
+    cache_.evict(code_of(err) == errc::store_full ? 0 : plan_.cache_bytes,
+                 staging_ / "trash");
+    return err;
+  }
+
+private:
+  result<unique_fd> await_lock(const std::string& stem, size_t first,
+                               size_t count) const {
+    for (; pull_clock::now() < deadline_;
+         std::this_thread::sleep_for(std::chrono::milliseconds{20}))
+      for (auto number = first; number < first + count; ++number)
+        if (auto held
+            = cache_.lock(stem + std::to_string(number), LOCK_EX | LOCK_NB))
+          return held;
+    return fail(errc::timeout, "it has timed out behind other pulls");
+  }
+
+  /// The agent's own store is on this disk too.
+  status check_room() const {
+    constexpr uint64_t reserve_bytes = uint64_t{512} << 20;
+    struct statvfs disk {};
+    if (::statvfs(staging_.c_str(), &disk) == 0
+        && (disk.f_bavail
+              <= std::min(reserve_bytes / disk.f_frsize, disk.f_blocks / 20)
+            || disk.f_favail < disk.f_files / 100))
+      return fail(errc::store_full, "the disk is full");
+    return {};
+  }
+
+  result<std::string> run_tool(std::vector<std::string> arguments,
+                               pull_clock::time_point deadline) const {
+    auto path = find_host_program(arguments[0]);
+    if (path.empty())
+      return fail(errc::not_found,
+                  arguments[0] + " is not installed on the agent");
+    arguments[0] = path;
+    host_program tool{std::move(arguments), {}, {}, deadline, [this] {
+                        return check_room();
+                      }};
+    for (auto* const* variable = environ; *variable != nullptr; ++variable)
+      tool.environment.emplace_back(*variable);
+    auto output = run_host_program(tool);
+    if (output)
+      return output;
+    if (auto full = check_room())
+      return full;
+    // skopeo's log line has the cause in msg="...".
+    auto text = text_of(output.error());
+    if (auto at = text.rfind("msg=\""); at != std::string::npos) {
+      text = text.substr(at + 5, text.rfind('"') - at - 5);
+      std::erase(text, '\\');
+    }
+    return fail(code_of(output.error()), text);
+  }
+
+  std::string source() const {
+    const auto& reference = plan_.reference;
+    return is_local_image(reference) || reference.starts_with("docker://")
+             ? reference
+             : "docker://" + reference;
+  }
+
+  /// The source with `digest` in place of its tag.
+  std::string pinned(const std::string& digest) const {
+    if (is_local_image(plan_.reference))
+      return plan_.reference;
+    auto name = source().substr(0, source().find('@'));
+    return name.substr(0, name.find(':', name.rfind('/'))) + "@" + digest;
+  }
+
+  const char* verifies() const {
+    return plan_.is_insecure ? "false" : "true";
+  }
+
+  result<std::string> resolve_digest() const {
+    std::string digest;
+    if (auto at = plan_.reference.find('@'); at != std::string::npos) {
+      digest = plan_.reference.substr(at + 1);
+    } else {
+      auto said
+        = run_tool({"skopeo", "--tmpdir", staging_, "inspect", "--no-tags",
+                    std::string{"--tls-verify="} + verifies(), "--format",
+                    "{{.Digest}}", source()},
+                   std::min(deadline_, pull_clock::now() + inspect_timeout));
+      if (!said)
+        return said;
+      digest = trim_blanks(*said);
+    }
+    if (!digest.starts_with("sha256:") || !is_token(digest.substr(7), "", 64)
+        || digest.size() != 71)
+      return fail(errc::invalid_argument,
+                  quoted_excerpt(digest) + " is no SHA-256 digest");
+    return digest;
+  }
+
+  /// skopeo has checked the digests.
+  fs::path blob(const json_value& descriptor) const {
+    auto digest = descriptor["digest"].text();
+    std::ranges::replace(digest, ':', '/');
+    return staging_ / "layout/blobs" / digest;
+  }
+
+  /// Its descriptor.
+  json_value copied_manifest() const {
+    auto index = parse_json(read_small_file(staging_ / "layout/index.json"));
+    return index && !(*index)["manifests"].items().empty()
+             ? (*index)["manifests"].items()[0]
+             : json_value{};
+  }
+
+  status check_layers(const json_value& manifest) const {
+    constexpr uint64_t block_bytes = 4096;
+    uint64_t total = 0;
+    auto count = [&](uint64_t bytes) {
+      total += std::clamp<uint64_t>(bytes, block_bytes, INT64_MAX);
+      if (total > plan_.cache_bytes)
+        return fail(errc::too_large,
+                    "it is larger than the agent's --image-cache-size");
+      return pull_clock::now() < deadline_
+               ? status{}
+               : fail(errc::timeout, "it has timed out");
+    };
+    for (const auto& layer : manifest["layers"].items())
+      if (auto err = check_layer(blob(layer), count))
+        return err;
+    return {};
+  }
+
+  status unpack(const std::string& digest) const {
+    // Relative, since these tools take a colon for the end of the path.
+    const std::string layout = "layout:image";
+    auto image = staging_ / "image";
+    std::error_code code;
+    fs::current_path(staging_, code);
+    fs::create_directory(image, code);
+    auto copied = run_tool(
+      {"skopeo", "--tmpdir", staging_, "copy", "--quiet", "--remove-signatures",
+       "--retry-times", "2", "--dest-compress-format=gzip",
+       "--dest-compress-level=1", std::string{"--src-tls-verify="} + verifies(),
+       pinned(digest), "oci:" + layout},
+      deadline_);
+    auto manifest = copied
+                      ? parse_json(read_small_file(blob(copied_manifest())))
+                      : copied.error();
+    if (!manifest)
+      return manifest.error();
+    if (auto err = check_layers(*manifest))
+      return err;
+    if (auto done = run_tool(
+          {"umoci", "raw", "unpack", "--image", layout, image / "rootfs"},
+          deadline_);
+        !done)
+      return done.error();
+    auto bytes = disk_usage(image);
+    fs::rename(blob((*manifest)["config"]), image / "config.json", code);
+    const unique_fd disk{::open(image.c_str(), O_RDONLY | O_CLOEXEC)};
+    if (code || !(std::ofstream{image / "bytes"} << bytes << std::flush)
+        || ::syncfs(disk.get()) != 0)
+      return fail(errc::store_full, "it cannot be stored; is the disk full?");
+    return {};
+  }
+
+  const pull_plan& plan_;
+  image_cache cache_;
+  fs::path staging_;
+  std::string name_;
+  pull_clock::time_point deadline_;
+};
+
+} // namespace
+
+status pull_image(const pull_plan& plan) {
+  if (plan.reference.empty() || plan.timeout_ms == 0)
+    return fail(errc::invalid_argument, "agora-fetch is run by agents only");
+  return image_pull{plan}.run();
+}
+
+} // namespace agora

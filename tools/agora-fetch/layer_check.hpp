@@ -1,0 +1,20 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/base/result.hpp"
+
+#include <filesystem>
+#include <functional>
+
+namespace agora {
+
+/// Reads a layer of an image, and refuses one with a name or a relative link
+/// that leads out of its root. umoci would confine these without saying so.
+/// @param count Gets the size of each entry before it is read. An error ends
+/// it.
+/// @returns errc::invalid_argument, naming the entry.
+status check_layer(const std::filesystem::path& layer,
+                   const std::function<status(uint64_t)>& count);
+
+} // namespace agora

@@ -1,0 +1,96 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agora-shim/container_cgroups.hpp"
+
+#include "runtime/process/cgroup_files.hpp"
+
+#include <linux/sched.h>
+#include <sys/eventfd.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+
+#include <algorithm>
+#include <csignal>
+#include <fcntl.h>
+#include <poll.h>
+
+namespace agora::shim {
+
+bool container_cgroups::create(const std::vector<cgroup_spec>& wanted,
+                               start_failure& failure) {
+  for (const auto& group : wanted) {
+    if (mkdir(group.path.c_str(), 0755) != 0)
+      return failure.set(start_step::create_cgroup, group.path);
+    paths_.push_back(group.path);
+    for (const auto& [file, value, optional] : group.settings)
+      if (!write_small_file(group.path + "/" + file, value) && !optional)
+        return failure.set(start_step::create_cgroup, file + "=" + value);
+    if (group.limits_memory && !watch_memory(group))
+      return failure.set(start_step::create_cgroup, "cgroup.event_control");
+  }
+  return true;
+}
+
+bool container_cgroups::watch_memory(const cgroup_spec& group) {
+  if (group.unified) {
+    memory_events_ = group.path + "/memory.events";
+    return true;
+  }
+  alarm_.reset(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
+  const unique_fd control{
+    open((group.path + "/memory.oom_control").c_str(), O_RDONLY | O_CLOEXEC)};
+  return write_small_file(group.path + "/cgroup.event_control",
+                          std::to_string(alarm_.get()) + " "
+                            + std::to_string(control.get()));
+}
+
+bool container_cgroups::was_out_of_memory() const {
+  pollfd alarm{alarm_.get(), POLLIN, 0};
+  if (memory_events_.empty())
+    return alarm_ && poll(&alarm, 1, 0) > 0;
+  auto events = read_small_file(memory_events_);
+  return keyed_number(events, "oom") > 0U
+         && keyed_number(events, "oom_kill") > 0U;
+}
+
+void container_cgroups::destroy() {
+  // For five seconds: a process may hang in the kernel.
+  constexpr int attempts = 1000;
+  for (int attempt = 0; attempt < attempts && !paths_.empty(); ++attempt) {
+    if (attempt > 0)
+      poll(nullptr, 0, attempt < 10 ? 1 : 5);
+    std::erase_if(paths_, destroy_cgroup);
+  }
+}
+
+pid_t fork_into(const std::vector<cgroup_spec>& cgroups,
+                start_failure& failure) {
+  // Being born in a cgroup is far cheaper than moving there.
+  auto unified = std::ranges::find_if(cgroups, &cgroup_spec::unified);
+  long pid = -1;
+  if (unified != cgroups.end()) {
+    const unique_fd directory{open(unified->path.c_str(), O_PATH | O_CLOEXEC)};
+    clone_args how{};
+    how.flags = CLONE_VFORK | CLONE_INTO_CGROUP;
+    how.exit_signal = SIGCHLD;
+    how.cgroup = static_cast<uint64_t>(directory.get());
+    pid = syscall(SYS_clone3, &how, sizeof(how));
+  }
+  auto is_born_there = pid >= 0;
+  if (pid < 0)
+    pid = syscall(SYS_clone, CLONE_VFORK | SIGCHLD, nullptr, nullptr, nullptr,
+                  nullptr);
+  if (pid != 0)
+    return static_cast<pid_t>(pid);
+  // A thread that moves itself through `tasks` avoids a global lock.
+  for (const auto& group : cgroups)
+    if (!(group.unified && is_born_there)
+        && !write_small_file(
+          group.path + (group.unified ? "/cgroup.procs" : "/tasks"), "0")) {
+      failure.set(start_step::join_container, group.path);
+      _exit(1);
+    }
+  return 0;
+}
+
+} // namespace agora::shim

@@ -1,0 +1,38 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "tools/agora-shim/launch_plan.hpp"
+
+namespace agora::shim {
+
+/// The cgroups that this shim has created.
+class container_cgroups {
+public:
+  bool create(const std::vector<cgroup_spec>& wanted, start_failure& failure);
+
+  /// Becomes readable when the container is out of memory; -1 if the kernel
+  /// kills all of it by itself.
+  int memory_alarm() const {
+    return alarm_.get();
+  }
+
+  bool was_out_of_memory() const;
+
+  /// Kills what is left in them, and removes them.
+  void destroy();
+
+private:
+  bool watch_memory(const cgroup_spec& group);
+
+  std::vector<std::string> paths_;
+  unique_fd alarm_;
+  std::string memory_events_;
+};
+
+/// Like vfork, but with memory of its own. The child starts in `cgroups`, or
+/// exits with `failure` set.
+pid_t fork_into(const std::vector<cgroup_spec>& cgroups,
+                start_failure& failure);
+
+} // namespace agora::shim

@@ -1,0 +1,88 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agora-shim/container_init.hpp"
+
+#include "tools/agora-shim/container_mounts.hpp"
+
+#include <sys/capability.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+
+#include <fcntl.h>
+#include <sched.h>
+
+namespace agora::shim {
+
+namespace {
+
+bool set_up_namespaces(const launch_plan& plan, start_failure& failure) {
+  const auto& spec = plan.isolation;
+  for (const auto& path : spec.shared_namespaces) {
+    const unique_fd shared{open(path.c_str(), O_RDONLY | O_CLOEXEC)};
+    if (!shared || setns(shared.get(), 0) != 0)
+      return failure.set(start_step::create_namespaces, path);
+  }
+  if (!spec.hostname.empty()
+      && sethostname(spec.hostname.data(), spec.hostname.size()) != 0)
+    return failure.set(start_step::create_namespaces, spec.hostname);
+  if (!set_up_mounts(plan, failure))
+    return false;
+  // The container sees this process, and must gain nothing by tracing it. The
+  // death signal comes last, since a change of credentials clears it.
+  return (cap_set_proc(cap_init()) == 0 && prctl(PR_SET_DUMPABLE, 0) == 0
+          && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0
+          && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && chdir("/") == 0)
+         || failure.set(start_step::create_namespaces);
+}
+
+[[noreturn]] void reap_orphans() {
+  sigset_t awaited;
+  sigemptyset(&awaited);
+  sigaddset(&awaited, SIGCHLD);
+  sigaddset(&awaited, release_signal);
+  for (auto is_released = false;;) {
+    auto reaped = waitpid(-1, nullptr, WNOHANG);
+    if (reaped < 0 && is_released)
+      _exit(0);
+    if (reaped <= 0 && sigwaitinfo(&awaited, nullptr) == release_signal)
+      is_released = true;
+  }
+}
+
+} // namespace
+
+pid_t start_init(launch_plan& plan, start_failure& failure) {
+  std::array<int, 2> ready{};
+  int init = -1;
+  long pid = -1;
+  if (pipe2(ready.data(), O_CLOEXEC) == 0)
+    pid = syscall(SYS_clone, plan.isolation.namespaces | CLONE_PIDFD | SIGCHLD,
+                  nullptr, &init, nullptr, nullptr);
+  if (pid < 0) {
+    failure.set(start_step::create_namespaces);
+    return 0;
+  }
+  char mark = 0;
+  if (pid == 0) {
+    close(ready[0]);
+    // The write fails if the shim has died before it could take init along.
+    if (!set_up_namespaces(plan, failure) || write(ready[1], &mark, 1) != 1)
+      _exit(1);
+    close_range(0, ~0U, 0);
+    reap_orphans();
+  }
+  close(ready[1]);
+  auto is_ready = read(ready[0], &mark, 1) == 1;
+  close(ready[0]);
+  plan.init.reset(init);
+  if (is_ready)
+    return static_cast<pid_t>(pid);
+  waitpid(static_cast<pid_t>(pid), nullptr, 0);
+  errno = ESRCH;
+  if (failure.step == start_step::none)
+    failure.set(start_step::create_namespaces);
+  return 0;
+}
+
+} // namespace agora::shim

@@ -1,0 +1,188 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agora-shim/container_mounts.hpp"
+
+#include "tools/agora-shim/user_files.hpp"
+
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/sysmacros.h>
+
+#include <fcntl.h>
+
+namespace agora::shim {
+
+namespace {
+
+using mount_kind = mount_spec::kind;
+
+bool set_read_only(int at, const char* path, unsigned flags) {
+  mount_attr wanted{};
+  wanted.attr_set = MOUNT_ATTR_RDONLY;
+  return mount_setattr(at, path, flags, &wanted, sizeof(wanted)) == 0;
+}
+
+/// A copy of the source's mounts that is attached nowhere, so it outlasts the
+/// host's root.
+unique_fd detach_source(const launch_plan& plan, const mount_spec& wanted) {
+  const unique_fd base{open(wanted.base.c_str(), O_PATH | O_CLOEXEC)};
+  if (!base)
+    return {};
+  if (wanted.creates_source) {
+    const user_rights rights{plan.user, wanted.source_is_users};
+    if (!make_within(base.get(), wanted.source,
+                     wanted.source_is_shared ? 0777 : 0755))
+      return {};
+  }
+  auto source = wanted.source.empty()
+                  ? unique_fd{dup(base.get())}
+                  : open_within(base.get(), wanted.source, O_PATH);
+  if (!source)
+    return {};
+  constexpr unsigned all_of_it = AT_EMPTY_PATH | AT_RECURSIVE;
+  unique_fd tree{open_tree(source.get(), "",
+                           OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | all_of_it)};
+  if (tree && wanted.read_only && !set_read_only(tree.get(), "", all_of_it))
+    return {};
+  return tree;
+}
+
+bool enter_overlay(const std::string& directory) {
+  // Relative paths: the work directory's may have commas or colons.
+  const std::string layers
+    = "lowerdir=image/rootfs,upperdir=upper,workdir=work";
+  auto mount_with = [](const std::string& options) {
+    return mount("overlay", "root", "overlay", MS_NODEV, options.c_str()) == 0;
+  };
+  // Without `volatile`, the unmount would sync the whole disk.
+  return chdir(directory.c_str()) == 0 && mkdir("upper", 0755) == 0
+         && mkdir("work", 0700) == 0 && mkdir("root", 0700) == 0
+         && (mount_with(layers + ",volatile") || mount_with(layers))
+         && chdir("root") == 0 && syscall(SYS_pivot_root, ".", ".") == 0
+         && umount2(".", MNT_DETACH) == 0 && chdir("/") == 0;
+}
+
+bool create_target(int root, const std::string& target, int tree) {
+  struct stat source {};
+  if (tree < 0 || fstat(tree, &source) != 0 || S_ISDIR(source.st_mode))
+    return make_within(root, target);
+  if (open_within(root, target, O_PATH))
+    return true;
+  auto name = target.rfind('/') + 1;
+  if (!make_within(root, target.substr(0, name)))
+    return false;
+  // In many images, /etc/resolv.conf is a link to nothing.
+  unlinkat(open_within(root, target.substr(0, name), O_PATH).get(),
+           &target[name], 0);
+  return static_cast<bool>(open_within(root, target, O_RDONLY | O_CREAT, 0644));
+}
+
+bool mount_devices() {
+  struct device {
+    const char* path;
+    unsigned major;
+    unsigned minor;
+  };
+  constexpr auto devices = std::to_array<device>({{"/dev/null", 1, 3},
+                                                  {"/dev/zero", 1, 5},
+                                                  {"/dev/full", 1, 7},
+                                                  {"/dev/random", 1, 8},
+                                                  {"/dev/urandom", 1, 9},
+                                                  {"/dev/tty", 5, 0}});
+  auto made
+    = mount("tmpfs", "/dev", "tmpfs", MS_NOSUID, "mode=755,size=64m") == 0;
+  for (const auto& [path, major, minor] : devices)
+    made = made && mknod(path, S_IFCHR | 0666, makedev(major, minor)) == 0;
+  return made && symlink("/proc/self/fd", "/dev/fd") == 0
+         && symlink("/proc/self/fd/0", "/dev/stdin") == 0
+         && symlink("/proc/self/fd/1", "/dev/stdout") == 0
+         && symlink("/proc/self/fd/2", "/dev/stderr") == 0
+         && symlink("pts/ptmx", "/dev/ptmx") == 0;
+}
+
+bool mount_file_system(const mount_spec& wanted) {
+  constexpr std::string_view no_execution = "noexec,";
+  auto options = wanted.options;
+  unsigned long flags = MS_NOSUID;
+  if (wanted.read_only)
+    flags |= MS_RDONLY;
+  if (wanted.source != "devpts")
+    flags |= MS_NODEV;
+  if (options.starts_with(no_execution)) {
+    flags |= MS_NOEXEC;
+    options.erase(0, no_execution.size());
+  }
+  return mount(wanted.source.c_str(), wanted.target.c_str(),
+               wanted.source.c_str(), flags, options.c_str())
+         == 0;
+}
+
+bool attach(const mount_spec& wanted, int tree) {
+  const auto* target = wanted.target.c_str();
+  switch (wanted.what) {
+    case mount_kind::bind:
+      return move_mount(tree, "", AT_FDCWD, target,
+                        MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_SYMLINKS)
+             == 0;
+    case mount_kind::file_system:
+      return mount_file_system(wanted);
+    case mount_kind::devices:
+      return mount_devices();
+    case mount_kind::make_read_only:
+      // EINVAL: it is no mount yet.
+      return set_read_only(AT_FDCWD, target, AT_RECURSIVE) || errno == ENOENT
+             || (errno == EINVAL
+                 && mount(target, target, nullptr, MS_BIND | MS_REC, nullptr)
+                      == 0
+                 && set_read_only(AT_FDCWD, target, AT_RECURSIVE));
+    case mount_kind::hide:
+      return mount("/dev/null", target, nullptr, MS_BIND, nullptr) == 0
+             || errno == ENOENT
+             || mount("tmpfs", target, "tmpfs", MS_RDONLY, nullptr) == 0;
+    case mount_kind::directory:
+      break;
+  }
+  return true;
+}
+
+} // namespace
+
+bool set_up_mounts(const launch_plan& plan, start_failure& failure) {
+  const auto& spec = plan.isolation;
+  umask(0);
+  // The host's later mounts show here; ours never show there.
+  if (mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) != 0)
+    return failure.set(start_step::mount, "/");
+  std::vector<unique_fd> trees;
+  for (const auto& wanted : spec.mounts) {
+    auto& tree = trees.emplace_back();
+    if (wanted.what == mount_kind::bind
+        && !(tree = detach_source(plan, wanted)))
+      return failure.set(start_step::mount, wanted.base + "/" + wanted.source);
+  }
+  // From here on, the links of an image resolve within it.
+  if (!spec.overlay.empty() && !enter_overlay(spec.overlay))
+    return failure.set(start_step::mount, "overlay");
+  // A link could move them, and the masks with them.
+  for (const auto* path : {"/dev", "/proc", "/sys"})
+    if (struct stat info{}; lstat(path, &info) == 0 && !S_ISDIR(info.st_mode)) {
+      errno = ENOTDIR;
+      return failure.set(start_step::mount, path);
+    }
+  const unique_fd root{open("/", O_PATH | O_CLOEXEC)};
+  for (size_t i = 0; i < trees.size(); ++i) {
+    const auto& wanted = spec.mounts[i];
+    if (wanted.creates_target) {
+      const user_rights rights{plan.user, wanted.target_is_users};
+      if (!create_target(root.get(), wanted.target, trees[i].get()))
+        return failure.set(start_step::mount, wanted.target);
+    }
+    if (!attach(wanted, trees[i].get()))
+      return failure.set(start_step::mount, wanted.target);
+  }
+  return !spec.read_only_root || set_read_only(AT_FDCWD, "/", 0)
+         || failure.set(start_step::mount, "/");
+}
+
+} // namespace agora::shim

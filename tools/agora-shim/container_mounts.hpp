@@ -1,0 +1,12 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "tools/agora-shim/launch_plan.hpp"
+
+namespace agora::shim {
+
+/// Gives the calling process's new mount namespace its root and its mounts.
+bool set_up_mounts(const launch_plan& plan, start_failure& failure);
+
+} // namespace agora::shim

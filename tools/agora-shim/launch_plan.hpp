@@ -1,0 +1,62 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/process/isolation_spec.hpp"
+#include "runtime/process/shim_protocol.hpp"
+#include "runtime/process/unique_fd.hpp"
+
+#include <array>
+#include <cerrno>
+#include <string>
+#include <vector>
+
+namespace agora::shim {
+
+/// Why a task's program was not executed. Child processes fill it in shared
+/// memory.
+struct start_failure {
+  start_step step = start_step::none;
+  int error_number = 0;
+  std::array<char, 256> detail{};
+
+  /// Takes errno. Returns false, for the caller to pass on.
+  bool set(start_step failed, std::string_view about = {}) {
+    error_number = errno;
+    about.copy(detail.data(), detail.size() - 1);
+    step = failed;
+    return false;
+  }
+};
+
+/// What to start: the specification, with what it inherits from its parent.
+struct launch_plan {
+  spec_view spec;
+  isolation_spec isolation;
+  /// The specifications that have the user, and the limits to set first.
+  spec_view user;
+  spec_view parent;
+  /// Each ends with null.
+  std::vector<char*> arguments;
+  std::vector<char*> environment;
+  /// The init process of the namespaces to enter, if there are any.
+  unique_fd init;
+
+  bool is_nested() const {
+    return isolation.parent_shim != 0;
+  }
+};
+
+/// Reads the specification in the file `fd`, which stays mapped.
+bool read_launch_plan(int fd, launch_plan& plan);
+
+/// Completes the plan of a nested container. False with errno if its parent
+/// has ended.
+bool inherit_from_parent(launch_plan& plan);
+
+/// Starts this program again from a sealed copy in memory, unless it runs from
+/// one. An image could otherwise have it executed as /proc/self/exe, and change
+/// the host's file (CVE-2019-5736). False with errno.
+bool run_from_sealed_copy(char** arguments);
+
+} // namespace agora::shim

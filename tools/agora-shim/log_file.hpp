@@ -1,0 +1,45 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "tools/agora-shim/launch_plan.hpp"
+
+#include <deque>
+#include <string>
+
+namespace agora::shim {
+
+/// A task's `stdout` or `stderr`, which is rotated at the end of a line. The
+/// task's user owns the files, and all is done with its rights.
+class log_file {
+public:
+  log_file(const launch_plan& plan, int directory, std::string name)
+    : plan_(plan), directory_(directory), name_(std::move(name)) {
+    // nop
+  }
+
+  /// False with errno.
+  bool open();
+
+  /// False if something was lost.
+  bool append(std::string_view data);
+
+  /// Whether a reader must remove a rotated file before more may be written.
+  bool is_full();
+
+private:
+  bool write_all(std::string_view data);
+  void rotate();
+
+  const launch_plan& plan_;
+  int directory_;
+  std::string name_;
+  unique_fd file_;
+  uint64_t size_ = 0;
+  /// Of the current file's first byte, in the stream.
+  uint64_t offset_ = 0;
+  unique_fd rotated_directory_;
+  std::deque<std::string> rotated_;
+};
+
+} // namespace agora::shim

@@ -1,0 +1,89 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agorad/isolation_flags.hpp"
+
+#include "actors/agent/isolation/linux_host.hpp"
+#include "runtime/base/words.hpp"
+#include "runtime/node/command_line.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <map>
+#include <unistd.h>
+
+namespace agora {
+
+void add_isolation_options(command& cmd, isolation_flags& flags) {
+  auto& settings = flags.settings;
+  cmd.choice(
+    "--isolation", settings.mode, {"auto", "strict", "none"},
+    "which tasks get limits and namespaces: those that ask, all, or none");
+  cmd.option("--cgroups-root", settings.cgroups_root,
+             "the parent of the tasks' cgroups, in each hierarchy");
+  cmd.option("--max-processes", settings.max_processes,
+             "processes and threads of an isolated task; 0: no limit");
+  cmd.option("--disk-check-interval", settings.disk_interval,
+             "between scans of the tasks' disk use; 0: no disk limits");
+  cmd.flag("--allow-privileged", settings.allow_privileged,
+           "allow privileged containers, all capabilities, no seccomp, and the "
+           "host's pids and IPC");
+  cmd.list("--allowed-capabilities", settings.allowed_capabilities, "NAME",
+           "capabilities that containers may add");
+  cmd.list("--allowed-host-paths", settings.allowed_host_paths, "PATH[:ro]",
+           "host paths that containers may mount, with all below them");
+  cmd.option("--image-cache-size", flags.image_cache,
+             "disk space for unpacked images");
+  cmd.option("--image-pull-timeout", settings.pull_timeout,
+             "for an image to be pulled and unpacked");
+  cmd.list("--insecure-registries", settings.insecure_registries, "HOST[:PORT]",
+           "registries that may use HTTP, as those on loopback may");
+  cmd.option("--registry-auth-file", settings.registry_auth_file,
+             "logins for registries, in the format of Docker's config.json");
+  cmd.option("--cni-plugins", settings.bridge.plugins,
+             "directory of the CNI plugins");
+  cmd.option("--bridge-subnet", settings.bridge.subnet,
+             "addresses of containers on the bridge network");
+  cmd.option("--output-file-size", flags.log_file,
+             "at which a task's stdout and stderr are rotated; 0: never");
+  cmd.option("--output-files", flags.log_files,
+             "how many files of each are kept");
+}
+
+result<std::shared_ptr<container_host>>
+make_container_host(const isolation_flags& flags, agent_options& options) {
+  constexpr uint32_t most_log_files = 1000;
+  if (flags.log_files < 3 || flags.log_files > most_log_files)
+    return fail(errc::invalid_config, "output-files: from 3 to 1000");
+  options.output = {flags.log_file.bytes, flags.log_files};
+  auto settings = flags.settings;
+  settings.image_cache_bytes = flags.image_cache.bytes;
+  for (auto* list :
+       {&settings.allowed_capabilities, &settings.allowed_host_paths,
+        &settings.insecure_registries})
+    *list = split_words(join_words(*list), " ,");
+  for (auto* path : {&settings.registry_auth_file, &settings.bridge.plugins})
+    if (std::error_code ignored; !path->empty())
+      *path = std::filesystem::absolute(*path, ignored);
+  if (!settings.registry_auth_file.empty()
+      && ::access(settings.registry_auth_file.c_str(), R_OK) != 0)
+    return fail(errc::invalid_config, "registry-auth-file: cannot read "
+                                        + settings.registry_auth_file);
+  auto host = make_linux_host(settings, options.work_dir, options.fetcher);
+  if (!host)
+    return host;
+  const auto& support = options.isolation = (*host)->support();
+  std::map<std::string, std::vector<std::string>> by_reason;
+  for (const auto& [feature, reason] : support.missing())
+    by_reason[reason].push_back(feature);
+  for (auto& [reason, features] : by_reason) {
+    std::ranges::sort(features);
+    spdlog::log(settings.mode == "strict" ? spdlog::level::warn
+                                          : spdlog::level::info,
+                "agent cannot isolate features={} reason=\"{}\"",
+                join_words(features, ","), reason);
+  }
+  return host;
+}
+
+} // namespace agora

@@ -1,0 +1,31 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/agent/agent_options.hpp"
+#include "actors/agent/isolation/isolation_settings.hpp"
+#include "runtime/node/setting_values.hpp"
+
+#include <memory>
+
+namespace agora {
+
+class command;
+class container_host;
+
+/// The settings of an agent for containers and their output.
+struct isolation_flags {
+  isolation_settings settings;
+  byte_size image_cache{settings.image_cache_bytes};
+  byte_size log_file{output_settings{}.file_bytes};
+  uint32_t log_files = output_settings{}.files;
+};
+
+void add_isolation_options(command& cmd, isolation_flags& flags);
+
+/// Probes the machine, logs what it lacks, and completes `options`.
+/// @returns errc::invalid_config.
+result<std::shared_ptr<container_host>>
+make_container_host(const isolation_flags& flags, agent_options& options);
+
+} // namespace agora
