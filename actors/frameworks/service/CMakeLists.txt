@@ -6,12 +6,12 @@ agora_library(actors/frameworks/service_names
   DEPENDS agora::runtime_base)
 
 agora_library(actors/frameworks/service_model ACTORS
-  SOURCES model/app_codec.cpp model/app_validator.cpp model/definition_codec.cpp
-          model/framework_codec.cpp model/instance.cpp model/pod_codec.cpp
-          model/volume_codec.cpp
+  SOURCES model/app_codec.cpp model/app_validator.cpp model/container_codec.cpp
+          model/definition_codec.cpp model/framework_codec.cpp
+          model/instance.cpp model/pod_codec.cpp model/volume_codec.cpp
   DEPENDS agora::actors_frameworks_service_names agora::proto
           agora::runtime_json agora::runtime_pattern agora::runtime_resources
-          CAF::core spdlog::spdlog)
+          agora::runtime_validation CAF::core spdlog::spdlog)
 
 # The decisions, apart from the API and the actor.
 agora_library(actors/frameworks/service_decisions ACTORS

@@ -270,11 +270,11 @@ driver_options service_driver_options(const node_description& node) {
   options.info.add_roles("*");
   options.info.mutable_labels()->add_labels()->set_key(
     std::string{own_catalog_label});
-  for (auto type :
-       {capability::PARTITION_AWARE, capability::TASK_KILLING_STATE,
-        capability::GPU_RESOURCES, capability::MULTI_ROLE,
-        capability::RESERVATION_REFINEMENT, capability::SHARED_RESOURCES,
-        capability::REGION_AWARE, capability::DRAIN_AWARE})
+  for (auto type : {capability::PARTITION_AWARE, capability::TASK_KILLING_STATE,
+                    capability::GPU_RESOURCES, capability::MULTI_ROLE,
+                    capability::RESERVATION_REFINEMENT,
+                    capability::SHARED_RESOURCES, capability::REGION_AWARE,
+                    capability::DRAIN_AWARE, capability::ISOLATED})
     options.info.add_capabilities()->set_type(type);
   options.explicit_acknowledgements = true;
   options.on_role

@@ -3,6 +3,7 @@
 #include "actors/frameworks/service/model/app_codec.hpp"
 
 #include "actors/frameworks/service/model/app_validator.hpp"
+#include "actors/frameworks/service/model/container_codec.hpp"
 #include "actors/frameworks/service/model/definition_codec.hpp"
 #include "actors/frameworks/service/model/framework_codec.hpp"
 #include "actors/frameworks/service/model/service_id.hpp"
@@ -33,39 +34,20 @@ void remove_unsupported(json_value& app, const std::string& path,
     app.take("executor");
   forbid(app, path, "executor", "custom executors");
   forbid(app, path, "executorResources", "custom executors");
-  forbid(app, path, "ipAddress", "container networks");
+  forbid(app, path, "ipAddress", "named networks");
   if (auto residency = app.take("residency");
       !is_blank(residency)
       && residency["taskLostBehavior"].text() != "WAIT_FOREVER")
     found.warn(path + "/residency",
                "has no effect: an instance with persistent volumes always "
                "waits for its agent");
-  forbid(app, path, "resourceLimits", "resource limits");
+
   forbid(app, path, "secrets", "secrets");
   forbid(app, path, "storeUrls", "the artifact store");
-  forbid(app, path, "tty", "terminals");
-  auto container = app.take("container");
-  auto place = path + "/container";
-  if (!found.require(container.is_null() || container.is<json_object>(), place,
-                     "must be an object"))
-    return;
-  auto type = ascii_lower(container.take("type").text());
-  found.require(type.empty() || type == "mesos" || type == "docker",
-                place + "/type", "must be one of MESOS, DOCKER");
-  found.forbid(type == "docker" && is_blank(container["docker"]),
-               place + "/type", "container images");
-  for (const auto* key : {"docker", "appc", "image"})
-    forbid(container, place, key, "container images");
-  forbid(container, place, "portMappings", "container networks");
-  forbid(container, place, "linuxInfo", "container isolation");
-  if (auto volumes = persistent_volumes(container.take("volumes"),
-                                        place + "/volumes", found);
-      !volumes.empty()) {
-    app.set("container", json_object{{"volumes", std::move(volumes)}});
-    set_resident_defaults(app, app, "upgradeStrategy");
-  }
-  for (const auto& member : container.members())
-    found.warn(place + "/" + member.first, "unknown key, ignored");
+  if (is_blank(app["tty"]))
+    app.take("tty");
+  normalize_limits(app);
+  normalize_container(app, path, found);
 }
 
 /// A list that older versions wrote as plain values.
@@ -222,6 +204,7 @@ Spec read_app(json_value definition, const std::string& group,
   upgrade_list(definition, before, {"ports", "portDefinitions", "port"}, path,
                found);
   upgrade_list(definition, before, {"uris", "fetch", "uri"}, path, found);
+  validate_network_forms(definition, path, found);
   // What a GET has answered lacks these keys, but has a version.
   if (current != nullptr && (partial || !definition["version"].is_null()))
     keep_framework_keys(current->app(), definition);
@@ -231,7 +214,7 @@ Spec read_app(json_value definition, const std::string& group,
     definition.take(key);
   set_framework_defaults(definition);
   remove_unsupported(definition, path, found);
-  // With an image, a missing command or port is no second mistake.
+  // After such a mistake, a missing command or port is no second one.
   auto is_supported = found.errors.size() == errors;
   normalize_constraints(definition, path, found);
   normalize_check_commands(definition);
@@ -279,6 +262,8 @@ json_value write_app(const Spec& spec) {
   json.set("ports", plain_values(json["portDefinitions"], {"", "", "port"}));
   json.set("uris", plain_values(json["fetch"], {"", "", "uri"}));
   json.set("executor", "");
+  write_container(app, json);
+  write_limits(json);
   json.set("unreachableStrategy",
            write_unreachable_strategy(app.unreachable_strategy()));
   json.set("version", format_time(spec.version()));

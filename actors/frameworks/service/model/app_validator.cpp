@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/model/app_validator.hpp"
 
+#include "actors/frameworks/service/model/container_codec.hpp"
 #include "actors/frameworks/service/model/service_id.hpp"
 #include "runtime/pattern/text_pattern.hpp"
 #include "runtime/resources/role_name.hpp"
@@ -64,6 +65,7 @@ void validate_constraint(const Constraint& constraint, const std::string& path,
 void validate_ports(const App& app, const std::string& path, findings& found) {
   std::set<std::string> names;
   std::set<uint32_t> numbers;
+  std::set<uint32_t> host_ports;
   size_t index = 0;
   found.require(app.port_definitions_size() <= ports_limit, path,
                 "has more than " + std::to_string(ports_limit) + " ports");
@@ -73,6 +75,12 @@ void validate_ports(const App& app, const std::string& path, findings& found) {
                   "must be from 0 to 65535");
     found.require(port.port() == 0 || numbers.insert(port.port()).second, path,
                   "Ports must be unique.");
+    found.require(port.host_port() <= UINT16_MAX
+                    && port.container_port() <= UINT16_MAX,
+                  place, "hostPort and containerPort must be from 0 to 65535");
+    found.require(port.host_port() == 0
+                    || host_ports.insert(port.host_port()).second,
+                  path, "Host ports must be unique.");
     found.require(port.name().empty() || names.insert(port.name()).second, path,
                   "Port names must be unique.");
     const auto& protocol = port.protocol();
@@ -188,8 +196,11 @@ void validate_roles_and_networks(const App& app, const std::string& path,
                  "role " + app.role()
                    + " is never offered what is reserved for " + role);
   for (const auto& network : app.networks()) {
-    found.forbid(network.mode() != "host", path + "/networks",
-                 "container networks");
+    found.forbid(network.mode() != "host"
+                   && network.mode() != "container/bridge",
+                 path + "/networks", "named networks");
+    found.require(network.mode() == app.networks(0).mode(), path + "/networks",
+                  "must all have one mode");
     if (network.mode() == "host" && !network.name().empty())
       found.warn(path + "/networks", "the host network has no name");
   }
@@ -246,7 +257,10 @@ void validate_scheduling(const App& app, const std::string& path,
     for (int i = 0; i < app.constraints_size(); ++i)
       validate_constraint(app.constraints(i),
                           item_path(path + "/constraints", i), found);
-  validate_ports(app, path + "/portDefinitions", found);
+  validate_ports(
+    app,
+    path + (is_bridged(app) ? "/container/portMappings" : "/portDefinitions"),
+    found);
   found.require(app.backoff_factor() >= 1, path + "/backoffFactor",
                 "must be at least 1");
   found.require(app.upgrade_strategy().minimum_health_capacity() <= 1,
@@ -265,10 +279,12 @@ void validate_scheduling(const App& app, const std::string& path,
 
 void validate_process(const App& app, const std::string& path,
                       findings& found) {
-  found.require(app.has_cmd() == app.args().empty(), path,
-                "must have either cmd or args");
-  found.require(app.args().empty() || !app.args(0).empty(), path + "/args(0)",
-                "must name a program");
+  found.require(app.has_cmd() == app.args().empty()
+                  || (has_image(app) && !app.has_cmd()),
+                path, "must have either cmd or args");
+  validate_app_container(app, path, found);
+  found.require(app.args().empty() || !app.args(0).empty() || has_image(app),
+                path + "/args(0)", "must name a program");
   found.require(app.cpus() >= 0.001, path + "/cpus", "must be at least 0.001");
   for (const auto& variable : app.env())
     found.require(!variable.first.empty()

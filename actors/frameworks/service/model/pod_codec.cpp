@@ -4,9 +4,11 @@
 
 #include "actors/frameworks/service/model/app_codec.hpp"
 #include "actors/frameworks/service/model/app_validator.hpp"
+#include "actors/frameworks/service/model/container_codec.hpp"
 #include "actors/frameworks/service/model/definition_codec.hpp"
 #include "actors/frameworks/service/model/service_id.hpp"
 #include "actors/frameworks/service/model/volume_codec.hpp"
+#include "runtime/base/text_file.hpp"
 
 #include <algorithm>
 #include <set>
@@ -24,26 +26,26 @@ bool normalize_pod(json_value& pod, const std::string& path, findings& found) {
   pod.take("version");
   pod.take("legacySharedCgroups");
   found.forbid(!is_blank(pod.take("secrets")), path + "/secrets", "secrets");
-  pod.set("volumes",
-          persistent_volumes(pod.take("volumes"), path + "/volumes", found));
-  found.forbid(!is_blank(pod.take("linuxInfo")), path + "/linuxInfo",
-               "container isolation");
+  auto volumes = sort_volumes(pod.take("volumes"), path + "/volumes", found);
   auto scheduling = pod.take("scheduling");
-  if (!is_blank(pod["volumes"]))
+  if (!volumes.persistent.empty())
     set_resident_defaults(pod, scheduling, "upgrade");
+  volumes.persistent.insert(volumes.persistent.end(), volumes.others.begin(),
+                            volumes.others.end());
+  pod.set("volumes", std::move(volumes.persistent));
   normalize_unreachable_strategy(scheduling);
   pod.set("scheduling", std::move(scheduling));
   auto containers = pod.take("containers");
   for (size_t i = 0; i < containers.items().size(); ++i) {
-    auto forbid = [&](const char* key, const char* feature) {
-      found.forbid(!is_blank((*containers.mutable_items())[i].take(key)),
-                   item_path(path + "/containers", i) + "/" + key, feature);
-    };
-    forbid("image", "container images");
-
-    forbid("linuxInfo", "container isolation");
-    forbid("resourceLimits", "resource limits");
-    forbid("tty", "terminals");
+    auto& container = (*containers.mutable_items())[i];
+    for (const auto* key : {"image", "linuxInfo", "tty"})
+      if (is_blank(container[key]))
+        container.take(key);
+    found.forbid(
+      !is_blank(container["image"]["pullConfig"]),
+      item_path(path + "/containers", i) + "/image/pullConfig",
+      "registry logins in a definition; use the agent's --registry-auth-file");
+    normalize_limits(container);
   }
   pod.set("containers", std::move(containers));
   return found.errors.size() == errors;
@@ -71,6 +73,8 @@ void add_container(const Container& container, App& app) {
     auto& port = *app.add_port_definitions();
     port.set_name(endpoint.name());
     port.set_port(endpoint.host_port());
+    if (is_bridged(app))
+      port.set_container_port(endpoint.container_port());
     *port.mutable_labels() = endpoint.labels();
     if (std::ranges::count(endpoint.protocol(), "udp") > 0)
       port.set_protocol(endpoint.protocol_size() > 1 ? "udp,tcp" : "udp");
@@ -86,6 +90,7 @@ App scheduling_view(const Pod& pod) {
   app.set_mem(pod.executor_resources().mem());
   app.set_disk(pod.executor_resources().disk());
   app.set_require_ports(true);
+  *app.mutable_networks() = pod.networks();
   for (const auto& container : pod.containers())
     add_container(container, app);
   app.set_backoff_seconds(scheduling.backoff().backoff());
@@ -94,12 +99,14 @@ App scheduling_view(const Pod& pod) {
   app.set_kill_selection(scheduling.kill_selection());
   app.set_role(pod.role());
   for (const auto& volume : pod.volumes()) {
+    if (!volume.has_persistent())
+      continue;
     auto& added = *app.mutable_container()->add_volumes();
     added.set_container_path(volume.name());
     *added.mutable_persistent() = volume.persistent();
   }
   *app.mutable_labels() = pod.labels();
-  *app.mutable_networks() = pod.networks();
+
   *app.mutable_upgrade_strategy() = scheduling.upgrade();
   *app.mutable_unreachable_strategy() = scheduling.unreachable_strategy();
   *app.mutable_constraints() = scheduling.placement().constraints();
@@ -170,6 +177,11 @@ void validate_container(const Spec& spec, const Container& container,
   found.require(container.resources().has_cpus()
                   && container.resources().has_mem(),
                 path + "/resources", "needs cpus and mem");
+  const auto& ipc = container.linux_info().ipc_info();
+  found.require(
+    !ipc.has_shm_size()
+      || (ipc.has_mode() && ipc.mode() == LinuxInfo::IpcInfo::PRIVATE),
+    path + "/linuxInfo/ipcInfo/shmSize", "needs the mode PRIVATE");
   const auto& check = container.health_check();
   found.require(
     int{check.has_http()} + int{check.has_tcp()} + int{check.has_exec()} <= 1,
@@ -186,14 +198,46 @@ void validate_container(const Spec& spec, const Container& container,
                    "protocol " + protocol + " is taken as tcp");
     found.require(!endpoint.name().empty(), path + "/endpoints",
                   "needs a name");
-    if (endpoint.container_port() != 0)
+    if (endpoint.container_port() != 0 && !is_bridged(spec.app()))
       found.warn(path + "/endpoints",
                  "containerPort has no effect on the host network");
   }
   const auto& command = container.exec().command();
-  if (found.require(command.shell().empty() != command.argv().empty(),
+  found.forbid(container.has_image()
+                 && ascii_lower(container.image().kind()) != "docker",
+               path + "/image/kind", "images other than DOCKER");
+  if (found.require(command.shell().empty() != command.argv().empty()
+                      || (container.has_image() && command.shell().empty()),
                     path + "/exec/command", "must have either shell or argv"))
     validate_process(container_app(spec, container), path, found);
+}
+
+void add_image_and_mounts(const Pod& pod, const Container& container,
+                          App& app) {
+  if (container.has_image()) {
+    auto& docker = *app.mutable_container()->mutable_docker();
+    docker.set_image(container.image().id());
+    docker.set_force_pull_image(container.image().force_pull());
+    if (container.exec().override_entrypoint())
+      docker.add_parameters()->set_key("entrypoint");
+  }
+  for (const auto& mount : container.volume_mounts()) {
+    auto volume
+      = std::ranges::find(pod.volumes(), mount.name(), &Pod::Volume::name);
+    if (volume == pod.volumes().end()
+        || (!volume->has_host()
+            && !(volume->has_persistent()
+                 && link_of(mount) != mount.mount_path())))
+      continue;
+    auto& added = *app.mutable_container()->add_host_volumes();
+    added.set_container_path(mount.mount_path());
+    added.set_host_path(volume->has_host() ? volume->host() : link_of(mount));
+    added.set_mode(mount.read_only() ? "RO" : "RW");
+  }
+  if (container.has_linux_info())
+    *app.mutable_container()->mutable_linux_info() = container.linux_info();
+  *app.mutable_resource_limits() = container.resource_limits();
+  app.set_tty(container.tty());
 }
 
 } // namespace
@@ -213,6 +257,7 @@ App container_app(const Spec& spec, const Container& container) {
   app.mutable_env()->insert(pod.environment().begin(), pod.environment().end());
   *app.mutable_labels() = container.labels();
   *app.mutable_fetch() = container.artifacts();
+  add_image_and_mounts(pod, container, app);
   *app.mutable_port_definitions() = spec.app().port_definitions();
   if (container.lifecycle().has_kill_grace_period_seconds())
     app.set_task_kill_grace_period_seconds(
@@ -241,6 +286,12 @@ Spec read_pod(json_value definition, const std::string& group,
   *spec.mutable_app() = scheduling_view(pod);
   validate_scheduling(spec.app(), path, found);
   validate_residency(spec.app(), path, path + "/volumes", found);
+  found.forbid(
+    pod.linux_info().ipc_info().mode() != LinuxInfo::IpcInfo::PRIVATE,
+    path + "/linuxInfo/ipcInfo/mode", "pods that share the host's IPC");
+  found.forbid(!pod.linux_info().seccomp().profile_name().empty(),
+               path + "/linuxInfo/seccomp/profileName",
+               "seccomp profiles by name");
   const auto& scaling = pod.scaling();
   found.require(scaling.kind() == "fixed", path + "/scaling/kind",
                 "must be fixed");
@@ -275,6 +326,11 @@ json_value write_pod(const Spec& spec) {
   scheduling.set("unreachableStrategy",
                  write_unreachable_strategy(spec.app().unreachable_strategy()));
   json.set("scheduling", std::move(scheduling));
+  json.set("containers",
+           to_json_array(json["containers"].items(), [](json_value container) {
+             write_limits(container);
+             return container;
+           }));
   json.set("version", format_time(spec.version()));
   return json;
 }

@@ -5,6 +5,7 @@
 #include "actors/frameworks/service/model/definition_codec.hpp"
 #include "actors/frameworks/service/model/service_id.hpp"
 #include "runtime/resources/tag_codec.hpp"
+#include "runtime/validation/container_options.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 
@@ -33,26 +34,30 @@ void validate_paths(const std::vector<std::string>& paths,
 
 } // namespace
 
-json_array persistent_volumes(const json_value& volumes,
-                              const std::string& path, findings& found) {
+sorted_volumes sort_volumes(const json_value& volumes, const std::string& path,
+                            findings& found) {
   found.require(volumes.is_null() || volumes.is<json_array>(), path,
                 "must be an array");
-  json_array kept;
+  sorted_volumes kept;
   for (size_t i = 0; i < volumes.items().size(); ++i) {
     auto volume = volumes.items()[i];
     auto place = item_path(path, i);
     auto persistent = volume.take("persistent");
-    auto is_host
-      = !is_blank(volume.take("hostPath")) || !is_blank(volume.take("host"));
-    found.forbid(is_host || persistent.is_null(), place,
-                 is_host ? "host volumes" : "volumes that are not persistent");
-    if (is_host || persistent.is_null())
+    for (const auto* key : {"external", "secret"})
+      found.forbid(!is_blank(volume.take(key)), place,
+                   std::string{key} + " volumes");
+    if (persistent.is_null()) {
+      kept.others.push_back(std::move(volume));
       continue;
+    }
+    found.require(is_blank(volume.take("hostPath"))
+                    && is_blank(volume.take("host")),
+                  place, "must be either persistent or of the host");
     for (const auto* key : {"constraints", "maxSize", "profileName"})
       found.forbid(!is_blank(persistent.take(key)),
                    place + "/persistent/" + key,
                    "disks other than the root disk");
-    kept.push_back(volume.set("persistent", std::move(persistent)));
+    kept.persistent.push_back(volume.set("persistent", std::move(persistent)));
   }
   return kept;
 }
@@ -106,16 +111,26 @@ void validate_residency(const App& app, const std::string& path,
 void validate_mounts(const Pod& pod, const Container& container,
                      const std::string& path, findings& found) {
   std::vector<std::string> paths;
+  size_t index = 0;
   for (const auto& mount : container.volume_mounts()) {
-    auto place = item_path(path + "/volumeMounts", paths.size());
-    paths.push_back(mount.mount_path());
-    found.require(
-      std::ranges::count(pod.volumes(), mount.name(), &Pod::Volume::name) > 0
-        && std::ranges::count(container.volume_mounts(), mount.name(),
-                              &Container::VolumeMount::name)
-             == 1,
-      place + "/name", "must name a persistent volume of the pod, once");
-    found.forbid(mount.read_only(), place + "/readOnly", "read-only volumes");
+    auto place = item_path(path + "/volumeMounts", index++);
+    auto volume
+      = std::ranges::find(pod.volumes(), mount.name(), &Pod::Volume::name);
+    if (!found.require(volume != pod.volumes().end()
+                         && std::ranges::count(container.volume_mounts(),
+                                               mount.name(),
+                                               &Container::VolumeMount::name)
+                              == 1,
+                       place + "/name", "must name a volume of the pod, once"))
+      continue;
+    auto bad = check_volume(
+      {volume_option::kind::group, mount.name(), mount.mount_path()});
+    if (volume->has_persistent())
+      paths.push_back(link_of(mount));
+    if (!volume->has_persistent() || mount.mount_path().starts_with('/'))
+      found.require(!bad, place + "/mountPath", bad ? text_of(bad) : "");
+    found.forbid(volume->has_persistent() && mount.read_only(),
+                 place + "/readOnly", "read-only persistent volumes");
   }
   validate_paths(paths, path + "/volumeMounts", "mountPath", found);
 }
@@ -124,11 +139,16 @@ void validate_resident_change(const App& before, const App& after,
                               findings& found) {
   if (!is_resident(before) && !is_resident(after))
     return;
-  found.require(google::protobuf::util::MessageDifferencer::Equivalent(
-                  before.container(), after.container()),
-                "/container/volumes",
-                "the persistent volumes of '" + after.id()
-                  + "' cannot be added, changed or removed");
+  found.require(
+    std::ranges::equal(
+      before.container().volumes(), after.container().volumes(),
+      [](const AppVolume& one, const AppVolume& other) {
+        return google::protobuf::util::MessageDifferencer::Equivalent(one,
+                                                                      other);
+      }),
+    "/container/volumes",
+    "the persistent volumes of '" + after.id()
+      + "' cannot be added, changed or removed");
   found.require(!is_resident(before) || !is_resident(after)
                   || before.role() == after.role(),
                 "/role",

@@ -20,10 +20,14 @@ inline bool is_resident(const App& app) {
   return !app.container().volumes().empty();
 }
 
+struct sorted_volumes {
+  json_array persistent;
+  json_array others;
+};
+
 /// Refuses the kinds of volumes that Agora lacks, in an app's or a pod's list.
-/// @returns the persistent ones.
-json_array persistent_volumes(const json_value& volumes,
-                              const std::string& path, findings& found);
+sorted_volumes sort_volumes(const json_value& volumes, const std::string& path,
+                            findings& found);
 
 /// Gives a resident definition Marathon's defaults, and a role. The strategies
 /// are in `scheduling`; the upgrade's key differs between apps and pods.
@@ -33,6 +37,12 @@ void set_resident_defaults(json_value& definition, json_value& scheduling,
 /// @param volumes_path Where the definition has its list of volumes.
 void validate_residency(const App& app, const std::string& path,
                         const std::string& volumes_path, findings& found);
+
+/// Where a persistent volume is linked in the sandbox of a pod's container.
+inline const std::string& link_of(const Container::VolumeMount& mount) {
+  return mount.mount_path().starts_with('/') ? mount.name()
+                                             : mount.mount_path();
+}
 
 void validate_mounts(const Pod& pod, const Container& container,
                      const std::string& path, findings& found);

@@ -27,7 +27,7 @@ void add_scalars(scalar_amounts& sum, const Resources& part, uint32_t gpus) {
 
 /// 0 if any host port will do.
 uint32_t required_port(const App& app, const PortDefinition& port) {
-  return app.require_ports() ? port.port() : 0;
+  return app.require_ports() ? port.port() : port.host_port();
 }
 
 ranges single_port(uint64_t port) {
@@ -81,7 +81,7 @@ bool ports_fit(const App& app, const std::vector<uint32_t>& ports) {
   return std::ranges::equal(app.port_definitions(), ports,
                             [&](const PortDefinition& wanted, uint32_t port) {
                               return required_port(app, wanted) == 0
-                                     || wanted.port() == port;
+                                     || required_port(app, wanted) == port;
                             });
 }
 
@@ -116,7 +116,8 @@ shortages offer_balance::missing(const App& app,
   lacking[static_cast<size_t>(shortage::ports)]
     = ports.count() < static_cast<size_t>(app.port_definitions_size())
       || std::ranges::any_of(app.port_definitions(), [&](const auto& port) {
-           return required_port(app, port) != 0 && !ports.contains(port.port());
+           return required_port(app, port) != 0
+                  && !ports.contains(required_port(app, port));
          });
   return lacking;
 }
@@ -128,7 +129,7 @@ allotment offer_balance::take(const App& app, const scalar_amounts& needed,
   allotment made;
   for (const auto& port : app.port_definitions())
     if (made.ports.emplace_back(required_port(app, port)) != 0)
-      free = free.without(single_port(port.port()));
+      free = free.without(single_port(made.ports.back()));
   for (auto& port : made.ports) {
     if (port != 0)
       continue;

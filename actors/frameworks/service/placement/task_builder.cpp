@@ -3,7 +3,9 @@
 #include "actors/frameworks/service/placement/task_builder.hpp"
 
 #include "actors/frameworks/service/model/app_validator.hpp"
+#include "actors/frameworks/service/model/container_codec.hpp"
 #include "actors/frameworks/service/model/pod_codec.hpp"
+#include "actors/frameworks/service/model/volume_codec.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 #include "runtime/json/json_value.hpp"
 #include "runtime/resources/reservations.hpp"
@@ -11,6 +13,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <limits>
 
 namespace agora::service {
 
@@ -48,14 +51,21 @@ void add_port_variables(environment& env, const Spec& spec,
     auto port = std::to_string(record.ports(i));
     auto name = variable_name(definition.name());
     if (spec.has_pod()) {
-      env["ENDPOINT_" + name] = env["EP_HOST_" + name] = port;
+      env["EP_HOST_" + name] = port;
+      env["ENDPOINT_" + name]
+        = std::to_string(inner_port(definition, record.ports(i)));
+      if (is_bridged(spec.app()))
+        env["EP_CONTAINER_" + name] = env["ENDPOINT_" + name];
       continue;
     }
     env.emplace("PORT", port);
     env["PORTS"] += (i == 0 ? "" : ",") + port;
     env["PORT" + std::to_string(i)] = port;
-    if (definition.port() != 0)
-      env["PORT_" + std::to_string(definition.port())] = port;
+    if (auto known = is_bridged(spec.app())
+                       ? inner_port(definition, record.ports(i))
+                       : definition.port();
+        known != 0)
+      env["PORT_" + std::to_string(known)] = port;
     if (!name.empty())
       env["PORT_" + name] = port;
   }
@@ -71,6 +81,8 @@ environment instance_environment(const Spec& spec,
                   {"MARATHON_APP_VERSION", format_time(spec.version())}};
   add_resource_variables(env, "MARATHON_APP_RESOURCE_", app);
   add_port_variables(env, spec, record);
+  if (has_image(app))
+    env["MARATHON_APP_DOCKER_IMAGE"] = app.container().docker().image();
   auto& names = env["MARATHON_APP_LABELS"];
   for (const auto& [key, value] :
        environment(app.labels().begin(), app.labels().end())) {
@@ -94,6 +106,11 @@ v1::CommandInfo command_info(const std::string& shell, const Words& words) {
 
 v1::CommandInfo task_command(const App& app, environment env) {
   auto command = command_info(app.cmd(), app.args());
+  // The arguments are those of the image's entrypoint.
+  if (has_image(app) && !app.has_cmd()) {
+    command.set_shell(false);
+    command.clear_value();
+  }
   if (!app.user().empty())
     command.set_user(app.user());
   for (const auto& variable : app.env())
@@ -119,16 +136,17 @@ std::string absolute_path(const std::string& path) {
   return path.starts_with('/') ? path : "/" + path;
 }
 
+/// As the task sees them: checks run in its network.
+using check_ports = std::vector<uint32_t>;
+
 /// `Target` has a port or the index of one.
 template <class Target>
-uint32_t port_to_check(const Target& target, const InstanceRecord& record) {
-  return target.has_port()
-           ? target.port()
-           : record.ports(static_cast<int>(target.port_index()));
+uint32_t port_to_check(const Target& target, const check_ports& ports) {
+  return target.has_port() ? target.port() : ports.at(target.port_index());
 }
 
 v1::HealthCheck task_health_check(const HealthCheck& from,
-                                  const InstanceRecord& record) {
+                                  const check_ports& ports) {
   auto protocol = from.protocol();
   // Marathon runs its own kinds itself, without the delay.
   auto is_delayed = protocol != HealthCheck::HTTP
@@ -150,14 +168,14 @@ v1::HealthCheck task_health_check(const HealthCheck& from,
     check.set_type(v1::HealthCheck::HTTP);
     auto& http = *check.mutable_http();
     http.set_protocol(family);
-    http.set_port(port_to_check(from, record));
+    http.set_port(port_to_check(from, ports));
     http.set_path(absolute_path(from.path()));
     if (protocol == HealthCheck::HTTPS || protocol == HealthCheck::MESOS_HTTPS)
       http.set_scheme("https");
   } else {
     check.set_type(v1::HealthCheck::TCP);
     check.mutable_tcp()->set_protocol(family);
-    check.mutable_tcp()->set_port(port_to_check(from, record));
+    check.mutable_tcp()->set_port(port_to_check(from, ports));
   }
   return check;
 }
@@ -173,20 +191,20 @@ Check readiness_as_check(const App& app, const ReadinessCheck& from) {
   return check;
 }
 
-v1::CheckInfo task_check(const Check& from, const InstanceRecord& record) {
+v1::CheckInfo task_check(const Check& from, const check_ports& ports) {
   v1::CheckInfo check;
   check.set_delay_seconds(from.delay_seconds());
   check.set_interval_seconds(from.interval_seconds());
   check.set_timeout_seconds(from.timeout_seconds());
   if (from.has_http()) {
     check.set_type(v1::CheckInfo::HTTP);
-    check.mutable_http()->set_port(port_to_check(from.http(), record));
+    check.mutable_http()->set_port(port_to_check(from.http(), ports));
     check.mutable_http()->set_path(absolute_path(from.http().path()));
     if (from.http().scheme() == ReadinessCheck::HTTPS)
       check.mutable_http()->set_scheme("https");
   } else if (from.has_tcp()) {
     check.set_type(v1::CheckInfo::TCP);
-    check.mutable_tcp()->set_port(port_to_check(from.tcp(), record));
+    check.mutable_tcp()->set_port(port_to_check(from.tcp(), ports));
   } else {
     check.set_type(v1::CheckInfo::COMMAND);
     const auto& command = from.exec().command();
@@ -197,14 +215,17 @@ v1::CheckInfo task_check(const Check& from, const InstanceRecord& record) {
 }
 
 void add_checks(v1::TaskInfo& task, const App& app, InstanceRecord& record) {
+  check_ports ports;
+  for (int i = 0; i < record.ports_size(); ++i)
+    ports.push_back(inner_port(app.port_definitions(i), record.ports(i)));
   for (const auto& check : app.health_checks())
     *(task.has_health_check() ? task.add_more_health_checks()
                               : task.mutable_health_check())
-      = task_health_check(check, record);
+      = task_health_check(check, ports);
   if (app.has_check())
-    *task.mutable_check() = task_check(app.check(), record);
+    *task.mutable_check() = task_check(app.check(), ports);
   for (const auto& check : app.readiness_checks()) {
-    *task.mutable_check() = task_check(readiness_as_check(app, check), record);
+    *task.mutable_check() = task_check(readiness_as_check(app, check), ports);
     *record.mutable_ready_statuses() = check.http_status_codes_for_ready();
   }
 }
@@ -252,6 +273,17 @@ void add_ports(v1::TaskInfo& task, const App& app, const InstanceRecord& record,
   }
 }
 
+void add_limits(v1::TaskInfo& task, const ResourceLimits& limits) {
+  auto add = [&](const char* name, double limit) {
+    (*task.mutable_limits())[name].set_value(
+      limit > 0 ? limit : std::numeric_limits<double>::infinity());
+  };
+  if (limits.has_cpus())
+    add("cpus", limits.cpus());
+  if (limits.has_mem())
+    add("mem", limits.mem());
+}
+
 v1::TaskInfo build_task(const App& app, const std::string& instance_id,
                         const std::string& name, environment env,
                         InstanceRecord& record) {
@@ -268,6 +300,9 @@ v1::TaskInfo build_task(const App& app, const std::string& instance_id,
   add_scalar(task, "disk", app.disk());
   add_scalar(task, "gpus", app.gpus());
   add_checks(task, app, record);
+  add_limits(task, app.resource_limits());
+  if (auto container = container_info(app); container.has_type())
+    *task.mutable_container() = std::move(container);
   if (!app.labels().empty())
     *task.mutable_labels() = labels_of(app.labels());
   if (app.has_task_kill_grace_period_seconds())
@@ -307,6 +342,27 @@ void mount_volume(v1::TaskInfo& task, const resources& pool,
   }
 }
 
+/// Host volumes are in the task's container already.
+void mount_pod_volume(v1::TaskInfo& task, const resources& pool, const Pod& pod,
+                      const Container::VolumeMount& mount) {
+  const auto& volume
+    = *std::ranges::find(pod.volumes(), mount.name(), &Pod::Volume::name);
+  if (volume.has_persistent())
+    return mount_volume(task, pool, mount.name(), link_of(mount));
+  if (volume.has_host())
+    return;
+  if (!task.has_container())
+    task.mutable_container()->set_type(v1::ContainerInfo::MESOS);
+  auto& shared = *task.mutable_container()->add_volumes();
+  shared.set_container_path(mount.mount_path());
+  shared.set_mode(mount.read_only() ? v1::Volume::RO : v1::Volume::RW);
+  auto& source = *shared.mutable_source();
+  source.set_type(v1::Volume::Source::SANDBOX_PATH);
+  source.mutable_sandbox_path()->set_type(
+    v1::Volume::Source::SandboxPath::PARENT);
+  source.mutable_sandbox_path()->set_path(mount.name());
+}
+
 v1::Offer::Operation build_pod_launch(const Spec& spec,
                                       const std::string& instance_id,
                                       resources pool, InstanceRecord& record) {
@@ -324,7 +380,7 @@ v1::Offer::Operation build_pod_launch(const Spec& spec,
     first_port += container.endpoints_size();
     draw_reserved(tasks.back(), pool);
     for (const auto& mount : container.volume_mounts())
-      mount_volume(tasks.back(), pool, mount.name(), mount.mount_path());
+      mount_pod_volume(tasks.back(), pool, spec.pod(), mount);
   }
   const auto& resources = spec.pod().executor_resources();
   v1::ExecutorInfo executor;
@@ -334,6 +390,10 @@ v1::Offer::Operation build_pod_launch(const Spec& spec,
   add_scalar(executor, "mem", resources.mem());
   add_scalar(executor, "disk", resources.disk());
   draw_reserved(executor, pool);
+  if (spec.pod().has_linux_info())
+    add_linux_info(spec.pod().linux_info(), *executor.mutable_container());
+  if (is_bridged(spec.app()))
+    add_network(spec.app(), record.ports(), *executor.mutable_container());
   return calls::launch_group(std::move(executor), std::move(tasks));
 }
 
@@ -351,6 +411,8 @@ v1::Offer::Operation build_launch(const Spec& spec,
     build_task(spec.app(), instance_id, "_app.1", std::move(more), record));
   task.set_name(reversed_name(spec.app().id()));
   add_ports(task, spec.app(), record, 0, record.ports_size());
+  if (is_bridged(spec.app()))
+    add_network(spec.app(), record.ports(), *task.mutable_container());
   auto pool = amount;
   draw_reserved(task, pool);
   for (const auto& volume : spec.app().container().volumes())

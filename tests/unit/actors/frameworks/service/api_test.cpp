@@ -86,8 +86,14 @@ TEST_F(ApiTest, RefusesBadDefinitionsByPathAndStoresNothing) {
     {"'healthChecks':[{'path':'/a\\r\\nb'}]", "/healthChecks(0)/path"},
     {"'readinessChecks':[{}]", "/readinessChecks(0)/portName"},
     {"'dependencies':['/web']", "/dependencies"},
-    {"'container':{'docker':{'image':'i'}}", "/container/docker"},
-    {"'container':{'volumes':[{'hostPath':'/a'}]}", "/container/volumes(0)"},
+    {"'container':{'docker':{'image':'-i'}}", "/container"},
+    {"'container':{'docker':{'image':'i','parameters':[{'key':'sysctl'}]}}",
+     "/container/docker/parameters(0)"},
+    {"'container':{'portMappings':[{}]}", "/container/portMappings"},
+    {"'resourceLimits':{'mem':1}", "/resourceLimits/mem"},
+    {"'container':{'volumes':[{'hostPath':'/a'}]}", "/container"},
+    {"'container':{'volumes':[{'external':{'name':'a'}}]}",
+     "/container/volumes(0)"},
     {"'container':{'volumes':[{'containerPath':'../"
      "a','persistent':{'size':1}}]}",
      "/container/volumes(0)/containerPath"},
@@ -274,6 +280,31 @@ TEST(EventHub, ResumesAfterTheLastIdOrSaysThatItCannot) {
   EXPECT_EQ(open("other-1")->resumed, "false");
   hub.publish({{"a", std::string(event_hub::replay_bytes, 'x')}});
   EXPECT_EQ(open("e-1")->resumed, "false");
+}
+
+TEST_F(ServiceTest, BridgedAppKeepsItsMappingsThroughUpdates) {
+  put("/web", "'args':['-v'],'healthChecks':[{'protocol':'TCP'}],'container':{'"
+              "docker':{'image':'i',"
+              "'network':'BRIDGE','portMappings':[{'containerPort':53,'"
+              "hostPort':31053,'protocol':'udp,tcp'}]}}");
+  converge();
+  auto app = get("/v2/apps/web")["app"];
+  EXPECT_EQ(
+    app["container"]["portMappings"].items().at(0)["servicePort"].number(),
+    10000);
+  EXPECT_TRUE(app["portDefinitions"].is_null());
+  const auto before = tasks.begin()->first;
+  EXPECT_EQ(request("PUT", "/v2/apps/web", to_json(app)).status, 200);
+  converge();
+  EXPECT_TRUE(tasks.contains(before));
+  put("/web", "'mem':64");
+  converge();
+  const auto& task = tasks.begin()->second;
+  EXPECT_NE(task.task_id().value(), before);
+  EXPECT_FALSE(task.command().has_value()) << "it would precede the arguments";
+  EXPECT_EQ(task.health_check().tcp().port(), 53U);
+  EXPECT_EQ(environment_of(task).at("PORT_53"), "31053");
+  EXPECT_EQ(task.container().network_infos(0).port_mappings_size(), 2);
 }
 
 } // namespace

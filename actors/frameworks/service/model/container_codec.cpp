@@ -1,0 +1,294 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/model/container_codec.hpp"
+
+#include "actors/frameworks/service/model/definition_codec.hpp"
+#include "actors/frameworks/service/model/volume_codec.hpp"
+#include "runtime/base/text_file.hpp"
+#include "runtime/base/words.hpp"
+#include "runtime/validation/container_options.hpp"
+#include "runtime/validation/docker_parameters.hpp"
+
+#include <algorithm>
+
+namespace agora::service {
+
+namespace {
+
+constexpr const char* bridge_mode = "container/bridge";
+
+json_array one_network(const char* mode) {
+  return json_array(1, json_object{{"mode", mode}});
+}
+
+/// Before Marathon 1.5, the network and its ports were in `docker`.
+void upgrade_docker(json_value& app, json_value& container,
+                    const std::string& place, findings& found) {
+  auto docker = container.take("docker");
+  if (is_blank(docker))
+    return;
+  for (const auto* key : {"credential", "pullConfig"})
+    found.forbid(
+      !is_blank(docker.take(key)), place + "/docker/" + key,
+      "registry logins in a definition; use the agent's --registry-auth-file");
+  auto network = ascii_lower(docker.take("network").text());
+  found.forbid(network == "user", place + "/docker/network", "named networks");
+  found.require(network.empty() || network == "host" || network == "bridge"
+                  || network == "none" || network == "user",
+                place + "/docker/network", "must be one of HOST, BRIDGE, NONE");
+  if (network == "host" || network == "bridge" || network == "none")
+    app.set("networks",
+            one_network(network == "bridge" ? bridge_mode : "host"));
+  if (auto parameters = docker["parameters"].items(); network == "none") {
+    parameters.emplace_back(json_object{{"key", "network"}, {"value", "none"}});
+    docker.set("parameters", std::move(parameters));
+  }
+  auto mappings = docker.take("portMappings");
+  if (!is_blank(mappings) && network == "host")
+    found.warn(place + "/docker/portMappings",
+               "has no effect on the host network");
+  else if (!mappings.is_null() && is_blank(container["portMappings"]))
+    container.set("portMappings", std::move(mappings));
+  else if (!is_blank(mappings))
+    found.warn(place + "/docker/portMappings",
+               "is ignored; container.portMappings counts");
+  container.set("docker", std::move(docker));
+}
+
+json_value port_of_mapping(json_value mapping, const std::string& place,
+                           findings& found) {
+  found.forbid(!is_blank(mapping.take("networkNames")), place + "/networkNames",
+               "named networks");
+  mapping.set("port", mapping.take("servicePort"));
+  for (const auto* key : {"hostPort", "containerPort"})
+    if (mapping[key].is_null())
+      mapping.set(key, 0);
+  return mapping;
+}
+
+void normalize_ports(json_value& app, json_value mappings,
+                     const std::string& path, findings& found) {
+  auto place = path + "/container/portMappings";
+  const auto& networks = app["networks"].items();
+  if (networks.empty() || networks[0]["mode"].text() != bridge_mode) {
+    found.require(
+      is_blank(mappings)
+        || (!networks.empty() && networks[0]["mode"].text() != "host"),
+      place, "needs the network container/bridge");
+    for (const auto& port : app["portDefinitions"].items())
+      found.require(
+        port["hostPort"].is_null() && port["containerPort"].is_null(),
+        path + "/portDefinitions",
+        "hostPort and containerPort belong in container.portMappings");
+    return;
+  }
+  if (mappings.is_null())
+    mappings = json_array(1, json_object{{"name", "default"}});
+  found.require(mappings.is<json_array>(), place, "must be an array");
+  json_array ports;
+  for (const auto& mapping : mappings.items())
+    ports.push_back(
+      port_of_mapping(mapping, item_path(place, ports.size()), found));
+  // A GET result repeats the service ports.
+  auto number = [](const json_value& port) {
+    return port["port"].number();
+  };
+  if (const auto& given = app["portDefinitions"].items();
+      !given.empty() && !std::ranges::equal(given, ports, {}, number, number))
+    found.warn(
+      path + "/portDefinitions",
+      "has no effect on the bridge network; container.portMappings counts");
+  if (app.take("requirePorts").is_true())
+    found.warn(path + "/requirePorts",
+               "has no effect on the bridge network; set hostPort");
+  app.set("portDefinitions", std::move(ports));
+}
+
+void add_volumes(const App& app, v1::ContainerInfo& info) {
+  for (const auto& from : app.container().host_volumes()) {
+    auto& volume = *info.add_volumes();
+    volume.set_container_path(from.container_path());
+    volume.set_host_path(from.host_path());
+    volume.set_mode(from.mode() == "RO" ? v1::Volume::RO : v1::Volume::RW);
+  }
+}
+
+} // namespace
+
+bool is_bridged(const App& app) {
+  return !app.networks().empty() && app.networks(0).mode() == bridge_mode;
+}
+
+void validate_network_forms(const json_value& app, const std::string& path,
+                            findings& found) {
+  auto old_form = ascii_lower(app["container"]["docker"]["network"].text());
+  for (const auto& network : app["networks"].items())
+    found.require(old_form.empty() || old_form == "user"
+                    || network["mode"].text()
+                         == (old_form == "bridge" ? bridge_mode : "host"),
+                  path + "/container/docker/network", "contradicts networks");
+}
+
+void normalize_limits(json_value& holder) {
+  auto limits = holder.take("resourceLimits");
+  if (is_blank(limits))
+    return;
+  for (const auto* key : {"cpus", "mem"})
+    if (ascii_lower(limits[key].text()) == "unlimited")
+      limits.set(key, 0);
+  holder.set("resourceLimits", std::move(limits));
+}
+
+void write_limits(json_value& holder) {
+  auto limits = holder.take("resourceLimits");
+  for (const auto* key : {"cpus", "mem"})
+    if (limits[key].is<double>() && limits[key].number() == 0)
+      limits.set(key, "unlimited");
+  if (!limits.is_null())
+    holder.set("resourceLimits", std::move(limits));
+}
+
+void normalize_container(json_value& app, const std::string& path,
+                         findings& found) {
+  auto container = app.take("container");
+  auto place = path + "/container";
+  if (container.is_null())
+    container = json_object{};
+  if (!found.require(container.is<json_object>(), place, "must be an object"))
+    return;
+  auto type = ascii_lower(container.take("type").text());
+  found.require(type.empty() || type == "mesos" || type == "docker",
+                place + "/type", "must be one of MESOS, DOCKER");
+  found.require(type != "docker" || !is_blank(container["docker"]),
+                place + "/docker", "is required for the type DOCKER");
+  for (const auto* key : {"appc", "image"})
+    found.forbid(!is_blank(container.take(key)), place + "/" + key,
+                 "images other than docker.image");
+  upgrade_docker(app, container, place, found);
+  normalize_ports(app, container.take("portMappings"), path, found);
+  json_value kept{json_object{}};
+  for (const auto* key : {"docker", "linuxInfo"})
+    if (auto part = container.take(key); !is_blank(part))
+      kept.set(key, std::move(part));
+  auto volumes
+    = sort_volumes(container.take("volumes"), place + "/volumes", found);
+  if (!volumes.persistent.empty()) {
+    kept.set("volumes", std::move(volumes.persistent));
+    set_resident_defaults(app, app, "upgradeStrategy");
+  }
+  if (!volumes.others.empty())
+    kept.set("hostVolumes", std::move(volumes.others));
+  if (!kept["docker"].is_null() && type != "mesos")
+    kept.set("type", "DOCKER");
+  if (!is_blank(kept))
+    app.set("container", std::move(kept));
+  for (const auto& member : container.members())
+    found.warn(place + "/" + member.first, "unknown key, ignored");
+}
+
+void write_container(const App& app, json_value& json) {
+  if (!app.has_container() && !is_bridged(app))
+    return;
+  auto container = app.has_container()
+                     ? json["container"]
+                     : json_value{json_object{{"type", "MESOS"}}};
+  auto volumes = container["volumes"].items();
+  auto others = container.take("hostVolumes");
+  volumes.insert(volumes.end(), others.items().begin(), others.items().end());
+  container.set("volumes", std::move(volumes));
+  if (is_bridged(app))
+    container.set(
+      "portMappings",
+      to_json_array(json.take("portDefinitions").items(), [](json_value port) {
+        return port.set("servicePort", port.take("port"));
+      }));
+  json.set("container", std::move(container));
+}
+
+void add_linux_info(const LinuxInfo& from, v1::ContainerInfo& info) {
+  info.set_type(info.has_docker() ? v1::ContainerInfo::DOCKER
+                                  : v1::ContainerInfo::MESOS);
+  auto& to = *info.mutable_linux_info();
+  if (from.has_seccomp())
+    to.mutable_seccomp()->ParseFromString(from.seccomp().SerializeAsString());
+  if (from.ipc_info().has_mode())
+    to.set_ipc_mode(from.ipc_info().mode() == LinuxInfo::IpcInfo::PRIVATE
+                      ? v1::LinuxInfo::PRIVATE
+                      : v1::LinuxInfo::SHARE_PARENT);
+  if (from.ipc_info().has_shm_size())
+    to.set_shm_size(from.ipc_info().shm_size());
+}
+
+v1::ContainerInfo container_info(const App& app) {
+  v1::ContainerInfo info;
+  if (has_image(app)) {
+    const auto& from = app.container().docker();
+    auto& docker = *info.mutable_docker();
+    docker.set_image(from.image());
+    docker.set_privileged(from.privileged());
+    docker.set_force_pull_image(from.force_pull_image());
+    for (const auto& parameter : from.parameters()) {
+      auto& added = *docker.add_parameters();
+      added.set_key(parameter.key());
+      added.set_value(parameter.value());
+    }
+  }
+  add_volumes(app, info);
+  if (app.tty())
+    info.mutable_tty_info();
+  if (app.container().has_linux_info())
+    add_linux_info(app.container().linux_info(), info);
+  if (info.ByteSizeLong() > 0)
+    info.set_type(has_image(app) ? v1::ContainerInfo::DOCKER
+                                 : v1::ContainerInfo::MESOS);
+  return info;
+}
+
+void add_network(const App& app,
+                 const google::protobuf::RepeatedField<uint32_t>& host_ports,
+                 v1::ContainerInfo& info) {
+  if (!is_bridged(app))
+    return;
+  info.set_type(info.has_docker() ? v1::ContainerInfo::DOCKER
+                                  : v1::ContainerInfo::MESOS);
+  auto& network = *info.add_network_infos();
+  network.set_name("bridge");
+  for (int i = 0; i < host_ports.size(); ++i) {
+    const auto& port = app.port_definitions(i);
+    for (const auto& protocol : split_words(port.protocol(), ",")) {
+      auto& mapping = *network.add_port_mappings();
+      mapping.set_host_port(host_ports[i]);
+      mapping.set_container_port(inner_port(port, host_ports[i]));
+      mapping.set_protocol(protocol);
+    }
+  }
+}
+
+void validate_app_container(const App& app, const std::string& path,
+                            findings& found) {
+  auto errors = found.errors.size();
+  const auto& parameters = app.container().docker().parameters();
+  for (int i = 0; i < parameters.size(); ++i) {
+    container_options one;
+    one.network = network_mode::bridge;
+    auto bad
+      = apply_docker_parameter(parameters[i].key(), parameters[i].value(), one);
+    if (!bad && is_bridged(app) && one.network != network_mode::bridge)
+      bad = fail(errc::invalid_argument, "contradicts networks");
+    found.require(!bad, item_path(path + "/container/docker/parameters", i),
+                  bad ? text_of(bad) : "");
+  }
+  for (const auto& volume : app.container().host_volumes())
+    found.require(volume.mode() == "RO" || volume.mode() == "RW",
+                  path + "/container/volumes", "mode must be RO or RW");
+  if (auto options = read_container(container_info(app));
+      !options && found.errors.size() == errors)
+    found.require(false, path + "/container", text_of(options.error()));
+  const auto& limits = app.resource_limits();
+  found.require(limits.cpus() == 0 || limits.cpus() >= app.cpus(),
+                path + "/resourceLimits/cpus", "must not be below cpus");
+  found.require(limits.mem() == 0 || limits.mem() >= app.mem(),
+                path + "/resourceLimits/mem", "must not be below mem");
+}
+
+} // namespace agora::service
