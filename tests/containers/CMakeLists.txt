@@ -1,0 +1,13 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+# Real containers. They need root, and what `tools/setup clients` installs.
+foreach(suite exec images limits networks)
+  add_test(NAME containers.${suite}
+           COMMAND /usr/bin/python3 -B -m unittest ${suite}_test
+           WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  math(EXPR timeout "240 * ${AGORA_TEST_PATIENCE}")
+  set_tests_properties(containers.${suite} PROPERTIES
+    TIMEOUT ${timeout} LABELS integration
+    SKIP_REGULAR_EXPRESSION "OK \\(skipped"
+    ENVIRONMENT "AGORA_BIN_DIR=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/mesos_api")
+endforeach()
