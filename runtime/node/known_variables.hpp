@@ -99,6 +99,7 @@ inline constexpr std::array known_variables = std::to_array<std::string_view>({
   "AGORA_SERVICE_HOST",
   // agorad local
   "AGORA_AGENTS",
+  "AGORA_AGENT_SETTING",
   "AGORA_MASTERS",
   "AGORA_SERVICES_LISTEN",
   // agora

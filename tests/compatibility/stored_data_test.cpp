@@ -61,7 +61,7 @@ protected:
   }
 
   bool has_volumes() const {
-    return fs::exists(file("agent/volumes"));
+    return !fs::is_empty(file("agent/volumes"));
   }
 
   void expect_sharing() {

@@ -1,6 +1,7 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
-"""1,000 launches while the agent and shims are killed: `tools/test-long churn`."""
+"""1,000 launches under kills of agent and shims: `tools/test-long churn`."""
+
 import concurrent.futures
 import contextlib
 import os
@@ -23,9 +24,17 @@ def namespaces():
 
 class ChurnTest(ContainerTest):
     def launch(self, flags):
-        tool = self.spawn("run", *flags, "--", "sh", "-c",
-                          "(setsid sleep 600 &); sleep 0.1",
-                          stdin=None, stdout=None, stderr=subprocess.DEVNULL)
+        tool = self.spawn(
+            "run",
+            *flags,
+            "--",
+            "sh",
+            "-c",
+            "(setsid sleep 600 &); sleep 0.1",
+            stdin=None,
+            stdout=None,
+            stderr=subprocess.DEVNULL,
+        )
         return tool.wait(timeout=300)
 
     def kill_a_shim(self, dice):
@@ -41,13 +50,21 @@ class ChurnTest(ContainerTest):
         seed = int(os.environ.get("SEED", time.time()))
         dice = random.Random(seed)
         before = namespaces()
-        kinds = [(), ("--mem", "64"), ("--image", self.image),
-                 ("--image", self.image, "--network", "bridge")]
+        kinds = [
+            (),
+            ("--mem", "64"),
+            ("--image", self.image),
+            ("--image", self.image, "--network", "bridge"),
+        ]
         shims = agents = 0
         with concurrent.futures.ThreadPoolExecutor(12) as pool:
-            runs = [pool.submit(self.launch, dice.choice(kinds))
-                    for _ in range(1000)]
-            while concurrent.futures.wait(runs, dice.uniform(0.1, 0.5)).not_done:
+            runs = [
+                pool.submit(self.launch, dice.choice(kinds))
+                for _ in range(1000)
+            ]
+            while concurrent.futures.wait(
+                runs, dice.uniform(0.1, 0.5)
+            ).not_done:
                 shims += self.kill_a_shim(dice)
                 if dice.random() < 0.1:
                     self.cluster.kill("agent1")
@@ -55,8 +72,10 @@ class ChurnTest(ContainerTest):
                     self.cluster.start("agent1")
                     agents += 1
         finished = [run.result() for run in runs].count(0)
-        print(f"seed {seed}: {finished} tasks finished; {shims} shims and "
-              f"{agents} agents were killed")
+        print(
+            f"seed {seed}: {finished} tasks finished; {shims} shims and "
+            f"{agents} agents were killed"
+        )
         self.assertGreaterEqual(finished, 1000 - 2 * shims)
         self.assertNothingIsLeft()
         self.assertEqual(namespaces() - before, set())

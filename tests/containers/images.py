@@ -1,6 +1,7 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 """Builds OCI layouts from Debian's static busybox."""
+
 import gzip
 import hashlib
 import io
@@ -33,10 +34,13 @@ def base_layer():
         *(link(f"bin/{one}", "busybox") for one in applets if one != "busybox"),
         entry("tmp", type=tarfile.DIRTYPE, mode=0o1777),
         entry("etc/os-release", b"NAME=TestOS\n"),
-        entry("etc/passwd", b"root:x:0:0::/root:/bin/sh\n"
-                            b"web:x:1234:1235::/srv:/bin/sh\n"),
+        entry(
+            "etc/passwd",
+            b"root:x:0:0::/root:/bin/sh\n" b"web:x:1234:1235::/srv:/bin/sh\n",
+        ),
         entry("etc/group", b"root:x:0:\nweb:x:1235:\nstaff:x:50:web\n"),
-        link("etc/resolv.conf", "../run/missing/resolv.conf")]
+        link("etc/resolv.conf", "../run/missing/resolv.conf"),
+    ]
 
 
 def write_layout(directory, *layers, **config):
@@ -47,8 +51,11 @@ def write_layout(directory, *layers, **config):
     def blob(kind, data):
         digest = hashlib.sha256(data).hexdigest()
         (blobs / digest).write_bytes(data)
-        return {"mediaType": MEDIA + kind, "digest": f"sha256:{digest}",
-                "size": len(data)}
+        return {
+            "mediaType": MEDIA + kind,
+            "digest": f"sha256:{digest}",
+            "size": len(data),
+        }
 
     def packed(entries):
         data = io.BytesIO()
@@ -58,23 +65,48 @@ def write_layout(directory, *layers, **config):
         return data.getvalue()
 
     archives = [packed(layer) for layer in (base_layer(), *layers)]
-    image = {"architecture": "amd64", "os": "linux", "config": config,
-             "rootfs": {"type": "layers", "diff_ids": [
-                 f"sha256:{hashlib.sha256(one).hexdigest()}"
-                 for one in archives]}}
-    manifest = blob("manifest.v1+json", json.dumps({
-        "schemaVersion": 2,
-        "config": blob("config.v1+json", json.dumps(image).encode()),
-        "layers": [blob("layer.v1.tar+gzip", gzip.compress(one, 1, mtime=0))
-                   for one in archives]}).encode())
+    image = {
+        "architecture": "amd64",
+        "os": "linux",
+        "config": config,
+        "rootfs": {
+            "type": "layers",
+            "diff_ids": [
+                f"sha256:{hashlib.sha256(one).hexdigest()}" for one in archives
+            ],
+        },
+    }
+    manifest = blob(
+        "manifest.v1+json",
+        json.dumps(
+            {
+                "schemaVersion": 2,
+                "config": blob("config.v1+json", json.dumps(image).encode()),
+                "layers": [
+                    blob("layer.v1.tar+gzip", gzip.compress(one, 1, mtime=0))
+                    for one in archives
+                ],
+            }
+        ).encode(),
+    )
     manifest["annotations"] = {"org.opencontainers.image.ref.name": "latest"}
     (directory / "oci-layout").write_text('{"imageLayoutVersion": "1.0.0"}')
     (directory / "index.json").write_text(
-        json.dumps({"schemaVersion": 2, "manifests": [manifest]}))
+        json.dumps({"schemaVersion": 2, "manifests": [manifest]})
+    )
     return f"oci:{directory}:latest"
 
 
 def copy(source, destination):
-    subprocess.run(["skopeo", "copy", "--quiet", "--dest-tls-verify=false",
-                    source, destination], check=True)
+    subprocess.run(
+        [
+            "skopeo",
+            "copy",
+            "--quiet",
+            "--dest-tls-verify=false",
+            source,
+            destination,
+        ],
+        check=True,
+    )
     return destination.removeprefix("docker://")

@@ -5,6 +5,7 @@
 The tests get mount and network namespaces of their own, so that nothing they
 start can change the host's firewall or leave a mount on it.
 """
+
 import contextlib
 import ctypes
 import json
@@ -25,8 +26,12 @@ def leave_the_host():
         raise unittest.SkipTest("containers need root")
     if ctypes.CDLL(None).unshare(CLONE_NEWNS | CLONE_NEWNET) != 0:
         raise unittest.SkipTest("this host allows no namespaces")
-    subprocess.run("mount --make-rprivate / && mount -t tmpfs tmpfs /run && "
-                   "ip link set lo up", shell=True, check=True)
+    subprocess.run(
+        "mount --make-rprivate / && mount -t tmpfs tmpfs /run && "
+        "ip link set lo up",
+        shell=True,
+        check=True,
+    )
 
 
 def output_of(command):
@@ -56,12 +61,20 @@ class ContainerTest(unittest.TestCase):
     def setUpClass(cls):
         leave_the_host()
         cls.files = pathlib.Path(
-            cls.enterClassContext(tempfile.TemporaryDirectory()))
+            cls.enterClassContext(tempfile.TemporaryDirectory())
+        )
         cls.files.chmod(0o755)
         cls.cgroups_root = cls.enterClassContext(own_cgroups_root())
-        cls.cluster = Cluster(resources="cpus:64;mem:16384", agent_flags=[
-            "--cgroups-root", cls.cgroups_root, "--kill-grace", "1s",
-            *(flag.format(files=cls.files) for flag in cls.agent_flags)])
+        cls.cluster = Cluster(
+            resources="cpus:64;mem:16384",
+            agent_flags=[
+                "--cgroups-root",
+                cls.cgroups_root,
+                "--kill-grace",
+                "1s",
+                *(flag.format(files=cls.files) for flag in cls.agent_flags),
+            ],
+        )
         cls.cluster.directory.chmod(0o755)
         cls.enterClassContext(cls.cluster)
         cls.work_dir = cls.cluster.directory / "agent1"
@@ -69,16 +82,28 @@ class ContainerTest(unittest.TestCase):
         cls.image = write_layout(cls.files / "base")
         if cls.has_services:
             cls.services = cls.cluster.reserve()
-            cls.cluster.start("services", "services", "--master",
-                              cls.cluster.master_list, "--listen", cls.services)
+            cls.cluster.start(
+                "services",
+                "services",
+                "--master",
+                cls.cluster.master_list,
+                "--listen",
+                cls.services,
+            )
             eventually(lambda: request(cls.services, "/v2/apps").status == 200)
 
     def spawn(self, *arguments, **options):
         """The admin tool, which is stopped at the end of the test."""
         process = subprocess.Popen(
             [BIN / "agora", "--master", self.cluster.master_list, *arguments],
-            **{"stdin": subprocess.PIPE, "stdout": subprocess.PIPE,
-               "stderr": subprocess.PIPE, "text": True, **options})
+            **{
+                "stdin": subprocess.PIPE,
+                "stdout": subprocess.PIPE,
+                "stderr": subprocess.PIPE,
+                "text": True,
+                **options,
+            },
+        )
         self.enterContext(process)
         self.addCleanup(process.terminate)
         return process
@@ -103,20 +128,31 @@ class ContainerTest(unittest.TestCase):
     def restart_agent(self):
         self.cluster.kill("agent1")
         self.cluster.start("agent1")
-        eventually(lambda: self.cluster.get("/metrics/snapshot", "agent1")[
-            "slave/registered"])
+        eventually(
+            lambda: self.cluster.get("/metrics/snapshot", "agent1")[
+                "slave/registered"
+            ]
+        )
 
     def marathon(self, method, path, body=None):
-        response = request(self.services, path, body and json.dumps(body),
-                           {"Content-Type": "application/json"}, method)
+        response = request(
+            self.services,
+            path,
+            body and json.dumps(body),
+            {"Content-Type": "application/json"},
+            method,
+        )
         self.assertLess(response.status, 300, response.data)
         return json.loads(response.data or "null")
 
     def deploy(self, kind, definition):
         self.marathon("POST", f"/v2/{kind}", definition)
-        self.addCleanup(request, self.services,
-                        f"/v2/{kind}/{definition['id']}?force=true",
-                        method="DELETE")
+        self.addCleanup(
+            request,
+            self.services,
+            f"/v2/{kind}/{definition['id']}?force=true",
+            method="DELETE",
+        )
         self.await_deployments()
 
     def await_deployments(self):
@@ -126,15 +162,29 @@ class ContainerTest(unittest.TestCase):
         """What the host has of containers."""
         return [
             *cgroups_below(self.cgroups_root),
-            *(path for pattern in ("containers/*", "groups/*", "run/*",
-                                   "images/staging/*")
-              for path in self.work_dir.glob(pattern)),
+            *(
+                path
+                for pattern in (
+                    "containers/*",
+                    "groups/*",
+                    "run/*",
+                    "images/staging/*",
+                )
+                for path in self.work_dir.glob(pattern)
+            ),
             *pathlib.Path("/run/agora/cni/agora").glob("172.*"),
-            *(line for line in output_of("cat /proc/mounts").splitlines()
-              if str(self.work_dir) in line),
+            *(
+                line
+                for line in output_of("cat /proc/mounts").splitlines()
+                if str(self.work_dir) in line
+            ),
             *output_of("ip -oneline link show type veth").splitlines(),
-            *(line for line in output_of("iptables -t nat -S").splitlines()
-              if "172.27." in line)]
+            *(
+                line
+                for line in output_of("iptables -t nat -S").splitlines()
+                if "172.27." in line
+            ),
+        ]
 
     def assertNothingIsLeft(self):
         with contextlib.suppress(AssertionError):

@@ -111,8 +111,10 @@ class Cluster:
         for framework in self.get("/frameworks")["frameworks"]:
             self.agora("teardown", "--recursive", framework["id"], check=False)
         for name in running:
-            eventually(
-                lambda: not self.get("/state", name)["frameworks"], timeout=20)
+            eventually(lambda: not any(
+                value for key, value
+                in self.get("/metrics/snapshot", name).items()
+                if key.startswith(("slave/tasks_", "slave/executors_"))), 20)
 
     def reserve(self):
         """An address that only a server that names it can get."""

@@ -92,7 +92,7 @@ class SchedulerTest(ApiTest):
             ("only cpus and mem", {"limits": {"foo": {"value": 1}}}),
             ("below the request", {"limits": {"mem": {"value": 1}}}),
             ("allocated to role", {"resources": elsewhere}),
-            ("hostname", {"container": {"type": "MESOS", "hostname": "h"}}),
+            ("hostname", {"container": {"type": "MESOS", "hostname": " "}}),
             ("has no value", {"executor": {
                 "executor_id": {"value": "e"}, "command": {
                     "value": "true",

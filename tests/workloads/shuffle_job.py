@@ -29,7 +29,8 @@ def executor_pid():
 def hold(sums):
     sums = list(sums)
     if (directory / "hold").exists():
-        (directory / f"held-{executor_pid()}").touch()
+        space = os.stat("/proc/self/ns/pid").st_ino
+        (directory / f"held-{space}-{executor_pid()}").touch()
     while (directory / "hold").exists():
         time.sleep(0.02)
     return sums

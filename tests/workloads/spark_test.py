@@ -1,10 +1,12 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 """Unmodified Spark runs a shuffle job through libmesos.so."""
+import contextlib
 import functools
 import json
 import os
 import pathlib
+import re
 import shlex
 import signal
 import tempfile
@@ -18,6 +20,17 @@ SUMS = [[key, sum(n * n for n in range(key, 100_000, 1000))]
         for key in range(1000)]
 
 
+def host_pid(name):
+    """Of the process named NAMESPACE-PID, by its pid namespace's inode."""
+    for process in pathlib.Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):
+            inner = re.search(r"NSpid:.*\t(\d+)",
+                              (process / "status").read_text())[1]
+            if name == f"{(process / 'ns/pid').stat().st_ino}-{inner}":
+                return int(process.name)
+    raise LookupError(name)
+
+
 class ShuffleJob(Job):
     def __init__(self, parent, master, settings, partitions=6, hold=False):
         super().__init__(parent / "shuffle", master, settings,
@@ -26,9 +39,9 @@ class ShuffleJob(Job):
             (self.directory / "hold").touch()
 
     def held_executors(self, count):
-        """Waits until `count` executors are half-way; returns their pids."""
+        """Waits until `count` executors are half-way; returns their names."""
         def pids():
-            found = [int(file.name.removeprefix("held-"))
+            found = [file.name.removeprefix("held-")
                      for file in self.directory.glob("held-*")]
             return len(found) >= count and found
         return self.wait_for(pids)
@@ -89,7 +102,7 @@ class Spark(unittest.TestCase):
             [executor] = job.held_executors(1)
             [before] = cluster.get("/frameworks")["frameworks"]
             cluster.kill(cluster.leader())
-            os.kill(executor, signal.SIGKILL)
+            os.kill(host_pid(executor), signal.SIGKILL)
             job.held_executors(2)
             job.release()
             self.assertEqual(job.result(), local_result())

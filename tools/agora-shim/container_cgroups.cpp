@@ -24,7 +24,8 @@ bool container_cgroups::create(const std::vector<cgroup_spec>& wanted,
     paths_.push_back(group.path);
     for (const auto& [file, value, optional] : group.settings)
       if (!write_small_file(group.path + "/" + file, value) && !optional)
-        return failure.set(start_step::create_cgroup, file + "=" + value);
+        return failure.set(start_step::create_cgroup,
+                           std::string{file}.append("=").append(value));
     if (group.limits_memory && !watch_memory(group))
       return failure.set(start_step::create_cgroup, "cgroup.event_control");
   }

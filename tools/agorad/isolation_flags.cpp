@@ -3,12 +3,15 @@
 #include "tools/agorad/isolation_flags.hpp"
 
 #include "actors/agent/isolation/linux_host.hpp"
+#include "actors/agent/sandbox/sandbox_layout.hpp"
+#include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/node/command_line.hpp"
 
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <cstdio>
 #include <map>
 #include <unistd.h>
 
@@ -84,6 +87,35 @@ make_container_host(const isolation_flags& flags, agent_options& options) {
                 join_words(features, ","), reason);
   }
   return host;
+}
+
+void remove_containers(const std::filesystem::path& work_dir,
+                       const std::vector<std::string>& given) {
+  isolation_settings settings;
+  for (const auto& one : given) {
+    auto name = one.substr(0, one.find('='));
+    std::ranges::replace(name, '_', '-');
+    for (auto [known, value] :
+         {std::pair{"cgroups-root", &settings.cgroups_root},
+          {"cni-plugins", &settings.bridge.plugins},
+          {"isolation", &settings.mode}})
+      if (name == known)
+        *value = one.substr(one.find('=') + 1);
+  }
+  std::error_code ignored;
+  std::filesystem::directory_iterator records{run_directory(work_dir), ignored};
+  if (ignored)
+    return;
+  auto host = make_linux_host(settings, work_dir, {});
+  if (!host)
+    return;
+  for (const auto& record : records)
+    (*host)->destroy_cgroups(record.path().stem());
+  for (const auto& container : (*host)->list())
+    if (auto err = (*host)->clean_up(container);
+        err || (err = (*host)->remove_files(container)))
+      std::fprintf(stderr, "agorad local: %s\n",
+                   printable(text_of(err)).c_str());
 }
 
 } // namespace agora

@@ -28,4 +28,10 @@ void add_isolation_options(command& cmd, isolation_flags& flags);
 result<std::shared_ptr<container_host>>
 make_container_host(const isolation_flags& flags, agent_options& options);
 
+/// Removes the cgroups, networks and files that the containers of a stopped
+/// agent have left. Their processes must be dead.
+/// @param given The agent's settings, as NAME=VALUE.
+void remove_containers(const std::filesystem::path& work_dir,
+                       const std::vector<std::string>& given);
+
 } // namespace agora

@@ -83,6 +83,8 @@ void add_local_options(command& cmd, local_settings& settings) {
   cmd.option("--resources", settings.resources,
              "what each agent offers, as cpus:4;mem:1024; what is not named is "
              "detected");
+  cmd.list("--agent-setting", settings.agent_settings, "NAME=VALUE",
+           "a setting of each agent, as allowed-host-paths=/srv");
   cmd.choice("--log-level", settings.log_level,
              {"error", "warn", "info", "debug"},
              "the least important lines to log");
@@ -116,12 +118,20 @@ local_parts(const local_settings& settings,
   }
   // The agents are on the same machine, and listen beside the masters.
   node_address beside{masters.front().host, 0};
-  for (uint32_t i = 0; i < settings.agents; ++i)
-    parts.push_back(
-      part_of("agent-" + std::to_string(i + 1), work_dir,
-              {"agent", "--master", addresses, "--listen", to_string(beside),
-               "--resources", resources_of_agent(settings.resources, i)},
-              settings));
+  for (uint32_t i = 0; i < settings.agents; ++i) {
+    std::vector<std::string> arguments{
+      "agent",
+      "--master",
+      addresses,
+      "--listen",
+      to_string(beside),
+      "--resources",
+      resources_of_agent(settings.resources, i)};
+    for (auto& setting : settings.agent_settings)
+      arguments.push_back("--" + setting);
+    parts.push_back(part_of("agent-" + std::to_string(i + 1), work_dir,
+                            std::move(arguments), settings));
+  }
   return parts;
 }
 
@@ -203,7 +213,9 @@ status check_masters(const local_settings& settings,
 
 } // namespace
 
-int run_local_cluster(local_settings settings) {
+int run_local_cluster(
+  local_settings settings,
+  const std::function<void(const std::filesystem::path&)>& clean_up) {
   supervisor::block_signals();
   auto offered = expand_resources_flag(settings.resources);
   if (!offered)
@@ -285,7 +297,10 @@ int run_local_cluster(local_settings settings) {
   // A reservation does not keep another program from listening on the port.
   if (!settings.services_listen)
     parts.back().arguments.emplace_back("--any-port-if-taken");
-  return supervisor{std::move(parts)}.run();
+  auto code = supervisor{std::move(parts)}.run();
+  for (uint32_t i = 0; i < settings.agents; ++i)
+    clean_up(*work_dir / ("agent-" + std::to_string(i + 1)));
+  return code;
 }
 
 } // namespace agora

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -31,6 +32,8 @@ struct local_settings {
   /// Of each agent; what is not named is detected, as if each of them had the
   /// machine to itself.
   std::string resources;
+  /// NAME=VALUE: further settings of each agent.
+  std::vector<std::string> agent_settings;
   std::string log_level = "info";
   /// 0: it does not.
   uint32_t end_with_parent = 0;
@@ -55,6 +58,10 @@ local_parts(const local_settings& settings,
 
 /// Runs a whole cluster on this machine until it is told to end; then nothing
 /// of it is left, its tasks included. Returns the exit code.
-int run_local_cluster(local_settings settings);
+/// @param clean_up Gets the work directory of each agent, when its tasks are
+/// dead.
+int run_local_cluster(
+  local_settings settings,
+  const std::function<void(const std::filesystem::path&)>& clean_up);
 
 } // namespace agora

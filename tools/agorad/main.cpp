@@ -3,6 +3,7 @@
 #include "runtime/node/command_line.hpp"
 #include "tools/agorad/agent_node.hpp"
 #include "tools/agorad/discovery_node.hpp"
+#include "tools/agorad/isolation_flags.hpp"
 #include "tools/agorad/local_cluster.hpp"
 #include "tools/agorad/master_node.hpp"
 #include "tools/agorad/restore.hpp"
@@ -59,7 +60,9 @@ int main(int argc, char** argv) {
                                "process a node, and starts again what dies.");
   add_local_options(local_command, local);
   local_command.on_run([&] {
-    return run_local_cluster(local);
+    return run_local_cluster(local, [&](const std::filesystem::path& work_dir) {
+      remove_containers(work_dir, local.agent_settings);
+    });
   });
 
   restore_settings restore;

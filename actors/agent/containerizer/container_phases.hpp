@@ -10,6 +10,8 @@
 
 namespace agora {
 
+using held_container = containerizer_state::container;
+
 // Carries out what the containers' machines decide.
 
 /// @returns errc::already_exists.
@@ -24,8 +26,16 @@ void reattach_container(containerizer_ptr self, container_reattach what,
 void advance(containerizer_ptr self, const container_id& id,
              container_machine::outputs outputs);
 
-/// An event of a container's process, or of its puller or fetcher.
-void process_changed(containerizer_ptr self, const process_event& event);
+/// The result of its current phase. Ignored if the container is forgotten.
+void phase_done(containerizer_ptr self, const container_id& id,
+                bool needs_helper = false);
+void phase_failed(containerizer_ptr self, const container_id& id,
+                  const std::string& text, bool never_started = false);
+
+/// How the message begins when its puller or fetcher has failed.
+std::string helper_failure(const held_container& which);
+
+bool has_host_files(containerizer_ptr self, const container_start& what);
 
 /// Forgets a container, with those nested in it.
 void erase_container(containerizer_ptr self, const container_id& id);
@@ -37,12 +47,10 @@ void kill_stray(containerizer_ptr self, const std::string& key);
 void clean_up_stray(containerizer_ptr self, const container_id& id);
 
 /// Null if there is none.
-containerizer_state::container* find_container(containerizer_ptr self,
-                                               const container_id& id);
+held_container* find_container(containerizer_ptr self, const container_id& id);
 
 /// Whether it was started with limits and namespaces.
-bool is_isolated(containerizer_ptr self,
-                 const containerizer_state::container& which);
+bool is_isolated(containerizer_ptr self, const held_container& which);
 
 std::vector<volume_link> links_of(containerizer_ptr self,
                                   const std::vector<resource_tag>& volumes);

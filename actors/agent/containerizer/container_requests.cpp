@@ -14,7 +14,6 @@ namespace agora {
 namespace {
 
 using list_promise = caf::typed_response_promise<session::ContainerList>;
-using listed_container = containerizer_state::container;
 
 void describe_end(const container_event& end, session::ContainerSummary& out) {
   const auto* exited = std::get_if<container_exited>(&end);
@@ -25,26 +24,29 @@ void describe_end(const container_event& end, session::ContainerSummary& out) {
     out.set_wait_status(exited->status.code * 256 + exited->status.signal);
 }
 
-void describe_limits(containerizer_ptr self, const listed_container& which,
+void describe_limits(containerizer_ptr self, const held_container& which,
                      v1::ResourceStatistics& out) {
   const auto& resources = which.what.config->resources;
-  auto is_limited = is_isolated(self, which);
+  auto enforces = [&](const char* feature) {
+    return is_isolated(self, which)
+           && !self->state.options.host->support().missing().contains(feature);
+  };
   out.set_timestamp(
     static_cast<double>(to_nanoseconds(self->state.options.clock())) / 1e9);
   out.set_cpus_soft_limit(resources.cpus);
   out.set_mem_soft_limit_bytes(resources.memory);
-  if (is_limited && resources.cpus_limit > 0)
+  if (enforces("cpu") && resources.cpus_limit > 0)
     out.set_cpus_limit(resources.cpus_limit);
-  if (is_limited && resources.memory_limit > 0)
+  if (enforces("mem") && resources.memory_limit > 0)
     out.set_mem_limit_bytes(resources.memory_limit);
-  if (is_limited && resources.disk > 0) {
+  if (enforces("disk") && resources.disk > 0) {
     out.set_disk_limit_bytes(resources.disk);
     out.set_disk_used_bytes(which.disk_used);
   }
 }
 
 session::ContainerSummary summary_of(containerizer_ptr self,
-                                     const listed_container& which) {
+                                     const held_container& which) {
   const auto& what = which.what;
   const auto* top
     = what.parent.empty() ? &which : find_container(self, what.parent);
@@ -145,7 +147,7 @@ status check_nested_launch(const session::ContainerRequest::Launch& launch) {
 }
 
 container_start
-configure_nested(const listed_container& top,
+configure_nested(const held_container& top,
                  const session::ContainerRequest::Launch& launch) {
   auto config = std::make_shared<container_config>();
   container_start start;

@@ -6,6 +6,7 @@
 #include "actors/agent/containerizer/container_requests.hpp"
 #include "actors/agent/containerizer/disk_cleanup.hpp"
 #include "actors/agent/containerizer/disk_limits.hpp"
+#include "actors/agent/containerizer/process_changes.hpp"
 #include "actors/agent/containerizer/process_spec.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "runtime/process/shim_protocol.hpp"

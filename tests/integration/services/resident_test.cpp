@@ -50,10 +50,11 @@ container: {volumes: [{containerPath: data, persistent: {size: 100}}]})";
     return client.out();
   }
 
-  pid_t redis_pid() const {
+  /// As the host numbers it; Redis itself knows only its namespace's number.
+  pid_t redis_pid() {
     std::smatch found;
-    auto info = ask({"info", "server"});
-    return std::regex_search(info, found, std::regex{R"(process_id:(\d+))"})
+    auto listed = agora({"--output", "json", "top", "--interval", "100ms"}).out;
+    return std::regex_search(listed, found, std::regex{R"("pid": (\d+))"})
              ? std::stoi(found[1])
              : 0;
   }

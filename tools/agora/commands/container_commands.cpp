@@ -56,11 +56,11 @@ result<int> execute_in_task(const tool_settings& settings,
       "exec: what? Put the command after --, as in: agora exec -it TASK -- sh");
   cluster_client cluster{settings.masters, settings.timeout};
   auto task = find_task(cluster, with.task);
-  auto parent = task ? container_of(settings, *task) : task.error();
   auto agent
-    = parent ? agent_http_address(cluster, task->agent_id()) : parent.error();
-  if (!agent)
-    return agent.error();
+    = task ? agent_http_address(cluster, task->agent_id()) : task.error();
+  auto parent = agent ? container_of(settings, *task) : agent.error();
+  if (!parent)
+    return parent.error();
   session_request request{*agent, *parent, {}, with.interactive, with.terminal};
   request.command.set_shell(false);
   request.command.set_value(with.words[0]);

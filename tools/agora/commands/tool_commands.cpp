@@ -264,9 +264,10 @@ void tool_commands::add_backup() {
 void tool_commands::add_work_options(command& cmd, work_settings& into) {
   cmd.flags_only();
   cmd.option("--cpus", into.cpus, "cpus of each task");
-  cmd.option("--mem", into.mem,
-             "memory limit of each task, MiB without a unit; if unset, it "
-             "requests 32 MiB and has no limit");
+  cmd.option(
+    "--mem", into.mem,
+    "memory limit of each task, MiB without a unit; if unset, 32 MiB are "
+    "requested, and enforced only in a tenant or on a strict agent");
   cmd.option("--role", into.role,
              "the role whose share, quota and reservations the tasks use");
   cmd.repeated("--env", into.env, "NAME=VALUE",

@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/service/model/container_codec.hpp"
 #include "actors/frameworks/service/model/service_id.hpp"
+#include "runtime/base/words.hpp"
 #include "runtime/pattern/text_pattern.hpp"
 #include "runtime/resources/role_name.hpp"
 
@@ -65,7 +66,7 @@ void validate_constraint(const Constraint& constraint, const std::string& path,
 void validate_ports(const App& app, const std::string& path, findings& found) {
   std::set<std::string> names;
   std::set<uint32_t> numbers;
-  std::set<uint32_t> host_ports;
+  std::set<std::pair<uint32_t, std::string>> host_ports;
   size_t index = 0;
   found.require(app.port_definitions_size() <= ports_limit, path,
                 "has more than " + std::to_string(ports_limit) + " ports");
@@ -78,9 +79,10 @@ void validate_ports(const App& app, const std::string& path, findings& found) {
     found.require(port.host_port() <= UINT16_MAX
                     && port.container_port() <= UINT16_MAX,
                   place, "hostPort and containerPort must be from 0 to 65535");
-    found.require(port.host_port() == 0
-                    || host_ports.insert(port.host_port()).second,
-                  path, "Host ports must be unique.");
+    for (const auto& one : split_words(port.protocol(), ","))
+      found.require(port.host_port() == 0
+                      || host_ports.emplace(port.host_port(), one).second,
+                    path, "Host ports must be unique for each protocol.");
     found.require(port.name().empty() || names.insert(port.name()).second, path,
                   "Port names must be unique.");
     const auto& protocol = port.protocol();

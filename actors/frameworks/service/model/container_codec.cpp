@@ -161,7 +161,7 @@ void normalize_container(json_value& app, const std::string& path,
                 place + "/type", "must be one of MESOS, DOCKER");
   found.require(type != "docker" || !is_blank(container["docker"]),
                 place + "/docker", "is required for the type DOCKER");
-  for (const auto* key : {"appc", "image"})
+  for (const auto* key : {"appc", "image", "mesos"})
     found.forbid(!is_blank(container.take(key)), place + "/" + key,
                  "images other than docker.image");
   upgrade_docker(app, container, place, found);
@@ -273,6 +273,9 @@ void validate_app_container(const App& app, const std::string& path,
     one.network = network_mode::bridge;
     auto bad
       = apply_docker_parameter(parameters[i].key(), parameters[i].value(), one);
+    if (one.entrypoint && !one.entrypoint->empty() && app.has_cmd())
+      found.warn(item_path(path + "/container/docker/parameters", i),
+                 "has no effect: cmd runs in a shell");
     if (!bad && is_bridged(app) && one.network != network_mode::bridge)
       bad = fail(errc::invalid_argument, "contradicts networks");
     found.require(!bad, item_path(path + "/container/docker/parameters", i),

@@ -259,9 +259,15 @@ void add_ports(v1::TaskInfo& task, const App& app, const InstanceRecord& record,
   discovery.set_visibility(v1::DiscoveryInfo::FRAMEWORK);
   discovery.set_name(task.name());
   for (int i = first; i < first + count; ++i) {
-    auto& range = *resource.mutable_ranges()->add_range();
-    range.set_begin(record.ports(i));
-    range.set_end(record.ports(i));
+    // A host port may be mapped for TCP, and again for UDP.
+    auto& ranges = *resource.mutable_ranges();
+    if (std::ranges::count(ranges.range(), record.ports(i),
+                           &v1::Value::Range::begin)
+        == 0) {
+      auto& range = *ranges.add_range();
+      range.set_begin(record.ports(i));
+      range.set_end(record.ports(i));
+    }
     const auto& definition = app.port_definitions(i);
     auto& port = *discovery.mutable_ports()->add_ports();
     port.set_number(record.ports(i));

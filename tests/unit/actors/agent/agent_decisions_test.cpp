@@ -366,7 +366,7 @@ TEST(LaunchValidatorTest, SaysWhatIsWrong) {
   task.mutable_container()->mutable_docker();
   EXPECT_EQ(
     refused(launch),
-    "task 't': container: image \"\" must be [REGISTRY/]NAME[:TAG][@DIGEST], "
+    "task 't': container: image '' must be [REGISTRY/]NAME[:TAG][@DIGEST], "
     "or oci:, oci-archive: or docker-archive: with an absolute path");
 }
 

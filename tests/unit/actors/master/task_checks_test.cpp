@@ -22,7 +22,7 @@ protected:
     auto changed = task;
     change(*changed.mutable_health_check());
     auto bad = validate_task(changed, framework_id{"f"}, agent_id{"a"});
-    return bad ? text_of(bad) : "";
+    return bad ? agora::text_of(bad) : "";
   }
 
   v1::TaskInfo task = command_task("t1", "a", "cpus:1");

@@ -32,9 +32,9 @@ TEST(views, of_agents) {
   add_scalar(agent->mutable_used(), "cpus", 0.5);
   EXPECT_EQ(view_of(list, plain),
             "ID       ADDRESS         STATE     FOR  TASKS   CPUS          MEM"
-            "         DISK\n"
+            "         DISK  ISOLATION\n"
             "1a2b-S1  127.0.0.1:7051  attached   1m      2  0.5/4  0 MiB/2 GiB"
-            "  0 MiB/0 MiB\n");
+            "  0 MiB/0 MiB  -\n");
 }
 
 TEST(views, of_tasks_say_when_there_are_more) {

@@ -1,0 +1,134 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/agent/containerizer/process_changes.hpp"
+
+#include "actors/agent/containerizer/container_phases.hpp"
+#include "actors/agent/containerizer/process_spec.hpp"
+#include "actors/agent/sandbox/sandbox_layout.hpp"
+#include "runtime/base/text_file.hpp"
+#include "runtime/base/utf8.hpp"
+
+namespace agora {
+
+namespace {
+
+/// Fails the container with the helper's last line, which says why.
+void helper_failed(containerizer_ptr self, const held_container& which,
+                   const exit_status& how) {
+  constexpr int64_t tail_bytes = 2048;
+  const auto& options = self->state.options;
+  const auto& id = which.what.container;
+  auto give_up = [self, id, how,
+                  text = helper_failure(which)](std::string_view output) {
+    auto why = trim_blanks(output);
+    why.remove_prefix(why.rfind('\n') + 1);
+    phase_failed(
+      self, id,
+      text + (why.empty() ? "the fetcher " + to_string(how) : valid_utf8(why)));
+  };
+  auto directory = which.machine.phase() == container_phase::pulling
+                     ? container_directory(options.work_dir, id.text())
+                     : which.what.sandbox;
+  self
+    ->request(self->state.keepers.maker, options.file_timeout,
+              sandbox_read{directory, "stderr", -tail_bytes, tail_bytes})
+    .then(
+      [give_up](const session::FileChunk& tail) {
+        give_up(tail.data());
+      },
+      [give_up](const caf::error&) {
+        give_up({});
+      });
+}
+
+void helper_changed(containerizer_ptr self, const container_id& id,
+                    const process_event& event) {
+  if (std::holds_alternative<process_started>(event))
+    return;
+  self->state.processes->forget(key_of(event));
+  const auto* which = find_container(self, id);
+  const auto* exited = std::get_if<process_exited>(&event);
+  if (which == nullptr)
+    return;
+  if (exited == nullptr)
+    phase_failed(self, id,
+                 helper_failure(*which)
+                   + std::get<process_start_failed>(event).text);
+  else if (exited->status.success())
+    phase_done(self, id);
+  else
+    helper_failed(self, *which, exited->status);
+}
+
+/// A re-attached container without a record is started anew, unless anything
+/// shows that it has run. The shim creates stdout before it executes a command.
+void start_failed(containerizer_ptr self, held_container& which,
+                  const process_start_failed& how) {
+  auto id = which.what.container;
+  std::error_code ignored;
+  auto has_run = which.reattached
+                 && (which.started
+                     || (self->state.interrupted_fetches.erase(id) == 0
+                         && std::filesystem::exists(
+                           which.what.sandbox / "stdout", ignored)));
+  // With an errno, the record is there and says why nothing ran.
+  if (has_run && how.error_number == 0)
+    advance(self, id,
+            which.machine.process_exited(
+              exit_status::make_unknown(exit_status::cause::record_lost)));
+  else
+    phase_failed(self, id, "cannot start: " + valid_utf8(how.text),
+                 which.reattached);
+}
+
+void process_runs(containerizer_ptr self, held_container& which,
+                  const process_started& how) {
+  auto id = which.what.container;
+  which.process = how;
+  if (how.reattached && has_host_files(self, which.what))
+    which.address = self->state.options.host->address_of(id);
+  // Its limits may have changed while it was being launched.
+  if (is_isolated(self, which) && !which.what.config->executor.empty()
+      && !how.reattached)
+    self->state.options.host->resize(id, *which.what.config);
+  advance(self, id,
+          which.machine.process_started({id, how.reattached, which.address}));
+}
+
+void process_ended(containerizer_ptr self, held_container& which,
+                   const exit_status& how) {
+  auto id = which.what.container;
+  if (how.out_of_memory && which.what.config)
+    which.machine.limit_exceeded(
+      v1::TaskStatus::REASON_CONTAINER_LIMITATION_MEMORY,
+      "it exceeded its memory limit of "
+        + mebibytes(which.what.config->resources.memory_limit));
+  advance(self, id, which.machine.process_exited(how));
+}
+
+} // namespace
+
+void process_changed(containerizer_ptr self, const process_event& event) {
+  auto& state = self->state;
+  const auto& key = key_of(event);
+  if (state.strays.contains(key)) {
+    if (!std::holds_alternative<process_started>(event)) {
+      state.processes->forget(key);
+      state.strays.erase(key);
+    }
+    return;
+  }
+  auto* which = find_container(self, container_id{key});
+  if (which == nullptr) {
+    if (auto helped = helped_container(key); !helped.empty())
+      helper_changed(self, helped, event);
+  } else if (const auto* started = std::get_if<process_started>(&event)) {
+    process_runs(self, *which, *started);
+  } else if (const auto* exited = std::get_if<process_exited>(&event)) {
+    process_ended(self, *which, exited->status);
+  } else {
+    start_failed(self, *which, std::get<process_start_failed>(event));
+  }
+}
+
+} // namespace agora
