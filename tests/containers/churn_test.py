@@ -11,6 +11,7 @@ import signal
 import subprocess
 import time
 
+from cluster import eventually
 from node import ContainerTest
 
 
@@ -78,4 +79,5 @@ class ChurnTest(ContainerTest):
         )
         self.assertGreaterEqual(finished, 1000 - 2 * shims)
         self.assertNothingIsLeft()
-        self.assertEqual(namespaces() - before, set())
+        # Zombies keep theirs until the host's init has reaped them.
+        eventually(lambda: namespaces() <= before)
