@@ -5,8 +5,8 @@
 Usage: spark-submit shuffle_job.py DIRECTORY PARTITIONS
 
 Writes DIRECTORY/result. While DIRECTORY/hold exists, the job stops after the
-shuffle: each task of the second stage writes DIRECTORY/held-PID and waits. PID
-is that of its executor.
+shuffle: each task of the second stage writes DIRECTORY/held-EXECUTOR and waits.
+EXECUTOR is the executor's pid namespace, pid and start time.
 """
 import json
 import os
@@ -20,17 +20,25 @@ directory = pathlib.Path(sys.argv[1])
 partitions = int(sys.argv[2])
 
 
-def executor_pid():
-    """A task's process is forked by a daemon, which the executor starts."""
-    stat = pathlib.Path(f"/proc/{os.getppid()}/stat").read_text()
-    return int(stat.rpartition(")")[2].split()[1])
+def stat(pid):
+    """The fields of /proc/PID/stat after the program's name."""
+    text = pathlib.Path(f"/proc/{pid}/stat").read_text()
+    return text.rpartition(")")[2].split()
+
+
+def executor_name():
+    # A task's process is forked by a daemon, which the executor starts.
+    pid = stat(os.getppid())[1]
+    space = os.stat("/proc/self/ns/pid").st_ino
+    # A replacement can have the same namespace number and pid.
+    started = stat(pid)[19]
+    return f"{space}-{pid}-{started}"
 
 
 def hold(sums):
     sums = list(sums)
     if (directory / "hold").exists():
-        space = os.stat("/proc/self/ns/pid").st_ino
-        (directory / f"held-{space}-{executor_pid()}").touch()
+        (directory / f"held-{executor_name()}").touch()
     while (directory / "hold").exists():
         time.sleep(0.02)
     return sums

@@ -21,12 +21,13 @@ SUMS = [[key, sum(n * n for n in range(key, 100_000, 1000))]
 
 
 def host_pid(name):
-    """Of the process named NAMESPACE-PID, by its pid namespace's inode."""
+    """Of the process named NAMESPACE-PID-START, as shuffle_job.py writes."""
     for process in pathlib.Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(OSError):
             inner = re.search(r"NSpid:.*\t(\d+)",
                               (process / "status").read_text())[1]
-            if name == f"{(process / 'ns/pid').stat().st_ino}-{inner}":
+            space = (process / "ns/pid").stat().st_ino
+            if name.startswith(f"{space}-{inner}-"):
                 return int(process.name)
     raise LookupError(name)
 
