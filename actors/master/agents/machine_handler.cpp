@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/agents/machine_handler.hpp"
 
+#include "actors/master/agents/agent_announcements.hpp"
 #include "runtime/validation/framework_roles.hpp"
 
 namespace agora {
@@ -46,6 +47,9 @@ void machine_handler::schedule_changed(offer_desk& offers) {
         ->mutable_inverse_offer_id()
         ->set_value(std::string{outage_prefix} + key.first.text());
   context_.state.for_each_agent([&](const agent_record& agent) {
+    // Agents are reactivated by earlier entries, while their machine is down.
+    if (context_.agents.attached(agent.id))
+      announce_withheld(context_, agent);
     if (context_.state.schedule().find(agent.hostname) == nullptr)
       return true;
     // The next offers name the outage.
