@@ -8,6 +8,7 @@
 #include "runtime/messaging/session_frame.hpp"
 #include "runtime/resources/resources.hpp"
 #include "runtime/resources/role_config.hpp"
+#include "runtime/security/authorization.hpp"
 #include "storage/consensus/log_entry.hpp"
 #include "storage/store/write_batch.hpp"
 
@@ -50,6 +51,8 @@ struct session_up {
   std::string peer_cluster;
   /// The newest epoch the peer has seen or leads with.
   epoch peer_epoch;
+  /// Who has dialed a secure node.
+  principal_ptr principal = {};
 };
 
 /// To a session's owner: the session is over, nothing more comes of it. What

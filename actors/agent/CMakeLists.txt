@@ -11,11 +11,11 @@ agora_library(actors/agent_decisions ACTORS
   SOURCES core/agent_books.cpp core/recovery.cpp core/resource_fit.cpp
           executors/executor_contract.cpp executors/executor_lifecycle.cpp
           executors/executor_table.cpp health/check_machine.cpp
-          health/task_checks.cpp operator/agent_view.cpp
-          registration/attachment.cpp tasks/kill_tasks.cpp
-          tasks/launch_validator.cpp tasks/postponed_launches.cpp
-          tasks/run_tasks.cpp tasks/start_tasks.cpp tasks/task_statuses.cpp
-          tasks/task_table.cpp
+          health/task_checks.cpp operator/agent_access.cpp
+          operator/agent_view.cpp registration/attachment.cpp
+          tasks/kill_tasks.cpp tasks/launch_validator.cpp
+          tasks/postponed_launches.cpp tasks/run_tasks.cpp tasks/start_tasks.cpp
+          tasks/task_statuses.cpp tasks/task_table.cpp
   DEPENDS agora::actors_agent_checkpoint agora::actors_agent_containerizer
           agora::runtime_validation)
 

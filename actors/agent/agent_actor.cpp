@@ -212,6 +212,8 @@ void handle_master(agent_ptr self, session::MasterMessage& what) {
         break;
     }
   });
+  if (code == message::kRunTasks && state.books->options.guard)
+    state.owners.note(what.run_tasks().framework());
   if (code == message::kRemoveVolume)
     remove_destroyed_volume(self, what.remove_volume());
   if (code == message::kResendStatuses)
@@ -242,7 +244,15 @@ void handle_executor(agent_ptr self, session_number number,
   auto& state = self->state;
   if (call.type() == v1::executor::Call::SUBSCRIBE) {
     decide(self, [&](agent_books& books, moment now, agent_effects& out) {
-      auto err = executor_subscribed(books, number, call, now, out);
+      auto who = principal_of(self, number);
+      auto err = authorize_executor(
+        who, books.executors.find({id_of<framework_id>(call.framework_id()),
+                                   id_of<executor_id>(call.executor_id())}));
+      if (err)
+        audit_on_agent(self, who, "subscribe_executor",
+                       call.executor_id().value(), err);
+      else
+        err = executor_subscribed(books, number, call, now, out);
       if (!err)
         return;
       spdlog::warn("executor refused reason={}", describe(err));
@@ -272,7 +282,7 @@ void handle_executor(agent_ptr self, session_number number,
 void peer_opened(agent_ptr self, const session_up& news,
                  const peer_actor& actor) {
   auto& state = self->state;
-  peer opened{actor, news.kind};
+  peer opened{actor, news.kind, news.principal};
   if (state.peers.size() >= state.books->options.limits.sessions)
     opened.close(self,
                  fail(errc::limit_reached, "this agent has too many sessions"));
@@ -376,6 +386,8 @@ agent_actor::behavior_type agent(agent_ptr self, agent_options options,
     recover_agent(books, std::move(stored), random, self->state.seams.boot_id,
                   now, out);
   });
+  for (const auto& [id, framework] : state.books->frameworks)
+    state.owners.note(framework);
   request_host_check(self);
   return {
     [self](const session_up& news, const session_actor& session) {

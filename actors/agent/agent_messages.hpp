@@ -42,6 +42,9 @@ using container_config_ptr = std::shared_ptr<const container_config>;
 
 // -- containers: to the containerizer -----------------------------------------
 
+/// Null if a launch has none, and after a restart of the agent.
+using secrets_ptr = std::shared_ptr<const session::LaunchSecrets>;
+
 /// Makes the sandbox, fills it with the command's files, starts the command.
 /// Answered by container_started or container_failed, then container_exited.
 struct container_start {
@@ -64,6 +67,7 @@ struct container_start {
   container_id parent = {};
   /// If set, all output replaces this file of the sandbox.
   std::string log_file = {};
+  secrets_ptr secrets = {};
 };
 
 /// Takes a container of an earlier agent process over: the same answers as
@@ -243,6 +247,7 @@ struct task_place {
   /// How long it has run under an earlier agent process: its completion time
   /// goes on, it does not begin anew.
   std::chrono::nanoseconds ran_for{0};
+  secrets_ptr secrets = {};
 };
 
 // -- checks -------------------------------------------------------------------

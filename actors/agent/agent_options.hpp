@@ -11,11 +11,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 namespace agora {
+
+class access_guard;
 
 /// How long an agent waits for what.
 struct agent_timeouts {
@@ -132,6 +135,10 @@ struct agent_options {
   output_settings output = {};
   /// What it tells the masters about its host.
   session::IsolationSupport isolation = {};
+  /// Null without security.
+  std::shared_ptr<access_guard> guard = {};
+  /// With a guard: signs the tokens of executors.
+  std::string executor_key = {};
 };
 
 } // namespace agora

@@ -4,6 +4,7 @@
 
 #include "actors/agent/core/agent_books.hpp"
 #include "actors/agent/core/agent_outbox.hpp"
+#include "actors/agent/operator/agent_access.hpp"
 #include "actors/agent/operator/ended_sandboxes.hpp"
 #include "actors/agent/spawn_agent.hpp"
 #include "actors/interfaces.hpp"
@@ -85,6 +86,8 @@ struct agent_state {
 
   /// Whose files can still be asked for by task id.
   ended_sandboxes ended{10'000};
+  /// Kept by a secure agent only.
+  sandbox_owners owners;
   /// When the earliest tick that is under way comes.
   std::optional<std::chrono::steady_clock::time_point> tick_at;
   bool stopping = false;
@@ -117,6 +120,14 @@ void resend_statuses(agent_ptr self, const framework_id& framework);
 
 /// Ends a session of an executor or a tool.
 void close_peer(agent_ptr self, session_number number, status reason);
+
+/// Who is behind the session of an executor or a tool; null without security.
+principal_ptr principal_of(agent_ptr self, session_number number);
+
+/// Records a change, or `outcome` if it is a refusal of access.
+void audit_on_agent(agent_ptr self, const principal_ptr& who,
+                    std::string_view action, std::string_view target,
+                    const status& outcome);
 
 /// Answers a tool: agents know files, and what they hold.
 void answer_tool(agent_ptr self, session_number number,

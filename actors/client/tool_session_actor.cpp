@@ -56,6 +56,19 @@ void look_on(tool_session_self self) {
   schedule_tick(self);
 }
 
+/// Takes the tickets out of a list of agents, for the connections to them.
+void keep_tickets(session::AgentList& list) {
+  for (auto& agent : *list.mutable_agents()) {
+    for (auto port :
+         {static_cast<uint32_t>(agent.info().port()), agent.http_port()})
+      if (port != 0 && !agent.ticket().empty())
+        keep_ticket(to_string(node_address{agent.info().hostname(),
+                                           static_cast<uint16_t>(port)}),
+                    agent.ticket());
+    agent.clear_ticket();
+  }
+}
+
 void send(tool_session_self self, question what) {
   auto& state = self->state;
   what.request.set_id(++state.last_id);
@@ -108,6 +121,8 @@ void answer_all(tool_session_self self, session::ToolResponses& responses) {
         state.named = response.error().leader();
       state.waiting.push_back(std::move(found->second));
     } else {
+      if (response.has_agents())
+        keep_tickets(*response.mutable_agents());
       state.search->end();
       found->second.answer.deliver(std::move(response));
     }
@@ -182,7 +197,11 @@ void not_reached(tool_session_self self, const dial_failed& failed) {
   if (!state.connector || failed.address != to_string(state.search->next()))
     return;
   drop_connector(self);
-  state.search->not_reached(failed.reason);
+  // A standby may not know a new token yet.
+  if (code_of(failed.reason) == errc::not_leader)
+    state.search->not_leader({});
+  else
+    state.search->not_reached(failed.reason);
   if (state.search->hopeless())
     fail_waiting(self, state.search->outcome());
   look_on(self);

@@ -80,6 +80,7 @@ container_start configure(const v1::FrameworkInfo& framework, const Info& info,
   start.command = info.command();
   start.user = config.user
     = info.command().has_user() ? info.command().user() : framework.user();
+  config.scope = scope_of(framework);
   start.limits = config.options.rlimits;
   start.volumes = volumes_in(info.resources());
   start.environment = {

@@ -23,6 +23,8 @@ struct container_resources {
 /// agent has checkpointed, so a restarted agent gets the same.
 struct container_config {
   std::string framework;
+  /// The role that access to it goes by.
+  std::string scope;
   /// One of these two is set, unless it is nested.
   std::string task;
   std::string executor;

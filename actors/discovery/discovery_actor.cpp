@@ -27,6 +27,8 @@ struct discovery_state {
   std::map<size_t, std::pair<source_actor, std::string>> sources;
   /// What the options of all sources have in common.
   source_options common;
+  /// The URLs of the configured sources, by number.
+  std::vector<std::vector<std::string>> configured;
   std::vector<output_actor> outputs;
   wakeup_timer timer;
   bool is_stopping = false;
@@ -59,11 +61,14 @@ void log_report(const output_state& output, const output_report& report) {
 
 void start_source(discovery_ptr self, size_t number,
                   const std::vector<std::string>& urls,
-                  const std::string& framework = {}) {
+                  const source_state* tenant = nullptr) {
   auto options = self->state.common;
   options.index = number;
   options.urls = urls;
-  options.framework = framework;
+  if (tenant != nullptr) {
+    options.framework = tenant->framework;
+    options.root_urls = self->state.configured.at(tenant->root.value_or(0));
+  }
   auto source = spawn_source(self->system(), self, std::move(options));
   self->link_to(source);
   self->state.sources[number] = {source, urls.front()};
@@ -86,7 +91,7 @@ void follow_tenants(discovery_ptr self) {
       continue;
     if (auto known = state.sources.find(one.number);
         known == state.sources.end())
-      start_source(self, one.number, {one.announced_url}, one.framework);
+      start_source(self, one.number, {one.announced_url}, &one);
     else if (std::exchange(known->second.second, one.announced_url)
              != one.announced_url)
       self->send(known->second.first, source_moved{one.announced_url});
@@ -162,6 +167,7 @@ void start_parts(discovery_ptr self, const discovery_options& options) {
                         self->clock().now());
   state.common.name = options.name;
   state.common.unregisters_at_exit = options.unregisters_at_exit;
+  state.configured = options.sources;
   for (const auto& urls : options.sources)
     start_source(self, state.sources.size(), urls);
 }

@@ -3,6 +3,8 @@
 #include "actors/discovery/discovery_api.hpp"
 
 #include "runtime/base/text_file.hpp"
+#include "runtime/http/cluster_request.hpp"
+#include "runtime/http/request_authentication.hpp"
 #include "runtime/metrics/metric_text.hpp"
 
 #include <algorithm>
@@ -74,6 +76,13 @@ void discovery_api::handle(http_request request, const http_reply_ptr& reply,
     return reply->send(refusal(400, "The URL has a malformed escape"));
   const auto& path = target->path;
   auto whole = join_words(path, "/");
+  // The service framework decides on what is forwarded to it.
+  auto needs
+    = whole == "metrics" ? permission::view_metrics : permission::read_catalog;
+  if (auto denied
+      = authorize(request.principal,
+                  whole.starts_with("api/") ? permission::identify : needs))
+    return reply->send(access_response(denied));
   if (whole == "api/state" || whole == "api/services"
       || whole.starts_with("api/services/"))
     forward(std::move(request), *target, reply, machine);
@@ -139,13 +148,23 @@ void discovery_api::forward(http_request request, const http_target& target,
                   : std::ranges::find(sources, name, &source_state::framework);
   if (source == sources.end())
     return reply->send(refusal(404, "No such framework is being followed"));
-  if (source->url.empty())
+  // A tenant must not get the client's token: its root sends it a ticket.
+  auto root = std::ranges::find_if(sources, [&](const source_state& one) {
+    return one.number == source->root;
+  });
+  auto via = root != sources.end() && uses_tls() ? root : source;
+  if (via->url.empty())
     return reply->send(refusal(503, "The framework has not answered yet"));
-  request.target
-    = source->url + "/" + percent_encode(join_words(target.path, "/"));
+  request.target = via->url
+                   + (via != source ? "/tenants/" + source->framework : "")
+                   + "/" + percent_encode(join_words(target.path, "/"));
+  // The client's token, never this process's own.
+  auto given
+    = parse_authorization(field_value(request.headers, "Authorization"));
   request.headers = {{"Content-Type", "application/json"}};
   forwarder_.send(
-    std::move(request), {}, [reply](result<http_response> answer) {
+    std::move(request), with_credentials({}, given ? given->token : ""),
+    [reply](result<http_response> answer) {
       if (!answer)
         return reply->send(refusal(503, "The service framework did not answer: "
                                           + text_of(answer.error())));

@@ -55,7 +55,7 @@ void discovery_machine::set_tenants(size_t root,
   std::map<std::string, std::string> urls;
   for (const auto& one : tenants.items())
     if (is_framework_name(one.framework()))
-      urls[one.framework()] = is_http_url(one.url()) ? one.url() : "";
+      urls.emplace(one.framework(), is_http_url(one.url()) ? one.url() : "");
   std::erase_if(sources_, [&](const source_state& one) {
     if (one.root != root || urls.contains(one.framework))
       return false;

@@ -73,6 +73,7 @@ void command_task_machine::launch(const v1::TaskInfo& info) {
       std::move(start.volumes), std::move(start.config)});
     return;
   }
+  start.secrets = where.secrets;
   report(id, v1::TASK_STARTING, {});
   outputs_.push_back(std::move(start));
 }

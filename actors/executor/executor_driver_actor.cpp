@@ -106,6 +106,8 @@ session::OpenSession introduction(const executor_driver_options& options) {
   open.set_protocol_version(session_protocol_version);
   open.set_kind(session::EXECUTOR);
   open.set_software(options.software);
+  if (!options.token.empty())
+    open.set_token(options.token);
   return open;
 }
 
@@ -132,6 +134,8 @@ executor_options_from(const std::function<const char*(const char*)>& lookup) {
     return err;
   if (auto err = read("AGORA_EXECUTOR_ID", executor))
     return err;
+  if (const auto* token = lookup("AGORA_EXECUTOR_TOKEN"))
+    options.token = token;
   auto address = parse_address(agent);
   if (!address)
     return fail(errc::invalid_config,

@@ -27,6 +27,8 @@ struct executor_driver_options {
   std::function<void(const status&)> on_over;
   /// Called when the session with the agent is lost.
   std::function<void()> on_disconnected = {};
+  /// From AGORA_EXECUTOR_TOKEN, which a secure agent sets.
+  std::string token = {};
 };
 
 /// Reads what the agent has put into the environment: AGORA_AGENT,

@@ -3,8 +3,10 @@
 
 # What a master decides: plain C++.
 agora_library(actors/master_decisions
-  SOURCES agents/agent_announcements.cpp agents/agent_book.cpp
-          agents/agent_desk.cpp agents/attachment_line.cpp
+  SOURCES access/access_requests.cpp access/cluster_authority.cpp
+          access/credential_table.cpp access/launch_access.cpp
+          access/request_access.cpp agents/agent_announcements.cpp
+          agents/agent_book.cpp agents/agent_desk.cpp agents/attachment_line.cpp
           agents/attachment_sorter.cpp agents/drain_handler.cpp
           agents/identity_claims.cpp agents/machine_handler.cpp
           core/master_machine.cpp core/master_outbox.cpp
@@ -31,8 +33,9 @@ agora_library(actors/master_decisions
           agora::storage_cluster)
 
 agora_library(actors/master ACTORS
-  SOURCES master_actor.cpp master_node.cpp leadership/master_role.cpp
-          leadership/master_turn.cpp operator/master_tools.cpp
+  SOURCES master_actor.cpp master_node.cpp access/master_access.cpp
+          leadership/master_role.cpp leadership/master_turn.cpp
+          operator/master_tools.cpp
   DEPENDS agora::actors_master_decisions agora::actors_allocator_actor
           agora::actors_gateway agora::actors_replication
           agora::storage_cluster agora::storage_log)

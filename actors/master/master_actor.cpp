@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/master_actor.hpp"
 
+#include "actors/master/access/master_access.hpp"
 #include "actors/master/leadership/master_role.hpp"
 #include "actors/master/leadership/master_turn.hpp"
 #include "actors/master/operator/master_tools.hpp"
@@ -90,9 +91,9 @@ void note_epoch(master_ptr self, const session_up& up) {
 void open(master_ptr self, const session_up& up, const peer_actor& actor) {
   auto& state = self->state;
   auto& session = state.sessions[up.number];
-  session = {{actor, up.kind}, {}, false};
+  session = {{actor, up.kind, up.principal}, {}, false};
   if (state.leading)
-    machine_at_now(self).session_opened(up.number);
+    machine_at_now(self).session_opened(up.number, up.principal);
   note_epoch(self, up);
   // One that is deposed has to hear from its log first what it is.
   if (!state.leading || is_acting(self))

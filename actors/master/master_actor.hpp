@@ -137,6 +137,9 @@ struct master_actor_state {
   bool flushing = false;
   /// The newest epoch that a peer has met and people were told of.
   epoch told_epoch;
+  /// The version of the credentials that the guard has, and whether they were a
+  /// leader's.
+  std::pair<uint64_t, bool> published_credentials;
 
   /// The cluster as far as it is applied, in either role.
   const cluster_state& cluster() const {

@@ -4,6 +4,7 @@
 
 #include "actors/allocator/allocator_actor.hpp"
 #include "actors/gateway/gateway_actor.hpp"
+#include "actors/master/access/cluster_authority.hpp"
 #include "actors/master/master_actor.hpp"
 #include "actors/replication/log_replica_actor.hpp"
 #include "storage/cluster/stored_state.hpp"
@@ -90,6 +91,16 @@ result<master_node> spawn_master_node(caf::actor_system& system,
   auto state = load_stored_state(*log, options.limits);
   if (!state)
     return std::move(state.error());
+  const auto& authority = options.settings.authority;
+  if (const auto* key = state->cluster.access().find(access_keys::key);
+      key != nullptr
+      && (!authority || key->key() != authority->key().fingerprint()))
+    return fail(errc::invalid_config,
+                "these data are of a secure cluster, and this master does not "
+                "have its key; name a copy of cluster.key with --key-file");
+  // Revocations count before the first peer comes.
+  if (authority)
+    authority->publish({state->cluster, false});
   master_begin begin;
   begin.settings = options.settings;
   begin.state = std::make_shared<cluster_state>(std::move(state->cluster));

@@ -11,9 +11,13 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 
 namespace agora {
+
+class access_guard;
+class cluster_authority;
 
 /// Changes of the stored state that are written at once, but for those of the
 /// last entry: a batch of the store has a limit.
@@ -92,6 +96,10 @@ struct master_settings {
 
   /// This master, as MESOS_COMPATIBLE frameworks are told of it; without an id.
   v1::MasterInfo mesos_info = {};
+
+  /// Both are null without security.
+  std::shared_ptr<cluster_authority> authority = {};
+  std::shared_ptr<access_guard> guard = {};
 };
 
 /// After so long without a word a session is given up: in time for the agent

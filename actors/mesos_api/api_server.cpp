@@ -32,6 +32,7 @@ result<api_server> start_api(api_options& options,
   limits.stream_bytes = size_t{64} << 20;
   limits.streamed_type = recordio_type;
   limits.any_host = options.is_public;
+  limits.guard = options.guard;
   limits.host_names = {options.address.host};
   // Clients take the end of their connection for calls as the loss of the
   // master.

@@ -26,6 +26,8 @@ struct api_options {
   /// "agorad master 0.1.0".
   std::string software;
   std::map<std::string, std::string> flags;
+  /// Null without security.
+  std::shared_ptr<access_guard> guard;
 };
 
 /// Serves until it is dropped, which must be after its node's actors were told

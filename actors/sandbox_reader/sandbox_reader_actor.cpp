@@ -106,6 +106,7 @@ void ask_for_agents(reader_self self) {
   session::ToolRequest request;
   // Of an agent that was marked gone and runs, people want to see why.
   request.mutable_get_agents()->set_gone(true);
+  request.mutable_get_agents()->set_with_tickets(true);
   auto wanted = wanted_agents(state);
   for (auto& id : wanted)
     request.mutable_get_agents()->add_only()->set_value(id.text());

@@ -6,6 +6,7 @@
 #include "actors/scheduler/managed_scheduler.hpp"
 #include "actors/scheduler/offline_answers.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
+#include "runtime/security/authorization.hpp"
 #include "runtime/validation/framework_roles.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
@@ -32,9 +33,10 @@ bool has_capability(const v1::FrameworkInfo& info,
                      });
 }
 
-void set_defaults(v1::FrameworkInfo& info, const std::string& user = {}) {
-  if (!info.has_user() && !user.empty())
-    info.set_user(user);
+void set_defaults(v1::FrameworkInfo& info,
+                  const v1::FrameworkInfo& subscribed) {
+  if (!info.has_user() && subscribed.has_user())
+    info.set_user(subscribed.user());
   if (!info.has_failover_timeout())
     info.set_failover_timeout(
       static_cast<double>(default_failover_timeout.count()));
@@ -48,7 +50,7 @@ driver_machine::driver_machine(driver_options options)
     watch_(options_.limits),
     offers_(options_.limits.tracked_offers) {
   wishes_.info = std::move(options_.info);
-  set_defaults(wishes_.info);
+  set_defaults(wishes_.info, {});
 }
 
 // -- the session --------------------------------------------------------------
@@ -118,7 +120,7 @@ void driver_machine::leaderless(size_t sessions, time_point now) {
 void driver_machine::dial_failed(status reason, time_point now) {
   if (!waiting_since_)
     waiting_since_ = now;
-  if (auto at = give_up_at(); at && now >= *at)
+  if (auto at = give_up_at(); at && (now >= *at || is_access_refusal(reason)))
     end(std::move(reason));
 }
 
@@ -243,7 +245,7 @@ status driver_machine::call(Call call, time_point now) {
     return fail(errc::shutting_down, "the framework is being torn down");
   if (call.has_update_framework())
     set_defaults(*call.mutable_update_framework()->mutable_framework_info(),
-                 wishes_.info.user());
+                 wishes_.info);
   if (options_.managed)
     replace_default_role(call, options_.managed->role);
   if (auto bad = check_call(call, options_.limits.call_bytes))

@@ -27,10 +27,11 @@ namespace {
 /// who reads what the scheduler says.
 constexpr uint32_t framework_threads = 4;
 
-connect_function connect_to(std::vector<node_address> masters) {
-  return [masters = std::move(masters)](caf::actor_system& system,
-                                        const framework_driver_actor& driver,
-                                        std::vector<node_address> named) {
+connect_function connect_to(std::vector<node_address> masters,
+                            const credentials_ptr& credentials) {
+  return [masters = std::move(masters), credentials](
+           caf::actor_system& system, const framework_driver_actor& driver,
+           std::vector<node_address> named) {
     connector_options options;
     options.addresses = named.empty() ? masters : std::move(named);
     options.session.kind = session::SCHEDULER;
@@ -38,7 +39,8 @@ connect_function connect_to(std::vector<node_address> masters) {
     options.introduction.set_protocol_version(session_protocol_version);
     options.introduction.set_kind(session::SCHEDULER);
     options.introduction.set_software("agora framework");
-    auto link = spawn_tcp_link(system, driver.address());
+    auto link
+      = spawn_tcp_link(system, driver.address(), {.credentials = credentials});
     return spawn_connectors<session::MasterToScheduler>(system, driver, options,
                                                         link);
   };
@@ -153,10 +155,13 @@ status read_managed_environment(framework_options& options) {
 framework_driver_actor spawn_framework(caf::actor_system& system,
                                        framework_options options,
                                        scheduler_factory scheduler) {
+  // On a secure cluster, the role's policy names the default user.
   if (options.driver.info.user().empty())
-    options.driver.info.set_user(current_user());
+    options.driver.info.set_user(
+      options.credentials || uses_tls() ? "" : current_user());
   return system.spawn(framework_driver, std::move(options.driver),
-                      std::move(scheduler), connect_to(options.masters));
+                      std::move(scheduler),
+                      connect_to(options.masters, options.credentials));
 }
 
 int run_framework(framework_options options, scheduler_factory scheduler) {

@@ -7,6 +7,7 @@
 #include "runtime/messaging/address.hpp"
 #include "runtime/node/command_line.hpp"
 #include "runtime/node/log_setup.hpp"
+#include "runtime/security/client_credentials.hpp"
 
 #include <filesystem>
 #include <functional>
@@ -42,6 +43,10 @@ struct framework_options {
   std::function<void(const scheduler_actor&, int signal)> first_interrupt;
 
   log_output log{"warn", {}};
+
+  /// For a secure cluster. Null: those of the process, from AGORA_CA_FILE and
+  /// AGORA_TOKEN.
+  credentials_ptr credentials = {};
 };
 
 /// Declares the settings of a framework: --master HOST:PORT[,HOST:PORT...],

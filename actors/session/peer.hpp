@@ -27,13 +27,17 @@ class peer {
 public:
   peer() = default;
 
-  peer(peer_actor actor, session::PeerKind kind)
-    : actor_(std::move(actor)), kind_(kind) {
+  peer(peer_actor actor, session::PeerKind kind, principal_ptr who = {})
+    : actor_(std::move(actor)), kind_(kind), principal_(std::move(who)) {
     // nop
   }
 
   session::PeerKind kind() const {
     return kind_;
+  }
+
+  const principal_ptr& principal() const {
+    return principal_;
   }
 
   /// Does nothing if the body is for another kind of peer.
@@ -53,6 +57,7 @@ public:
 private:
   peer_actor actor_;
   session::PeerKind kind_ = session::PEER_KIND_UNKNOWN;
+  principal_ptr principal_;
 };
 
 } // namespace agora

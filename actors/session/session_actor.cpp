@@ -292,6 +292,9 @@ session_actor::behavior_type accepting_session(session_ptr self,
   note.peer_cluster = accepted.request.cluster_id();
   note.peer_epoch
     = {accepted.request.epoch().generation(), accepted.request.epoch().term()};
+  if (accepted.request.has_principal())
+    note.principal
+      = std::make_shared<session::Principal>(accepted.request.principal());
   open(self, accepted.session_id, std::move(note));
   return handlers;
 }

@@ -43,9 +43,10 @@ constexpr std::array names = {
   "permission_denied",
   "shutting_down",
   "agent_gone",
+  "unauthenticated",
 };
 
-static_assert(names.size() == static_cast<size_t>(errc::agent_gone) + 1,
+static_assert(names.size() == static_cast<size_t>(errc::unauthenticated) + 1,
               "every errc needs its name");
 
 } // namespace

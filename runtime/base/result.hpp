@@ -75,6 +75,8 @@ enum class errc : uint8_t {
   shutting_down,
   /// An operator has declared the agent gone: it must not go on.
   agent_gone,
+  /// The credential is missing, wrong, expired or revoked.
+  unauthenticated,
 };
 
 /// The code with the name `name`, if there is one: peers send names.

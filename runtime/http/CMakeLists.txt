@@ -9,10 +9,11 @@ agora_library(runtime/http_client
   DEPENDS agora::runtime_base CURL::libcurl Threads::Threads)
 
 agora_library(runtime/http_server
-  SOURCES http_connection.cpp http_server.cpp request_guard.cpp
-          response_compression.cpp route_pattern.cpp
-  DEPENDS agora::runtime_http_client Boost::headers spdlog::spdlog
-          ZLIB::ZLIB)
+  SOURCES connection_authentication.cpp http_connection.cpp http_server.cpp
+          request_authentication.cpp request_guard.cpp response_compression.cpp
+          route_pattern.cpp
+  DEPENDS agora::runtime_http_client agora::runtime_security Boost::headers
+          spdlog::spdlog ZLIB::ZLIB)
 
 foreach(cold agora_runtime_http_client agora_runtime_http_server)
   target_compile_options(${cold} PRIVATE ${AGORA_COLD_CODE})

@@ -23,6 +23,14 @@ public:
     for (const auto& [name, value] : request_.headers)
       add_header(std::string{name}.append(": ").append(value));
     add_header("Expect:");
+    if (!options_.token.empty() && request_.target.starts_with("https://"))
+      add_header("Authorization: Bearer " + options_.token);
+    if (!options_.ca.empty()) {
+      curl_blob ca{options_.ca.data(), options_.ca.size(), CURL_BLOB_NOCOPY};
+      set(CURLOPT_CAINFO_BLOB, &ca);
+      set(CURLOPT_CAINFO, nullptr);
+      set(CURLOPT_CAPATH, nullptr);
+    }
     set(CURLOPT_URL, request_.target.c_str());
     set(CURLOPT_PROTOCOLS_STR, "http,https");
     set(CURLOPT_PROXY, "");
@@ -127,6 +135,8 @@ private:
   static errc error_of(CURLcode code) {
     if (code == CURLE_COULDNT_CONNECT || code == CURLE_COULDNT_RESOLVE_HOST)
       return errc::unreachable;
+    if (code == CURLE_PEER_FAILED_VERIFICATION)
+      return errc::unauthenticated;
     return code == CURLE_OPERATION_TIMEDOUT || code == CURLE_ABORTED_BY_CALLBACK
              ? errc::timeout
              : errc::io_failed;

@@ -12,8 +12,9 @@
 
 // HTTP and HTTPS requests, by libcurl. They follow no redirect and use no
 // proxy. All fail with errc::unreachable if no connection was made, so that the
-// server has seen nothing; else with errc::timeout, errc::too_large or
-// errc::io_failed.
+// server has seen nothing; else with errc::timeout, errc::too_large,
+// errc::io_failed, or errc::unauthenticated for a certificate that is not
+// trusted.
 
 namespace agora {
 
@@ -35,6 +36,10 @@ struct http_client_options {
   /// Gives the request's body in parts, and may block; empty at its end. The
   /// exchange then has no time limit.
   std::function<std::string()> next_part = {};
+  /// In place of the system's CAs: PEM text.
+  std::string ca = {};
+  /// Sent as a bearer token, over HTTPS only.
+  std::string token = {};
 };
 
 /// Blocks until the exchange is over.

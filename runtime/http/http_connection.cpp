@@ -132,6 +132,7 @@ private:
 
 void http_connection::read_request() {
   complete_ = is_head_ = false;
+  principal_ = nullptr;
   reserve_body(0);
   parser_.emplace();
   parser_->header_limit(static_cast<uint32_t>(server_.options.header_bytes));
@@ -140,7 +141,7 @@ void http_connection::read_request() {
   expire_after(requests_ > 0
                  ? options.idle_timeout.value_or(options.read_timeout)
                  : options.read_timeout);
-  http::async_read_header(socket_, input_, *parser_,
+  http::async_read_header(stream_, input_, *parser_,
                           then(&http_connection::on_header));
 }
 
@@ -175,6 +176,13 @@ bool http_connection::reserve_body(size_t bytes) {
 void http_connection::on_header(error_code error) {
   if (error)
     return read_failed(error);
+  if (server_.options.guard)
+    authenticate();
+  else
+    begin_body();
+}
+
+void http_connection::begin_body() {
   const auto& head = parser_->get();
   auto encoding = ascii_lower(head[http::field::content_encoding]);
   if (!encoding.empty() && encoding != "identity")
@@ -189,6 +197,7 @@ void http_connection::on_header(error_code error) {
       || ascii_lower(head[http::field::content_type]) != streamed)
     return on_body({});
   parser_->body_limit(UINT64_MAX);
+  watch_credential();
   dispatch();
 }
 
@@ -211,18 +220,24 @@ void http_connection::on_part(error_code error) {
       ->set_value(std::exchange(body, {}));
   }
   expire_after(silence_limit);
-  http::async_read_some(socket_, input_, *parser_,
+  http::async_read_some(stream_, input_, *parser_,
                         then(&http_connection::on_part));
 }
 
 void http_connection::on_body(error_code error) {
   if (error)
     return read_failed(error);
+  // Without a credential, only a local executor may send a body.
+  if (principal_ && principal_->level() == session::Principal::ANONYMOUS
+      && !parser_->get().body().empty()
+      && !(shown_.is_local
+           && server_.options.guard->options().serves_executors))
+    return on_authenticated(authorize(principal_, permission::identify), {});
   if (!reserve_body(parser_->get().body().size()))
     return refuse(503, "Too many request bodies are in flight");
   if (!parser_->is_done()) {
     parser_->eager(true);
-    return http::async_read_some(socket_, input_, *parser_,
+    return http::async_read_some(stream_, input_, *parser_,
                                  then(&http_connection::on_body));
   }
   dispatch();
@@ -239,7 +254,8 @@ void http_connection::dispatch() {
                        message.target(),
                        {},
                        std::exchange(message.body(), {}),
-                       socket_.remote_endpoint(error).address().to_string()};
+                       socket_.remote_endpoint(error).address().to_string(),
+                       principal_};
   for (const auto& field : message)
     request.headers.emplace_back(field.name_string(), field.value());
   if (auto foreign = check_request_origin(request, server_.options))
@@ -296,6 +312,9 @@ void http_connection::refuse(int status, const std::string& message) {
 
 void http_connection::respond(http_response response) {
   awaited_ = 0;
+  if (server_.options.guard
+      && (response.status == 401 || response.status == 403))
+    audit_refusal(response);
   compress_response(response, accept_encoding_);
   if (!reserve_body(response.body.size()))
     response = server_error(503, "Too many large responses are in flight");
@@ -309,6 +328,7 @@ void http_connection::respond(http_response response) {
 
 void http_connection::begin_stream(const http_fields& headers) {
   streaming_ = true;
+  watch_credential();
   keep_alive_ = false;
   reserve_body(0);
   queue_head(200, headers, std::nullopt);
@@ -371,7 +391,9 @@ void http_connection::flush() {
     writing_ += *output_.front();
   if (streaming_)
     expire_after(stream_timeout.value_or(server_.options.write_timeout));
-  asio::async_write(socket_, asio::buffer(writing_),
+  if (transport_ && transport_->encode(writing_, encoded_))
+    return close();
+  asio::async_write(socket_, asio::buffer(transport_ ? encoded_ : writing_),
                     then(&http_connection::on_written));
 }
 
@@ -379,6 +401,7 @@ void http_connection::on_written(error_code error) {
   constexpr std::chrono::seconds linger{2};
   if (error || !*open_)
     return close();
+  std::string{}.swap(encoded_);
   server_.queued_bytes -= writing_.size();
   queued_bytes_ -= std::exchange(writing_, {}).size();
   if (queued_bytes_ <= room_bytes)
@@ -417,6 +440,7 @@ void http_connection::close() {
   *open_ = false;
   output_.clear();
   server_.queued_bytes -= std::exchange(queued_bytes_, 0);
+  lease_.reset();
   room_guard_.reset();
   close_guard_.reset();
   wanted_part_.reset();

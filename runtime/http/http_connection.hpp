@@ -2,7 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "runtime/http/client_stream.hpp"
 #include "runtime/http/http_server.hpp"
+#include "runtime/security/access_guard.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -53,8 +55,12 @@ struct server_mailbox {
 class http_connection : public std::enable_shared_from_this<http_connection> {
 public:
   http_connection(tcp::socket socket, server_state& server,
-                  std::shared_ptr<server_mailbox> mailbox)
+                  std::shared_ptr<server_mailbox> mailbox,
+                  std::unique_ptr<transport> below, peer_credential shown)
     : socket_(std::move(socket)),
+      transport_(std::move(below)),
+      stream_(socket_, transport_.get()),
+      shown_(std::move(shown)),
       timer_(socket_.get_executor()),
       server_(server),
       mailbox_(std::move(mailbox)),
@@ -113,6 +119,12 @@ private:
   }
 
   void on_header(error_code error);
+  void authenticate();
+  void on_authenticated(const result<principal_ptr>& who,
+                        const std::string& name);
+  void watch_credential();
+  void audit_refusal(const http_response& response);
+  void begin_body();
   void on_body(error_code error);
   void on_part(error_code error);
   void dispatch();
@@ -127,6 +139,14 @@ private:
   void expire_after(std::chrono::milliseconds timeout);
 
   tcp::socket socket_;
+  /// Null for plaintext.
+  std::unique_ptr<transport> transport_;
+  client_stream stream_;
+  /// With the token of the current request.
+  peer_credential shown_;
+  principal_ptr principal_;
+  /// Closes a stream when its credential is revoked.
+  std::shared_ptr<void> lease_;
   asio::steady_timer timer_;
   server_state& server_;
   std::shared_ptr<server_mailbox> mailbox_;
@@ -147,6 +167,8 @@ private:
 
   std::deque<shared_text> output_;
   std::string writing_;
+  /// The same, as it is on the wire, if there is a transport.
+  std::string encoded_;
   size_t queued_bytes_ = 0;
   bool streaming_ = false;
   /// The end of the response is queued.

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -9,6 +10,10 @@
 #include <vector>
 
 namespace agora {
+
+namespace session {
+class Principal;
+} // namespace session
 
 /// Headers or query parameters, in order. Names may repeat.
 using http_fields = std::vector<std::pair<std::string, std::string>>;
@@ -21,6 +26,8 @@ struct http_request {
   std::string body;
   /// At a server: the client's address.
   std::string peer;
+  /// At a secure server: who asks.
+  std::shared_ptr<const session::Principal> principal = {};
 };
 
 struct http_response {

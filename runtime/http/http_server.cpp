@@ -4,6 +4,7 @@
 
 #include "runtime/base/spare_descriptors.hpp"
 #include "runtime/http/http_connection.hpp"
+#include "runtime/security/tls_acceptor.hpp"
 
 #include <spdlog/spdlog.h>
 
@@ -21,6 +22,14 @@ public:
   threaded_server(http_server_options options, handler handle)
     : state_{std::move(options), std::move(handle)} {
     mailbox_->context = &context_;
+    if (const auto& guard = state_.options.guard)
+      handshakes_.emplace(
+        guard->options().tls, false, [this](accepted_connection accepted) {
+          mailbox_->post([this, kept = std::make_shared<accepted_connection>(
+                                  std::move(accepted))] {
+            adopt(std::move(*kept));
+          });
+        });
   }
 
   ~threaded_server() override {
@@ -38,8 +47,8 @@ public:
     socklen_t size = sizeof address;
     ::getsockname(listener, reinterpret_cast<sockaddr*>(&address), &size);
     error_code error;
-    acceptor_.assign(address.ss_family == AF_INET6 ? tcp::v6() : tcp::v4(),
-                     listener, error);
+    protocol_ = address.ss_family == AF_INET6 ? tcp::v6() : tcp::v4();
+    acceptor_.assign(protocol_, listener, error);
     if (error)
       return error;
     accept();
@@ -67,14 +76,34 @@ private:
       ::fcntl(socket.native_handle(), F_SETFD, FD_CLOEXEC);
       socket.set_option(tcp::no_delay{true}, error);
       socket.set_option(tcp::socket::keep_alive{true}, error);
-      auto client = std::make_shared<http_connection>(std::move(socket), state_,
-                                                      mailbox_);
-      if (state_.connections <= state_.options.connections)
-        client->read_request();
-      else if (state_.connections <= 2 * state_.options.connections)
-        client->refuse(503, "Too many connections");
+      if (handshakes_)
+        handshakes_->add(unique_fd{socket.release(error)});
+      else
+        serve_client(std::move(socket), nullptr, {});
       accept();
     });
+  }
+
+  void adopt(accepted_connection accepted) {
+    tcp::socket socket{context_};
+    error_code error;
+    socket.assign(protocol_, accepted.socket.get(), error);
+    if (error)
+      return;
+    accepted.socket.release();
+    peer_credential shown{accepted.address, accepted.tls != nullptr,
+                          accepted.is_local};
+    serve_client(std::move(socket), std::move(accepted.tls), std::move(shown));
+  }
+
+  void serve_client(tcp::socket socket, std::unique_ptr<transport> below,
+                    peer_credential shown) {
+    auto client = std::make_shared<http_connection>(
+      std::move(socket), state_, mailbox_, std::move(below), std::move(shown));
+    if (state_.connections <= state_.options.connections)
+      client->read_request();
+    else if (state_.connections <= 2 * state_.options.connections)
+      client->refuse(503, "Too many connections");
   }
 
   /// Out of descriptors, most likely.
@@ -90,6 +119,8 @@ private:
   asio::io_context context_{1};
   tcp::acceptor acceptor_{context_};
   asio::steady_timer pause_{context_};
+  tcp protocol_ = tcp::v4();
+  std::optional<tls_acceptor> handshakes_;
   std::thread thread_;
 };
 

@@ -13,6 +13,8 @@
 
 namespace agora {
 
+class access_guard;
+
 /// The answer to one request: one call of `send`, or `begin_stream` and any
 /// number of `write`. Callable from any thread; never blocks. Dropping the last
 /// reference answers 503 or ends the stream.
@@ -84,6 +86,9 @@ struct http_server_options {
   /// A chunked request of this Content-Type reaches the handler before its
   /// body, which has no limit.
   std::string streamed_type;
+  /// If set, the server speaks TLS, and each request has its principal before
+  /// its body is read. Responses with the status 401 or 403 are audited.
+  std::shared_ptr<access_guard> guard;
 };
 
 /// An HTTP/1.1 server on a thread of its own. Errors of its own are JSON

@@ -43,6 +43,23 @@ bool add_to(int poll, int what, uint32_t events, uint64_t number) {
   return ::epoll_ctl(poll, EPOLL_CTL_ADD, what, &event) == 0;
 }
 
+connection_security security_of(accepted_connection& accepted,
+                                guard_ptr guard) {
+  connection_security security{
+    nullptr,
+    std::move(guard),
+    {accepted.address, accepted.tls != nullptr, accepted.is_local}};
+  if (!accepted.tls)
+    return security;
+  if (auto node = accepted.tls->peer(); !node)
+    security.refusal = node.error();
+  else if (node->has_level())
+    security.shown.node
+      = std::make_shared<session::Principal>(std::move(*node));
+  security.below = std::move(accepted.tls);
+  return security;
+}
+
 } // namespace
 
 caf::actor_system::module* node_network::make(caf::actor_system& system) {
@@ -102,20 +119,27 @@ void* node_network::subtype_ptr() {
 
 // -- connections --------------------------------------------------------------
 
-std::shared_ptr<peer_connection> node_network::add(owned_socket socket,
-                                                   gateway_actor served) {
+std::shared_ptr<peer_connection>
+node_network::add(owned_socket socket, gateway_actor served,
+                  connection_security security) {
   std::lock_guard guard{mutex_};
   auto number = ++last_number_;
   connection_keeper& keeper = *this;
   auto made = std::make_shared<peer_connection>(
-    system_, keeper, number, std::move(socket), std::move(served));
+    system_, keeper, number, std::move(socket), std::move(served),
+    std::move(security));
   connections_.emplace(number, made);
   return made;
 }
 
-gateway_actor node_network::adopt(owned_socket socket) {
+gateway_actor node_network::adopt(dialed_connection dialed) {
   end_abandoned();
-  auto made = add(std::move(socket), gateway_actor{});
+  connection_security security{std::move(dialed.tls)};
+  if (security.below)
+    security.peer = dialed.peer;
+  security.token = std::move(dialed.token);
+  auto made
+    = add(std::move(dialed.socket), gateway_actor{}, std::move(security));
   auto gateway = made->gateway();
   // Whoever uses the handle learns that the connection is over.
   if (!add_to(poll_.get(), made->socket(), EPOLLIN, made->number()))
@@ -124,20 +148,31 @@ gateway_actor node_network::adopt(owned_socket socket) {
 }
 
 status node_network::serve(owned_socket listening, uint16_t port,
-                           gateway_actor gateway) {
+                           gateway_actor gateway, const guard_ptr& access) {
+  std::unique_ptr<tls_acceptor> handshakes;
+  if (access)
+    handshakes = std::make_unique<tls_acceptor>(
+      access->options().tls, true,
+      [this, gateway, access](accepted_connection accepted) {
+        add_served(owned_socket{accepted.socket.release()}, gateway,
+                   security_of(accepted, access));
+      });
   std::lock_guard guard{mutex_};
   auto number = ++last_number_;
   if (!add_to(poll_.get(), listening.get(), EPOLLIN, number))
     return fail(errc::limit_reached, "the kernel watches no more sockets: see "
                                      "/proc/sys/fs/epoll/max_user_watches");
-  entrances_.emplace(
-    number, std::make_shared<entrance>(
-              entrance{std::move(listening), port, std::move(gateway)}));
+  entrances_.emplace(number, std::make_shared<entrance>(entrance{
+                               std::move(listening), port, std::move(gateway),
+                               std::move(handshakes)}));
   return {};
 }
 
 void node_network::close(uint16_t port) {
+  // Let go of outside the lock, which its handshakes may wait for.
+  decltype(entrances_) before;
   std::lock_guard guard{mutex_};
+  before = entrances_;
   std::erase_if(entrances_, [port](auto& one) {
     return one.second->port == port;
   });
@@ -161,12 +196,20 @@ void node_network::accept_all(const entrance& at) {
       return;
     if (is_needed_for_files(made.get()))
       continue;
-    auto one = add(std::move(made), at.gateway);
-    if (add_to(poll_.get(), one->socket(), EPOLLIN, one->number()))
-      one->flush();
+    if (at.handshakes)
+      at.handshakes->add(unique_fd{made.take()});
     else
-      end(one);
+      add_served(std::move(made), at.gateway, {});
   }
+}
+
+void node_network::add_served(owned_socket socket, const gateway_actor& served,
+                              connection_security security) {
+  auto one = add(std::move(socket), served, std::move(security));
+  if (add_to(poll_.get(), one->socket(), EPOLLIN, one->number()))
+    one->flush();
+  else
+    end(one);
 }
 
 void node_network::end(const std::shared_ptr<peer_connection>& whose) {

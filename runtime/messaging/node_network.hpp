@@ -2,7 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "runtime/messaging/node_dialer.hpp"
 #include "runtime/messaging/peer_connection.hpp"
+#include "runtime/security/tls_acceptor.hpp"
 #include "runtime/workers/event_source.hpp"
 
 #include <caf/actor_system.hpp>
@@ -36,11 +38,13 @@ public:
   /// Takes over a connection to a node that has greeted.
   /// @returns the gateway there. The connection ends with the last handle that
   ///          leads over it.
-  gateway_actor adopt(owned_socket socket);
+  gateway_actor adopt(dialed_connection dialed);
 
   /// Accepts connections, whose peers may ask `gateway` for sessions.
+  /// @param access Null for a port without security.
   /// @returns errc::limit_reached, of the kernel's.
-  status serve(owned_socket listening, uint16_t port, gateway_actor gateway);
+  status serve(owned_socket listening, uint16_t port, gateway_actor gateway,
+               const guard_ptr& access = nullptr);
 
   /// Accepts no more on `port`.
   void close(uint16_t port);
@@ -58,6 +62,8 @@ private:
     owned_socket socket;
     uint16_t port = 0;
     gateway_actor gateway;
+    /// Null without security.
+    std::unique_ptr<tls_acceptor> handshakes;
   };
 
   void flush() override;
@@ -70,8 +76,10 @@ private:
 
   void handle(const epoll_event& event);
   void accept_all(const entrance& at);
-  std::shared_ptr<peer_connection> add(owned_socket socket,
-                                       gateway_actor served);
+  std::shared_ptr<peer_connection>
+  add(owned_socket socket, gateway_actor served, connection_security security);
+  void add_served(owned_socket socket, const gateway_actor& served,
+                  connection_security security);
   void end(const std::shared_ptr<peer_connection>& whose);
   void end_abandoned();
   void cut(peer_connection& whose);

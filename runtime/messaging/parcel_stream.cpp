@@ -50,7 +50,17 @@ void parcel_stream::prepare() {
     return;
   shut_down(socket_);
   out_.clear();
-  sent_ = 0;
+  sent_ = encoded_ = 0;
+}
+
+void parcel_stream::encode() {
+  thread_local std::string wire;
+  if (transport_->encode(std::string_view{out_}.substr(encoded_), wire))
+    shut_down(socket_);
+  out_.replace(encoded_, std::string::npos, wire);
+  wire.clear();
+  if (wire.capacity() > spare_bytes)
+    give_back(wire);
 }
 
 void parcel_stream::flush() {
@@ -58,6 +68,8 @@ void parcel_stream::flush() {
   is_asked_to_flush_ = false;
   if (is_cut_)
     return;
+  if (transport_ && encoded_ < out_.size())
+    encode();
   while (sent_ < out_.size()) {
     auto count = ::send(socket_.get(), out_.data() + sent_, out_.size() - sent_,
                         MSG_NOSIGNAL | MSG_DONTWAIT);
@@ -80,6 +92,7 @@ void parcel_stream::flush() {
     out_.erase(0, sent_);
     sent_ = 0;
   }
+  encoded_ = out_.size();
   if (awaits_room_ != !out_.empty()) {
     awaits_room_ = !out_.empty();
     watcher_(awaits_room_);
@@ -118,6 +131,14 @@ parcel_stream::read(std::string& scratch,
              ? status{}
              : fail(errc::session_lost, "the connection is broken");
   std::string_view bytes{scratch.data(), static_cast<size_t>(count)};
+  if (transport_) {
+    thread_local std::string plain;
+    plain.clear();
+    std::lock_guard guard{mutex_};
+    if (auto bad = transport_->decode(bytes, plain))
+      return bad;
+    bytes = plain;
+  }
   if (partial_.empty()) {
     auto bad = take(bytes);
     partial_ = bytes;

@@ -4,9 +4,11 @@
 
 #include "runtime/base/result.hpp"
 #include "runtime/messaging/tcp_socket.hpp"
+#include "runtime/security/transport.hpp"
 
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <string_view>
@@ -25,9 +27,12 @@ public:
   using room_watcher = std::function<void(bool)>;
 
   /// @param first Is to be sent first.
-  parcel_stream(owned_socket socket, std::string first, room_watcher watcher)
+  /// @param below Null for plaintext.
+  parcel_stream(owned_socket socket, std::string first, room_watcher watcher,
+                std::unique_ptr<transport> below = nullptr)
     : socket_(std::move(socket)),
       watcher_(std::move(watcher)),
+      transport_(std::move(below)),
       out_(std::move(first)) {
     // nop
   }
@@ -75,9 +80,12 @@ public:
 private:
   void prepare();
   void end_if_done();
+  void encode();
 
   const owned_socket socket_;
   const room_watcher watcher_;
+  /// Called with mutex_ held: it cannot read and write at once.
+  const std::unique_ptr<transport> transport_;
 
   /// Only for the thread that reads: what has arrived of what is not complete.
   std::string partial_;
@@ -86,6 +94,8 @@ private:
   std::string out_;
   /// Of out_.
   size_t sent_ = 0;
+  /// Of out_: up to here it has passed the transport.
+  size_t encoded_ = 0;
   bool is_asked_to_flush_ = false;
   bool awaits_room_ = false;
   bool is_finished_ = false;

@@ -49,16 +49,23 @@ status lost() {
 
 peer_connection::peer_connection(caf::actor_system& system,
                                  connection_keeper& keeper, uint64_t number,
-                                 owned_socket socket, gateway_actor served)
+                                 owned_socket socket, gateway_actor served,
+                                 connection_security security)
   : system_(system),
     keeper_(keeper),
     number_(number),
     served_(std::move(served)),
     node_(name_of(number)),
-    stream_(std::move(socket), served_ ? greeting() : std::string{},
-            [this](bool awaits) {
-              keeper_.await_room(*this, awaits);
-            }),
+    security_(std::move(security)),
+    is_stranger_(security_.guard && !security_.shown.node
+                 && (security_.shown.is_encrypted
+                     || !security_.guard->options().allows_plaintext)),
+    stream_(
+      std::move(socket), served_ ? greeting() : std::string{},
+      [this](bool awaits) {
+        keeper_.await_room(*this, awaits);
+      },
+      std::move(security_.below)),
     greeted_(!served_) {
   last_heard_ = std::chrono::steady_clock::now();
 }
@@ -102,6 +109,9 @@ void peer_connection::ask(caf::strong_actor_ptr asker, caf::message_id request,
                           const session::OpenSession& what,
                           const session_endpoint& near,
                           caf::strong_actor_ptr gateway) {
+  auto opening = what;
+  if (auto bad = prepare_request(security_, opening))
+    return answer(asker, request, caf::make_message(std::move(bad)));
   auto end = caf::actor_cast<caf::strong_actor_ptr>(near);
   uint64_t number = 0;
   auto has_to_flush = false;
@@ -114,7 +124,7 @@ void peer_connection::ask(caf::strong_actor_ptr asker, caf::message_id request,
       handle_made();
       // Within the lock: requests arrive in the order of their numbers.
       has_to_flush = stream_.put([&](std::string& out) {
-        put_open(out, number, what);
+        put_open(out, number, opening);
       });
     }
   }
@@ -198,9 +208,16 @@ void peer_connection::near_ended(uint64_t number, const status& why) {
 // -- receiving ----------------------------------------------------------------
 
 status peer_connection::read(std::string& scratch) {
-  last_heard_ = std::chrono::steady_clock::now();
+  if (!is_stranger_)
+    last_heard_ = std::chrono::steady_clock::now();
   return stream_.read(scratch, [this](std::string_view& bytes) {
-    return take(bytes);
+    auto size = bytes.size();
+    if (is_stranger_ && stranger_sent_ + size > stranger_bytes)
+      return fail(errc::too_large,
+                  "the peer sends too much before it has authenticated");
+    auto bad = take(bytes);
+    stranger_sent_ += size - bytes.size();
+    return bad;
   });
 }
 
@@ -278,11 +295,51 @@ status peer_connection::take_open(const parcel& one) {
     });
     return {};
   }
+  what.clear_principal();
+  if (security_.guard)
+    admit(one.channel, std::move(what), far);
+  else
+    ask_gateway(one.channel, std::move(what), far);
+  return {};
+}
+
+void peer_connection::admit(uint64_t channel, session::OpenSession what,
+                            const caf::strong_actor_ptr& far) {
+  auto shown = security_.shown;
+  shown.token = std::exchange(*what.mutable_token(), {});
+  auto kind = what.kind();
+  admit_session(security_, shown, kind,
+                [self = shared_from_this(), channel, what, far,
+                 shown](const result<principal_ptr>& who) mutable {
+                  if (!who)
+                    return self->refuse(channel, who.error());
+                  self->is_stranger_ = false;
+                  auto lease = self->security_.guard->watch(
+                    shown,
+                    [weak = std::weak_ptr{self}, channel,
+                     end = caf::weak_actor_ptr{far.get()}](const status& why) {
+                      if (auto connection = weak.lock())
+                        connection->near_ended(channel, why);
+                      kill(end, why);
+                    });
+                  {
+                    std::lock_guard guard{self->mutex_};
+                    if (auto found = self->channels_.find(channel);
+                        found != self->channels_.end())
+                      found->second.lease = std::move(lease);
+                  }
+                  *what.mutable_principal() = **who;
+                  self->ask_gateway(channel, std::move(what), far);
+                });
+}
+
+void peer_connection::ask_gateway(uint64_t channel, session::OpenSession what,
+                                  const caf::strong_actor_ptr& far) {
   caf::actor_cast<caf::strong_actor_ptr>(served_)->enqueue(
-    caf::make_mailbox_element(far_side(), request, {}, std::move(what),
+    caf::make_mailbox_element(far_side(), caf::make_message_id(channel), {},
+                              std::move(what),
                               caf::actor_cast<session_endpoint>(far)),
     nullptr);
-  return {};
 }
 
 peer_connection::question peer_connection::take_question(uint64_t number) {
@@ -383,7 +440,9 @@ void peer_connection::end() {
 
 bool peer_connection::is_abandoned(std::chrono::steady_clock::time_point now) {
   std::lock_guard guard{mutex_};
-  return channels_.empty() && now - last_heard_.load() > idle_limit;
+  return channels_.empty()
+         && now - last_heard_.load()
+              > (is_stranger_ ? stranger_timeout : idle_limit);
 }
 
 } // namespace agora

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "runtime/messaging/parcel_stream.hpp"
+#include "runtime/messaging/session_admission.hpp"
 #include "runtime/messaging/session_frame.hpp"
 #include "runtime/messaging/wire_format.hpp"
 
@@ -53,10 +54,16 @@ public:
   /// More are refused.
   static constexpr size_t opening_limit = 16'384;
 
+  /// On a secure port, for a peer that has not authenticated: how long it may
+  /// stay, and how much it may send.
+  static constexpr std::chrono::seconds stranger_timeout{15};
+  static constexpr size_t stranger_bytes = size_t{16} << 10;
+
   /// @param number Of no other connection of this process.
   /// @param served Who is asked for sessions; null if this side has dialed.
   peer_connection(caf::actor_system& system, connection_keeper& keeper,
-                  uint64_t number, owned_socket socket, gateway_actor served);
+                  uint64_t number, owned_socket socket, gateway_actor served,
+                  connection_security security = {});
 
   uint64_t number() const noexcept {
     return number_;
@@ -117,6 +124,8 @@ private:
     /// Null before there is one, and after its end.
     caf::strong_actor_ptr near;
     caf::weak_actor_ptr far;
+    /// Ends the session when its credential is revoked.
+    std::shared_ptr<void> lease;
   };
 
   struct question {
@@ -135,6 +144,10 @@ private:
   status take(const parcel& one);
   caf::strong_actor_ptr far_side();
   status take_open(const parcel& one);
+  void admit(uint64_t channel, session::OpenSession what,
+             const caf::strong_actor_ptr& far);
+  void ask_gateway(uint64_t channel, session::OpenSession what,
+                   const caf::strong_actor_ptr& far);
   status take_opened(const parcel& one);
   status take_refused(const parcel& one);
   status take_frame(const parcel& one);
@@ -153,6 +166,12 @@ private:
   /// told of its end.
   std::atomic<size_t> handles_ = 0;
   std::atomic<std::chrono::steady_clock::time_point> last_heard_;
+
+  connection_security security_;
+  /// Whether the peer of a secure port has yet to authenticate.
+  std::atomic<bool> is_stranger_;
+  /// Only for the thread that reads: what it has sent until then.
+  size_t stranger_sent_ = 0;
 
   parcel_stream stream_;
 

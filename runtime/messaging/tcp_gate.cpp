@@ -18,10 +18,10 @@ result<uint16_t> open_gate(caf::actor_system& system,
 }
 
 result<uint16_t> open_gate(caf::actor_system& system,
-                           const gateway_actor& gateway,
-                           bound_socket listener) {
+                           const gateway_actor& gateway, bound_socket listener,
+                           const guard_ptr& guard) {
   if (auto bad = node_network::of(system).serve(std::move(listener.socket),
-                                                listener.port, gateway))
+                                                listener.port, gateway, guard))
     return bad;
   return listener.port;
 }

@@ -6,13 +6,8 @@
 #include "runtime/messaging/node_network.hpp"
 
 #include <caf/detail/scope_guard.hpp>
-#include <sys/socket.h>
 
-#include <algorithm>
-#include <array>
-#include <cerrno>
 #include <csignal>
-#include <poll.h>
 #include <string>
 #include <system_error>
 #include <thread>
@@ -24,47 +19,6 @@ namespace {
 
 using self_ptr = local_link_actor::stateful_pointer<tcp_link_state>;
 
-/// What went wrong after the connection was made, in words for people.
-status not_greeted(const node_address& to, errc code, const std::string& what) {
-  return fail(code, to_string(to) + " " + what);
-}
-
-/// Says who this is, and hears who is there. Blocks.
-status greet(const owned_socket& socket, const node_address& to,
-             std::chrono::milliseconds timeout) {
-  using namespace std::chrono;
-  auto own = greeting();
-  auto deadline = steady_clock::now() + timeout;
-  // A new connection has room for so little.
-  auto sent = ::send(socket.get(), own.data(), own.size(), MSG_NOSIGNAL);
-  std::string theirs;
-  while (sent > 0 && theirs.size() < greeting_bytes) {
-    auto left = ceil<milliseconds>(deadline - steady_clock::now()).count();
-    pollfd wait{socket.get(), POLLIN, 0};
-    auto ready = left > 0 ? ::poll(&wait, 1, static_cast<int>(left)) : 0;
-    if (ready == 0)
-      return not_greeted(to, errc::timeout,
-                         "accepts connections, but does not answer as a node "
-                         "of Agora");
-    if (ready < 0)
-      continue;
-    std::array<char, greeting_bytes> bytes{};
-    auto count
-      = ::recv(socket.get(), bytes.data(), greeting_bytes - theirs.size(), 0);
-    if (count == 0 || (count < 0 && errno != EAGAIN && errno != EINTR))
-      break;
-    theirs.append(bytes.data(),
-                  static_cast<size_t>(std::max(count, ssize_t{})));
-  }
-  if (theirs.size() < greeting_bytes)
-    return not_greeted(to, errc::unreachable,
-                       "accepts connections and closes them; is it a node of "
-                       "Agora?");
-  if (auto bad = judge_greeting(theirs))
-    return not_greeted(to, code_of(bad), text_of(bad));
-  return {};
-}
-
 /// Resolves the name and connects, both of which block, on a thread of its own,
 /// and tells the link. Not an actor: CAF would wait for it at the end of the
 /// process, for as long as a resolver takes, and lose the link if there is no
@@ -75,11 +29,17 @@ status dial_in_background(self_ptr self, uint64_t number,
   auto link = caf::actor_cast<caf::actor_addr>(self);
   auto dial = [=] {
     dial_outcome outcome{number, {}, {}};
-    auto made = tcp_connect(to, options.connect_timeout);
-    outcome.failed
-      = made ? greet(*made, to, options.handshake_timeout) : made.error();
-    if (!outcome.failed)
-      outcome.socket = std::make_shared<owned_socket>(std::move(*made));
+    auto credentials = options.credentials
+                         ? result<credentials_ptr>{options.credentials}
+                         : process_credentials();
+    auto made = credentials
+                  ? dial_node(to, *credentials, options.connect_timeout,
+                              options.handshake_timeout)
+                  : credentials.error();
+    if (made)
+      outcome.socket = std::make_shared<dialed_connection>(std::move(*made));
+    else
+      outcome.failed = made.error();
     // If the link has ended, nobody takes the socket, which closes it.
     if (auto alive = caf::actor_cast<local_link_actor>(link))
       caf::anon_send(alive, std::move(outcome));

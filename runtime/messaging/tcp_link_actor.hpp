@@ -3,6 +3,7 @@
 #pragma once
 
 #include "runtime/messaging/address.hpp"
+#include "runtime/messaging/node_dialer.hpp"
 #include "runtime/messaging/session_frame.hpp"
 #include "runtime/messaging/tcp_socket.hpp"
 
@@ -24,7 +25,8 @@ namespace agora {
 /// fault injection.
 using link_actor = caf::typed_actor<
   // From a connector: host and port. Fails: unreachable, timeout,
-  // version_mismatch (not a gateway), limit_reached (too many dials at once).
+  // version_mismatch (not a gateway), unauthenticated (not trusted),
+  // limit_reached (too many dials at once).
   caf::replies_to<std::string, uint16_t>::with<gateway_actor>>;
 
 /// How an attempt to connect has ended, as its thread tells it. Whoever drops
@@ -32,7 +34,7 @@ using link_actor = caf::typed_actor<
 struct dial_outcome {
   uint64_t number = 0;
   /// Null if it failed.
-  std::shared_ptr<owned_socket> socket;
+  std::shared_ptr<dialed_connection> socket;
   status failed;
 };
 
@@ -49,6 +51,8 @@ struct tcp_link_options {
   /// Attempts under way, each on a thread of its own: one address that
   /// swallows packets never holds up another.
   size_t dials_limit = 64;
+  /// Null: those of the process.
+  credentials_ptr credentials = {};
 };
 
 struct tcp_link_state {

@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <fcntl.h>
 #include <memory>
@@ -188,6 +189,28 @@ result<bound_socket> tcp_listen(const std::string& host, uint16_t port) {
 
 result<bound_socket> tcp_reserve(const std::string& host, uint16_t port) {
   return bind_port(host, port, port_use::reserve);
+}
+
+std::string own_address_towards(const node_address& to) {
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_DGRAM;
+  addrinfo* found = nullptr;
+  if (::getaddrinfo(to.host.c_str(), std::to_string(to.port).c_str(), &hints,
+                    &found)
+      != 0)
+    return {};
+  const owned_socket probe{
+    ::socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
+  sockaddr_storage own{};
+  socklen_t size = sizeof own;
+  std::array<char, NI_MAXHOST> text{};
+  if (::connect(probe.get(), found->ai_addr, found->ai_addrlen) == 0
+      && ::getsockname(probe.get(), reinterpret_cast<sockaddr*>(&own), &size)
+           == 0)
+    ::getnameinfo(reinterpret_cast<sockaddr*>(&own), size, text.data(),
+                  text.size(), nullptr, 0, NI_NUMERICHOST);
+  ::freeaddrinfo(found);
+  return text.data();
 }
 
 } // namespace agora

@@ -87,4 +87,8 @@ result<bound_socket> tcp_listen(const std::string& host, uint16_t port);
 /// Arguments and errors are those of tcp_listen.
 result<bound_socket> tcp_reserve(const std::string& host, uint16_t port);
 
+/// The numeric address of this machine from which `to` is reached; empty if
+/// there is no route. Nothing is sent.
+std::string own_address_towards(const node_address& to);
+
 } // namespace agora

@@ -194,7 +194,8 @@ status check_listen_host(const std::string& host, bool insecure_listen) {
     return fail(errc::invalid_config,
                 "listen: " + host
                   + " can be reached from other machines, and whoever reaches "
-                    "this port can run commands; if that is what you want, add "
+                    "this port can run commands; make the cluster secure "
+                    "(docs/security.md), or add "
                     "--insecure-listen");
   spdlog::warn("listening without authentication: whoever reaches this port "
                "can run commands host={}",

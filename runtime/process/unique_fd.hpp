@@ -38,6 +38,11 @@ public:
     return fd_;
   }
 
+  /// Gives the descriptor to the caller, who closes it.
+  int release() {
+    return std::exchange(fd_, -1);
+  }
+
   void reset(int fd = -1) {
     if (fd_ >= 0)
       ::close(fd_);

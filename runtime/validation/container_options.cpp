@@ -60,6 +60,11 @@ status read_volume(const v1::Volume& from, container_options& to) {
     volume.source = origin.sandbox_path().type() == source::SandboxPath::PARENT
                       ? volume_option::kind::group
                       : volume_option::kind::sandbox;
+  } else if (origin.type() == source::SECRET) {
+    if (auto bad = check_secret(origin.secret()))
+      return bad_container("volumes: " + text_of(bad));
+    volume = {volume_option::kind::secret, origin.secret().SerializeAsString(),
+              from.container_path(), true};
   } else if (from.has_source()) {
     return not_supported("volumes.source " + source::Type_Name(origin.type()));
   }
@@ -230,13 +235,25 @@ status check_volume(const volume_option& volume) {
   if (!is_plain_path(volume.to) || target == "/" || target == ".")
     return bad_container(quoted_excerpt(volume.to)
                          + " cannot be a mount point");
-  if (volume.source != kind::tmpfs
+  if (volume.source != kind::tmpfs && volume.source != kind::secret
       && (!is_plain_path(volume.from)
           || volume.from.starts_with('/') != (volume.source == kind::host)))
     return bad_container(
       quoted_excerpt(volume.from) + " must be "
       + (volume.source == kind::host ? "an absolute" : "a relative")
       + " path without \"..\"");
+  return {};
+}
+
+status check_secret(const v1::Secret& secret) {
+  auto is_reference = secret.type() == v1::Secret::REFERENCE;
+  if ((!is_reference && secret.type() != v1::Secret::VALUE)
+      || secret.has_reference() != is_reference
+      || secret.has_value() == is_reference)
+    return bad_container("a secret needs the type REFERENCE and a reference, "
+                         "or the type VALUE and a value");
+  if (!secret.reference().key().empty())
+    return not_supported("secret.reference.key");
   return {};
 }
 

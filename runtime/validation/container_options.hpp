@@ -25,10 +25,11 @@ result<capability_set> parse_capability(std::string_view name);
 std::string capability_names(capability_set set);
 
 struct volume_option {
-  enum class kind : uint8_t { host, sandbox, group, tmpfs };
+  enum class kind : uint8_t { host, sandbox, group, tmpfs, secret };
 
   kind source = kind::host;
-  /// Absolute for the host, else relative; the mount options of a tmpfs.
+  /// Absolute for the host, else relative; the mount options of a tmpfs; a
+  /// serialized v1::Secret.
   std::string from;
   /// Absolute, or relative to the sandbox.
   std::string to;
@@ -96,5 +97,9 @@ status check_image_reference(const std::string& reference);
 
 /// @returns errc::invalid_argument.
 status check_volume(const volume_option& volume);
+
+/// A secret is either a name or a value.
+/// @returns errc::invalid_argument.
+status check_secret(const v1::Secret& secret);
 
 } // namespace agora

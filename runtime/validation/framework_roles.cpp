@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/validation/framework_roles.hpp"
 
+#include "runtime/resources/role_name.hpp"
+
 #include <algorithm>
 #include <set>
 
@@ -49,5 +51,14 @@ void replace_default_role(v1::FrameworkInfo& info, const std::string& role) {
 }
 
 #pragma GCC diagnostic pop
+
+std::string scope_of(const v1::FrameworkInfo& info) {
+  auto roles = roles_of(info);
+  std::string_view scope = roles.empty() ? std::string_view{} : roles.front();
+  for (const auto& role : roles)
+    while (!is_within_role(role, scope))
+      scope = parent_role(scope);
+  return std::string{scope};
+}
 
 } // namespace agora

@@ -27,4 +27,8 @@ std::vector<std::string> roles_of(const v1::FrameworkInfo& info);
 /// Puts `role` in the place of the default role "*".
 void replace_default_role(v1::FrameworkInfo& info, const std::string& role);
 
+/// The lowest role that covers all of a framework's roles; empty if there is
+/// none. Access to the framework and its tasks goes by it.
+std::string scope_of(const v1::FrameworkInfo& info);
+
 } // namespace agora

@@ -77,6 +77,8 @@ uint32_t since_version(cluster::Entry::EntryCase type) {
       return nesting_since_version;
     case cluster::Entry::kMachinesChanged:
       return mesos_since_version;
+    case cluster::Entry::kAccessChanged:
+      return security_since_version;
     default:
       return oldest_cluster_version;
   }

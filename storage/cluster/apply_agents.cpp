@@ -31,6 +31,7 @@ status cluster_applier::on(const cluster::AgentAdmitted& what) {
   as_attached.set_incarnation(what.incarnation());
   *as_attached.mutable_info() = what.info();
   as_attached.set_software(what.software());
+  as_attached.set_node(what.node());
   as_attached.set_boot_id(what.boot_id());
   auto known = state_.agents_by_uid_.find(what.uid());
   if (known != state_.agents_by_uid_.end()) {
@@ -76,6 +77,8 @@ void cluster_applier::attach(agent_record& which,
   info.mutable_id()->set_value(which.id.text());
   which.set_info(info);
   which.software = what.software();
+  if (!what.node().empty())
+    which.node = what.node();
   which.boot_id = what.boot_id();
   set_state(which, cluster::AGENT_ATTACHED);
   if (was_unreachable)

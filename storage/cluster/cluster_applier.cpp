@@ -4,6 +4,7 @@
 
 #include "runtime/base/check.hpp"
 #include "runtime/resources/reservations.hpp"
+#include "runtime/resources/role_name.hpp"
 #include "storage/cluster/digest_chain.hpp"
 #include "storage/cluster/record_codec.hpp"
 #include "storage/cluster/record_links.hpp"
@@ -12,6 +13,14 @@
 #include <algorithm>
 
 namespace agora {
+
+namespace {
+
+bool is_of_scheduler(const usage_change& change) {
+  return is_scheduler_role(change.role);
+}
+
+} // namespace
 
 cluster_applier::cluster_applier(cluster_state& state, applied_entry& out,
                                  write_batch& changes)
@@ -32,6 +41,15 @@ status cluster_applier::apply(const cluster::Entry& entry) {
     return err;
   if (auto err = dispatch(entry))
     return err;
+  if (entry.has_audit()) {
+    session::AccessRecord record;
+    *record.mutable_audit() = entry.audit();
+    state_.access_.put(std::move(record), out_.time_ns, changes_);
+  }
+  // The token of a managed scheduler lives as long as its task.
+  if (out_.ended || std::ranges::any_of(out_.acquired, is_of_scheduler)
+      || std::ranges::any_of(out_.released, is_of_scheduler))
+    ++state_.credentials_version_;
   state_.last_proposed_ns_ = out_.time_ns;
   if (state_.version_ >= digest_since_version)
     extend_digest();
@@ -113,6 +131,8 @@ status cluster_applier::dispatch(const cluster::Entry& entry) {
       return on(entry.child_set());
     case cluster::Entry::kMachinesChanged:
       return on(entry.machines_changed());
+    case cluster::Entry::kAccessChanged:
+      return on(entry.access_changed());
     case cluster::Entry::ENTRY_NOT_SET:
       break;
   }
@@ -156,6 +176,18 @@ status cluster_applier::on(const cluster::TermStarted& what) {
     forget_drivers();
   state_.epoch_ = started;
   out_.started_epoch = started;
+  return {};
+}
+
+status cluster_applier::on(const cluster::AccessChanged& what) {
+  if (auto err = state_.access_.check(what))
+    return err;
+  if (what.has_erase())
+    state_.access_.erase(what.erase(), changes_);
+  for (const auto& record : what.put())
+    state_.access_.put(record, out_.time_ns, changes_);
+  if (what.put().empty() || !what.put(0).has_audit())
+    ++state_.credentials_version_;
   return {};
 }
 

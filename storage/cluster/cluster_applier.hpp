@@ -64,6 +64,7 @@ private:
   status on(const session::ChangeResources& what);
   status on(const session::SetMaintenance& what);
   status on(const session::ChangeMachines& what);
+  status on(const cluster::AccessChanged& what);
   status on(const cluster::OperationAcknowledged& what);
   status on(const cluster::VolumeRemoved& what);
   status on(const cluster::ChildSet& what);

@@ -16,11 +16,13 @@ namespace agora {
 /// 5: frameworks with a key, and their larger state; transactions.
 /// 6: weights, quota, reservations, volumes and maintenance.
 /// 7: managed frameworks.
+/// 8: the maintenance schedule; the ids that Mesos allows.
+/// 9: tokens, secrets, task policies and the audit log.
 ///
 /// What a version has brought is written only once the cluster's own version
 /// (cluster_state::version) has been raised to it by an entry: until then a
 /// member that is older must be able to follow.
-inline constexpr uint32_t cluster_version = 8;
+inline constexpr uint32_t cluster_version = 9;
 
 /// The oldest format that is still understood: data of an older one is refused.
 inline constexpr uint32_t oldest_cluster_version = 2;
@@ -44,6 +46,10 @@ inline constexpr uint32_t nesting_since_version = 7;
 /// From this version on there is a maintenance schedule, and MESOS_COMPATIBLE
 /// frameworks may choose their id and have spaces in task and executor ids.
 inline constexpr uint32_t mesos_since_version = 8;
+
+/// From this version on there are access records, and a framework may set its
+/// empty principal.
+inline constexpr uint32_t security_since_version = 9;
 
 /// Levels of managed frameworks below one that has no parent.
 inline constexpr uint32_t nesting_depth_limit = 8;

@@ -83,6 +83,11 @@ private:
     empty_ = false;
     if (key == state_keys::cluster)
       return add_cluster(value);
+    if (key.starts_with(access_keys::all)) {
+      session::AccessRecord record;
+      auto err = parse(value, record);
+      return err ? err : state_.access_.load(key, std::move(record));
+    }
     if (key.starts_with(state_keys::agents))
       return add_agent(key, value);
     if (key.starts_with(state_keys::frameworks))

@@ -162,6 +162,8 @@ struct agent_record {
   int64_t state_since_ns = 0;
   int64_t registered_ns = 0;
   std::string software;
+  /// The name in its certificate; empty if it never showed one.
+  std::string node;
   std::string boot_id;
 
   /// The info's resources, with the dynamic reservations and volumes that were

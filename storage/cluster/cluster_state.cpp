@@ -215,6 +215,9 @@ status cluster_state::for_each_record(const record_visitor& visit) const {
   using agora::to_stored;
   if (cluster_id_.empty())
     return {};
+  for (const auto& [key, record] : access_.range(access_keys::all))
+    if (auto err = visit(key, stable_bytes(record)))
+      return err;
   for (auto& [id, agent] : agents_)
     if (auto err
         = visit(state_keys::of_agent(id), stable_bytes(to_stored(agent))))

@@ -6,6 +6,7 @@
 #include "runtime/base/ids.hpp"
 #include "runtime/base/result.hpp"
 #include "runtime/resources/role_config.hpp"
+#include "storage/cluster/access/access_table.hpp"
 #include "storage/cluster/applied_entry.hpp"
 #include "storage/cluster/cluster_limits.hpp"
 #include "storage/cluster/cluster_records.hpp"
@@ -136,6 +137,16 @@ public:
     return schedule_;
   }
 
+  const access_table& access() const {
+    return access_;
+  }
+
+  /// Grows whenever an entry may have changed which credentials are valid. It
+  /// is not stored.
+  uint64_t credentials_version() const {
+    return credentials_version_;
+  }
+
   /// Visitors return false to stop.
   template <class T>
   using visitor = std::function<bool(const T&)>;
@@ -255,6 +266,8 @@ private:
 
   role_configs roles_;
   maintenance_schedule schedule_;
+  access_table access_;
+  uint64_t credentials_version_ = 0;
   framework_table frameworks_;
   agent_table agents_;
   std::unordered_map<std::string, agent_record*> agents_by_uid_;

@@ -29,7 +29,7 @@ status immutable_field(const framework_record& known, const char* field,
                                         + "\", not \"" + wanted + "\"");
 }
 
-status check_change(const framework_record& known,
+status check_change(const cluster_state& state, const framework_record& known,
                     const v1::FrameworkInfo& wanted) {
   // A managed framework is declared before it says who it is.
   if (known.incarnation == 0)
@@ -38,7 +38,11 @@ status check_change(const framework_record& known,
   // Its next scheduler may run under another account.
   if (was.user() != wanted.user() && !known.lineage)
     return immutable_field(known, "user", was.user(), wanted.user());
-  if (was.principal() != wanted.principal())
+  // A framework that is older than security sets its principal once.
+  auto may_set = was.principal().empty()
+                 && state.version() >= security_since_version
+                 && state.access().find(access_keys::key) != nullptr;
+  if (was.principal() != wanted.principal() && !may_set)
     return immutable_field(known, "principal", was.principal(),
                            wanted.principal());
   return {};
@@ -67,7 +71,7 @@ status can_subscribe(const cluster_state& state,
                                        + " frameworks, which is the limit");
   }
   auto known = living(state, id_of<framework_id>(info.id()));
-  return known ? check_change(**known, info) : std::move(known.error());
+  return known ? check_change(state, **known, info) : std::move(known.error());
 }
 
 const framework_record* find_keyed_framework(const cluster_state& state,
@@ -108,7 +112,7 @@ status can_update(const cluster_state& state, const v1::FrameworkInfo& info) {
   auto known = living(state, id_of<framework_id>(info.id()));
   if (!known)
     return std::move(known.error());
-  if (auto err = check_change(**known, info))
+  if (auto err = check_change(state, **known, info))
     return err;
   if (auto err = check_nested_roles(state, info))
     return err;

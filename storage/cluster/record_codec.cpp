@@ -34,6 +34,8 @@ cluster::AgentRecord to_stored(const agent_record& agent) {
   to.set_state_since_ns(agent.state_since_ns);
   to.set_registered_ns(agent.registered_ns);
   to.set_software(agent.software);
+  if (!agent.node.empty())
+    to.set_node(agent.node);
   to.set_boot_id(agent.boot_id);
   if (agent.total.has_reservations())
     *to.mutable_converted() = resources_to_wire(converted_part(agent.total));
@@ -252,6 +254,7 @@ result<agent_record> agent_from_stored(cluster::AgentRecord from) {
   to.state_since_ns = from.state_since_ns();
   to.registered_ns = from.registered_ns();
   to.software = std::move(*from.mutable_software());
+  to.node = from.node();
   to.boot_id = std::move(*from.mutable_boot_id());
   to.total = total_of(*total, *converted);
   to.destroyed.assign(from.destroyed().begin(), from.destroyed().end());

@@ -40,7 +40,7 @@ constexpr size_t batch_bytes = size_t{4} << 20;
 /// found before anything is written.
 class checked_backup {
 public:
-  status read(const std::string& file) {
+  status read(const std::string& file, const std::string& key_fingerprint) {
     auto records = [&](const cluster_state::record_visitor& visitor) {
       auto counts = read_backup_file(file, {[this](auto& found) {
                                               header_ = found;
@@ -65,6 +65,14 @@ public:
                   file + ": its head is that of cluster " + header_.cluster_id
                     + ", its records are of cluster " + state->cluster_id()
                     + "; use another backup");
+    if (const auto* key = state->access().find(access_keys::key);
+        key != nullptr && key->key() != key_fingerprint)
+      return fail(errc::invalid_config,
+                  file
+                    + (key_fingerprint.empty() ? " is of a secure cluster"
+                                               : " has another key")
+                    + ": name a copy of a master's "
+                      "WORK_DIR/security/cluster.key with --key-file");
     auto known = state->current_epoch();
     header_.newest = std::max(header_.newest, known);
     agents_ = state->agent_count();
@@ -352,7 +360,7 @@ result<restored_directory> restore_log(const std::string& file,
   if (auto bad = check_place(place))
     return bad;
   checked_backup backup;
-  if (auto bad = backup.read(file))
+  if (auto bad = backup.read(file, who.key_fingerprint))
     return bad;
   auto outcome = backup.summary();
   auto newest = outcome.from.newest.generation;

@@ -24,6 +24,8 @@ struct restored_master {
   std::optional<uint64_t> generation;
   /// When this is.
   wall_time now = std::chrono::system_clock::now();
+  /// The fingerprint of the cluster key that the operator has; empty for none.
+  std::string key_fingerprint = {};
 };
 
 /// What was restored.
@@ -54,6 +56,7 @@ struct restored_directory {
 ///          the file is damaged, no backup, or of a newer program;
 ///          errc::already_exists: the directory is not empty, or cannot be
 ///          replaced; errc::conflict: the generation is not above the backup's;
+///          errc::invalid_config: the key is missing, or not the backup's;
 ///          errc::store_locked,
 ///          errc::not_found, errc::permission_denied, errc::store_full,
 ///          errc::io_failed. Each text names file or directory.

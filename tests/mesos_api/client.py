@@ -2,11 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """The smallest JSON client of the v1 APIs, and the base of their tests."""
 import contextlib
-import http.client
 import json
 import unittest
 
-from cluster import Cluster, request
+from cluster import Cluster, connect, request
 
 JSON = {"Content-Type": "application/json"}
 
@@ -32,9 +31,9 @@ class Stream:
     """The events that answer a SUBSCRIBE."""
 
     def __init__(self, address, path, call, headers=None):
-        self._connection = http.client.HTTPConnection(address, timeout=50)
+        self._connection, headers = connect(address, headers)
         self._connection.request("POST", path, json.dumps(call),
-                                 {**JSON, **(headers or {})})
+                                 {**JSON, **headers})
         self.response = self._connection.getresponse()
         assert self.response.status == 200, self.response.read()
         self._skipped = []
@@ -75,10 +74,11 @@ def subscription(**info):
 class Scheduler(Stream):
     PATH = "/api/v1/scheduler"
 
-    def __init__(self, address, **info):
-        super().__init__(address, self.PATH, subscription(**info))
+    def __init__(self, address, headers=None, **info):
+        super().__init__(address, self.PATH, subscription(**info), headers)
         self.address = address
         self.headers = {
+            **(headers or {}),
             "Mesos-Stream-Id": self.response.getheader("Mesos-Stream-Id")}
         self.subscribed = self.expect("SUBSCRIBED")
         self.id = self.subscribed["framework_id"]

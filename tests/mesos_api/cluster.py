@@ -2,19 +2,27 @@
 # SPDX-License-Identifier: Apache-2.0
 """A cluster of real processes on loopback, for tests of Mesos' APIs.
 
-The programs are those in AGORA_BIN_DIR.
+The programs are those in AGORA_BIN_DIR. With SECURE_CLUSTER=1, clusters are
+secure by default, and their tasks run as the user of the tests.
 """
+import contextlib
+import getpass
 import http.client
 import json
 import os
 import pathlib
+import re
 import socket
+import ssl
 import subprocess
 import sys
 import tempfile
 import time
 
 BIN = pathlib.Path(os.environ["AGORA_BIN_DIR"]).resolve()
+SECURE_BY_DEFAULT = bool(os.environ.get("SECURE_CLUSTER"))
+# The secure cluster that serves each of these addresses.
+SECURE_ADDRESSES = {}
 
 
 def eventually(condition, timeout=60):
@@ -30,12 +38,27 @@ def eventually(condition, timeout=60):
         time.sleep(0.02)
 
 
+def connect(address, headers=None):
+    """A connection, and the headers to send.
+
+    On a secure cluster, they have the administrator's token, unless they have
+    an Authorization of their own. That may be None.
+    """
+    cluster = SECURE_ADDRESSES.get(address)
+    if not cluster:
+        return http.client.HTTPConnection(address, timeout=60), headers or {}
+    headers = {"Authorization": f"Bearer {cluster.token}", **(headers or {})}
+    return (http.client.HTTPSConnection(address, timeout=60,
+                                        context=cluster.tls),
+            {name: value for name, value in headers.items() if value})
+
+
 def request(address, path, body=None, headers=None, method=None):
     """One request. The response's body is in `.data`."""
-    connection = http.client.HTTPConnection(address, timeout=60)
+    connection, headers = connect(address, headers)
     try:
         connection.request(method or ("GET" if body is None else "POST"), path,
-                           body, headers or {})
+                           body, headers)
         response = connection.getresponse()
         response.data = response.read()
         return response
@@ -50,9 +73,16 @@ class Cluster:
     """
 
     def __init__(self, masters=1, agents=1, resources="cpus:4;mem:4096",
-                 master_flags=(), agent_flags=()):
+                 master_flags=(), agent_flags=(), secure=None):
         self._temporary = tempfile.TemporaryDirectory(prefix="agora-mesos-")
         self.directory = pathlib.Path(self._temporary.name)
+        self.secure = SECURE_BY_DEFAULT if secure is None else secure
+        if self.secure and secure is None:
+            master_flags = ("--default-user", getpass.getuser(), *master_flags)
+        self.token = self.tls = None
+        self.ca_file = self.directory / "master1/ca.pem"
+        # What programs need to reach it.
+        self.environment = {}
         self._sockets = []
         self._processes = {}
         self._commands = {}
@@ -79,7 +109,10 @@ class Cluster:
     def __enter__(self):
         try:
             for name in self._commands:
-                self.start(name)
+                if self.secure:
+                    self.make_secure(name)
+                else:
+                    self.start(name)
             eventually(lambda: self.metric("master/slaves_active")
                        == len(self.agents))
         except BaseException:
@@ -101,6 +134,9 @@ class Cluster:
                 print(f"== {log.name}\n{log.read_text()[-3000:]}")
             for reserved in self._sockets:
                 reserved.close()
+            for address, cluster in list(SECURE_ADDRESSES.items()):
+                if cluster is self:
+                    del SECURE_ADDRESSES[address]
             self._temporary.cleanup()
 
     def _end_frameworks(self):
@@ -116,6 +152,40 @@ class Cluster:
                 in self.get("/metrics/snapshot", name).items()
                 if key.startswith(("slave/tasks_", "slave/executors_"))), 20)
 
+    def make_secure(self, name, *flags):
+        """Starts a node as a secure one; master1 must be the first."""
+        log = self.directory / "master1.log"
+        if name == "master1":
+            self.start(name, more=["--secure", *flags])
+            eventually(lambda: "Keep a copy" in log.read_text())
+            self.directory.chmod(0o755)
+            self.token = self.ca_file.with_name("admin.token").read_text()[:-1]
+            self.tls = ssl.create_default_context(cafile=self.ca_file)
+            self.environment = {"AGORA_CA_FILE": str(self.ca_file),
+                                "AGORA_TOKEN": self.token}
+        else:
+            tokens = re.findall(r"--join (\S+)", log.read_text())
+            self.start(name, more=[
+                "--join", tokens[name in self.masters], *flags])
+        SECURE_ADDRESSES[self.http[name]] = self
+
+    @contextlib.contextmanager
+    def serving(self, address):
+        """Has requests to `address` use this cluster's CA and token."""
+        SECURE_ADDRESSES[address] = self
+        yield
+        del SECURE_ADDRESSES[address]
+
+    def start_services(self, *flags):
+        """Starts a service framework, and returns its HOST:PORT."""
+        address = self.reserve()
+        if self.token:
+            SECURE_ADDRESSES[address] = self
+        self.start("services", "services", "--master", self.master_list,
+                   "--listen", address, *flags)
+        eventually(lambda: request(address, "/v2/apps").status == 200)
+        return address
+
     def reserve(self):
         """An address that only a server that names it can get."""
         reserved = socket.socket()
@@ -124,13 +194,17 @@ class Cluster:
         self._sockets.append(reserved)
         return f"127.0.0.1:{reserved.getsockname()[1]}"
 
-    def start(self, name, *arguments):
-        """Starts a node again, or a new `agorad` with `arguments`."""
+    def start(self, name, *arguments, more=()):
+        """Starts a node again, or a new `agorad` with `arguments`.
+
+        The flags in `more` are for this start only.
+        """
         arguments = self._commands.setdefault(name, list(arguments))
         with open(self.directory / f"{name}.log", "a") as log:
             self._processes[name] = subprocess.Popen(
-                [BIN / "agorad", *arguments, "--end-with-parent",
-                 str(os.getpid())], stdout=log, stderr=log)
+                [BIN / "agorad", *arguments, *more, "--end-with-parent",
+                 str(os.getpid())], stdout=log, stderr=log,
+                env={**os.environ, **self.environment})
 
     def kill(self, name):
         process = self._processes.pop(name)
@@ -166,5 +240,6 @@ class Cluster:
         """Runs the admin tool, and returns what it prints."""
         return subprocess.run(
             [BIN / "agora", *arguments], check=check, text=True, timeout=120,
-            env={**os.environ, "AGORA_MASTER": self.master_list},
+            env={**os.environ, **self.environment,
+                 "AGORA_MASTER": self.master_list},
             stdout=subprocess.PIPE).stdout

@@ -19,10 +19,11 @@ add_subdirectory(log)
 agora_program(agora-load
   SOURCES child_program.cpp discovery_run.cpp emulate.cpp failover_run.cpp
           hold_run.cpp http_framework.cpp http_run.cpp launch_run.cpp
-          line_pipe.cpp load_cluster.cpp log/log_catch_up_run.cpp
-          log/log_cluster.cpp log/log_run.cpp log/log_snapshot_run.cpp main.cpp
-          own_masters.cpp process_usage.cpp progress_line.cpp restart_run.cpp
-          scheduler_process.cpp services_run.cpp tenants_run.cpp
+          line_pipe.cpp load_cluster.cpp load_credentials.cpp
+          log/log_catch_up_run.cpp log/log_cluster.cpp log/log_run.cpp
+          log/log_snapshot_run.cpp main.cpp own_masters.cpp process_usage.cpp
+          progress_line.cpp restart_run.cpp scheduler_process.cpp
+          services_run.cpp tenants_run.cpp
   DEPENDS agora::operator_proto
           agora::actors_frameworks_service_names agora::runtime_http_server
           agora::runtime_json agora::runtime_node agora::runtime_process

@@ -13,6 +13,7 @@
 #include "tools/agora-load/emulated_processes.hpp"
 #include "tools/agora-load/line_pipe.hpp"
 #include "tools/agora-load/load_book.hpp"
+#include "tools/agora-load/load_credentials.hpp"
 #include "tools/agorad/child.hpp"
 
 #include "agora/load/load.pb.h"
@@ -190,6 +191,10 @@ private:
 } // namespace
 
 void add_emulate_options(command& cmd, emulate_settings& settings) {
+  cmd.option("--admin-of", settings.admin_of,
+             "use the first token of the cluster with this key file");
+  cmd.option("--agent-of", settings.agent_of,
+             "use an agent's certificate of the cluster with this key file");
   cmd.option("--master", settings.masters,
              "masters of the cluster, HOST:PORT[,HOST:PORT...]");
   cmd.option("--work-dir", settings.work_dir, "directory for the agents' data");
@@ -198,6 +203,11 @@ void add_emulate_options(command& cmd, emulate_settings& settings) {
 }
 
 int run_emulate(const emulate_settings& settings) {
+  if (auto key_file = settings.admin_of + settings.agent_of; !key_file.empty())
+    if (auto err = use_cluster_key(key_file, !settings.agent_of.empty())) {
+      std::fprintf(stderr, "%s\n", text_of(err).c_str());
+      return exit_failed;
+    }
   block_signals();
   // If that has ended already, so has the pipe that this one reads.
   static_cast<void>(end_with_parent(static_cast<uint32_t>(getppid())));

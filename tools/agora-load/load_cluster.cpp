@@ -5,6 +5,7 @@
 #include "runtime/node/setting_values.hpp"
 #include "tools/agora-load/emulated_agents.hpp"
 #include "tools/agora-load/latency_histogram.hpp"
+#include "tools/agora-load/load_credentials.hpp"
 #include "tools/agora/client/cluster_client.hpp"
 #include "tools/agorad/child.hpp"
 
@@ -67,6 +68,10 @@ status limit(uint64_t value, uint64_t least, uint64_t most,
 } // namespace
 
 status check_settings(const load_settings& settings) {
+  if (settings.secure && (settings.real || settings.masters))
+    return fail(
+      errc::invalid_config,
+      "--secure is for emulated agents and a cluster that is started");
   for (auto& err :
        {limit(settings.agents, 1,
               settings.real ? real_agents_limit : agents_limit, "--agents"),
@@ -143,6 +148,10 @@ status load_cluster::start_own_masters() {
     return std::move(chosen.error());
   own_ = std::move(*chosen);
   masters_ = own_->addresses();
+  if (settings_.secure)
+    if (auto err = write_cluster_key(own_->key_file());
+        err || (err = use_cluster_key(own_->key_file(), false)))
+      return err;
   for (size_t i = 0; i < own_->size(); ++i)
     if (auto err = own_->start(i))
       return err;
@@ -196,11 +205,14 @@ result<load_worker> load_cluster::start_worker(const std::string& name,
   if (code)
     return fail(errc::io_failed,
                 "cannot make " + file(name) + ": " + code.message());
-  return load_worker::start(name,
-                            {"emulate", "--master", masters_text(masters_),
-                             "--work-dir", file(name), "--connections",
-                             std::to_string(connections)},
-                            file(name + ".log"));
+  std::vector<std::string> arguments{
+    "emulate",  "--master",      masters_text(masters_),     "--work-dir",
+    file(name), "--connections", std::to_string(connections)};
+  if (settings_.secure)
+    arguments.insert(
+      arguments.end(),
+      {name == "frameworks" ? "--admin-of" : "--agent-of", own_->key_file()});
+  return load_worker::start(name, arguments, file(name + ".log"));
 }
 
 status load_cluster::start_workers() {

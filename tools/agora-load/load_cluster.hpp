@@ -38,6 +38,8 @@ struct load_settings {
   std::optional<std::vector<node_address>> masters;
   /// Masters of the own cluster.
   uint32_t own_masters = 1;
+  /// The cluster that is started has TLS and authorization.
+  bool secure = false;
   /// Processes that emulate agents, and connections of each to the master.
   uint32_t processes = 4;
   uint32_t connections = 4;

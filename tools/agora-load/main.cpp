@@ -54,6 +54,8 @@ int main(int argc, char** argv) {
   add_masters(launch_command, launch);
   launch_command.option("--in-flight", launch.in_flight,
                         "tasks of one framework at once; 0: as many as fit");
+  launch_command.flag("--secure", launch.secure,
+                      "start the cluster with TLS and authorization");
   launch_command.flag("--real", launch.real,
                       "real agents and processes instead of emulated ones");
   launch_command.option("--command", launch.command,

@@ -79,6 +79,8 @@ status own_masters::start(size_t which) {
                                      std::to_string(sessions_)};
   if (which == 0)
     arguments.emplace_back("--bootstrap");
+  if (std::filesystem::exists(key_file(), ignored))
+    arguments.insert(arguments.end(), {"--key-file", key_file()});
   auto started = child_program::start(
     name_of(which), beside_this_program("agorad"), arguments, log_of(which));
   if (!started)

@@ -43,6 +43,11 @@ public:
     return reserved_.addresses.size();
   }
 
+  /// If this file exists, they start as secure ones.
+  std::filesystem::path key_file() const {
+    return directory_ / "cluster.key";
+  }
+
   /// Starts one that does not run. Fails: as spawn_child.
   status start(size_t which);
 

@@ -4,10 +4,10 @@
 # What the tool makes of answers: plain C++.
 agora_library(tools/agora_views
   SOURCES client/digest_agreement.cpp client/list_pages.cpp
-          output/container_views.cpp output/endpoint_views.cpp
-          output/framework_views.cpp output/human.cpp output/log_views.cpp
-          output/service_views.cpp output/sharing_views.cpp output/short_id.cpp
-          output/table.cpp output/views.cpp
+          output/access_views.cpp output/container_views.cpp
+          output/endpoint_views.cpp output/framework_views.cpp output/human.cpp
+          output/log_views.cpp output/service_views.cpp output/sharing_views.cpp
+          output/short_id.cpp output/table.cpp output/views.cpp
   DEPENDS agora::proto agora::runtime_base agora::runtime_json
           agora::runtime_messaging agora::runtime_resources
           agora::runtime_validation)
@@ -19,19 +19,21 @@ agora_library(tools/agora_client ACTORS
           agora::tools_agora_views)
 
 agora_library(tools/agora_commands
-  SOURCES client/container_client.cpp client/log_masters.cpp client/lookup.cpp
-          client/observer.cpp client/services_client.cpp
-          commands/app_change_commands.cpp commands/app_commands.cpp
-          commands/app_inspect_commands.cpp commands/backup_command.cpp
-          commands/change_commands.cpp commands/container_commands.cpp
-          commands/entry_printer.cpp commands/framework_commands.cpp
-          commands/inspect_commands.cpp commands/log_commands.cpp
-          commands/maintenance_commands.cpp commands/master_commands.cpp
-          commands/nesting_commands.cpp commands/reservation_commands.cpp
-          commands/role_commands.cpp commands/run_commands.cpp
-          commands/sharing_commands.cpp commands/state_commands.cpp
-          commands/stored_log_commands.cpp commands/tenant_commands.cpp
-          commands/tool_commands.cpp output/console.cpp
+  SOURCES client/container_client.cpp client/log_masters.cpp
+          client/login_file.cpp client/lookup.cpp client/observer.cpp
+          client/services_client.cpp commands/access/access_commands.cpp
+          commands/access/token_commands.cpp commands/app_change_commands.cpp
+          commands/app_commands.cpp commands/app_inspect_commands.cpp
+          commands/backup_command.cpp commands/change_commands.cpp
+          commands/container_commands.cpp commands/entry_printer.cpp
+          commands/framework_commands.cpp commands/inspect_commands.cpp
+          commands/log_commands.cpp commands/maintenance_commands.cpp
+          commands/master_commands.cpp commands/nesting_commands.cpp
+          commands/reservation_commands.cpp commands/role_commands.cpp
+          commands/run_commands.cpp commands/sharing_commands.cpp
+          commands/state_commands.cpp commands/stored_log_commands.cpp
+          commands/tenant_commands.cpp commands/tool_commands.cpp
+          output/console.cpp
   DEPENDS agora::actors_frameworks_batch agora::operator_proto
           agora::runtime_http_client
           agora::runtime_json agora::runtime_yaml

@@ -4,16 +4,20 @@
 # Keeps processes running: plain C++.
 agora_library(tools/agorad_supervisor
   SOURCES child.cpp local_cluster.cpp resources_flag.cpp restart_policy.cpp
-          supervisor.cpp work_directory.cpp
-  DEPENDS agora::runtime_json agora::runtime_messaging agora::runtime_node
+          security/key_files.cpp supervisor.cpp work_directory.cpp
+  DEPENDS agora::actors_master_decisions agora::runtime_json
+          agora::runtime_messaging agora::runtime_node agora::runtime_process
           agora::runtime_resources)
 
 agora_program(agorad ACTORS
   SOURCES agent_node.cpp cluster_node.cpp discovery_node.cpp
           discovery_outputs.cpp http_listener.cpp isolation_flags.cpp main.cpp
-          master_node.cpp restore.cpp services_node.cpp supervised_proxy.cpp
+          master_node.cpp restore.cpp security/certificate_keeper.cpp
+          security/master_link.cpp security/node_security.cpp
+          security/secure_start.cpp security/security_flags.cpp
+          services_node.cpp supervised_proxy.cpp
   DEPENDS agora::actors_agent agora::actors_agent_isolation
-          agora::actors_discovery
+          agora::actors_client agora::actors_discovery
           agora::actors_frameworks_service
           agora::actors_gateway agora::actors_master agora::actors_mesos_api
           agora::runtime_resources agora::storage_inspection

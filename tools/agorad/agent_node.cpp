@@ -19,6 +19,7 @@
 #include "tools/agorad/http_listener.hpp"
 #include "tools/agorad/node_end.hpp"
 #include "tools/agorad/resources_flag.hpp"
+#include "tools/agorad/security/secure_start.hpp"
 #include "tools/agorad/software.hpp"
 #include "tools/agorad/work_directory.hpp"
 
@@ -209,6 +210,12 @@ result<running_node> start(const agent_node_settings& settings,
   auto opened = open_agent_store(*options);
   if (!opened)
     return opened.error();
+  auto security
+    = secure_agent(settings.common, work_dir, settings.masters, system);
+  if (!security)
+    return security.error();
+  auto guard = options->guard = guard_of(*security);
+  options->executor_key = *security ? (*security)->executor_key : "";
   auto containers = make_container_host(settings.isolation, *options);
   if (!containers)
     return containers.error();
@@ -219,6 +226,7 @@ result<running_node> start(const agent_node_settings& settings,
                              {agent_http_port, true, settings.masters});
   if (!http)
     return http.error();
+  http->guard = guard;
   options->http_address = local_address(
     settings.common.http_listen.value_or(settings.common.listens_at()),
     http->address.port);
@@ -242,7 +250,7 @@ result<running_node> start(const agent_node_settings& settings,
   end_with_actor(control, *agent);
   auto entrance = system.spawn(gateway, make_gateway_options(*agent, software));
   const auto& host = settings.common.listens_at().host;
-  auto open = open_gate(system, entrance, std::move(listener));
+  auto open = open_gate(system, entrance, std::move(listener), guard);
   if (!open)
     return open.error();
   auto api = mesos::serve_agent(std::move(*http), system, *agent, work_dir);
@@ -251,16 +259,18 @@ result<running_node> start(const agent_node_settings& settings,
   spdlog::info("agent up listen={} work_dir={}",
                to_string(node_address{host, *open}), work_dir.string());
   running_node node;
-  node.shut_down = [&system, link, writer, agent = *agent, entrance,
-                    port = *open, failure, api = std::move(*api)]() mutable {
-    failure->node_ends();
-    close_gate(system, port);
-    caf::anon_send_exit(entrance, caf::exit_reason::user_shutdown);
-    caf::anon_send(agent, agent_stop{});
-    caf::anon_send_exit(link, caf::exit_reason::user_shutdown);
-    caf::anon_send_exit(writer, caf::exit_reason::user_shutdown);
-    api.reset();
-  };
+  node.shut_down
+    = [&system, link, writer, agent = *agent, entrance, port = *open, failure,
+       api = std::move(*api), security = std::move(*security)]() mutable {
+        security.reset();
+        failure->node_ends();
+        close_gate(system, port);
+        caf::anon_send_exit(entrance, caf::exit_reason::user_shutdown);
+        caf::anon_send(agent, agent_stop{});
+        caf::anon_send_exit(link, caf::exit_reason::user_shutdown);
+        caf::anon_send_exit(writer, caf::exit_reason::user_shutdown);
+        api.reset();
+      };
   return node;
 }
 
@@ -298,11 +308,19 @@ void add_agent_options(command& cmd, agent_node_settings& settings) {
   cmd.option("--fetcher-cache-size", settings.fetcher_cache,
              "disk space for each user's cached downloads; 0: no cache");
   add_isolation_options(cmd, settings.isolation);
+  add_agent_security_options(cmd, settings.common.security);
   add_node_options(cmd, settings.common.node);
   cmd.accept_config_file();
 }
 
 int run_agent_node(agent_node_settings settings) {
+  infer_security(settings.common.security,
+                 work_dir_of(settings.common, "agent"));
+  if (auto host = settings.common.security.is_closed()
+                    ? own_address_towards(settings.masters.front())
+                    : "";
+      !host.empty())
+    settings.common.listen_by_default.host = host;
   settings.common.node.program = "agorad agent";
   settings.common.node.connections = agent_connections;
   // Lives until every actor has ended.

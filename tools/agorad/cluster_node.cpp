@@ -35,9 +35,21 @@ void add_cluster_node_options(command& cmd, cluster_node_settings& settings,
              "address under which others reach this " + kind
                + ", if it differs");
   cmd.flag("--insecure-listen", settings.insecure_listen,
-           "allow an address that other machines reach");
+           "allow an address that other machines reach, without security");
   cmd.option("--end-with-parent", settings.end_with_parent,
              "the process that started this one, by its id: end when it ends");
+}
+
+std::filesystem::path work_dir_of(const cluster_node_settings& settings,
+                                  const std::string& kind) {
+  return settings.work_dir.empty() ? default_work_dir(kind) : settings.work_dir;
+}
+
+status check_listen_host(const cluster_node_settings& settings,
+                         const std::string& host) {
+  return settings.security.is_closed()
+           ? status{}
+           : check_listen_host(host, settings.insecure_listen);
 }
 
 int run_cluster_node(const cluster_node_settings& settings,
@@ -52,10 +64,9 @@ int run_cluster_node(const cluster_node_settings& settings,
           && !end_with_parent(settings.end_with_parent))
         return fail(errc::shutting_down, "the parent has ended already");
       const auto& [host, asked_port] = settings.listens_at();
-      if (auto err = check_listen_host(host, settings.insecure_listen))
+      if (auto err = check_listen_host(settings, host))
         return err;
-      auto work_dir = make_work_directory(
-        settings.work_dir.empty() ? default_work_dir(kind) : settings.work_dir);
+      auto work_dir = make_work_directory(work_dir_of(settings, kind));
       if (!work_dir)
         return work_dir.error();
       auto listener = take_port(*work_dir, host, asked_port, tcp_listen);

@@ -6,6 +6,7 @@
 #include "runtime/messaging/tcp_socket.hpp"
 #include "runtime/node/node_program.hpp"
 #include "runtime/node/setting_values.hpp"
+#include "tools/agorad/security/security_flags.hpp"
 
 #include <caf/fwd.hpp>
 
@@ -45,6 +46,7 @@ struct cluster_node_settings {
   listen_address listen_by_default;
   std::optional<node_address> advertise;
   bool insecure_listen = false;
+  security_flags security;
   /// Of the HTTP API; unset: the default port on the host of `listen`.
   std::optional<listen_address> http_listen;
   bool any_port_if_taken = false;
@@ -61,6 +63,16 @@ void add_cluster_node_options(command& cmd, cluster_node_settings& settings,
                               const std::string& kind,
                               const std::string& contents,
                               const std::string& peers);
+
+/// The work directory that the node was told of, or its default.
+std::filesystem::path work_dir_of(const cluster_node_settings& settings,
+                                  const std::string& kind);
+
+/// Refuses an address that other machines reach, unless the node is secure or
+/// has
+/// --insecure-listen.
+status check_listen_host(const cluster_node_settings& settings,
+                         const std::string& host);
 
 /// Starts the actors of a node whose work directory is there, and opens its
 /// gate on `listener`: a port that was let go meanwhile might be another's.

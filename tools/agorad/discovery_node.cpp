@@ -4,9 +4,11 @@
 
 #include "actors/discovery/catalog/catalog_store.hpp"
 #include "actors/discovery/discovery_actor.hpp"
+#include "runtime/base/utf8.hpp"
 #include "runtime/node/command_line.hpp"
 #include "tools/agorad/discovery_outputs.hpp"
 #include "tools/agorad/node_end.hpp"
+#include "tools/agorad/security/secure_start.hpp"
 #include "tools/agorad/work_directory.hpp"
 
 #include <caf/actor_system.hpp>
@@ -67,7 +69,10 @@ result<running_node> start_discovery(const discovery_node_settings& settings,
   note_port(work_dir, listen.port, listener);
   options->name = settings.name.empty() ? default_balancer_name(stored->uid)
                                         : settings.name;
-  options->url = "http://" + to_string(advertised);
+  auto security = secure_server(settings.common, settings.masters, system);
+  if (!security)
+    return security.error();
+  options->url = (*security ? "https://" : "http://") + to_string(advertised);
   options->outputs = std::move(*outputs);
   options->outputs.push_back(std::move(stored->writer));
   options->stored = std::move(stored->pools);
@@ -79,6 +84,7 @@ result<running_node> start_discovery(const discovery_node_settings& settings,
   http_server_options limits;
   limits.any_host = !is_loopback(listen.host);
   limits.host_names = {advertised.host};
+  limits.guard = guard_of(*security);
   auto server = http_server::start(
     listener.socket.take(), limits,
     [actor](http_request request, http_reply_ptr reply) {
@@ -88,12 +94,13 @@ result<running_node> start_discovery(const discovery_node_settings& settings,
   if (!server)
     control.fail_node(server.error());
   running_node running;
-  running.shut_down
-    = [actor, api = std::shared_ptr<http_server>{server ? std::move(*server)
-                                                        : nullptr}]() mutable {
-        api.reset();
-        caf::anon_send_exit(actor, caf::exit_reason::user_shutdown);
-      };
+  running.shut_down = [actor, security = std::move(*security),
+                       api = std::shared_ptr<http_server>{
+                         server ? std::move(*server) : nullptr}]() mutable {
+    security.reset();
+    api.reset();
+    caf::anon_send_exit(actor, caf::exit_reason::user_shutdown);
+  };
   return running;
 }
 
@@ -144,11 +151,23 @@ void add_discovery_options(command& cmd, discovery_node_settings& settings) {
   add_cluster_node_options(cmd, settings.common, "process",
                            "the catalog and the proxies' files",
                            "the catalog, metrics and Bamboo's API");
+  cmd.option("--master", settings.masters,
+             "masters of a secure cluster; with them, this process's own API "
+             "needs TLS and tokens");
+  add_client_security_options(cmd, settings.common.security);
   add_node_options(cmd, settings.common.node);
   cmd.accept_config_file();
 }
 
 int run_discovery_node(discovery_node_settings settings) {
+  if (auto bad = use_client_credentials(settings.common.security)) {
+    std::fprintf(stderr, "agorad discovery: %s\n",
+                 printable(text_of(bad)).c_str());
+    return exit_usage;
+  }
+  settings.common.security.secure = uses_tls() && !settings.masters.empty();
+  if (uses_tls() && settings.services == discovery_node_settings{}.services)
+    settings.services = {"https://127.0.0.1:8080"};
   auto& node = settings.common.node;
   node.program = "agorad discovery";
   node.connections = static_cast<uint32_t>(http_server_options{}.connections);

@@ -15,6 +15,8 @@ struct discovery_node_settings {
   cluster_node_settings common{{"127.0.0.1", 0}};
   /// For each framework, the URLs of its schedulers with commas between them.
   std::vector<std::string> services{"http://127.0.0.1:8080"};
+  /// Of a secure cluster: they check the tokens of this process's clients.
+  std::vector<node_address> masters;
   std::string name;
   std::string groups;
   bool route_by_id = false;

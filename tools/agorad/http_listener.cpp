@@ -20,7 +20,7 @@ result<mesos::api_options> open_http_port(const cluster_node_settings& settings,
   const node_address wanted = settings.http_listen.value_or(
     listen_address{{own_host, choice.by_default}});
   if (wanted.host != own_host)
-    if (auto bad = check_listen_host(wanted.host, settings.insecure_listen))
+    if (auto bad = check_listen_host(settings, wanted.host))
       return bad;
   auto notes = work_dir / "http";
   std::error_code ignored;
@@ -53,6 +53,7 @@ result<mesos::api_options> open_http_port(const cluster_node_settings& settings,
       = std::max<size_t>(16, connections_within(*descriptors, 100'000) * 2 / 3);
   options.software = software_name(settings.node.program);
   options.flags = settings.flags;
+  options.flags.erase("join");
   options.flags["http-listen"]
     = to_string(node_address{wanted.host, listener->port});
   options.listener = std::move(*listener);

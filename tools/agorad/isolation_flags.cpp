@@ -19,9 +19,9 @@ namespace agora {
 
 void add_isolation_options(command& cmd, isolation_flags& flags) {
   auto& settings = flags.settings;
-  cmd.choice(
-    "--isolation", settings.mode, {"auto", "strict", "none"},
-    "which tasks get limits and namespaces: those that ask, all, or none");
+  cmd.choice("--isolation", flags.mode, {"auto", "strict", "none"},
+             "which tasks get limits and namespaces: those that ask, all, or "
+             "none; by default strict on a secure agent, and else auto");
   cmd.option("--cgroups-root", settings.cgroups_root,
              "the parent of the tasks' cgroups, in each hierarchy");
   cmd.option("--max-processes", settings.max_processes,
@@ -61,6 +61,10 @@ make_container_host(const isolation_flags& flags, agent_options& options) {
   options.output = {flags.log_file.bytes, flags.log_files};
   auto settings = flags.settings;
   settings.image_cache_bytes = flags.image_cache.bytes;
+  settings.distrusts_image_users = options.guard != nullptr;
+  settings.mode = options.guard ? "strict" : "auto";
+  if (!flags.mode.empty())
+    settings.mode = flags.mode;
   for (auto* list :
        {&settings.allowed_capabilities, &settings.allowed_host_paths,
         &settings.insecure_registries})

@@ -16,6 +16,8 @@ class container_host;
 /// The settings of an agent for containers and their output.
 struct isolation_flags {
   isolation_settings settings;
+  /// Empty: strict on a secure agent, and else auto.
+  std::string mode;
   byte_size image_cache{settings.image_cache_bytes};
   byte_size log_file{output_settings{}.file_bytes};
   uint32_t log_files = output_settings{}.files;

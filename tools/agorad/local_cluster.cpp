@@ -5,8 +5,10 @@
 #include "runtime/base/utf8.hpp"
 #include "runtime/node/command_line.hpp"
 #include "runtime/node/node_program.hpp"
+#include "runtime/process/user_lookup.hpp"
 #include "tools/agorad/child.hpp"
 #include "tools/agorad/resources_flag.hpp"
+#include "tools/agorad/security/key_files.hpp"
 #include "tools/agorad/work_directory.hpp"
 
 #include <algorithm>
@@ -32,6 +34,22 @@ std::string resources_of_agent(const std::string& setting, uint32_t number) {
   return setting.empty() ? ports : setting + ";" + ports;
 }
 
+std::vector<std::string>
+security_arguments(const std::string& kind,
+                   const std::filesystem::path& work_dir) {
+  auto keys = key_file_in(work_dir).parent_path();
+  if (kind == "agent")
+    return {"--join", "file://" + (keys / "join.token").string()};
+  if (kind == "services")
+    return {"--ca-file", work_dir / "ca.pem", "--token-file",
+            keys / "services.token"};
+  std::vector<std::string> arguments{"--key-file", key_file_in(work_dir)};
+  // Only root can run tasks as another user.
+  if (auto own = look_up_user(""); own && own->uid != 0)
+    arguments.insert(arguments.end(), {"--default-user", own->name});
+  return arguments;
+}
+
 supervised_part part_of(const std::string& name,
                         const std::filesystem::path& work_dir,
                         std::vector<std::string> arguments,
@@ -45,10 +63,19 @@ supervised_part part_of(const std::string& name,
     arguments.push_back(std::move(more));
   if (settings.insecure_listen)
     arguments.emplace_back("--insecure-listen");
+  if (settings.secure)
+    for (auto& more : security_arguments(arguments.front(), work_dir))
+      arguments.push_back(std::move(more));
   // Its output goes there too, but only a named file can be reopened.
   auto log = (work_dir / (name + ".log")).string();
   arguments.insert(arguments.end(), {"--log-file", log});
   return {name, std::move(arguments), log};
+}
+
+status check_local_host(const local_settings& settings,
+                        const std::string& host) {
+  return settings.secure ? status{}
+                         : check_listen_host(host, settings.insecure_listen);
 }
 
 int refuse(const status& why) {
@@ -78,8 +105,11 @@ void add_local_options(command& cmd, local_settings& settings) {
   cmd.flag("--root", settings.is_root,
            "make the service framework a root, which runs tenants and other "
            "frameworks");
+  cmd.flag("--secure", settings.secure,
+           "require TLS and tokens; writes ca.pem and admin.token into the "
+           "work directory");
   cmd.flag("--insecure-listen", settings.insecure_listen,
-           "allow an address that other machines reach");
+           "allow an address that other machines reach, without security");
   cmd.option("--resources", settings.resources,
              "what each agent offers, as cpus:4;mem:1024; what is not named is "
              "detected");
@@ -169,7 +199,7 @@ reserve_master_ports(const local_settings& settings,
 result<bound_socket> reserve_api_port(const local_settings& settings,
                                       const node_address& wanted,
                                       bool is_fixed) {
-  if (auto err = check_listen_host(wanted.host, settings.insecure_listen))
+  if (auto err = check_local_host(settings, wanted.host))
     return err;
   auto port = tcp_reserve(wanted.host, wanted.port);
   return port || is_fixed ? std::move(port) : tcp_reserve(wanted.host, 0);
@@ -229,17 +259,26 @@ int run_local_cluster(
     return refuse(
       fail(errc::invalid_config,
            "--masters: from 1 to " + std::to_string(local_masters_limit)));
-  if (auto err
-      = check_listen_host(settings.listen.host, settings.insecure_listen))
+  if (settings.work_dir.empty())
+    settings.work_dir = default_work_dir("local");
+  if (std::error_code ignored;
+      std::filesystem::exists(key_file_in(settings.work_dir), ignored))
+    settings.secure = true;
+  // These are meant for the user's own commands, maybe of another cluster.
+  for (const auto* name :
+       {"AGORA_CA_FILE", "AGORA_CA_PEM", "AGORA_TOKEN", "AGORA_TOKEN_FILE"})
+    ::unsetenv(name); // NOLINT(concurrency-mt-unsafe)
+  if (auto err = check_local_host(settings, settings.listen.host))
     return refuse(err);
-  auto work_dir = make_work_directory(
-    settings.work_dir.empty() ? default_work_dir("local") : settings.work_dir);
+  auto work_dir = make_work_directory(settings.work_dir);
   if (!work_dir)
     return refuse(work_dir.error());
   auto lock = directory_lock::take(*work_dir);
   if (!lock)
     return refuse(lock.error());
   if (auto err = check_masters(settings, *work_dir))
+    return refuse(err);
+  if (auto err = settings.secure ? prepare_local_keys(*work_dir) : status{})
     return refuse(err);
   // Kept to the end: an agent must not get the port of a master that is down.
   auto ports = reserve_master_ports(settings, *work_dir);
@@ -282,10 +321,16 @@ int run_local_cluster(
                  ? "a master"
                  : (std::to_string(masters.size()) + " masters").c_str(),
                where.c_str(), settings.agents, work_dir->c_str());
-  std::fprintf(stderr, "agorad local: services on http://%s\n",
+  const auto* scheme = settings.secure ? "https" : "http";
+  std::fprintf(stderr, "agorad local: services on %s://%s\n", scheme,
                to_string(api).c_str());
-  std::fprintf(stderr, "agorad local: Mesos API on http://%s\n",
+  std::fprintf(stderr, "agorad local: Mesos API on %s://%s\n", scheme,
                to_string(http).c_str());
+  if (settings.secure)
+    std::fprintf(stderr,
+                 "agorad local: export AGORA_CA_FILE=%s/ca.pem "
+                 "AGORA_TOKEN_FILE=%s/admin.token\n",
+                 work_dir->c_str(), work_dir->c_str());
   auto parts = local_parts(settings, *work_dir, masters);
   add_http_addresses(settings, http, parts);
   parts.push_back(part_of(

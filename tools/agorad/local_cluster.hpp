@@ -25,6 +25,7 @@ struct local_settings {
   listen_address listen{{"127.0.0.1", 7050}};
   bool insecure_listen = false;
   bool is_root = false;
+  bool secure = false;
   /// Unset: 127.0.0.1:8080, or any port if that one is taken.
   std::optional<listen_address> services_listen;
   /// Of the first master's HTTP API.

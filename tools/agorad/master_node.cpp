@@ -13,6 +13,7 @@
 #include "storage/store/rocksdb_store.hpp"
 #include "tools/agorad/http_listener.hpp"
 #include "tools/agorad/node_end.hpp"
+#include "tools/agorad/security/secure_start.hpp"
 #include "tools/agorad/software.hpp"
 #include "tools/agorad/work_directory.hpp"
 
@@ -137,6 +138,13 @@ result<running_node> start(const master_node_settings& settings,
     return opened.error();
   disk = std::move(*opened);
   note_port(work_dir, settings.common.listens_at().port, listener);
+  std::vector<node_address> masters{own};
+  for (const auto& peer : replica->peers)
+    masters.push_back(peer.address);
+  auto security = secure_master(settings.common, work_dir, masters,
+                                settings.bootstrap, system);
+  if (!security)
+    return security.error();
   http_port_choice choice{master_http_port, false, {}};
   for (const auto& peer : settings.peers)
     choice.masters.push_back(peer.address);
@@ -153,6 +161,8 @@ result<running_node> start(const master_node_settings& settings,
   options.replica = std::move(*replica);
   options.restored = settings.restored;
   options.settings = settings.master;
+  options.settings.authority = *security ? (*security)->authority : nullptr;
+  auto guard = http->guard = options.settings.guard = guard_of(*security);
   if (auto domain = parse_domain(settings.domain))
     options.settings.domain = std::move(*domain);
   options.settings.framework_state = *state_settings;
@@ -178,7 +188,7 @@ result<running_node> start(const master_node_settings& settings,
   if (!node)
     return node.error();
   end_with_actor(control, node->master);
-  auto open = open_gate(system, node->gateway, std::move(listener));
+  auto open = open_gate(system, node->gateway, std::move(listener), guard);
   if (!open)
     return open.error();
   auto api = mesos::serve_master(std::move(*http), system, node->master,
@@ -190,16 +200,18 @@ result<running_node> start(const master_node_settings& settings,
                to_string(node_address{host, *open}), settings.id, data.string(),
                settings.max_sessions, connections);
   running_node running;
-  running.shut_down = [&system, link, node = std::move(*node), port = *open,
-                       api = std::move(*api)]() mutable {
-    close_gate(system, port);
-    constexpr auto reason = caf::exit_reason::user_shutdown;
-    caf::anon_send_exit(node.gateway, reason);
-    caf::anon_send_exit(node.master, reason);
-    caf::anon_send_exit(node.log, reason);
-    caf::anon_send_exit(link, reason);
-    api.reset();
-  };
+  running.shut_down
+    = [&system, link, node = std::move(*node), port = *open,
+       api = std::move(*api), security = std::move(*security)]() mutable {
+        security.reset();
+        close_gate(system, port);
+        constexpr auto reason = caf::exit_reason::user_shutdown;
+        caf::anon_send_exit(node.gateway, reason);
+        caf::anon_send_exit(node.master, reason);
+        caf::anon_send_exit(node.log, reason);
+        caf::anon_send_exit(link, reason);
+        api.reset();
+      };
   return running;
 }
 
@@ -260,6 +272,7 @@ void add_master_options(command& cmd, master_node_settings& settings) {
              "memory for reading the log's database");
   cmd.option("--write-buffer", settings.write_buffer,
              "memory for writing it; up to three of these are in use");
+  add_master_security_options(cmd, settings.common.security);
   add_node_options(cmd, settings.common.node);
   cmd.accept_config_file();
 }
@@ -271,6 +284,7 @@ int run_master_node(master_node_settings settings) {
   for (auto& peer : settings.peers)
     if (peer.number == settings.id && !common.advertise)
       common.listen_by_default = {peer.address};
+  infer_security(common.security, work_dir_of(common, "master"));
   auto& node = common.node;
   node.program = "agorad master";
   // Who was not told how many will come takes as many as there is room for.

@@ -5,6 +5,7 @@
 #include "runtime/base/utf8.hpp"
 #include "runtime/node/command_line.hpp"
 #include "storage/inspection/log_restorer.hpp"
+#include "tools/agorad/security/key_files.hpp"
 
 #include <cstdio>
 
@@ -42,6 +43,8 @@ void add_restore_options(command& cmd, restore_settings& settings) {
   cmd.option("--data", settings.data,
              "the data directory to make; of a master it is WORK_DIR/data, if "
              "it is not told another one");
+  cmd.option("--key-file", settings.key_file,
+             "the cluster key, for the backup of a secure cluster");
   cmd.option("--id", settings.id, "the number of the master that it is for");
   cmd.option("--advertise", settings.advertise,
              "address under which others reach that master");
@@ -57,19 +60,26 @@ int run_restore(const restore_settings& settings) {
   who.number = settings.id;
   who.address = to_string(settings.advertise);
   who.generation = settings.generation;
+  if (!settings.key_file.empty()) {
+    auto key = read_cluster_key(settings.key_file);
+    if (!key)
+      return restore_failed(key.error());
+    who.key_fingerprint = key->fingerprint();
+  }
   auto done = restore_log(settings.file.string(), settings.data.string(), who);
   if (!done)
     return restore_failed(done.error());
   std::printf(
     "%s is the directory of master %u at %s: cluster %s at entry %llu, "
     "generation %llu, with %zu agents, %zu frameworks, %zu tasks\n"
-    "end all masters that the cluster had, start this one with --id %u, and "
+    "end all masters that the cluster had, start this one with --id %u%s, and "
     "add others with agora masters add\n",
     settings.data.c_str(), settings.id, who.address.c_str(),
     done->from.cluster_id.c_str(),
     static_cast<unsigned long long>(done->from.last.index),
     static_cast<unsigned long long>(done->generation), done->agents,
-    done->frameworks, done->tasks, settings.id);
+    done->frameworks, done->tasks, settings.id,
+    settings.key_file.empty() ? "" : " and the same --key-file");
   return 0;
 }
 

@@ -7,6 +7,7 @@
 #include "actors/scheduler/framework_program.hpp"
 #include "runtime/node/command_line.hpp"
 #include "tools/agorad/child.hpp"
+#include "tools/agorad/security/secure_start.hpp"
 #include "tools/agorad/software.hpp"
 
 #include <caf/actor_system.hpp>
@@ -157,7 +158,8 @@ status check_services_settings(const services_node_settings& settings) {
   const auto& common = settings.common;
   if (common.end_with_parent != 0 && !end_with_parent(common.end_with_parent))
     return fail(errc::shutting_down, "the parent has ended already");
-  return check_listen_host(common.listens_at().host, common.insecure_listen);
+  return uses_tls() ? status{}
+                    : check_listen_host(common, common.listens_at().host);
 }
 
 /// A managed scheduler is named by its path, and listens on its task's port.
@@ -217,7 +219,9 @@ result<running_node> start_services(services_node_settings settings,
                                     caf::actor_system& system,
                                     node_control& control) {
   framework_options framework;
-  auto failed = read_managed_environment(framework);
+  auto failed = use_client_credentials(settings.common.security);
+  if (!failed)
+    failed = read_managed_environment(framework);
   if (!failed)
     failed = apply_parent(framework, settings);
   auto scope = failed ? failed : scope_of(settings, framework);
@@ -236,7 +240,12 @@ result<running_node> start_services(services_node_settings settings,
     settings.name, to_string(advertised), software_name("agorad"), {}};
   for (const auto& master : settings.masters)
     node.masters += (node.masters.empty() ? "" : ",") + to_string(master);
+  auto security = secure_server(settings.common, settings.masters, system);
+  if (!security)
+    return security.error();
   auto managed = framework.driver.managed;
+  node.guard = guard_of(*security);
+  node.role = managed ? managed->role : "";
   framework.masters = settings.masters;
   framework.driver = service::service_driver_options(node);
   framework.driver.managed = std::move(managed);
@@ -248,6 +257,7 @@ result<running_node> start_services(services_node_settings settings,
   http_server_options options;
   options.any_host = !is_loopback(listen.host);
   options.host_names = {advertised.host};
+  options.guard = node.guard;
   auto started = http_server::start(
     listener->socket.take(), options,
     [keeper](http_request request, http_reply_ptr reply) {
@@ -259,12 +269,13 @@ result<running_node> start_services(services_node_settings settings,
                to_string(node_address{listen.host, listener->port}),
                settings.name);
   running_node running;
-  running.shut_down
-    = [keeper, server = std::make_shared<std::unique_ptr<http_server>>(
-                 std::move(*started))] {
-        keeper->stop();
-        server->reset();
-      };
+  running.shut_down = [keeper, security = std::move(*security),
+                       server = std::make_shared<std::unique_ptr<http_server>>(
+                         std::move(*started))]() mutable {
+    security.reset();
+    keeper->stop();
+    server->reset();
+  };
   return running;
 }
 
@@ -297,9 +308,10 @@ void add_services_options(command& cmd, services_node_settings& settings) {
   cmd.option("--advertise", common.advertise,
              "address under which others reach the API, if it differs");
   cmd.flag("--insecure-listen", common.insecure_listen,
-           "allow an address that other machines reach");
+           "allow an address that other machines reach, without security");
   cmd.option("--end-with-parent", common.end_with_parent,
              "the process that started this one, by its id: end when it ends");
+  add_client_security_options(cmd, common.security);
   add_node_options(cmd, common.node);
   cmd.accept_config_file();
 }

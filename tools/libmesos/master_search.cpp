@@ -9,6 +9,8 @@
 
 #include "agora/session/masters.pb.h"
 
+#include <spdlog/spdlog.h>
+
 namespace agora::libmesos {
 
 result<std::vector<node_address>> parse_masters(const std::string& text) {
@@ -40,6 +42,12 @@ find_masters(const std::vector<node_address>& given, const http_getter& get) {
     session::MasterList list;
     if (!response && code_of(response.error()) == errc::io_failed)
       return given;
+    if (!response && code_of(response.error()) == errc::unauthenticated)
+      return response.error();
+    if (response && (response->status == 401 || response->status == 403))
+      return fail(errc::unauthenticated,
+                  "the master at " + to_string(address)
+                    + " refuses the credential: " + response->body);
     if (!response || response->status == 503)
       continue;
     if (response->status != 200 || from_json(response->body, list))
@@ -57,11 +65,29 @@ find_masters(const std::vector<node_address>& given, const http_getter& get) {
   return found;
 }
 
-result<http_response> get_briefly(const std::string& url) {
+result<credentials_ptr> credentials_for(const v1::Credential& given) {
+  const auto* ca_file
+    = std::getenv("LIBPROCESS_SSL_CA_FILE"); // NOLINT(concurrency-mt-unsafe)
+  auto own = read_credentials(ca_file != nullptr ? ca_file : "");
+  if (!own || !given.has_secret())
+    return own;
+  if (!*own)
+    spdlog::warn("credential not used: AGORA_CA_FILE is not set");
+  return *own ? make_credentials((*own)->tls->material().ca, given.secret())
+              : own;
+}
+
+result<http_response> get_briefly(const credentials_ptr& credentials,
+                                  std::string url) {
   http_client_options options;
   options.timeout = std::chrono::seconds{5};
   options.body_bytes = size_t{1} << 20;
-  return http_exchange({"GET", url, {}, {}, {}}, options);
+  if (credentials) {
+    url.replace(0, url.find(':'), "https");
+    options.ca = credentials->tls->material().ca;
+    options.token = credentials->token;
+  }
+  return http_exchange({"GET", std::move(url), {}, {}, {}}, options);
 }
 
 } // namespace agora::libmesos

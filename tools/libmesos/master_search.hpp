@@ -4,6 +4,9 @@
 
 #include "runtime/http/http_message.hpp"
 #include "runtime/messaging/address.hpp"
+#include "runtime/security/client_credentials.hpp"
+
+#include "agora/v1/secrets.pb.h"
 
 #include <functional>
 #include <vector>
@@ -25,6 +28,10 @@ using http_getter
 result<std::vector<node_address>>
 find_masters(const std::vector<node_address>& given, const http_getter& get);
 
-result<http_response> get_briefly(const std::string& url);
+result<http_response> get_briefly(const credentials_ptr& credentials,
+                                  std::string url);
+
+/// The process's CA, with the secret of `given` as the token, if it has one.
+result<credentials_ptr> credentials_for(const v1::Credential& given);
 
 } // namespace agora::libmesos

@@ -31,7 +31,9 @@ void complete_info(v1::FrameworkInfo& info) {
 }
 
 scheduler_driver::scheduler_driver(settings with, callback deliver)
-  : masters_(std::move(with.masters)), deliver_(std::move(deliver)) {
+  : masters_(std::move(with.masters)),
+    credential_(std::move(with.credential)),
+    deliver_(std::move(deliver)) {
   auto& driver = options_.driver;
   driver.info = std::move(with.info);
   complete_info(driver.info);
@@ -56,13 +58,18 @@ status scheduler_driver::find_cluster() {
   if (auto bad = read_managed_environment(options_);
       bad || options_.driver.managed)
     return bad;
+  auto credentials = credentials_for(credential_);
+  if (!credentials)
+    return credentials.error();
+  options_.credentials = *credentials;
   auto given = parse_masters(masters_);
   if (!given)
     return std::move(given.error());
   // As in Mesos, it waits for a master until it is stopped.
   for (uint64_t attempt = 0;
        attempt == 0 || life_.pause(std::chrono::milliseconds{500}); ++attempt) {
-    auto found = find_masters(*given, get_briefly);
+    auto found
+      = find_masters(*given, std::bind_front(get_briefly, *credentials));
     if (!found)
       return std::move(found.error());
     options_.masters = std::move(*found);

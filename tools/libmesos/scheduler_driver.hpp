@@ -17,6 +17,8 @@ public:
   using callback = std::function<bool(const v1::scheduler::Event&)>;
 
   struct settings {
+    /// Its secret is a token.
+    v1::Credential credential;
     v1::FrameworkInfo info;
     /// See parse_masters.
     std::string masters;
@@ -65,6 +67,7 @@ private:
 
   framework_options options_;
   std::string masters_;
+  v1::Credential credential_;
   callback deliver_;
   driver_life life_;
   /// Held during a callback.

@@ -100,9 +100,9 @@ void initialize_scheduler(JNIEnv* env, jobject self) {
       with.suppressed_roles.push_back(vm.text(role));
     });
   shared_system();
-  if (vm.field(self, "credential", "Lorg/apache/mesos/Protos$Credential;")
-      != nullptr)
-    spdlog::warn("credential not used: Agora has no authentication yet");
+  if (auto* credential
+      = vm.field(self, "credential", "Lorg/apache/mesos/Protos$Credential;"))
+    vm.read(credential, with.credential);
   if (!vm.failed())
     set_driver(
       vm, self,

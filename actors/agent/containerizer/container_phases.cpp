@@ -5,6 +5,7 @@
 #include "actors/agent/containerizer/process_spec.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
+#include "actors/container/container_secrets.hpp"
 
 #include <spdlog/spdlog.h>
 
@@ -323,6 +324,8 @@ status add_container(containerizer_ptr self, container_start what,
   auto refusal = state.options.host && what.config && what.parent.empty()
                    ? state.options.host->check(*what.config)
                    : status{};
+  if (!refusal)
+    refusal = resolve_secrets(what);
   auto [place, is_new] = state.containers.try_emplace(
     id, held_container{{id, needs}, std::move(owner), std::move(what)});
   if (!is_new)
@@ -349,7 +352,8 @@ void reattach_container(containerizer_ptr self, container_reattach what,
   // The agent's settings may have changed since it was started.
   auto has_files
     = state.options.host && start.config
-      && (!start.config->group.empty() || !start.config->options.image.empty());
+      && (!start.config->group.empty() || !start.config->options.image.empty()
+          || has_secret_files(start.config->options));
   state.volumes.hold(id, links_of(self, start.volumes));
   state.containers
     .insert_or_assign(id, held_container{{id, {.host_files = has_files}},

@@ -6,6 +6,7 @@
 #include "actors/agent/containerizer/process_spec.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/process/container_names.hpp"
+#include "runtime/security/authorization.hpp"
 
 #include <algorithm>
 
@@ -90,11 +91,56 @@ void answer_with(containerizer_ptr self, const container_id& id,
   answer.deliver(std::move(list));
 }
 
-void list_containers(containerizer_ptr self, bool with_usage,
+const session::Principal* asker_of(const session::ContainerRequest& request) {
+  return request.has_principal() ? &request.principal() : nullptr;
+}
+
+/// A container that is not known counts as the cluster's.
+status authorize_for(containerizer_ptr self,
+                     const session::ContainerRequest& request, permission what,
+                     const container_id& id) {
+  auto top_id = top_container(id);
+  const auto* top = find_container(self, top_id);
+  return authorize_container(
+    asker_of(request), what,
+    top != nullptr && top->what.config ? top->what.config->scope : "",
+    top_id.text());
+}
+
+/// A container may have a user that the asker's own tasks may not have.
+status authorize_launch(containerizer_ptr self,
+                        const session::ContainerRequest& request) {
+  const auto& launch = request.launch();
+  const auto* top
+    = find_container(self, top_container(container_id{launch.parent()}));
+  if (top == nullptr || !top->what.config
+      || !authorize(asker_of(request), permission::administer))
+    return {};
+  const auto& who = request.principal();
+  const auto& own = top->what.config->user;
+  auto is_allowed = [&](const std::string& user) {
+    return who.level() == session::Principal::EXECUTOR
+             ? user == own
+             : std::ranges::count(who.users(), user) > 0;
+  };
+  if (is_allowed(own)
+      && (!launch.command().has_user() || is_allowed(launch.command().user()))
+      && launch.container().rlimit_info().rlimits().empty())
+    return {};
+  return fail(errc::permission_denied,
+              who.name()
+                + " may run commands only as the users of its task policy, and "
+                  "without rlimits");
+}
+
+void list_containers(containerizer_ptr self,
+                     const session::ContainerRequest& request,
                      list_promise answer) {
+  auto with_usage = request.list();
   session::ContainerList list;
   for (const auto& [id, which] : self->state.containers)
-    if (which.what.config || !which.owner)
+    if ((which.what.config || !which.owner)
+        && !authorize_for(self, request, permission::view_metrics, id))
       *list.add_containers() = summary_of(self, which);
   if (!with_usage || !self->state.options.host) {
     answer.deliver(std::move(list));
@@ -243,12 +289,21 @@ answer_container_request(containerizer_ptr self,
   auto answer = self->make_response_promise<session::ContainerList>();
   const container_id id{request.inspect() + request.remove()
                         + request.kill().id()};
-  status err;
-  if (request.has_list())
-    list_containers(self, request.list(), answer);
-  else if (request.has_launch())
+  auto err
+    = request.has_list()
+        ? authorize(asker_of(request), permission::view_metrics,
+                    request.principal().role())
+        : authorize_for(
+          self, request,
+          request.has_inspect() ? permission::view : permission::operate,
+          request.has_launch() ? container_id{request.launch().parent()} : id);
+  if (!err && request.has_launch())
+    err = authorize_launch(self, request);
+  if (!err && request.has_list())
+    list_containers(self, request, answer);
+  else if (!err && request.has_launch())
     err = launch_nested(self, request.launch(), answer);
-  else if (err = change_container(self, request, id); !err)
+  else if (err = err ? err : change_container(self, request, id); !err)
     answer_with(self, id, answer);
   if (err)
     answer.deliver(std::move(err));

@@ -3,6 +3,9 @@
 #include "actors/agent/executors/executor_contract.hpp"
 
 #include "actors/container/container_config.hpp"
+#include "runtime/security/access_guard.hpp"
+#include "runtime/security/client_credentials.hpp"
+#include "runtime/security/cluster_key.hpp"
 #include "runtime/validation/framework_roles.hpp"
 #include "runtime/validation/mesos_rules.hpp"
 
@@ -71,6 +74,20 @@ void use_mesos_variables(const agent_books& books,
     set("MESOS_NATIVE_JAVA_LIBRARY", books.options.java_library);
 }
 
+void add_token(const agent_options& options, const held_executor& executor,
+               container_start& start) {
+  session::Principal claims;
+  claims.set_level(session::Principal::EXECUTOR);
+  claims.set_name("executor " + executor.key.executor.text());
+  claims.set_container_id(executor.container.text());
+  auto token = sign_token(options.executor_key, claims);
+  start.environment.insert(
+    start.environment.end(),
+    {{"AGORA_EXECUTOR_TOKEN", token},
+     {"MESOS_EXECUTOR_AUTHENTICATION_TOKEN", token},
+     {ca_text_variable, options.guard->options().tls->material().ca}});
+}
+
 } // namespace
 
 container_start executor_process(const agent_books& books,
@@ -94,6 +111,9 @@ container_start executor_process(const agent_books& books,
       {"MESOS_RECOVERY_TIMEOUT", seconds_text(timeouts.executor_recovery)},
       {"MESOS_SUBSCRIPTION_BACKOFF_MAX", "2secs"},
     });
+  start.secrets = executor.secrets;
+  if (executor.has_token && books.options.guard)
+    add_token(books.options, executor, start);
   if (is_mesos_compatible(framework_of(books, executor)))
     use_mesos_variables(books, executor, start);
   return start;

@@ -103,6 +103,7 @@ bool start_anew(agent_books& books, held_executor& executor, moment now,
   executor.sandbox = sandbox_path(books, key.framework, key.executor.text(),
                                   executor.container);
   executor.recovered = false;
+  executor.has_token = books.options.guard != nullptr;
   executor.wants_isolation
     = executor_process(books, executor).config->wants_isolation;
   executor.deadline.reset();

@@ -24,6 +24,8 @@ checkpoint::ExecutorCheckpoint held_executor::to_checkpoint() const {
   if (shutdown_requested_ns != 0)
     record.set_shutdown_requested_ns(shutdown_requested_ns);
   record.set_used(used);
+  if (has_token)
+    record.set_has_token(true);
   if (wants_isolation)
     record.set_wants_isolation(*wants_isolation);
   if (memory_limit) {

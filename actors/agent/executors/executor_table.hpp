@@ -7,12 +7,14 @@
 #include "runtime/base/ids.hpp"
 
 #include "agora/checkpoint/records.pb.h"
+#include "agora/session/agent.pb.h"
 #include "agora/v1/tasks.pb.h"
 
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -74,6 +76,9 @@ struct held_executor {
   std::optional<bool> wants_isolation;
   std::optional<uint64_t> memory_limit;
   uint64_t disk_limit = 0;
+  bool has_token = false;
+  /// In memory only.
+  std::shared_ptr<const session::LaunchSecrets> secrets;
   /// Why its tasks fail when its process is over.
   v1::TaskStatus::Reason end_reason
     = v1::TaskStatus::REASON_EXECUTOR_TERMINATED;

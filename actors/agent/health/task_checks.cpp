@@ -48,7 +48,9 @@ container_start check_context(agent_books& books, const held_task& task) {
                          {"MESOS_SANDBOX", context.sandbox.string()},
                          {"MESOS_TASK_ID", task.key.task.text()}};
   for (const auto& variable : command.environment().variables())
-    context.environment.emplace_back(variable.name(), variable.value());
+    // It inherits secrets from its container.
+    if (!variable.has_secret())
+      context.environment.emplace_back(variable.name(), variable.value());
   return context;
 }
 

@@ -4,6 +4,7 @@
 
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
+#include "actors/container/container_secrets.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/isolation/group_namespaces.hpp"
 
@@ -100,6 +101,12 @@ bool has_name_files(const container_options& options) {
   return !options.image.empty() || options.network != network_mode::host;
 }
 
+fs::path secret_file(const fs::path& work_dir, const container_start& what,
+                     const volume_option& volume) {
+  return container_directory(work_dir, what.container.text()) / "secrets"
+         / std::to_string(&volume - what.config->options.volumes.data());
+}
+
 std::string hostname_of(const container_config& config) {
   if (!config.options.hostname.empty()
       || config.options.network == network_mode::host)
@@ -163,7 +170,8 @@ bool isolation_planner::has_namespaces(const container_config& config) const {
 
 bool isolation_planner::has_files(const container_config& config) const {
   return has_namespaces(config)
-         && (!config.options.image.empty() || !config.group.empty());
+         && (!config.options.image.empty() || !config.group.empty()
+             || has_secret_files(config.options));
 }
 
 status isolation_planner::require(const std::string& feature) const {
@@ -345,6 +353,10 @@ mount_spec isolation_planner::volume_mount(const container_start& what,
   mount.creates_target = has_image || mount.target_is_users;
   if (volume.source == kind::tmpfs)
     return mount;
+  if (volume.source == kind::secret) {
+    mount.base = secret_file(facts_.work_dir, what, volume);
+    return mount;
+  }
   mount.creates_source = !volume.read_only || volume.source != kind::host;
   mount.source_is_users = volume.source != kind::host;
   mount.source = volume.from;

@@ -69,6 +69,11 @@ status check_isolation_settings(const isolation_settings& settings);
 /// Whether it gets its own /etc/hosts, hostname and resolv.conf.
 bool has_name_files(const container_options& options);
 
+/// Where one of the container's secret volumes is on the host: on a tmpfs.
+std::filesystem::path secret_file(const std::filesystem::path& work_dir,
+                                  const container_start& what,
+                                  const volume_option& volume);
+
 /// Empty: the host's.
 std::string hostname_of(const container_config& config);
 

@@ -36,6 +36,9 @@ struct isolation_settings {
   std::string registry_auth_file;
 
   bridge_settings bridge;
+  /// Users are looked up on the host, since an image could give any name the
+  /// uid 0.
+  bool distrusts_image_users = false;
 };
 
 } // namespace agora

@@ -8,6 +8,7 @@
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/sandbox/tree_removal.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
+#include "actors/container/container_secrets.hpp"
 #include "runtime/base/directories.hpp"
 #include "runtime/isolation/disk_usage.hpp"
 #include "runtime/isolation/group_namespaces.hpp"
@@ -16,6 +17,7 @@
 #include "runtime/isolation/image_config.hpp"
 #include "runtime/isolation/seccomp_profile.hpp"
 #include "runtime/process/cgroup_files.hpp"
+#include "runtime/process/user_lookup.hpp"
 
 #include <linux/magic.h>
 #include <sys/mount.h>
@@ -210,6 +212,9 @@ public:
 
   result<std::string> isolate(const container_start& what) override {
     const auto& config = *what.config;
+    if (auto err
+        = has_secret_files(config.options) ? write_secrets(what) : status{})
+      return err;
     auto address = config.group.empty()
                      ? std::string{}
                      : groups_.set_up(what.container.text(), config);
@@ -240,6 +245,7 @@ public:
     for (const auto* name : {"net", "ipc", "shm"})
       ::umount2((directory_of(container) / "dissolved" / name).c_str(),
                 MNT_DETACH);
+    ::umount2((directory_of(container) / "secrets").c_str(), MNT_DETACH);
     auto err = remove_whole(images_.staging(container.text()));
     return err ? err : remove_whole(directory_of(container));
   }
@@ -277,12 +283,37 @@ private:
     return container_directory(work_dir_, container.text());
   }
 
+  /// Only root can enter the container's directory.
+  status write_secrets(const container_start& what) const {
+    auto directory = directory_of(what.container) / "secrets";
+    if (make_directories(directory, 0700)
+        || ::mount("tmpfs", directory.c_str(), "tmpfs",
+                   MS_NOSUID | MS_NODEV | MS_NOEXEC, "mode=700")
+             != 0)
+      return fail(errc::io_failed,
+                  "cannot mount a tmpfs at " + directory.string());
+    for (const auto& volume : what.config->options.volumes) {
+      if (volume.source != volume_option::kind::secret)
+        continue;
+      auto path = secret_file(work_dir_, what, volume);
+      if (!(std::ofstream{path} << *secret_contents(what, volume) << std::flush)
+          || ::chmod(path.c_str(), 0444) != 0)
+        return fail(errc::io_failed, "cannot write " + path.string());
+    }
+    return {};
+  }
+
   result<provisioned_container> with_user(const container_id& container,
                                           const std::string& name,
                                           image_defaults image) const {
-    auto user = look_up_image_user(images_.lease_of(container.text()), name);
+    auto trusts_image = !planner_.settings().distrusts_image_users;
+    auto user = trusts_image
+                  ? look_up_image_user(images_.lease_of(container.text()), name)
+                  : look_up_user(name);
     if (!user)
       return user.error();
+    if (!trusts_image)
+      user->home.clear();
     return provisioned_container{
       false,
       std::move(image),

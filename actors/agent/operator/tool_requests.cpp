@@ -4,6 +4,7 @@
 #include "actors/agent/operator/agent_view.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/session/session_actor.hpp"
+#include "runtime/security/access_guard.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -116,16 +117,33 @@ void read_file(agent_ptr self, session_number number, uint64_t id,
 }
 
 void ask_containerizer(agent_ptr self, session_number number, uint64_t id,
-                       const session::ContainerRequest& request) {
-  self->request(self->state.containers, read_timeout, request)
+                       session::ContainerRequest request) {
+  auto who = principal_of(self, number);
+  request.clear_principal();
+  if (who)
+    *request.mutable_principal() = *who;
+  // Only one of these is set. A command's arguments may hold secrets.
+  auto target = request.launch().parent() + request.kill().id()
+                + request.remove() + request.inspect();
+  const auto* action = request.has_launch() ? "exec" : "container";
+  auto changes = request.has_launch() || request.has_kill();
+  self->request(self->state.containers, read_timeout, std::move(request))
     .then(
-      [self, number, id](session::ContainerList& list) {
+      [=](session::ContainerList& list) {
+        if (changes)
+          audit_on_agent(self, who, action,
+                         list.containers().empty()
+                           ? target
+                           : list.containers(0).task_id()
+                               + list.containers(0).executor_id(),
+                         {});
         session::ToolResponse response;
         response.set_id(id);
         *response.mutable_containers() = std::move(list);
         respond(self, number, std::move(response));
       },
-      [self, number, id](const caf::error& reason) {
+      [=](const caf::error& reason) {
+        audit_on_agent(self, who, action, target, reason);
         respond_error(self, number, id, reason);
       });
 }
@@ -134,27 +152,77 @@ void send_view(agent_ptr self, session_number number, uint64_t id) {
   session::ToolResponse response;
   response.set_id(id);
   auto& view = *response.mutable_agent_view() = view_of(*self->state.books);
+  restrict_view(principal_of(self, number), view);
   view.set_attached(self->state.attached);
   view.set_problem(self->state.host_problem);
   respond(self, number, std::move(response));
 }
 
+/// The containerizer decides on containers, whose owners it knows.
+status authorize_on_agent(const agent_state& state, const principal_ptr& who,
+                          const session::ToolRequest& request) {
+  if (request.has_read_file())
+    return state.owners.authorize_read(
+      who, path_element(request.read_file().framework_id().value()));
+  if (request.has_check_sandboxes())
+    return state.owners.authorize_read(who, request.check_sandboxes());
+  if (request.has_get_agent_view())
+    return authorize(who, permission::view_cluster);
+  return authorize(who, request.has_containers() ? permission::identify
+                                                 : permission::administer);
+}
+
+void answer_request(agent_ptr self, session_number number,
+                    const session::ToolRequest& request) {
+  auto who = principal_of(self, number);
+  session::ToolResponse done;
+  done.set_id(request.id());
+  done.mutable_done();
+  if (auto denied = authorize_on_agent(self->state, who, request)) {
+    audit_on_agent(
+      self, who, request.has_get_agent_view() ? "get_agent_view" : "read_file",
+      request.read_file().task_id().value() + request.check_sandboxes(),
+      denied);
+    respond_error(self, number, request.id(), denied);
+  } else if (request.has_read_file()) {
+    read_file(self, number, request.id(), request.read_file());
+  } else if (request.has_check_sandboxes()) {
+    respond(self, number, std::move(done));
+  } else if (request.has_containers()) {
+    ask_containerizer(self, number, request.id(), request.containers());
+  } else if (request.has_get_agent_view()) {
+    send_view(self, number, request.id());
+  } else {
+    respond_error(self, number, request.id(),
+                  fail(errc::invalid_argument,
+                       "this is an agent: only files can be asked for; ask "
+                       "the master for everything else"));
+  }
+}
+
 } // namespace
+
+principal_ptr principal_of(agent_ptr self, session_number number) {
+  const auto& state = self->state;
+  if (auto found = state.peers.find(number); found != state.peers.end())
+    return found->second.principal();
+  // A session that was turned away may still have sent something.
+  return state.books->options.guard ? std::make_shared<session::Principal>()
+                                    : nullptr;
+}
+
+void audit_on_agent(agent_ptr self, const principal_ptr& who,
+                    std::string_view action, std::string_view target,
+                    const status& outcome) {
+  if (who && (!outcome || is_access_refusal(outcome)))
+    self->state.books->options.guard->audit(
+      make_audit_record(*who, action, target, who->role(), outcome));
+}
 
 void answer_tool(agent_ptr self, session_number number,
                  session::ToolRequests& requests) {
   for (auto& request : requests.requests())
-    if (request.has_read_file())
-      read_file(self, number, request.id(), request.read_file());
-    else if (request.has_containers())
-      ask_containerizer(self, number, request.id(), request.containers());
-    else if (request.has_get_agent_view())
-      send_view(self, number, request.id());
-    else
-      respond_error(self, number, request.id(),
-                    fail(errc::invalid_argument,
-                         "this is an agent: only files can be asked for; ask "
-                         "the master for everything else"));
+    answer_request(self, number, request);
 }
 
 } // namespace agora

@@ -19,10 +19,6 @@ std::string check_command(const v1::CommandInfo& command,
                           const v1::ContainerInfo& container) {
   if (command.value().empty() && !has_image(container))
     return field + ".value is missing: there is nothing to run";
-  for (auto& variable : command.environment().variables())
-    if (variable.type() == v1::Environment::Variable::SECRET)
-      return field + ".environment: variable '" + variable.name()
-             + "' is a secret, which this agent does not support";
   return {};
 }
 

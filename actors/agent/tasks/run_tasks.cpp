@@ -81,7 +81,8 @@ void check_executor(const agent_books& books, const framework_id& framework,
 /// Finds or makes the executor of a launch.
 /// @returns nothing if the one there is takes no tasks any more.
 held_executor* take_executor(agent_books& books, const launch_judgement& judged,
-                             const executor_key& key, agent_effects& out) {
+                             const executor_key& key,
+                             const secrets_ptr& secrets, agent_effects& out) {
   if (auto known = books.executors.find(key))
     return takes_tasks(*known) ? known : nullptr;
   held_executor fresh;
@@ -94,6 +95,8 @@ held_executor* take_executor(agent_books& books, const launch_judgement& judged,
   if (fresh.built_in())
     fresh.phase = executor_phase::subscribed;
   if (fresh.kind == executor_kind::custom) {
+    fresh.has_token = books.options.guard != nullptr;
+    fresh.secrets = secrets;
     fresh.container = books.next_container();
     fresh.sandbox = sandbox_path(books, key.framework, key.executor.text(),
                                  fresh.container);
@@ -212,11 +215,15 @@ bool take_launch(agent_books& books, const v1::FrameworkInfo& framework,
   }
   take_framework(books, framework, out);
   held_executor* executor = nullptr;
+  auto secrets = launch.has_secrets()
+                   ? std::make_shared<session::LaunchSecrets>(launch.secrets())
+                   : nullptr;
   if (!judged.refused)
-    executor = take_executor(books, judged, key, out);
+    executor = take_executor(books, judged, key, secrets, out);
   auto group = launch.has_group_executor() ? books.next_group() : 0;
   for (auto& task : tasks) {
     task.group = group;
+    task.secrets = secrets;
     if (judged.refused)
       refuse(books, task, v1::TASK_ERROR, judged.reason, judged.text, now);
     else

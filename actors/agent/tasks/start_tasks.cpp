@@ -23,10 +23,15 @@ void launch(agent_books& books, held_executor& executor,
   for (auto task : tasks) {
     task->phase = task_phase::launched;
     if (executor.built_in())
-      out.now.push_back(
-        place_task{executor.key,
-                   {task->key.task, task->container, task->sandbox, false,
-                    v1::TASK_STAGING, task->group}});
+      out.now.push_back(place_task{executor.key,
+                                   {task->key.task,
+                                    task->container,
+                                    task->sandbox,
+                                    false,
+                                    v1::TASK_STAGING,
+                                    task->group,
+                                    {},
+                                    task->secrets}});
   }
   v1::executor::Event event;
   if (tasks.front()->group == 0) {

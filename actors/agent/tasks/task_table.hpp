@@ -7,12 +7,14 @@
 #include "runtime/base/launch_id.hpp"
 
 #include "agora/checkpoint/records.pb.h"
+#include "agora/session/agent.pb.h"
 #include "agora/v1/tasks.pb.h"
 
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <unordered_map>
@@ -50,6 +52,8 @@ struct held_task {
   /// Which launch of its id it is; empty if its master did not say.
   launch_id launch;
   v1::TaskInfo info;
+  /// In memory only.
+  std::shared_ptr<const session::LaunchSecrets> secrets;
   /// With an empty executor id: the framework's built-in command executor.
   executor_key executor;
   /// Of built-in executors' tasks; others share their executor's.

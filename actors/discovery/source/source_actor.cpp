@@ -5,7 +5,7 @@
 #include "actors/discovery/source/host_resolver.hpp"
 #include "actors/discovery/source/source_follower.hpp"
 #include "runtime/base/wakeup_timer.hpp"
-#include "runtime/http/http_client.hpp"
+#include "runtime/http/cluster_request.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/send.hpp>
@@ -31,6 +31,8 @@ struct follower_state {
   wakeup_timer timer;
   bool was_live = false;
   std::string last_error;
+  std::string ticket;
+  steady_time ticket_due;
   /// Shared with the client's thread.
   std::atomic<uint64_t> attempt{0};
   std::atomic<size_t> backlog{0};
@@ -44,6 +46,32 @@ std::chrono::milliseconds timeout_of(exchange_kind kind) {
   using std::chrono::seconds;
   // An idle stream has a blank line every 10 s.
   return kind == exchange_kind::report ? seconds{5} : seconds{25};
+}
+
+/// A tenant's scheduler never gets this process's token, but a ticket for its
+/// own role, which the root sends with a redirect. Blocks.
+std::optional<std::string> token_for_source(source_ptr self) {
+  using namespace std::chrono_literals;
+  auto& state = self->state;
+  if (state.options.root_urls.empty() || !uses_tls())
+    return std::nullopt;
+  if (self->clock().now() < state.ticket_due)
+    return state.ticket;
+  auto path = "/tenants/" + state.options.framework + "/agora/catalog/events";
+  http_client_options options;
+  options.timeout = 2s;
+  for (const auto& root : state.options.root_urls) {
+    auto answer = http_exchange({"GET", root + path, {}, {}, {}},
+                                with_credentials(options));
+    if (answer && !field_value(answer->headers, "Agora-Ticket").empty()) {
+      state.ticket = field_value(answer->headers, "Agora-Ticket");
+      state.ticket_due = self->clock().now() + 10min;
+      return state.ticket;
+    }
+  }
+  // While the root is away, the old ticket may still do.
+  state.ticket_due = self->clock().now() + (state.ticket.empty() ? 1s : 30s);
+  return state.ticket;
 }
 
 void start_exchange(source_ptr self, source_request what) {
@@ -66,7 +94,9 @@ void start_exchange(source_ptr self, source_request what) {
       });
       return true;
     };
-  state->client->send(std::move(what.request), std::move(options),
+  state->client->send(std::move(what.request),
+                      with_credentials(std::move(options),
+                                       token_for_source(self)),
                       [=](result<http_response> answer) {
                         post([=, answer = std::move(answer)] {
                           state->follower->take_answer(tag, answer,
@@ -97,7 +127,7 @@ void end_source(source_ptr self, const caf::error& reason) {
     options.timeout = std::chrono::seconds{1};
     // If this fails, the lease ends by itself.
     http_exchange({"DELETE", state.follower->registration_url(), {}, {}, {}},
-                  options);
+                  with_credentials(options, token_for_source(self)));
   }
   self->quit(reason);
 }

@@ -16,6 +16,8 @@ struct source_options {
   bool unregisters_at_exit = false;
   /// Of a tenant: the framework that must answer.
   std::string framework = {};
+  /// Of a tenant: the schedulers of its root.
+  std::vector<std::string> root_urls = {};
 };
 
 /// Starts to follow a service framework, and passes what it learns to `owner`.

@@ -73,6 +73,8 @@ int run_batch(batch_options options) {
   else
     program.driver.info.set_failover_timeout(batch_failover_seconds);
   describe_job_framework(options.role, program.driver.info);
+  if (!options.user.empty())
+    program.driver.info.set_user(options.user);
   program.driver.give_up_after = options.master_timeout;
   auto outcome = std::make_shared<batch_outcome>();
   auto interrupted_by = std::make_shared<std::atomic<int>>(0);

@@ -56,6 +56,8 @@ struct batch_options {
 
   /// Empty: the default role.
   std::string role;
+  /// Of the tasks; empty: the default.
+  std::string user = {};
 };
 
 /// Reads a whole file, or stdin for "-".

@@ -60,6 +60,8 @@ int run_command(run_options options) {
   program.driver.info.set_name("run " + options.name);
   program.driver.info.set_failover_timeout(0);
   describe_job_framework(options.role, program.driver.info);
+  if (!options.user.empty())
+    program.driver.info.set_user(options.user);
   program.driver.give_up_after = options.master_timeout;
   program.first_interrupt = [](const scheduler_actor& scheduler, int) {
     caf::anon_send(caf::actor_cast<run_actor>(scheduler),

@@ -46,6 +46,8 @@ struct run_options {
   /// If set, the task gets standard input. Called once it runs, and must not
   /// block.
   std::function<void(const v1::TaskStatus&)> attach_input;
+  /// Of the tasks; empty: the default.
+  std::string user = {};
 };
 
 /// Runs the command as a framework of its own in this process, with no

@@ -264,7 +264,7 @@ driver_options service_driver_options(const node_description& node) {
   driver_options options;
   options.key = std::string{framework_key_prefix} + node.name;
   options.info.set_name(node.name);
-  options.info.set_webui_url("http://" + node.address);
+  options.info.set_webui_url(node.url());
   options.info.set_failover_timeout(century_seconds);
   options.info.set_checkpoint(true);
   options.info.add_roles("*");

@@ -90,6 +90,32 @@ void cover_held_resources(const agent_record& agent, v1::AgentInfo& info) {
     *info.mutable_resources() = resources_to_wire(*total);
 }
 
+/// The name to bind the agent to; empty for none. An agent keeps its
+/// certificate's name until that is revoked, so that no other can take over its
+/// tasks.
+result<std::string> certificate_name(const master_context& context,
+                                     session_number session,
+                                     const agent_record* known) {
+  auto who = context.principal_of(session);
+  if (!who
+      || (context.state.version() < security_since_version
+          && !is_authenticated(who)))
+    return std::string{};
+  if (context.state.version() < security_since_version)
+    return fail(errc::version_mismatch,
+                "security begins when every master is upgraded");
+  if (known != nullptr && !known->node.empty() && known->node != who->id()
+      && (!is_authenticated(who)
+          || context.state.access().find(access_keys::revoked, known->node)
+               == nullptr))
+    return fail(
+      errc::permission_denied,
+      "agent " + known->id.text()
+        + " has another certificate; if that is lost, run `agora node revoke "
+        + known->id.text() + "`");
+  return who->id();
+}
+
 } // namespace
 
 agent_desk::agent_desk(master_context& context, offer_desk& offers)
@@ -206,6 +232,12 @@ status agent_desk::propose(session_number session,
     return bad;
   cluster::Entry entry;
   auto* known = context_.state.find_agent_by_uid(request.uid());
+  auto node = certificate_name(context_, session, known);
+  if (!node) {
+    context_.audit_refusal(session, "attach_agent", request.uid(),
+                           node.error());
+    return node.error();
+  }
   if (known == nullptr) {
     if (!request.agent_id().value().empty())
       return fail(errc::not_found,
@@ -218,6 +250,8 @@ status agent_desk::propose(session_number session,
     admitted.set_incarnation(request.incarnation());
     *admitted.mutable_info() = request.info();
     admitted.set_software(request.software());
+    if (!node->empty())
+      admitted.set_node(*node);
     admitted.set_boot_id(request.boot_id());
     if (auto bad = can_admit(context_.state, admitted))
       return bad;
@@ -235,6 +269,8 @@ status agent_desk::propose(session_number session,
     if (!request.process().empty() && running_tasks_fit(*known, request))
       cover_held_resources(*known, *attached.mutable_info());
     attached.set_software(request.software());
+    if (!node->empty())
+      attached.set_node(*node);
     attached.set_boot_id(request.boot_id());
     if (auto bad = can_attach(context_.state, attached))
       return bad;

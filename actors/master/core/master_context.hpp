@@ -61,6 +61,26 @@ struct master_context {
   /// The inverse offers of the maintenance schedule, and their answers.
   std::map<std::pair<agent_id, framework_id>, session::InverseOfferAnswer>
     inverse_offers = {};
+
+  /// Of the open sessions of a secure master.
+  std::map<session_number, principal_ptr> principals = {};
+
+  principal_ptr principal_of(session_number session) const {
+    if (!settings.authority)
+      return nullptr;
+    auto found = principals.find(session);
+    // A session that has ended is anonymous.
+    return found != principals.end() ? found->second
+                                     : std::make_shared<session::Principal>();
+  }
+
+  /// Audits `reason` if it is a refusal of access.
+  void audit_refusal(session_number session, std::string_view action,
+                     std::string_view target, const status& reason) {
+    if (auto who = principal_of(session); who && is_access_refusal(reason))
+      out.refusals.push_back(
+        make_audit_record(*who, action, target, who->role(), reason));
+  }
 };
 
 } // namespace agora

@@ -2,10 +2,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/core/master_machine.hpp"
 
+#include "actors/master/access/request_access.hpp"
 #include "actors/master/agents/machine_handler.hpp"
 #include "actors/master/core/entry_application.hpp"
 #include "actors/master/operator/cluster_changes.hpp"
 #include "runtime/base/check.hpp"
+#include "runtime/base/text_file.hpp"
 #include "runtime/validation/call_validator.hpp"
 #include "runtime/validation/framework_roles.hpp"
 #include "runtime/validation/mesos_rules.hpp"
@@ -70,7 +72,9 @@ std::optional<uint32_t> master_machine::raise_version(uint32_t understood) {
 
 // -- sessions -----------------------------------------------------------------
 
-void master_machine::session_opened(session_number session) {
+void master_machine::session_opened(session_number session, principal_ptr who) {
+  if (who)
+    context_.principals[session] = std::move(who);
   context_.open_sessions.insert(session);
 }
 
@@ -81,6 +85,7 @@ void master_machine::session_lost(const session_down& down) {
   agents_.session_lost(down.number, down.reason, down.silent_for);
   frameworks_.session_lost(down.number, down.reason);
   states_.session_lost(down.number);
+  context_.principals.erase(down.number);
 }
 
 void master_machine::from_agent(session_number session,
@@ -129,9 +134,18 @@ void master_machine::from_scheduler(session_number session,
   if (!context_.open_sessions.contains(session))
     return; // Nobody is left who would hear of it.
   auto& number = calls_of_[session];
-  for (auto& call : *body.mutable_calls())
+  auto who = context_.principal_of(session);
+  for (auto& call : *body.mutable_calls()) {
+    auto record
+      = who ? audit_of(*who, call, context_.frameworks.framework_of(session),
+                       context_.state)
+            : std::nullopt;
+    auto first = context_.out.proposals.size();
     handle({session, ++number, body.driver(), body.returns(), body.key()},
            call);
+    if (record)
+      audit_proposal(first, std::move(*record));
+  }
   if (body.heartbeat())
     frameworks_.heartbeat(session);
   for (auto& request : *body.mutable_state_requests())
@@ -172,6 +186,14 @@ void master_machine::handle(const call_origin& from,
       fail(errc::invalid_argument, name
                                      + ": framework_id is not that of this "
                                        "session's framework"));
+  if (auto denied = authorize_call(context_.principal_of(session), call,
+                                   *framework, context_.state)) {
+    context_.audit_refusal(session, ascii_lower(name), framework->text(),
+                           denied);
+    if (call.type() == v1::scheduler::Call::SET_CHILD)
+      return children_.refuse(session, call, denied);
+    return context_.out.refuse_call(from, call.type(), denied);
+  }
   handle_subscribed(*framework, from, call);
 }
 
@@ -232,8 +254,20 @@ void master_machine::handle_subscribed(const framework_id& framework,
 
 void master_machine::from_tool(session_number session,
                                session::ToolRequests& body) {
-  for (auto& request : *body.mutable_requests())
+  auto who = context_.principal_of(session);
+  for (auto& request : *body.mutable_requests()) {
+    auto first = context_.out.proposals.size();
     tools_.handle(session, request);
+    if (who && first < context_.out.proposals.size()
+        && !request.has_append_audit())
+      audit_proposal(first, audit_of(*who, request, context_.state));
+  }
+}
+
+void master_machine::audit_proposal(size_t first, session::AuditRecord record) {
+  if (first < context_.out.proposals.size()
+      && context_.state.version() >= security_since_version)
+    *context_.out.proposals.back().entry.mutable_audit() = std::move(record);
 }
 
 void master_machine::barrier_passed(session_number session,
@@ -370,6 +404,8 @@ void master_machine::spread(const applied_entry& applied,
   spread_sharing(applied, entry);
   if (applied.rejected)
     return;
+  if (entry.has_term_started() || entry.has_cluster_version_raised())
+    tools_.begin_security();
   tasks_.transitions_applied(applied,
                              applied.what == cluster::Entry::kTaskStatus
                                && entry.task_status().has_agent_incarnation());

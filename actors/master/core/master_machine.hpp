@@ -56,7 +56,7 @@ public:
 
   // -- sessions ---------------------------------------------------------------
 
-  void session_opened(session_number session);
+  void session_opened(session_number session, principal_ptr who = {});
   void session_lost(const session_down& down);
   void from_agent(session_number session, session::AgentToMaster& body);
   void from_scheduler(session_number session, session::SchedulerToMaster& body);
@@ -149,6 +149,9 @@ private:
   void handle(const call_origin& from, v1::scheduler::Call& call);
   void handle_subscribed(const framework_id& framework, const call_origin& from,
                          v1::scheduler::Call& call);
+
+  /// Stores `record` with the last of the entries proposed from `first` on.
+  void audit_proposal(size_t first, session::AuditRecord record);
 
   uint32_t version_of(const cluster::Entry& entry) const;
 

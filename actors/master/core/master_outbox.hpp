@@ -91,6 +91,8 @@ struct proposed_accept {
 struct proposed_for_tool {
   session_number session = 0;
   uint64_t request_id = 0;
+  /// The answer, if the entry creates a token.
+  std::shared_ptr<const session::TokenInfo> token = {};
 };
 
 /// A framework's request about its own state.
@@ -175,6 +177,8 @@ public:
   std::vector<allocator_query> queries;
   std::vector<state_read> state_reads;
   std::vector<std::pair<session_number, status>> closes;
+  /// For the audit log.
+  std::vector<session::AuditRecord> refusals;
 };
 
 } // namespace agora

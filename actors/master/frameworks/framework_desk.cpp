@@ -3,6 +3,7 @@
 #include "actors/master/frameworks/framework_desk.hpp"
 
 #include "actors/allocator/offer_preferences.hpp"
+#include "actors/master/access/request_access.hpp"
 #include "actors/master/frameworks/mesos_subscription.hpp"
 #include "actors/master/offers/task_validator.hpp"
 #include "runtime/validation/mesos_rules.hpp"
@@ -147,6 +148,17 @@ void framework_desk::subscribe(const call_origin& from,
   adapt_mesos_info(context_.state, info);
   auto resolved = info;
   auto bad = resolve_framework_key(context_.state, from.key, resolved);
+  if (auto denied = authorize_framework(
+        context_.principal_of(session),
+        context_.state.find_framework(id_of<framework_id>(resolved.id())),
+        resolved)) {
+    context_.audit_refusal(session, "subscribe", info.name(), denied);
+    return refuse(session, text_of(denied), code_of(denied));
+  }
+  if (context_.settings.authority) {
+    info.set_principal(resolved.principal());
+    info.set_user(resolved.user());
+  }
   if (!bad)
     bad = validate_description(call, resolved, context_);
   if (!bad)
@@ -213,7 +225,13 @@ void framework_desk::update(const framework_id& framework,
     info.mutable_id()->set_value(framework.text());
   if (is_mesos_compatible(context_.state.find_framework(framework)->info))
     make_mesos_compatible(info);
-  auto bad = validate_description(call, info, context_);
+  auto bad
+    = authorize_framework(context_.principal_of(from.session),
+                          context_.state.find_framework(framework), info);
+  context_.audit_refusal(from.session, "update_framework", framework.text(),
+                         bad);
+  if (!bad)
+    bad = validate_description(call, info, context_);
   if (!bad && info.id().value() != framework.text())
     bad = fail(errc::invalid_argument,
                "framework_info.id is that of another framework");

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/leadership/master_role.hpp"
 
+#include "actors/master/access/master_access.hpp"
 #include "actors/master/core/entry_application.hpp"
 #include "actors/master/leadership/master_turn.hpp"
 #include "runtime/base/check.hpp"
@@ -74,7 +75,7 @@ void take_over(master_ptr self, uint64_t term) {
   leading.allocator = state.new_allocator(master_actor{self});
   self->link_to(leading.allocator);
   for (auto& [number, session] : state.sessions)
-    leading.machine.session_opened(number);
+    leading.machine.session_opened(number, session.remote.principal());
   AGORA_CHECK(!cluster_id_of(state).empty());
   leading.machine.begin(cluster_id_of(state));
   schedule_flush(self);
@@ -235,6 +236,7 @@ void take_news(master_ptr self, log_news news) {
       take(self, what);
     },
     news);
+  publish_credentials(self, std::holds_alternative<state_installed>(news));
 }
 
 void tell_leadership(master_ptr self, const master_session& session) {

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/leadership/master_turn.hpp"
 
+#include "actors/master/access/master_access.hpp"
 #include "actors/master/operator/master_tools.hpp"
 
 #include <spdlog/spdlog.h>
@@ -138,6 +139,8 @@ void send_outbox(master_ptr self, master_outbox& out) {
   send_all<session::MasterToScheduler>(self, out.state_answers, [](auto& body) {
     return body.mutable_state_answers();
   });
+  for (auto& [number, responses] : out.tools)
+    restrict_responses(self, number, responses);
   send_all<session::ToolResponses>(self, out.tools, [](auto& body) {
     return body.mutable_responses();
   });
@@ -232,6 +235,7 @@ void flush(master_ptr self) {
   if (!out.allocations.empty())
     self->send(leading.allocator,
                allocation_changes{std::move(out.allocations)});
+  send_audit(self, out);
   auto payloads = leading.machine.stamp(std::move(out.proposals));
   std::move(payloads.begin(), payloads.end(),
             std::back_inserter(leading.unproposed));
@@ -251,6 +255,7 @@ void end_node(master_ptr self, status why) {
 
 void send_responses(master_ptr self, session_number number,
                     std::vector<session::ToolResponse> responses) {
+  restrict_responses(self, number, responses);
   auto found = self->state.sessions.find(number);
   if (found != self->state.sessions.end())
     send_bodies<session::ToolResponses>(self, found->second.remote,

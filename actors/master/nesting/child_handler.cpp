@@ -40,6 +40,11 @@ void child_handler::take(session_number session, v1::scheduler::Call call) {
     advance(session);
 }
 
+void child_handler::refuse(session_number session,
+                           const v1::scheduler::Call& call, const status& why) {
+  answer(asker_of(session, call), why);
+}
+
 void child_handler::advance(session_number session) {
   auto parent = context_.frameworks.framework_of(session);
   const auto& calls = queues_.at(session).calls;

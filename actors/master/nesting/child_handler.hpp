@@ -22,6 +22,10 @@ public:
 
   void take(session_number session, v1::scheduler::Call call);
 
+  /// Answers a call that is not allowed.
+  void refuse(session_number session, const v1::scheduler::Call& call,
+              const status& why);
+
   /// The entry of the session's first call was applied or rejected.
   void applied(const proposed_for_parent& to, const status& refusal);
 

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/offers/accept_planner.hpp"
 
+#include "actors/master/access/launch_access.hpp"
 #include "actors/master/offers/task_validator.hpp"
 #include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
@@ -34,7 +35,9 @@ public:
     : state_(state),
       pending_(std::move(pending)),
       request_(std::move(request)),
-      pool_(request_.offered) {
+      pool_(request_.offered),
+      screen_(state, request_.authority, request_.principal,
+              *state.find_framework(request_.framework), request_.role) {
     // nop
   }
 
@@ -68,11 +71,18 @@ private:
         launch_group(*operation.mutable_launch_group());
         break;
       default:
-        if (auto bad = convert(operation))
+        if (auto bad = noting(v1::Offer::Operation::Type_Name(operation.type()),
+                              convert(operation)))
           plan_.operations.push_back(
             {operation.id(), v1::Offer::Operation::Type_Name(operation.type())
                                + ": " + text_of(bad)});
     }
+  }
+
+  status noting(const std::string& target, status outcome) {
+    if (is_access_refusal(outcome))
+      plan_.denied.emplace_back(target, outcome);
+    return outcome;
   }
 
   status check_operation_room(const v1::Offer::Operation& operation) const {
@@ -100,6 +110,20 @@ private:
       operation_ids_.size() + (pending != nullptr ? pending->size() : 0));
   }
 
+  /// A role is also offered what its ancestors have reserved.
+  status check_owned(const resources& used, bool volumes_only) const {
+    status denied;
+    if (!scope_of(request_.principal).empty())
+      used.filtered([&](const resource_tag& tag) {
+        if (!denied && tag.is_reserved()
+            && (!volumes_only || tag.volume() != nullptr))
+          denied
+            = authorize(request_.principal, permission::operate, tag.role());
+        return false;
+      });
+    return denied;
+  }
+
   /// What an operator may do, and this framework may not.
   status check_permitted(const v1::Offer::Operation& operation,
                          const conversion& step) const {
@@ -109,6 +133,8 @@ private:
     auto has_any = [&](auto is_such) {
       return !step.converted.filtered(is_such).empty();
     };
+    if (auto denied = reserves ? status{} : check_owned(step.consumed, false))
+      return denied;
     if (reserves && !operation.reserve().source().empty())
       return fail(errc::invalid_argument, "source is for operators only");
     if (reserves && has_any([&](const resource_tag& tag) {
@@ -215,6 +241,8 @@ private:
     auto bad = validate_task(task, request_.framework, request_.agent);
     if (!bad)
       bad = check_in_context(task);
+    if (!bad)
+      bad = noting(task.task_id().value(), screen_.screen(task, nullptr));
     if (bad)
       return refuse(task, v1::TaskStatus::REASON_TASK_INVALID, text_of(bad));
     cluster::AcceptedLaunch launch;
@@ -252,6 +280,12 @@ private:
     for (auto& task : group.tasks())
       if (!bad)
         bad = check_in_context(task);
+    if (!bad)
+      bad = noting(executor.executor_id().value(),
+                   screen_.screen(*operation.mutable_executor()));
+    for (auto& task : *group.mutable_tasks())
+      if (!bad)
+        bad = noting(task.task_id().value(), screen_.screen(task, &executor));
     cluster::AcceptedLaunch launch;
     if (!bad) {
       *launch.mutable_group_executor() = executor;
@@ -307,6 +341,9 @@ private:
                              pending_);
     if (!demand)
       return std::move(demand.error());
+    for (const auto* used : {&demand->sum, &demand->shared})
+      if (auto denied = check_owned(*used, true))
+        return fail(code_of(denied), "a volume: " + text_of(denied));
     if (!pool_.contains(demand->shared))
       return fail(errc::invalid_resources,
                   "resources: the offers lack " + to_string(demand->shared));
@@ -363,6 +400,7 @@ private:
   pending_launches pending_;
   accept_request request_;
   resources pool_;
+  launch_screen screen_;
   /// The agent after the operations so far.
   std::optional<agent_conversion> agent_;
   int operation_count_ = 0;

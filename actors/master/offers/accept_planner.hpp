@@ -16,6 +16,8 @@
 
 namespace agora {
 
+class cluster_authority;
+
 /// What one ACCEPT call may draw on.
 struct accept_request {
   framework_id framework;
@@ -34,6 +36,9 @@ struct accept_request {
   bool is_mesos = false;
   /// The ids of the framework's operations that are proposed; may be null.
   const std::set<std::string>* pending_operations = nullptr;
+  /// Both are null without security.
+  const cluster_authority* authority = nullptr;
+  principal_ptr principal = {};
 };
 
 /// What becomes of an ACCEPT call.
@@ -65,6 +70,8 @@ struct accept_plan {
   };
   /// Operations other than launches that are refused.
   std::vector<refused_operation> operations;
+  /// The tasks and operations among them that access control has refused.
+  std::vector<std::pair<std::string, status>> denied;
 };
 
 /// Applies the operations of an ACCEPT in order. Each task of a LAUNCH is

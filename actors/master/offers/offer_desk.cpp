@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/offers/offer_desk.hpp"
 
+#include "actors/master/access/launch_access.hpp"
 #include "actors/master/agents/agent_announcements.hpp"
 #include "actors/master/tasks/task_statuses.hpp"
 #include "runtime/resources/resources_codec.hpp"
@@ -228,6 +229,8 @@ void offer_desk::accept(const framework_id& framework, const call_origin& from,
   request.agent = first.agent;
   request.role = first.role;
   request.is_mesos = is_mesos;
+  request.authority = settings.authority.get();
+  request.principal = context_.principal_of(from.session);
   request.agent_runs_checks = context_.agents.runs_checks(first.agent);
   request.agent_keeps_volumes = context_.agents.keeps_volumes(first.agent);
   request.agent_isolates = context_.agents.isolation_of(first.agent) != nullptr;
@@ -305,6 +308,8 @@ void offer_desk::refuse_all(const framework_id& framework,
 void offer_desk::answer_refusals(const framework_id& framework,
                                  const call_origin& from, const agent_id& agent,
                                  const accept_plan& plan) {
+  for (const auto& [target, reason] : plan.denied)
+    context_.audit_refusal(from.session, "accept", target, reason);
   for (auto& refused : plan.refused) {
     ++context_.frameworks.tallies[framework].task_failures;
     auto update = make_status(id_of<task_id>(refused.task), agent,
@@ -471,6 +476,13 @@ void offer_desk::run_tasks(const agent_id& agent, const framework_id& framework,
       bytes = 0;
     }
     auto& wire = *run->add_launches();
+    if (is_authenticated(context_.principal_of(*session))) {
+      auto secrets = secrets_for(context_.state, *context_.settings.authority,
+                                 framework, launch);
+      bytes += secrets.ByteSizeLong();
+      if (secrets.ByteSizeLong() > 0)
+        *wire.mutable_secrets() = std::move(secrets);
+    }
     for (auto& task : launch.tasks) {
       bytes += task.ByteSizeLong();
       *wire.add_tasks() = std::move(task);

@@ -27,10 +27,15 @@ status check_duration(const char* field, const v1::DurationInfo& value) {
 
 status check_variables(const char* field, const v1::CommandInfo& command) {
   for (auto& variable : command.environment().variables()) {
-    if (variable.type() == v1::Environment::Variable::SECRET)
-      return fail(errc::invalid_argument,
-                  std::string{field} + ".environment: " + variable.name()
-                    + " is a secret, which is not supported yet");
+    auto is_secret = variable.type() == v1::Environment::Variable::SECRET;
+    auto bad = is_secret ? check_secret(variable.secret()) : status{};
+    if (is_secret ? variable.has_value() : variable.has_secret())
+      bad = fail(errc::invalid_argument,
+                 "it has either a value, or the type SECRET and a secret");
+    if (bad)
+      return fail(errc::invalid_argument, std::string{field}
+                                            + ".environment: " + variable.name()
+                                            + ": " + text_of(bad));
     if (variable.name().empty()
         || variable.name().find('=') != std::string::npos)
       return fail(errc::invalid_argument,

@@ -3,6 +3,7 @@
 #include "actors/master/operator/cluster_changes.hpp"
 
 #include "actors/master/operator/tool_listings.hpp"
+#include "runtime/validation/framework_roles.hpp"
 
 namespace agora {
 
@@ -46,6 +47,16 @@ void publish_changes(master_context& context, const applied_entry& applied) {
       && applied.agent_changed->what != agent_change::kind::detached)
     add().mutable_agent_removed()->set_value(
       applied.agent_changed->agent.text());
+  for (auto& change : changes) {
+    // Only one of these is set.
+    auto id = change.task_added().framework_id().value()
+              + change.task_updated().framework_id().value()
+              + change.framework_added().info().id().value()
+              + change.framework_updated().info().id().value()
+              + change.framework_removed().info().id().value();
+    if (const auto* framework = state.find_framework(framework_id{id}))
+      change.set_scope(scope_of(framework->info));
+  }
   // One response each, so that the end of a large framework fits into bodies.
   for (const auto& [session, request] : context.watchers)
     for (const auto& change : changes)

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/operator/master_tools.hpp"
 
+#include "actors/master/access/cluster_authority.hpp"
+#include "actors/master/access/master_access.hpp"
 #include "actors/master/leadership/master_turn.hpp"
 #include "actors/master/operator/operator_table.hpp"
 #include "actors/master/operator/own_view.hpp"
@@ -243,6 +245,22 @@ public:
       });
   }
 
+  void issue_certificate(session_number number,
+                         request_type& request) override {
+    const auto& state = self_->state;
+    const auto& who = state.sessions.at(number).remote.principal();
+    auto issued
+      = who ? state.settings.authority->issue(*who, request.issue_certificate(),
+                                              state.cluster(), state.clock())
+            : fail(errc::invalid_argument, "this master runs without --secure");
+    if (!issued)
+      return refuse(self_, number, request.id(), issued.error());
+    response_type response;
+    response.set_id(request.id());
+    *response.mutable_certificate() = std::move(*issued);
+    send_responses(self_, number, {std::move(response)});
+  }
+
 private:
   static void done(response_type& response, session::Done&) {
     response.mutable_done();
@@ -259,10 +277,14 @@ status take(master_ptr self, session_number number,
   if (request.dry_run() && row != nullptr && !row->has_forecast)
     return fail(errc::invalid_argument,
                 std::string{row->name} + " has no dry run");
-  if (kind == tool_request_class::read && request.may_be_old())
-    return answer_from_own_view(self, number, request);
-  if (kind != tool_request_class::members && !is_acting(self))
+  auto may_be_old = kind == tool_request_class::read && request.may_be_old();
+  if (kind != tool_request_class::members && !may_be_old && !is_acting(self))
     return self->state.standing.refusal();
+  if (auto denied = admit_request(
+        self, self->state.sessions.at(number).remote.principal(), request))
+    return denied;
+  if (may_be_old)
+    return answer_from_own_view(self, number, request);
   if (const auto* handler = std::get_if<operator_row::log_handler>(
         row != nullptr ? &row->handler : nullptr)) {
     log_questions log{self};

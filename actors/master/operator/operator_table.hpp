@@ -32,17 +32,6 @@ enum class tool_request_class {
   change_members,
 };
 
-/// What a principal must be allowed, to make a request.
-enum class operator_action : uint8_t {
-  view_cluster,
-  view_framework_state,
-  kill_tasks,
-  configure_roles,
-  change_resources,
-  maintain_agents,
-  administer_log,
-};
-
 /// The requests that the master's log answers. The master actor implements it.
 class log_requests {
 public:
@@ -65,6 +54,10 @@ public:
   virtual void read_backup(session_number session,
                            session::ToolRequest& request)
     = 0;
+  /// It needs no leader, so that masters can join before there is one.
+  virtual void issue_certificate(session_number session,
+                                 session::ToolRequest& request)
+    = 0;
 };
 
 /// One kind of operator request. The admin tool and the masters take all that
@@ -86,7 +79,7 @@ struct operator_row {
   /// Of its field in ToolRequest.
   std::string_view name;
   tool_request_class kind;
-  operator_action action;
+  permission needs;
   std::variant<listing, share_listing, leader_handler, log_handler> handler;
   /// Whether the request may be a dry run.
   bool has_forecast = false;

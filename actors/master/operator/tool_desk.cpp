@@ -252,7 +252,11 @@ void tool_desk::request_applied(const applied_entry& applied,
                                 const proposed_for_tool& why) {
   if (applied.rejected)
     return failed(why.session, why.request_id, applied.rejected);
-  context_.out.to_tool(why.session, why.request_id).mutable_done();
+  auto& response = context_.out.to_tool(why.session, why.request_id);
+  if (why.token)
+    *response.mutable_token() = *why.token;
+  else
+    response.mutable_done();
 }
 
 void tool_desk::explained(session_number session, uint64_t request_id,

@@ -64,7 +64,29 @@ public:
   void set_maintenance(session_number session,
                        const session::ToolRequest& request);
 
+  void create_token(session_number session,
+                    const session::ToolRequest& request);
+  void revoke(session_number session, const session::ToolRequest& request);
+  void check_token(session_number session, const session::ToolRequest& request);
+  void set_secret(session_number session, const session::ToolRequest& request);
+  void set_policy(session_number session, const session::ToolRequest& request);
+  void append_audit(session_number session,
+                    const session::ToolRequest& request);
+  void list_access(session_number session, const session::ToolRequest& request);
+
+  /// Logs the cluster key's fingerprint and the first token, if this master is
+  /// secure and the log has none yet.
+  void begin_security();
+
 private:
+  /// Null, after answering with the reason, if the cluster is not secure.
+  const cluster_authority* authority_for(session_number session,
+                                         const session::ToolRequest& request);
+
+  /// Answers with `refusal` instead, if that is set.
+  void propose_access(cluster::AccessChanged change, const status& refusal,
+                      proposed_for_tool why);
+
   /// Proposes an entry of the version that brought roles and reservations.
   /// @param agent Withheld from offers until the entry is applied; may be
   /// empty.

@@ -9,6 +9,7 @@
 #include "runtime/resources/dominant_share.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/role_name.hpp"
+#include "runtime/validation/framework_roles.hpp"
 
 #include <algorithm>
 #include <map>
@@ -180,6 +181,8 @@ void tool_listings::describe(const agent_record& agent, bool detailed,
   one.set_registered_ns(agent.registered_ns);
   one.set_incarnation(agent.incarnation);
   one.set_software(agent.software);
+  if (!agent.node.empty())
+    one.set_node(agent.node);
   put(agent.used, *one.mutable_used());
   if (leading_ != nullptr) {
     put(leading_->offers.offered_of(agent.id), *one.mutable_offered());
@@ -214,6 +217,9 @@ void tool_listings::agents(const session::GetAgents& query,
       return false;
     auto& one = *out.add_agents();
     describe(agent, query.detailed(), one);
+    // restrict_response, which knows the principal, fills it in.
+    if (query.with_tickets())
+      one.set_ticket("");
     page.added(agent.id.text(), one);
     return true;
   };
@@ -246,6 +252,16 @@ void tool_listings::tasks(const session::GetTasks& query,
     }
     bytes += one.ByteSizeLong();
   };
+  std::set<std::string> visible;
+  if (query.has_within_role())
+    state_.for_each_framework([&](const framework_record& one) {
+      if (is_within_role(scope_of(one.info), query.within_role()))
+        visible.insert(one.id.text());
+      return true;
+    });
+  auto is_hidden = [&](const std::string& framework) {
+    return query.has_within_role() && !visible.contains(framework);
+  };
   cluster_state::task_filter filter;
   if (query.has_framework_id())
     filter.framework = id_of<framework_id>(query.framework_id());
@@ -254,7 +270,8 @@ void tool_listings::tasks(const session::GetTasks& query,
   state_.for_each_task(filter, [&](const task_record& task) {
     if ((query.has_task_id() && query.task_id().value() != *task.id)
         || !state_matches(query, task.state)
-        || (task.terminal() && !query.ended()))
+        || (task.terminal() && !query.ended())
+        || is_hidden(task.framework->id.text()))
       return true;
     if (full())
       return false;
@@ -267,7 +284,7 @@ void tool_listings::tasks(const session::GetTasks& query,
     return;
   state_.for_each_ended_task([&](const cluster::TaskRecord& task) {
     if ((query.has_task_id() && query.task_id().value() != task.task_id())
-        || !state_matches(query, task.state())
+        || !state_matches(query, task.state()) || is_hidden(task.framework_id())
         || (filter.framework && filter.framework->text() != task.framework_id())
         || (filter.agent && filter.agent->text() != task.agent_id()))
       return true;

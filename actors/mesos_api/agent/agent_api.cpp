@@ -15,7 +15,7 @@ agent_api::agent_api(node_facts facts, caf::actor_system& system,
     system_(system),
     agent_(std::move(agent)),
     sandboxes_(sandbox_root(work_dir).lexically_normal()),
-    containers_(system, agent_, run_directory(work_dir)) {
+    run_directory_(run_directory(work_dir)) {
   // nop
 }
 
@@ -24,15 +24,16 @@ void agent_api::add_routes(router& routes) {
   add_executor_api(routes, system_, agent_);
   auto add = [&](const char* path, lane where,
                  answer (agent_api::*handle)(exchange&)) {
-    routes.add(path, where, std::bind_front(handle, this));
+    routes.add(path, permission::view, where, std::bind_front(handle, this));
   };
   routes.add(
-    "api/v1", lane::direct, [this, &routes](exchange& asked) -> answer {
+    "api/v1", permission::identify, lane::direct,
+    [this, &routes](exchange& asked) -> answer {
       if (ascii_lower(field_value(asked.request.headers, "Content-Type"))
           == recordio_type)
-        return routes.run(
-          lane::attached, asked,
-          std::bind_front(&container_api::attach_input, &containers_));
+        return routes.run(lane::attached, asked,
+                          std::bind_front(&container_api::attach_input,
+                                          containers(asked.who())));
       return routes.run(lane::quick, std::move(asked),
                         [this, &routes](exchange& again) {
                           return operate(routes, again);
@@ -41,30 +42,31 @@ void agent_api::add_routes(router& routes) {
   add("files/browse", lane::bulk, &agent_api::browse);
   add("files/read", lane::quick, &agent_api::read);
   add("files/download", lane::download, &agent_api::download);
-  routes.add("files/debug", lane::direct, [this](exchange& asked) {
-    json_answer out{asked};
-    out.object().key(sandboxes_.native()).text(sandboxes_.native()).end();
-    return out.finish();
-  });
+  routes.add(
+    "files/debug", permission::view, lane::direct, [this](exchange& asked) {
+      json_answer out{asked};
+      out.object().key(sandboxes_.native()).text(sandboxes_.native()).end();
+      return out.finish();
+    });
   for (const std::string path :
        {"state", "state.json", "containers", "monitor/statistics",
         "monitor/statistics.json"})
     routes.add(
-      path, lane::bulk,
+      path, permission::view, lane::bulk,
       [this, is_state = path.starts_with("state")](exchange& asked) -> answer {
-        auto held = view();
+        auto held = view(asked.who());
         if (!held)
           return std::move(held.error());
         json_answer out{asked};
         if (is_state) {
           add_version(out.object());
-          add_flags(out);
+          add_flags(out, asked);
           out.key("start_time")
             .number(to_seconds(to_nanoseconds(facts().started)));
           add_agent_state(out, *held);
           out.end();
         } else {
-          auto usage = containers_.list();
+          auto usage = containers(asked.who()).list();
           write_containers(out, *held,
                            usage ? *usage : session::ContainerList{});
         }
@@ -72,8 +74,8 @@ void agent_api::add_routes(router& routes) {
       });
 }
 
-result<session::AgentView> agent_api::view() const {
-  auto response = node_client{system_, agent_}.ask(
+result<session::AgentView> agent_api::view(const principal_ptr& who) const {
+  auto response = node_client{system_, agent_, who}.ask(
     &session::ToolRequest::mutable_get_agent_view);
   if (!response)
     return std::move(response.error());
@@ -83,7 +85,7 @@ result<session::AgentView> agent_api::view() const {
 }
 
 result<metric_values> agent_api::metrics() {
-  auto held = view();
+  auto held = view(nullptr);
   if (!held)
     return std::move(held.error());
   auto values = agent_metrics(*held);
@@ -92,8 +94,8 @@ result<metric_values> agent_api::metrics() {
   return values;
 }
 
-std::vector<metric> agent_api::labelled_metrics() {
-  auto usage = containers_.list();
+std::vector<metric> agent_api::labelled_metrics(const principal_ptr& who) {
+  auto usage = containers(who).list();
   return usage ? container_metrics(*usage) : std::vector<metric>{};
 }
 
@@ -111,15 +113,16 @@ answer agent_api::operate(router& routes, exchange& asked) {
     return *refusal;
   auto format = accepted_codec(asked.request).value_or(codec::json);
   v1::agent::Response response;
-  if (auto common = answer_common(call, response, format))
+  if (auto common = answer_common(asked.who(), call, response, format))
     return *common;
-  if (auto done = containers_.operate(routes, asked, call, stream_type))
+  if (auto done
+      = containers(asked.who()).operate(routes, asked, call, stream_type))
     return *done;
-  auto held = view();
+  auto held = view(asked.who());
   if (!held)
     return std::move(held.error());
   if (call.type() == v1::agent::Call::GET_CONTAINERS) {
-    auto usage = containers_.list();
+    auto usage = containers(asked.who()).list();
     if (!usage)
       return std::move(usage.error());
     list_containers(*held, *usage, call.get_containers().show_nested(),

@@ -19,9 +19,11 @@ public:
 
   void add_routes(router& routes) override;
   result<metric_values> metrics() override;
-  std::vector<metric> labelled_metrics() override;
-  result<v1::node::Files> list_files(const std::string& path) override;
-  result<v1::node::FilePart> read_file(const v1::node::ReadFile& part) override;
+  std::vector<metric> labelled_metrics(const principal_ptr& who) override;
+  result<v1::node::Files> list_files(const principal_ptr& who,
+                                     const std::string& path) override;
+  result<v1::node::FilePart> read_file(const principal_ptr& who,
+                                       const v1::node::ReadFile& part) override;
 
 private:
   /// A file or directory that the API may read.
@@ -32,12 +34,16 @@ private:
   };
 
   /// The agent's port is that of this API.
-  result<session::AgentView> view() const;
+  result<session::AgentView> view(const principal_ptr& who) const;
 
   /// Takes the path of a file in a sandbox, or Mesos' virtual form of it:
   /// /frameworks/FRAMEWORK/executors/EXECUTOR/runs/latest/FILE.
-  /// @returns errc::invalid_argument, errc::not_found.
-  result<place> locate(const std::string& path) const;
+  /// @returns errc::invalid_argument, errc::not_found, errc::permission_denied.
+  result<place> locate(const principal_ptr& who, const std::string& path) const;
+
+  container_api containers(const principal_ptr& who) const {
+    return {system_, agent_, run_directory_, who};
+  }
 
   answer operate(router& routes, exchange& asked);
   answer browse(exchange& asked);
@@ -47,7 +53,7 @@ private:
   caf::actor_system& system_;
   agent_actor agent_;
   std::filesystem::path sandboxes_;
-  container_api containers_;
+  std::filesystem::path run_directory_;
   std::unique_ptr<sandbox_files> files_ = make_posix_sandbox_files();
 };
 

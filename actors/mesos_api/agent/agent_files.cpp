@@ -48,7 +48,8 @@ std::string mode_text(uint32_t mode) {
 
 } // namespace
 
-result<agent_api::place> agent_api::locate(const std::string& path) const {
+result<agent_api::place> agent_api::locate(const principal_ptr& who,
+                                           const std::string& path) const {
   auto parts = split_words(path, "/");
   if (parts.empty() || std::ranges::count(parts, "..") > 0
       || path.find('\0') != std::string::npos)
@@ -61,7 +62,7 @@ result<agent_api::place> agent_api::locate(const std::string& path) const {
     parts.erase(parts.begin(), parts.begin() + std::ssize(root));
   } else if (parts.size() >= virtual_parts && parts[0] == "frameworks"
              && parts[2] == "executors" && parts[4] == "runs") {
-    auto held = view();
+    auto held = view(who);
     if (!held)
       return std::move(held.error());
     std::vector sandbox{path_element(held->info().id().value()),
@@ -75,6 +76,11 @@ result<agent_api::place> agent_api::locate(const std::string& path) const {
     return fail(errc::not_found,
                 "only the files in " + sandboxes_.string() + " are served");
   }
+  session::ToolRequest check;
+  check.set_check_sandboxes(parts.size() > 1 ? parts[1] : "");
+  if (who)
+    if (auto allowed = node_client{system_, agent_, who}.ask(check); !allowed)
+      return allowed.error();
   // The agent makes the directories down to the sandbox; the kernel keeps what
   // follows inside it.
   auto inner
@@ -84,8 +90,9 @@ result<agent_api::place> agent_api::locate(const std::string& path) const {
                                     : join_words({inner, parts.end()}, "/")};
 }
 
-result<v1::node::Files> agent_api::list_files(const std::string& path) {
-  auto where = locate(path);
+result<v1::node::Files> agent_api::list_files(const principal_ptr& who,
+                                              const std::string& path) {
+  auto where = locate(who, path);
   auto files
     = where ? list_directory(where->base, where->relative) : where.error();
   if (!files)
@@ -99,8 +106,8 @@ result<v1::node::Files> agent_api::list_files(const std::string& path) {
 }
 
 result<v1::node::FilePart>
-agent_api::read_file(const v1::node::ReadFile& part) {
-  auto where = locate(part.path());
+agent_api::read_file(const principal_ptr& who, const v1::node::ReadFile& part) {
+  auto where = locate(who, part.path());
   if (!where)
     return std::move(where.error());
   auto chunk = files_->read(
@@ -117,7 +124,7 @@ agent_api::read_file(const v1::node::ReadFile& part) {
 }
 
 answer agent_api::browse(exchange& asked) {
-  auto files = list_files(asked.query("path"));
+  auto files = list_files(asked.who(), asked.query("path"));
   if (!files)
     return std::move(files.error());
   json_answer out{asked};
@@ -148,7 +155,7 @@ answer agent_api::read(exchange& asked) {
   part.set_offset(std::max<int64_t>(*offset, 0));
   if (*offset < 0 || *length >= 0)
     part.set_length(*offset < 0 ? 0 : *length);
-  auto found = read_file(part);
+  auto found = read_file(asked.who(), part);
   if (!found)
     return std::move(found.error());
   json_answer out{asked};
@@ -161,7 +168,7 @@ answer agent_api::read(exchange& asked) {
 
 answer agent_api::download(exchange& asked) {
   // Once: "latest" must not change on the way.
-  auto where = locate(asked.query("path"));
+  auto where = locate(asked.who(), asked.query("path"));
   if (!where)
     return std::move(where.error());
   auto name = percent_encode(fs::path{where->relative}.filename().native());

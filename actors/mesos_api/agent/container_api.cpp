@@ -100,7 +100,7 @@ result<session::ContainerSummary>
 container_api::ask(const session::ContainerRequest& request) const {
   session::ToolRequest wrapped;
   *wrapped.mutable_containers() = request;
-  auto response = node_client{system_, agent_}.ask(std::move(wrapped));
+  auto response = node_client{system_, agent_, who_}.ask(std::move(wrapped));
   if (!response)
     return response.error();
   const auto& found = response->containers().containers();
@@ -110,7 +110,7 @@ container_api::ask(const session::ContainerRequest& request) const {
 result<session::ContainerList> container_api::list() const {
   session::ToolRequest request;
   request.mutable_containers()->set_list(true);
-  auto response = node_client{system_, agent_}.ask(std::move(request));
+  auto response = node_client{system_, agent_, who_}.ask(std::move(request));
   if (!response)
     return response.error();
   return std::move(*response->mutable_containers());
@@ -253,6 +253,10 @@ answer container_api::attach_output(exchange& asked, const v1::ContainerID& id,
 }
 
 answer container_api::attach_input(exchange& asked) {
+  // Whose container it is shows when it is inspected.
+  if (auto denied = asked.check_access(permission::operate);
+      denied && asked.check_access(permission::execute))
+    return denied;
   input_stream input{asked};
   if (auto refusal = input.check_headers())
     return *refusal;
@@ -312,16 +316,16 @@ std::optional<answer> container_api::operate(router& routes, exchange& asked,
       return remove(call.remove_container().container_id());
     case agent_call::WAIT_NESTED_CONTAINER:
     case agent_call::WAIT_CONTAINER:
-      return attached([this, call](exchange& again) {
+      return attached([*this, call](exchange& again) {
         return wait(again, call);
       });
     case agent_call::LAUNCH_NESTED_CONTAINER_SESSION:
-      return attached([this, call, stream_type](exchange& again) {
+      return attached([*this, call, stream_type](exchange& again) {
         return run_session(again, call.launch_nested_container_session(),
                            stream_type);
       });
     case agent_call::ATTACH_CONTAINER_OUTPUT:
-      return attached([this, call, stream_type](exchange& again) {
+      return attached([*this, call, stream_type](exchange& again) {
         return attach_output(
           again, call.attach_container_output().container_id(), stream_type);
       });

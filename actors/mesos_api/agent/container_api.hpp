@@ -11,14 +11,16 @@
 
 namespace agora::mesos {
 
-/// The operator calls about nested containers, and the attach calls.
+/// The operator calls about nested containers, and the attach calls, for one
+/// principal.
 class container_api {
 public:
   container_api(caf::actor_system& system, agent_actor agent,
-                std::filesystem::path run_directory)
+                std::filesystem::path run_directory, principal_ptr who)
     : system_(system),
       agent_(std::move(agent)),
-      run_directory_(std::move(run_directory)) {
+      run_directory_(std::move(run_directory)),
+      who_(std::move(who)) {
     // nop
   }
 
@@ -55,6 +57,7 @@ private:
   caf::actor_system& system_;
   agent_actor agent_;
   std::filesystem::path run_directory_;
+  principal_ptr who_;
 };
 
 } // namespace agora::mesos

@@ -11,8 +11,10 @@ namespace {
 
 using executor_call = v1::executor::Call;
 
-std::string executor_name(const executor_call& call) {
-  return call.framework_id().value() + "/" + call.executor_id().value();
+/// With the token's container, so that only its holder finds the stream.
+std::string executor_name(const executor_call& call, const principal_ptr& who) {
+  return (who ? who->container_id() : "") + "/" + call.framework_id().value()
+         + "/" + call.executor_id().value();
 }
 
 class executor_stream
@@ -20,9 +22,11 @@ class executor_stream
                        executor_call> {
 public:
   executor_stream(caf::actor_config& config, const agent_actor& agent,
-                  table_ptr table, codec format, std::string name)
-    : call_stream(config, agent, session::EXECUTOR, std::chrono::minutes{30},
-                  std::move(table), format, make_stream_id()),
+                  const principal_ptr& who, table_ptr table, codec format,
+                  std::string name)
+    : call_stream(config, agent, session::EXECUTOR, who,
+                  std::chrono::minutes{30}, std::move(table), format,
+                  make_stream_id()),
       name_(std::move(name)) {
     // nop
   }
@@ -48,8 +52,13 @@ private:
 void add_executor_api(router& routes, caf::actor_system& system,
                       const agent_actor& agent) {
   auto streams = std::make_shared<stream_table<executor_call>>();
-  routes.add("api/v1/executor", lane::direct,
+  // The agent knows which executors were started without a token.
+  routes.add("api/v1/executor", permission::none, lane::direct,
              [&system, agent, streams](exchange& asked) -> answer {
+               if (auto denied = is_authenticated(asked.who())
+                                   ? asked.check_access(permission::execute)
+                                   : status{})
+                 return denied;
                executor_call call;
                if (auto refusal = decode_call(asked.request, call))
                  return *refusal;
@@ -64,9 +73,11 @@ void add_executor_api(router& routes, caf::actor_system& system,
                  auto format = accepted_codec(asked.request);
                  if (!format)
                    return not_acceptable();
-                 stream = system.spawn<executor_stream>(agent, streams, *format,
-                                                        executor_name(call));
-               } else if (auto known = streams->find(executor_name(call))) {
+                 stream = system.spawn<executor_stream>(
+                   agent, asked.who(), streams, *format,
+                   executor_name(call, asked.who()));
+               } else if (auto known
+                          = streams->find(executor_name(call, asked.who()))) {
                  stream = known->actor;
                } else {
                  return text_response(403, "Executor is not subscribed");

@@ -18,7 +18,8 @@ class feed_peer
 public:
   feed_peer(caf::actor_config& config, const master_actor& master,
             std::shared_ptr<event_feed> feed)
-    : local_peer(config, master, session::TOOL, event_feed::heartbeat_interval),
+    : local_peer(config, master, session::TOOL, nullptr,
+                 event_feed::heartbeat_interval),
       feed_(std::move(feed)) {
     // nop
   }
@@ -74,10 +75,11 @@ answer event_api::subscribe(exchange& asked, codec format) {
   auto resumed = feed->parse(after);
   std::optional<cluster_view> view;
   event_feed::client who{asked.reply, format, !after.empty()};
+  who.principal = asked.who();
   if (resumed) {
     who.from = *resumed;
   } else {
-    auto read = master_reader{node_}.view();
+    auto read = master_reader{node_, asked.who()}.view();
     if (!read)
       return std::move(read.error());
     who.from = {*next, read->tasks.index()};

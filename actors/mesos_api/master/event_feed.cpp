@@ -34,7 +34,8 @@ void event_feed::start() {
 void event_feed::send(const client& to, uint64_t sequence,
                       encodings& made) const {
   const auto& kept = kept_[sequence - first_sequence_];
-  if (kept.index <= to.from.index)
+  if (kept.index <= to.from.index
+      || authorize(to.principal, permission::view, kept.scope))
     return;
   auto& record
     = made.at((to.format == codec::json ? 0 : 2) + (to.resumes ? 1 : 0));
@@ -52,7 +53,7 @@ void event_feed::publish(const session::ClusterChange& change) {
   auto event = to_event(change).SerializeAsString();
   const std::lock_guard guard{mutex_};
   kept_bytes_ += event.size();
-  kept_.push_back({change.index(), std::move(event)});
+  kept_.push_back({change.index(), std::move(event), change.scope()});
   encodings made;
   for (const auto& to : clients_)
     if (to.reply->is_open())

@@ -34,6 +34,7 @@ public:
     /// Whether its events have their `position`.
     bool resumes = false;
     position from = {};
+    principal_ptr principal = {};
   };
 
   /// @param name Tells its positions from those of other feeds; has no '.'.
@@ -76,6 +77,7 @@ private:
     uint64_t index = 0;
     /// Serialized, which takes a tenth of the memory.
     std::string event;
+    std::string scope;
   };
 
   /// By codec, without and with the position; each is made when it is needed.

@@ -135,7 +135,10 @@ answer serve_legacy(const legacy_endpoint& endpoint, const exchange& asked,
                     const master_handles& node) {
   if (auto refusal = check_method(asked.request, endpoint.methods))
     return *refusal;
-  master_reader reader{node};
+  if (auto denied = asked.check_access(
+        asked.request.method == "GET" ? permission::view : permission::operate))
+    return denied;
+  master_reader reader{node, asked.who()};
   if (asked.request.method != "GET") {
     Call call;
     if (auto bad = endpoint.read_call(asked, call))
@@ -154,9 +157,10 @@ answer serve_legacy(const legacy_endpoint& endpoint, const exchange& asked,
 
 void add_legacy_calls(router& routes, const master_handles& node) {
   for (const auto& endpoint : legacy_endpoints)
-    routes.add(endpoint.path, lane::quick, [&endpoint, node](exchange& asked) {
-      return serve_legacy(endpoint, asked, node);
-    });
+    routes.add(endpoint.path, permission::view, lane::quick,
+               [&endpoint, node](exchange& asked) {
+                 return serve_legacy(endpoint, asked, node);
+               });
 }
 
 } // namespace agora::mesos

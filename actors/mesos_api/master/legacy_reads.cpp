@@ -199,13 +199,13 @@ void add_leader(json_stream& out,
 }
 
 status add_state(const master_api& api, master_reader& reader,
-                 const exchange& /*asked*/, json_answer& out) {
+                 const exchange& asked, json_answer& out) {
   auto master = api.describe(reader);
   auto view = master ? reader.view() : master.error();
   if (!view)
     return std::move(view.error());
   api.add_version(out);
-  api.add_flags(out);
+  api.add_flags(out, asked);
   add_leader(out, *master);
   std::map<std::string, double> agents;
   for (const auto& agent : view->agents.agents())
@@ -372,9 +372,9 @@ status add_roles(const master_api& /*api*/, master_reader& reader,
 
 void add_legacy_reads(router& routes, const master_api& api) {
   auto add = [&](const char* path, decltype(&add_state) add_members) {
-    routes.add(path, lane::bulk,
+    routes.add(path, permission::view, lane::bulk,
                [&api, add_members](exchange& asked) -> answer {
-                 master_reader reader{api.node()};
+                 master_reader reader{api.node(), asked.who()};
                  json_answer out{asked};
                  out.object();
                  if (auto bad = add_members(api, reader, asked, out))

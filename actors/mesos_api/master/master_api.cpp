@@ -29,24 +29,27 @@ void master_api::add_routes(router& routes) {
   routes.on_not_leader([this](exchange& asked) {
     return redirect(asked.request.target, false);
   });
-  routes.add("api/v1", lane::quick, [this, &routes](exchange& asked) {
-    return operate(routes, asked);
-  });
-  routes.add("redirect", lane::quick, [this](exchange&) {
+  routes.add("api/v1", permission::identify, lane::quick,
+             [this, &routes](exchange& asked) {
+               return operate(routes, asked);
+             });
+  routes.add("redirect", permission::identify, lane::quick, [this](exchange&) {
     return redirect("", true);
   });
-  routes.add("masters", lane::quick, [this](exchange&) -> answer {
-    auto masters = master_reader{node_}.masters();
-    if (!masters)
-      return std::move(masters.error());
-    return http_response{
-      200, {{"Content-Type", media_type(codec::json)}}, to_json(*masters)};
-  });
+  routes.add("masters", permission::view_cluster, lane::quick,
+             [this](exchange&) -> answer {
+               auto masters = master_reader{node_, nullptr}.masters();
+               if (!masters)
+                 return std::move(masters.error());
+               return http_response{200,
+                                    {{"Content-Type", media_type(codec::json)}},
+                                    to_json(*masters)};
+             });
 }
 
 answer master_api::redirect(const std::string& target,
                             bool also_to_self) const {
-  auto masters = master_reader{node_}.masters();
+  auto masters = master_reader{node_, nullptr}.masters();
   if (!masters)
     return std::move(masters.error());
   for (const auto& one : masters->masters())
@@ -61,7 +64,7 @@ answer master_api::redirect(const std::string& target,
 }
 
 result<metric_values> master_api::metrics() {
-  master_reader reader{node_};
+  master_reader reader{node_, nullptr};
   auto masters = reader.masters();
   if (!masters)
     return std::move(masters.error());
@@ -110,7 +113,7 @@ result<Response::GetMaster> master_api::describe(master_reader& reader) const {
 
 answer master_api::read_large(exchange& asked, Call::Type type,
                               codec format) const {
-  master_reader reader{node_};
+  master_reader reader{node_, asked.who()};
   Response head;
   Response::Type answer_type{};
   Response::Type_Parse(Call::Type_Name(type), &answer_type);
@@ -146,7 +149,7 @@ answer master_api::operate(router& routes, exchange& asked) {
     return *refusal;
   auto format = accepted_codec(asked.request).value_or(codec::json);
   Response response;
-  if (auto common = answer_common(call, response, format))
+  if (auto common = answer_common(asked.who(), call, response, format))
     return *common;
   auto type = call.type();
   if (type == Call::SUBSCRIBE)
@@ -159,7 +162,7 @@ answer master_api::operate(router& routes, exchange& asked) {
     return routes.run(lane::bulk, asked, [this, type, format](exchange& same) {
       return read_large(same, type, format);
     });
-  master_reader reader{node_};
+  master_reader reader{node_, asked.who()};
   if (!Call::Type_Name(type).starts_with("GET_"))
     return make_change(call, reader);
   if (type == Call::GET_MASTER) {

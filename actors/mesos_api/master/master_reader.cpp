@@ -55,7 +55,17 @@ result<stored_tasks> master_reader::freeze() {
         frozen.emplace(
           fail(errc::timeout, "no snapshot of the state: " + text_of(reason)));
       });
-  return frozen.value_or(fail(errc::timeout, "no snapshot of the state"));
+  auto tasks = frozen.value_or(fail(errc::timeout, "no snapshot of the state"));
+  if (!tasks || !is_tenant_)
+    return tasks;
+  auto visible = frameworks();
+  if (!visible)
+    return visible.error();
+  std::set<std::string> ids;
+  for (const auto& one : visible->frameworks())
+    ids.insert(one.info().id().value());
+  tasks->restrict_to(std::move(ids));
+  return tasks;
 }
 
 result<cluster_view> master_reader::view(bool with_agents) {

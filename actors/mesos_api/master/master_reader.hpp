@@ -29,8 +29,10 @@ struct cluster_view {
 /// but `masters` fail with errc::not_leader on a standby.
 class master_reader : public node_client {
 public:
-  explicit master_reader(const master_handles& node)
-    : node_client(*node.system, node.master), node_(node) {
+  master_reader(const master_handles& node, const principal_ptr& who)
+    : node_client(*node.system, node.master, who),
+      node_(node),
+      is_tenant_(!scope_of(who).empty()) {
     // nop
   }
 
@@ -48,6 +50,7 @@ public:
 
 private:
   master_handles node_;
+  bool is_tenant_;
 };
 
 /// The agents that Mesos would list: neither unreachable, nor awaited by a new

@@ -16,14 +16,22 @@ namespace {
 using scheduler_call = v1::scheduler::Call;
 using scheduler_table = stream_table<scheduler_call>;
 
+/// A stream's id alone does not let another tenant use it.
+std::string stream_name(const std::string& framework,
+                        const std::string& scope) {
+  return framework + "\n" + scope;
+}
+
 class scheduler_stream
   : public call_stream<session::SchedulerToMaster, session::MasterToScheduler,
                        scheduler_call> {
 public:
   scheduler_stream(caf::actor_config& config, const master_actor& master,
-                   table_ptr table, codec format)
-    : call_stream(config, master, session::SCHEDULER, std::chrono::seconds{15},
-                  std::move(table), format, make_stream_id()) {
+                   const principal_ptr& who, table_ptr table, codec format)
+    : call_stream(config, master, session::SCHEDULER, who,
+                  std::chrono::seconds{15}, std::move(table), format,
+                  make_stream_id()),
+      scope_(scope_of(who)) {
     // nop
   }
 
@@ -61,7 +69,7 @@ private:
     if (what.type() != event::SUBSCRIBED)
       return write(what);
     framework_ = what.subscribed().framework_id().value();
-    enlist(framework_);
+    enlist(stream_name(framework_, scope_));
     write(what);
     // Some clients handle an event only when the next one begins.
     on_tick();
@@ -79,6 +87,7 @@ private:
     call_stream::on_end(reason);
   }
 
+  std::string scope_;
   std::string framework_;
   /// Counted as the master counts them.
   uint64_t calls_ = 0;
@@ -90,22 +99,22 @@ private:
 answer subscribe_scheduler(exchange& asked, scheduler_call call, codec format,
                            const master_handles& node,
                            const std::shared_ptr<scheduler_table>& streams) {
-  auto masters = master_reader{node}.masters();
+  auto masters = master_reader{node, nullptr}.masters();
   if (!masters)
     return std::move(masters.error());
   if (masters->leader() == 0 || masters->leader() != masters->answered_by())
     return fail(errc::not_leader, "this master does not lead");
   make_mesos_compatible(*call.mutable_subscribe()->mutable_framework_info());
-  caf::anon_send(
-    node.system->spawn<scheduler_stream>(node.master, streams, format),
-    http_call<scheduler_call>{std::move(call), asked.reply});
+  caf::anon_send(node.system->spawn<scheduler_stream>(node.master, asked.who(),
+                                                      streams, format),
+                 http_call<scheduler_call>{std::move(call), asked.reply});
   return answered();
 }
 
 /// For a call of a framework that has no stream here.
-answer refuse_stranger(const std::string& framework,
-                       const master_handles& node) {
-  auto known = master_reader{node}.frameworks();
+answer refuse_stranger(const std::string& framework, const master_handles& node,
+                       const principal_ptr& who) {
+  auto known = master_reader{node, who}.frameworks();
   if (!known)
     return std::move(known.error());
   for (const auto& one : known->frameworks())
@@ -121,7 +130,7 @@ answer refuse_stranger(const std::string& framework,
 void add_scheduler_api(router& routes, const master_handles& node) {
   auto streams = std::make_shared<scheduler_table>();
   routes.add(
-    "api/v1/scheduler", lane::direct,
+    "api/v1/scheduler", permission::operate, lane::direct,
     [&routes, node, streams](exchange& asked) -> answer {
       scheduler_call call;
       if (auto refusal = decode_call(asked.request, call))
@@ -144,12 +153,14 @@ void add_scheduler_api(router& routes, const master_handles& node) {
           return subscribe_scheduler(same, call, *format, node, streams);
         });
       }
-      auto stream = streams->find(call.framework_id().value(), std::string{id});
+      auto stream = streams->find(
+        stream_name(call.framework_id().value(), scope_of(asked.who())),
+        std::string{id});
       if (!stream)
         return routes.run(
           lane::quick, asked,
-          [node, framework = call.framework_id().value()](exchange&) {
-            return refuse_stranger(framework, node);
+          [node, framework = call.framework_id().value()](exchange& same) {
+            return refuse_stranger(framework, node, same.who());
           });
       if (id != stream->id)
         return text_response(

@@ -104,7 +104,8 @@ status stored_tasks::for_each_task(const std::string& framework,
       auto& task = state != nullptr
                      ? builder.build(record, state->state(), state->status())
                      : builder.build(record, v1::TASK_STAGING, {});
-      if (!bad && !visitor(task, record.launched_ns()))
+      if (!bad && shows(record.framework_id())
+          && !visitor(task, record.launched_ns()))
         bad = reader_left();
       return !bad;
     });
@@ -117,9 +118,10 @@ status stored_tasks::for_each_ended_task(const task_visitor& visitor) const {
   auto bad = scan<cluster::TaskRecord>(
     state_keys::ended_tasks, state_keys::ended_tasks,
     [&](std::string_view, cluster::TaskRecord& record) {
-      return goes_on
-             = visitor(builder.build(record, record.state(), record.status()),
-                       record.launched_ns());
+      return goes_on = !shows(record.framework_id())
+                       || visitor(
+                         builder.build(record, record.state(), record.status()),
+                         record.launched_ns());
     });
   return goes_on ? bad : reader_left();
 }
@@ -129,6 +131,8 @@ result<v1::master::Response::GetExecutors> stored_tasks::executors() const {
   if (auto bad = scan<cluster::ExecutorRecord>(
         state_keys::executors, state_keys::executors,
         [&](std::string_view, const cluster::ExecutorRecord& record) {
+          if (!shows(record.framework_id()))
+            return true;
           auto& executor = *list.add_executors();
           executor.mutable_agent_id()->set_value(record.agent_id());
           auto& info = *executor.mutable_executor_info();
@@ -146,6 +150,8 @@ result<v1::node::Operations> stored_tasks::operations() const {
   if (auto bad = scan<cluster::OperationRecord>(
         state_keys::operations, state_keys::operations,
         [&](std::string_view, const cluster::OperationRecord& record) {
+          if (!shows(record.framework_id()))
+            return true;
           auto& operation = *list.add_operations();
           operation.mutable_framework_id()->set_value(record.framework_id());
           operation.mutable_agent_id()->set_value(

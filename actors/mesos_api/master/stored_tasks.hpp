@@ -10,6 +10,8 @@
 
 #include <functional>
 #include <map>
+#include <optional>
+#include <set>
 
 namespace agora::mesos {
 
@@ -31,6 +33,11 @@ public:
   /// The last log entry that the view has.
   uint64_t index() const {
     return index_;
+  }
+
+  /// From now on, it has only what belongs to these frameworks.
+  void restrict_to(std::set<std::string> frameworks) {
+    visible_ = std::move(frameworks);
   }
 
   /// May move from the task. Returns false to stop.
@@ -56,8 +63,13 @@ private:
   status scan(std::string_view prefix, std::string_view first,
               Visitor visitor) const;
 
+  bool shows(const std::string& framework) const {
+    return !visible_ || visible_->contains(framework);
+  }
+
   scanner records_;
   uint64_t index_;
+  std::optional<std::set<std::string>> visible_;
 };
 
 /// Sums of scalar resources.

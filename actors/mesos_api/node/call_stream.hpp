@@ -70,9 +70,11 @@ public:
   using table_ptr = std::shared_ptr<stream_table<Call>>;
 
   call_stream(caf::actor_config& config, peer_owner<Request> owner,
-              session::PeerKind kind, std::chrono::seconds heartbeat,
-              table_ptr table, codec format, std::string id)
-    : call_stream::local_peer(config, std::move(owner), kind, heartbeat),
+              session::PeerKind kind, principal_ptr who,
+              std::chrono::seconds heartbeat, table_ptr table, codec format,
+              std::string id)
+    : call_stream::local_peer(config, std::move(owner), kind, std::move(who),
+                              heartbeat),
       table_(std::move(table)),
       format_(format),
       id_(std::move(id)) {

@@ -20,8 +20,9 @@ using peer_owner = caf::typed_actor<caf::reacts_to<session_up, peer_actor>,
 /// That of sessions with schedulers and tools. One for all keeps the order.
 inline constexpr auto peer_priority = caf::message_priority::high;
 
-inline session_up http_session(session_number number, session::PeerKind kind) {
-  return {number, kind, "HTTP", {}, {}};
+inline session_up http_session(session_number number, session::PeerKind kind,
+                               principal_ptr who) {
+  return {number, kind, "HTTP", {}, {}, std::move(who)};
 }
 
 /// LOCAL PEER: stands for a client of the HTTP API, as a session does for an
@@ -41,8 +42,13 @@ public:
   using handle = local_peer_actor<Input>;
 
   local_peer(caf::actor_config& config, peer_owner<Request> owner,
-             session::PeerKind kind, std::chrono::seconds tick)
-    : handle::base(config), owner_(std::move(owner)), kind_(kind), tick_(tick) {
+             session::PeerKind kind, principal_ptr who,
+             std::chrono::seconds tick)
+    : handle::base(config),
+      owner_(std::move(owner)),
+      kind_(kind),
+      who_(std::move(who)),
+      tick_(tick) {
     // nop
   }
 
@@ -51,8 +57,8 @@ public:
     this->set_down_handler([this](const caf::down_msg&) {
       end(fail(errc::shutting_down, "this node is shutting down"));
     });
-    this->template send<peer_priority>(owner_, http_session(this->id(), kind_),
-                                       peer_actor{handle{this}});
+    this->template send<peer_priority>(
+      owner_, http_session(this->id(), kind_, who_), peer_actor{handle{this}});
     this->delayed_send(this, tick_, caf::tick_atom::value);
     return {
       [this](const session_body& body) {
@@ -101,6 +107,7 @@ protected:
 private:
   peer_owner<Request> owner_;
   session::PeerKind kind_;
+  principal_ptr who_;
   std::chrono::seconds tick_;
 };
 

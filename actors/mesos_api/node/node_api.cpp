@@ -12,35 +12,39 @@ node_api::node_api(node_facts facts) : facts_(std::move(facts)) {
 }
 
 void node_api::add_routes(router& routes) {
-  routes.add("health", lane::direct, [](exchange&) {
+  routes.add("health", permission::none, lane::direct, [](exchange&) {
     return http_response{};
   });
-  routes.add("version", lane::direct, [this](exchange& asked) {
-    json_answer out{asked};
-    add_version(out.object());
-    out.end();
-    return out.finish();
-  });
-  routes.add("flags", lane::direct, [this](exchange& asked) {
-    json_answer out{asked};
-    add_flags(out.object());
-    out.end();
-    return out.finish();
-  });
-  routes.add("logging/toggle", lane::direct, [this](exchange& asked) {
-    return toggle_logging(asked);
-  });
-  routes.add("metrics", lane::quick, [this](exchange&) -> answer {
-    auto values = metrics();
-    if (!values)
-      return std::move(values.error());
-    return http_response{
-      200,
-      {{"Content-Type", "text/plain; version=0.0.4; charset=utf-8"}},
-      to_prometheus_text(to_prometheus(*values))
-        + to_prometheus_text(labelled_metrics())};
-  });
-  routes.add("metrics/snapshot", lane::quick,
+  routes.add("version", permission::identify, lane::direct,
+             [this](exchange& asked) {
+               json_answer out{asked};
+               add_version(out.object());
+               out.end();
+               return out.finish();
+             });
+  routes.add("flags", permission::administer, lane::direct,
+             [this](exchange& asked) {
+               json_answer out{asked};
+               add_flags(out.object(), asked);
+               out.end();
+               return out.finish();
+             });
+  routes.add("logging/toggle", permission::administer, lane::direct,
+             [this](exchange& asked) {
+               return toggle_logging(asked);
+             });
+  routes.add("metrics", permission::view_metrics, lane::quick,
+             [this](exchange& asked) -> answer {
+               auto values = metrics();
+               if (!values)
+                 return std::move(values.error());
+               return http_response{
+                 200,
+                 {{"Content-Type", "text/plain; version=0.0.4; charset=utf-8"}},
+                 to_prometheus_text(to_prometheus(*values))
+                   + to_prometheus_text(labelled_metrics(asked.who()))};
+             });
+  routes.add("metrics/snapshot", permission::view_metrics, lane::quick,
              [this](exchange& asked) -> answer {
                auto values = metrics();
                if (!values)
@@ -52,19 +56,20 @@ void node_api::add_routes(router& routes) {
                out.end();
                return out.finish();
              });
-  routes.add("system/stats.json", lane::direct, [](exchange& asked) {
-    metric_values values;
-    add_system_metrics(values);
-    json_answer out{asked};
-    out.object();
-    for (const std::string name :
-         {"load_1min", "load_5min", "load_15min", "cpus_total",
-          "mem_total_bytes", "mem_free_bytes"})
-      out.key(name.starts_with("load") ? "avg_" + name : name)
-        .number(values["system/" + name]);
-    out.end();
-    return out.finish();
-  });
+  routes.add("system/stats.json", permission::view_metrics, lane::direct,
+             [](exchange& asked) {
+               metric_values values;
+               add_system_metrics(values);
+               json_answer out{asked};
+               out.object();
+               for (const std::string name :
+                    {"load_1min", "load_5min", "load_15min", "cpus_total",
+                     "mem_total_bytes", "mem_free_bytes"})
+                 out.key(name.starts_with("load") ? "avg_" + name : name)
+                   .number(values["system/" + name]);
+               out.end();
+               return out.finish();
+             });
 }
 
 answer node_api::toggle_logging(const exchange& asked) {
@@ -113,8 +118,9 @@ v1::node::Flags node_api::flags() const {
   return list;
 }
 
-void node_api::add_flags(json_stream& out) const {
-  auto list = flags();
+void node_api::add_flags(json_stream& out, const exchange& asked) const {
+  auto list
+    = asked.check_access(permission::administer) ? v1::node::Flags{} : flags();
   out.key("flags").object();
   for (const auto& flag : list.flags())
     out.key(flag.name()).text(flag.value());
@@ -140,13 +146,28 @@ double node_api::uptime_seconds() const {
     .count();
 }
 
-result<v1::node::Files> node_api::list_files(const std::string& /*path*/) {
+result<v1::node::Files> node_api::list_files(const principal_ptr& /*who*/,
+                                             const std::string& /*path*/) {
   return fail(errc::not_found, "only agents have files");
 }
 
 result<v1::node::FilePart>
-node_api::read_file(const v1::node::ReadFile& /*part*/) {
+node_api::read_file(const principal_ptr& /*who*/,
+                    const v1::node::ReadFile& /*part*/) {
   return fail(errc::not_found, "only agents have files");
+}
+
+permission permission_of_call(std::string_view type) {
+  if (type == "GET_HEALTH" || type == "GET_VERSION")
+    return permission::identify;
+  if (type == "GET_METRICS")
+    return permission::view_metrics;
+  if (type == "GET_FLAGS" || type.ends_with("_LOGGING_LEVEL"))
+    return permission::administer;
+  auto reads = type.starts_with("GET_") || type.starts_with("WAIT_")
+               || type == "SUBSCRIBE" || type == "LIST_FILES"
+               || type == "READ_FILE" || type == "ATTACH_CONTAINER_OUTPUT";
+  return reads ? permission::view : permission::operate;
 }
 
 } // namespace agora::mesos

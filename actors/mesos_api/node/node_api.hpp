@@ -40,20 +40,24 @@ public:
 
   /// The members that "/state" and "/version" have of the build.
   void add_version(json_stream& out) const;
-  void add_flags(json_stream& out) const;
+  /// Empty unless an administrator asks.
+  void add_flags(json_stream& out, const exchange& asked) const;
 
   // These block.
   virtual result<metric_values> metrics() = 0;
   /// Those that only Prometheus gets.
-  virtual std::vector<metric> labelled_metrics() {
+  virtual std::vector<metric> labelled_metrics(const principal_ptr& /*who*/) {
     return {};
   }
-  virtual result<v1::node::Files> list_files(const std::string& path);
-  virtual result<v1::node::FilePart> read_file(const v1::node::ReadFile& part);
+  virtual result<v1::node::Files> list_files(const principal_ptr& who,
+                                             const std::string& path);
+  virtual result<v1::node::FilePart> read_file(const principal_ptr& who,
+                                               const v1::node::ReadFile& part);
 
   /// Answers the operator calls that all nodes have; nothing for others.
   template <class Call, class Response>
-  std::optional<answer> answer_common(const Call& call, Response& response,
+  std::optional<answer> answer_common(const principal_ptr& who,
+                                      const Call& call, Response& response,
                                       codec format);
 
 protected:
@@ -68,6 +72,10 @@ private:
   node_facts facts_;
   logging_switch logging_;
 };
+
+/// What an operator call of a master or an agent needs, by the name of its
+/// type.
+permission permission_of_call(std::string_view type);
 
 /// Sets the type of `response` to that of `call`, and encodes it.
 template <class Call, class Response>
@@ -88,6 +96,17 @@ std::optional<http_response> decode_operator_call(const http_request& request,
     return refusal;
   if (!call.has_type())
     return text_response(400, "type is missing or unknown");
+  const auto& who = request.principal;
+  // An executor has its own container, which its agent looks at.
+  auto is_of_executor
+    = Call::Type_Name(call.type()).find("_CONTAINER") != std::string::npos
+      && who && who->level() == session::Principal::EXECUTOR;
+  if (auto denied
+      = is_of_executor
+          ? status{}
+          : authorize(who, permission_of_call(Call::Type_Name(call.type())),
+                      scope_of(who)))
+    return response_for(denied);
   const auto* field = Call::descriptor()->FindFieldByName(
     ascii_lower(Call::Type_Name(call.type())));
   if (field != nullptr && !field->name().starts_with("get_")
@@ -99,7 +118,8 @@ std::optional<http_response> decode_operator_call(const http_request& request,
 
 template <class Call, class Response>
 std::optional<answer>
-node_api::answer_common(const Call& call, Response& response, codec format) {
+node_api::answer_common(const principal_ptr& who, const Call& call,
+                        Response& response, codec format) {
   auto with = [&]<class Part>(result<Part> part, Part* field) -> answer {
     if (!part)
       return std::move(part.error());
@@ -127,10 +147,11 @@ node_api::answer_common(const Call& call, Response& response, codec format) {
     case Call::GET_METRICS:
       return with(metric_list(), response.mutable_get_metrics());
     case Call::LIST_FILES:
-      return with(list_files(call.list_files().path()),
+      return with(list_files(who, call.list_files().path()),
                   response.mutable_list_files());
     case Call::READ_FILE:
-      return with(read_file(call.read_file()), response.mutable_read_file());
+      return with(read_file(who, call.read_file()),
+                  response.mutable_read_file());
     default:
       return std::nullopt;
   }

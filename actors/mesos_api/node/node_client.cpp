@@ -8,11 +8,13 @@
 namespace agora::mesos {
 
 node_client::node_client(caf::actor_system& system,
-                         peer_owner<session::ToolRequests> node)
+                         peer_owner<session::ToolRequests> node,
+                         principal_ptr who)
   : self_(system, true), node_(std::move(node)) {
   self_->monitor(node_);
-  caf::anon_send<peer_priority>(node_, http_session(self_->id(), session::TOOL),
-                                caf::actor_cast<peer_actor>(self_));
+  caf::anon_send<peer_priority>(
+    node_, http_session(self_->id(), session::TOOL, std::move(who)),
+    caf::actor_cast<peer_actor>(self_));
 }
 
 node_client::~node_client() {

@@ -12,8 +12,9 @@ namespace agora::mesos {
 /// threads. Requests go by the operator table, like all others.
 class node_client {
 public:
-  node_client(caf::actor_system& system,
-              peer_owner<session::ToolRequests> node);
+  /// @param who Null for what the API itself needs to know.
+  node_client(caf::actor_system& system, peer_owner<session::ToolRequests> node,
+              principal_ptr who);
 
   node_client(const node_client&) = delete;
   node_client& operator=(const node_client&) = delete;

@@ -5,6 +5,7 @@
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/http/request_authentication.hpp"
 #include "runtime/json/json_stream.hpp"
 #include "runtime/validation/required_fields.hpp"
 
@@ -67,6 +68,8 @@ http_response response_for(const status& error) {
     case errc::malformed_message:
     case errc::too_large:
       return text_response(400, text_of(error));
+    case errc::unauthenticated:
+      return access_response(error);
     case errc::permission_denied:
       return text_response(403, text_of(error));
     case errc::not_found:

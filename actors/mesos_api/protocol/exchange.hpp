@@ -3,6 +3,7 @@
 #pragma once
 
 #include "runtime/http/http_server.hpp"
+#include "runtime/security/authorization.hpp"
 
 #include <google/protobuf/message.h>
 
@@ -19,6 +20,16 @@ struct exchange {
   /// Its path is what follows the route's.
   http_target target;
   http_reply_ptr reply;
+
+  const principal_ptr& who() const {
+    return request.principal;
+  }
+
+  /// Whether the client has the permission for any role. Its node then decides
+  /// on what the request names.
+  status check_access(permission what) const {
+    return authorize(who(), what, scope_of(who()));
+  }
 
   std::string query(std::string_view name) const {
     return std::string{field_value(target.query, name)};

@@ -23,8 +23,9 @@ bool is_cross_site(const http_request& request) {
 
 } // namespace
 
-void router::add(const std::string& path, lane where, route_handler handle) {
-  routes_[path] = {where, std::move(handle)};
+void router::add(const std::string& path, permission needs, lane where,
+                 route_handler handle) {
+  routes_[path] = {needs, where, std::move(handle)};
 }
 
 void router::dispatch(http_request request, http_reply_ptr reply) {
@@ -52,10 +53,14 @@ answer router::route(exchange& asked) {
     if (found == routes_.end())
       continue;
     path.erase(path.begin(), end);
-    const auto& [where, handle] = found->second;
+    const auto& [needs, where, handle] = found->second;
+    if (auto denied = asked.check_access(needs))
+      return denied;
     return where == lane::direct ? handle(asked)
                                  : run(where, std::move(asked), handle);
   }
+  if (auto denied = asked.check_access(permission::identify))
+    return denied;
   auto is_help = path.empty() || path[0] == "help";
   std::string text = is_help ? "Endpoints:" : "No such endpoint. There are:";
   for (const auto& [name, handle] : routes_)

@@ -30,7 +30,9 @@ using route_handler = std::function<answer(exchange&)>;
 class router {
 public:
   /// @param path Without a leading slash.
-  void add(const std::string& path, lane where, route_handler handle);
+  /// @param needs What a client needs to reach the handler.
+  void add(const std::string& path, permission needs, lane where,
+           route_handler handle);
 
   /// Answers, on a worker, the requests whose route has failed with
   /// errc::not_leader.
@@ -51,7 +53,13 @@ private:
   void finish(exchange& asked, answer outcome) const;
   answer route(exchange& asked);
 
-  std::map<std::string, std::pair<lane, route_handler>> routes_;
+  struct route_entry {
+    permission needs;
+    lane where;
+    route_handler handle;
+  };
+
+  std::map<std::string, route_entry> routes_;
   route_handler not_leader_;
   thread_pool attached_{512, 64};
   thread_pool downloads_{16, queue_limit, 10};

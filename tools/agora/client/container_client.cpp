@@ -4,6 +4,7 @@
 
 #include "runtime/base/record_io.hpp"
 #include "runtime/base/text_file.hpp"
+#include "runtime/http/cluster_request.hpp"
 #include "runtime/http/http_client.hpp"
 
 #include "agora/v1/operator/agent.pb.h"
@@ -31,19 +32,23 @@ constexpr int after_signal = 128;
 result<std::string> call_agent(const node_address& agent, std::string body,
                                const http_client_options& options = {},
                                const char* content_type = protobuf_type) {
-  auto response = http_exchange({"POST",
-                                 "http://" + to_string(agent) + "/api/v1",
-                                 {{"Content-Type", content_type},
-                                  {"Accept", protobuf_type},
-                                  {"Message-Content-Type", protobuf_type}},
-                                 std::move(body),
-                                 {}},
-                                options);
+  auto response
+    = http_exchange({"POST",
+                     cluster_scheme() + to_string(agent) + "/api/v1",
+                     {{"Content-Type", content_type},
+                      {"Accept", protobuf_type},
+                      {"Message-Content-Type", protobuf_type}},
+                     std::move(body),
+                     {}},
+                    with_credentials(options, ticket_for(to_string(agent))));
   if (!response)
     return fail(code_of(response.error()),
                 "agent " + to_string(agent) + ": " + text_of(response.error()));
   if (response->status == 200)
     return std::move(response->body);
+  if (response->status == 401 || response->status == 403)
+    return fail(errc::permission_denied,
+                std::string{trim_blanks(response->body)});
   return fail(response->status == 404 || response->status == 409
                 ? errc::not_found
                 : errc::launch_failed,
@@ -216,6 +221,7 @@ result<node_address> agent_http_address(cluster_client& cluster,
   session::ToolRequest request;
   *request.mutable_get_agents()->add_only() = agent;
   request.mutable_get_agents()->set_detailed(true);
+  request.mutable_get_agents()->set_with_tickets(true);
   auto answer = cluster.ask(std::move(request));
   if (!answer)
     return answer.error();

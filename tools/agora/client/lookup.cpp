@@ -207,4 +207,13 @@ result<session::Orphan> find_orphan(cluster_client& cluster,
   return pick_task(text, answer->orphans().orphans(), "orphan");
 }
 
+result<session::Principal> own_principal(cluster_client& cluster) {
+  session::ToolRequest request;
+  request.mutable_check_token();
+  auto answer = cluster.ask(std::move(request));
+  if (!answer)
+    return answer.error();
+  return answer->token().principal();
+}
+
 } // namespace agora

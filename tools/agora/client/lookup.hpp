@@ -53,4 +53,7 @@ result<session::TaskSummary> find_task(cluster_client& cluster,
 result<session::Orphan> find_orphan(cluster_client& cluster,
                                     const std::string& text);
 
+/// Whom this process's token stands for.
+result<session::Principal> own_principal(cluster_client& cluster);
+
 } // namespace agora

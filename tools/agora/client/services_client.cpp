@@ -4,6 +4,8 @@
 
 #include "actors/frameworks/service/framework_key.hpp"
 #include "runtime/base/utf8.hpp"
+#include "runtime/http/cluster_request.hpp"
+#include "runtime/validation/framework_roles.hpp"
 #include "tools/agora/client/cluster_client.hpp"
 #include "tools/agora/client/lookup.hpp"
 #include "tools/agora/output/framework_views.hpp"
@@ -15,8 +17,8 @@ namespace agora {
 
 namespace {
 
-result<std::string> url_of_tenant(const session::FrameworkList& all,
-                                  const std::string& path) {
+result<session::FrameworkSummary>
+subscribed_tenant(const session::FrameworkList& all, const std::string& path) {
   auto tenant = find_managed(all, path, "tenant");
   if (!tenant)
     return tenant.error();
@@ -28,7 +30,7 @@ result<std::string> url_of_tenant(const session::FrameworkList& all,
                   + "` says why");
   if (!is_service_framework(*tenant))
     return fail(errc::not_found, path + " is a framework, but no tenant");
-  return tenant->info().webui_url();
+  return tenant;
 }
 
 status refusal_of(const http_response& response) {
@@ -60,7 +62,24 @@ services_client::services_client(tool_settings settings, std::string which)
   // nop
 }
 
-result<std::string> services_client::locate() const {
+result<std::string>
+services_client::url_of(cluster_client& cluster,
+                        const session::FrameworkSummary& framework) {
+  if (!uses_tls())
+    return framework.info().webui_url();
+  auto role = framework.has_lineage() ? framework.lineage().declaration().role()
+                                      : scope_of(framework.info());
+  session::ToolRequest request;
+  request.mutable_check_token()->set_ticket_role(
+    role == "*" && !framework.has_lineage() ? "" : role);
+  auto issued = cluster.ask(std::move(request));
+  if (!issued)
+    return issued.error();
+  ticket_ = issued->token().token();
+  return framework.info().webui_url();
+}
+
+result<std::string> services_client::locate() {
   if (is_http_url(which_))
     return which_.substr(0, which_.find_last_not_of('/') + 1)
            + (settings_.tenant.empty()
@@ -70,21 +89,34 @@ result<std::string> services_client::locate() const {
   auto listed = living_frameworks(cluster);
   if (!listed)
     return listed.error();
-  if (!settings_.tenant.empty())
-    return url_of_tenant(*listed, settings_.tenant);
-  std::map<std::string, std::string> urls;
+  if (!settings_.tenant.empty()) {
+    auto tenant = subscribed_tenant(*listed, settings_.tenant);
+    return tenant ? url_of(cluster, *tenant) : tenant.error();
+  }
+  std::map<std::string, session::FrameworkSummary> known;
   for (const auto& framework : listed->frameworks())
-    if (framework.key().starts_with(service::framework_key_prefix))
-      urls[framework.info().name()] = framework.info().webui_url();
+    // Keys are unique; names are not.
+    if (framework.key()
+        == std::string{service::framework_key_prefix} + framework.info().name())
+      known[framework.info().name()] = framework;
   auto name
     = which_.empty() ? std::string{service::default_framework_name} : which_;
-  if (urls.contains(name) || (which_.empty() && urls.size() == 1))
-    return urls.contains(name) ? urls[name] : urls.begin()->second;
-  if (urls.empty())
+  if (known.contains(name) || (which_.empty() && known.size() == 1))
+    return url_of(cluster,
+                  known.contains(name) ? known[name] : known.begin()->second);
+  // A tenant's token shows no root, but its own scheduler.
+  if (auto who = known.empty() && uses_tls() ? own_principal(cluster)
+                                             : session::Principal{};
+      who && !who->role().empty())
+    for (const auto& framework : listed->frameworks())
+      if (is_service_framework(framework)
+          && framework.lineage().declaration().role() == who->role())
+        return url_of(cluster, framework);
+  if (known.empty())
     return fail(errc::unreachable, "the cluster has no service framework; "
                                    "`agorad services` starts one");
   std::string names;
-  for (const auto& entry : urls)
+  for (const auto& entry : known)
     names += " " + entry.first;
   return fail(errc::invalid_config, "--services: choose one of" + names);
 }
@@ -99,12 +131,18 @@ services_client::try_once(http_request request,
     url_ = *located;
   }
   request.target.insert(0, url_);
-  auto response = http_exchange(request, options);
+  auto response = http_exchange(request, with_credentials(options, ticket_));
   // A standby redirects event streams.
   if (response && response->status == 307) {
     request.target = field_value(response->headers, "Location");
-    response = http_exchange(request, options);
+    response = http_exchange(
+      request,
+      with_credentials(
+        options, std::string{field_value(response->headers, "Agora-Ticket")}));
   }
+  if (!response && code_of(response.error()) == errc::unauthenticated)
+    return fail(errc::unauthenticated,
+                url_ + " is not trusted: " + text_of(response.error()));
   if (!response) {
     auto may_repeat = request.method == "GET"
                       || code_of(response.error()) == errc::unreachable;

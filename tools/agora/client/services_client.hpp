@@ -4,6 +4,7 @@
 
 #include "runtime/http/http_client.hpp"
 #include "runtime/json/json_value.hpp"
+#include "tools/agora/client/cluster_client.hpp"
 #include "tools/agora/output/console.hpp"
 
 namespace agora {
@@ -38,13 +39,19 @@ public:
                                  http_client_options options = {});
 
 private:
-  result<std::string> locate() const;
+  /// Also gets the ticket.
+  result<std::string> locate();
+  result<std::string> url_of(cluster_client& cluster,
+                             const session::FrameworkSummary& framework);
   result<http_response> try_once(http_request request,
                                  const http_client_options& options);
 
   tool_settings settings_;
   std::string which_;
   std::string url_;
+  /// For a scheduler that the masters have named, which may be a tenant's; a
+  /// URL that the user has named gets the token itself.
+  std::optional<std::string> ticket_;
 };
 
 } // namespace agora

@@ -105,7 +105,7 @@ public:
 private:
   result<std::vector<v1::AgentInfo>> busy_agents() {
     session::ToolRequest request;
-    request.mutable_get_agents();
+    request.mutable_get_agents()->set_with_tickets(true);
     if (!with_.agent.empty()) {
       auto one = find_agent(cluster_, with_.agent);
       if (!one)

@@ -7,6 +7,7 @@
 #include "actors/frameworks/batch/run_batch.hpp"
 #include "actors/frameworks/batch/run_command.hpp"
 #include "runtime/resources/role_name.hpp"
+#include "runtime/security/client_credentials.hpp"
 #include "runtime/validation/docker_parameters.hpp"
 #include "tools/agora/client/cluster_client.hpp"
 #include "tools/agora/client/container_client.hpp"
@@ -135,9 +136,16 @@ status check_role_flag(const work_settings& work) {
 /// That of --role, or else of --tenant.
 result<std::string> role_of(const tool_settings& settings,
                             const work_settings& work) {
-  if (settings.tenant.empty())
+  if (settings.tenant.empty() && (!work.role.empty() || !uses_tls()))
     return work.role;
   cluster_client cluster{settings.masters, settings.timeout};
+  // A tenant's token has no other role than its own.
+  if (auto who = uses_tls() ? own_principal(cluster) : session::Principal{};
+      !who)
+    return who.error();
+  else if (settings.tenant.empty()
+           || (settings.tenant == who->role() && work.role.empty()))
+    return who->role();
   auto tenant = find_tenant(cluster, settings.tenant);
   if (!tenant)
     return tenant.error();
@@ -226,6 +234,7 @@ int run_in_cluster(const tool_settings& settings, const work_settings& work,
     return refuse(role.error());
   run_options options;
   options.role = *role;
+  options.user = work.user;
   options.masters = settings.masters;
   options.master_timeout = settings.timeout;
   options.command = words;
@@ -266,6 +275,7 @@ int run_batch_in_cluster(const tool_settings& settings,
     return refuse(role.error());
   batch_options options;
   options.role = *role;
+  options.user = batch.each.user;
   if (!batch.file.empty()) {
     auto jobs = jobs_of(batch);
     if (!jobs)

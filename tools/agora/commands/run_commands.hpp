@@ -22,6 +22,7 @@ struct work_settings {
   std::string name;
   /// Empty: the default role.
   std::string role;
+  std::string user;
   /// NAME=VALUE, or NAME to hand on the tool's own.
   std::vector<std::string> env;
 

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/tool_commands.hpp"
 
+#include "tools/agora/client/login_file.hpp"
 #include "tools/agora/commands/change_commands.hpp"
 #include "tools/agora/commands/master_commands.hpp"
 #include "tools/agora/commands/state_commands.hpp"
@@ -21,6 +22,8 @@ void act(command& cmd, Action action) {
 } // namespace
 
 tool_commands::tool_commands() {
+  if (auto login = read_login())
+    settings.masters = login->masters;
   line.option("--master", settings.masters,
               "masters of the cluster, HOST:PORT[,HOST:PORT...]");
   line.choice("--output", settings.output, {"table", "json"},
@@ -30,6 +33,9 @@ tool_commands::tool_commands() {
   line.option("--timeout", settings.timeout, "for an answer of the master");
   line.option("--tenant", settings.tenant,
               "the tenant whose apps, frameworks and tasks are meant");
+  line.option("--ca-file", settings.ca_file, "ca.pem of a secure cluster");
+  line.option("--token-file", settings.token_file,
+              "file with a token, in place of AGORA_TOKEN");
   line.version("agora " AGORA_VERSION);
   add_inspection();
   add_state();
@@ -41,6 +47,7 @@ tool_commands::tool_commands() {
   add_backup();
   add_work();
   add_container_commands(line, settings, containers);
+  add_access_commands(line, settings, access);
   line.subcommand("version", "Prints the version.").on_run([this] {
     session::ToolVersion version;
     version.set_version(AGORA_VERSION);
@@ -270,6 +277,9 @@ void tool_commands::add_work_options(command& cmd, work_settings& into) {
     "requested, and enforced only in a tenant or on a strict agent");
   cmd.option("--role", into.role,
              "the role whose share, quota and reservations the tasks use");
+  cmd.option("--user", into.user,
+             "Unix user of the tasks; by default your own, or on a secure "
+             "cluster the policy's");
   cmd.repeated("--env", into.env, "NAME=VALUE",
                "a variable of each task; NAME alone hands on the tool's own");
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "runtime/node/command_line.hpp"
+#include "tools/agora/commands/access/access_commands.hpp"
 #include "tools/agora/commands/app_commands.hpp"
 #include "tools/agora/commands/backup_command.hpp"
 #include "tools/agora/commands/container_commands.hpp"
@@ -31,6 +32,7 @@ struct tool_commands {
   sharing_settings sharing;
   nesting_settings nesting;
   container_settings containers;
+  access_settings access;
   log_query log;
   backup_query backup;
   std::vector<std::string> words;

@@ -40,6 +40,9 @@ struct tool_settings {
   std::chrono::milliseconds timeout{10'000};
   /// The path of the tenant that commands are about; empty for none.
   std::string tenant = {};
+  /// For a secure cluster.
+  std::string ca_file = {};
+  std::string token_file = {};
 
   bool json() const {
     return output == "json";

@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/service/service_machine.hpp"
 #include "runtime/http/http_message.hpp"
+#include "runtime/security/access_guard.hpp"
 
 namespace agora::service {
 
@@ -18,6 +19,14 @@ struct node_description {
   std::string framework_id = {};
   /// Tells this scheduler's event ids from any other's.
   std::string epoch = {};
+  /// Null without security.
+  guard_ptr guard = {};
+  /// What its API concerns: a tenant's role, or empty for the cluster.
+  std::string role = {};
+
+  std::string url() const {
+    return (guard ? "https://" : "http://") + address;
+  }
 };
 
 /// One request on its way through a route of the active scheduler.

@@ -5,6 +5,8 @@
 #include "actors/frameworks/service/api/service_metrics.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/http/cluster_request.hpp"
+#include "runtime/http/request_authentication.hpp"
 #include "runtime/metrics/metric_text.hpp"
 
 #include <spdlog/spdlog.h>
@@ -19,7 +21,7 @@ namespace {
 /// Changes are refused while this much waits for the log.
 constexpr size_t write_backlog_bytes = size_t{64} << 20;
 
-http_response relayed(result<http_response> answer) {
+http_response relayed(result<http_response> answer, const std::string& prefix) {
   if (!answer && code_of(answer.error()) == errc::unreachable)
     return unavailable("The active scheduler cannot be reached");
   if (!answer)
@@ -29,9 +31,35 @@ http_response relayed(result<http_response> answer) {
   std::erase_if(answer->headers, [](const auto& header) {
     auto name = ascii_lower(header.first);
     return name == "connection" || name == "content-length"
-           || name == "x-content-type-options";
+           || name == "x-content-type-options" || name == "set-cookie"
+           || name.starts_with("access-control-");
   });
+  // A tenant's page must not run scripts with the root's origin.
+  if (!prefix.empty())
+    answer->headers.emplace_back("Content-Security-Policy", "sandbox");
+  for (auto& [name, value] : answer->headers)
+    if (name == "Location" && value.starts_with('/'))
+      value.insert(0, prefix);
   return std::move(*answer);
+}
+
+/// By its path, or by the name that it has in the catalog.
+const v1::FrameworkStatus* find_tenant(const service_machine& machine,
+                                       const std::string& name) {
+  for (const auto& [path, one] : machine.directory.tenants_by_path())
+    if (path == name || framework_name_of(path) == name)
+      return one;
+  return nullptr;
+}
+
+http_response stream_redirect(const std::string& url,
+                              const std::string& scheduler,
+                              const std::string& ticket) {
+  http_response response{307,
+                         {{"Location", url}, {"X-Marathon-Leader", scheduler}}};
+  if (!ticket.empty())
+    response.headers.emplace_back("Agora-Ticket", ticket);
+  return response;
 }
 
 } // namespace
@@ -55,6 +83,11 @@ void api_frontend::handle(http_request request, const http_reply_ptr& reply,
   if (role_.what != scheduler_role::kind::active)
     machine = nullptr;
   auto routed = find_route(request);
+  if (auto denied = authorize(request.principal,
+                              routed.route != nullptr ? routed.route->needs()
+                                                      : permission::identify,
+                              node_.role))
+    return reply->send(access_response(denied));
   if (routed.route == nullptr)
     return reply->send(std::move(routed.refusal));
   auto kind = routed.route->kind;
@@ -84,12 +117,21 @@ void api_frontend::run(const http_request& request, routed_request routed,
   api_call call{machine, node_, request, std::move(routed.query),
                 std::move(routed.captures)};
   auto response = run_route(route, call);
-  response.headers.emplace_back("X-Marathon-Leader", "http://" + node_.address);
+  response.headers.emplace_back("X-Marathon-Leader", node_.url());
   spdlog::log(route.writes() && route.kind != route_kind::heartbeat
                 ? spdlog::level::info
                 : spdlog::level::debug,
               "api request action={} target={} peer={} status={}", route.action,
               request.target, request.peer, response.status);
+  if (request.principal && route.writes() && route.kind != route_kind::heartbeat
+      && response.status < 400 && !call.flag("dryRun")) {
+    auto made = field_value(response.headers, "Location");
+    node_.guard->audit(make_audit_record(
+      *request.principal, route.action,
+      made.empty() ? request.target.substr(0, request.target.find('?'))
+                   : std::string{made},
+      node_.role));
+  }
   if (!route.writes() && !call.awaits_commit)
     return reply->send(std::move(response));
   if (!call.awaits_master.empty())
@@ -170,7 +212,7 @@ void api_frontend::forward(http_request request, const api_route& route,
   if (role_.what != scheduler_role::kind::standby || leader.empty()
       || !field_value(request.headers, "X-Marathon-Via").empty())
     return reply->send(unavailable("Could not determine the current leader"));
-  relay(std::move(request), leader,
+  relay(std::move(request), leader, node_.role,
         route.kind == route_kind::events
           || route.kind == route_kind::catalog_events,
         {}, reply);
@@ -188,44 +230,62 @@ void api_frontend::forward_to_tenant(http_request request,
   if (!machine.directory.is_known())
     return reply->send(
       unavailable("The master has not listed the tenants yet"));
-  const auto* tenant = machine.directory.tenants_by_path()[name];
+  const auto* tenant = find_tenant(machine, name);
+  auto role = tenant != nullptr ? tenant->lineage().declaration().role() : "";
+  if (auto denied
+      = authorize(request.principal, permission::view_metrics, role);
+      denied && authorize(request.principal, permission::read_catalog, role))
+    return reply->send(access_response(denied));
   if (tenant == nullptr)
     return reply->send(not_found("Tenant", name));
   // Another scheduler may have its last address by now.
   if (tenant->state() != v1::FrameworkStatus::CONNECTED
-      || !is_http_url(tenant->webui_url()))
+      || !is_http_url(tenant->webui_url())
+      || (is_authenticated(request.principal)
+          && !tenant->webui_url().starts_with("https://")))
     return reply->send(
       unavailable("The scheduler of tenant '" + name + "' is not subscribed"));
   auto inner = "/" + percent_encode(join_words({rest, path.end()}, "/"));
   request.target.replace(0, request.target.find('?'), inner);
-  relay(std::move(request), tenant->webui_url(),
+  relay(std::move(request), tenant->webui_url(), role,
         inner == "/v2/events" || inner == "/agora/catalog/events",
         "/tenants/" + name, reply);
 }
 
 void api_frontend::relay(http_request request, const std::string& to,
-                         bool is_stream, const std::string& prefix,
+                         const std::string& role, bool is_stream,
+                         const std::string& prefix,
                          const http_reply_ptr& reply) {
   // Anything else after the host could make it a URL of another host.
   if (!request.target.starts_with('/'))
     request.target.insert(0, "/");
   request.target.insert(0, to);
-  if (is_stream)
-    return reply->send(
-      {307, {{"Location", request.target}, {"X-Marathon-Leader", to}}});
+  auto given
+    = parse_authorization(field_value(request.headers, "Authorization"));
   std::erase_if(request.headers, [](const auto& header) {
     auto name = ascii_lower(header.first);
     return name != "accept" && name != "content-type";
   });
   request.headers.emplace_back("X-Marathon-Via", "1.1 " + node_.address);
-  proxy_.send(std::move(request), {},
-              [reply, prefix](result<http_response> answer) {
-                auto response = relayed(std::move(answer));
-                for (auto& [name, value] : response.headers)
-                  if (name == "Location" && value.starts_with('/'))
-                    value.insert(0, prefix);
-                reply->send(std::move(response));
-              });
+  auto pass_on = [request = std::move(request), to, is_stream, prefix, reply,
+                  proxy = std::weak_ptr{proxy_}](
+                   const result<session::TokenInfo>& ticket) {
+    if (!ticket)
+      return reply->send(access_response(ticket.error()));
+    if (is_stream)
+      return reply->send(stream_redirect(request.target, to, ticket->token()));
+    if (auto client = proxy.lock())
+      client->send(request, with_credentials({}, ticket->token()),
+                   [reply, prefix](result<http_response> answer) {
+                     reply->send(relayed(std::move(answer), prefix));
+                   });
+  };
+  if (!node_.guard || !given)
+    return pass_on(session::TokenInfo{});
+  session::CheckToken wanted;
+  wanted.set_ticket_role(role);
+  node_.guard->options().checker.check({.address = {}, .token = given->token},
+                                       wanted, std::move(pass_on));
 }
 
 http_response api_frontend::metrics(const http_request& request,

@@ -54,9 +54,11 @@ private:
   void forward_to_tenant(http_request request, const http_reply_ptr& reply,
                          const service_machine& machine);
   /// Passes a request on to the scheduler at `to`, or redirects a stream there.
+  /// That scheduler gets a ticket for `role`, never the client's token.
   /// @param prefix Of the paths in the answer, as the client knows them.
-  void relay(http_request request, const std::string& to, bool is_stream,
-             const std::string& prefix, const http_reply_ptr& reply);
+  void relay(http_request request, const std::string& to,
+             const std::string& role, bool is_stream, const std::string& prefix,
+             const http_reply_ptr& reply);
   http_response metrics(const http_request& request,
                         const service_machine* machine) const;
 
@@ -65,7 +67,7 @@ private:
   event_hub events_;
   event_hub catalog_events_;
   callback_sender callbacks_;
-  http_client proxy_;
+  std::shared_ptr<http_client> proxy_ = std::make_shared<http_client>();
   uint64_t requests_ = 0;
   bool abdicated_ = false;
 };

@@ -134,6 +134,21 @@ std::string wrong_flag(const http_fields& query) {
 
 } // namespace
 
+permission api_route::needs() const {
+  if (kind == route_kind::ping)
+    return permission::none;
+  if (kind == route_kind::metrics)
+    return permission::view_metrics;
+  // The tenant's scheduler decides.
+  if (kind == route_kind::tenant)
+    return permission::identify;
+  if (action == "read_catalog")
+    return permission::read_catalog;
+  if (action.ends_with("_balancer"))
+    return permission::balance;
+  return writes() ? permission::operate : permission::view;
+}
+
 std::span<const api_route> api_routes() {
   return all_routes;
 }

@@ -41,6 +41,9 @@ struct api_route {
   bool writes() const {
     return method != "GET";
   }
+
+  /// What a client needs, for the role of the scheduler that serves it.
+  permission needs() const;
 };
 
 /// Every route. The first that matches is taken.

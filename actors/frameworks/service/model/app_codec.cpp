@@ -42,7 +42,6 @@ void remove_unsupported(json_value& app, const std::string& path,
                "has no effect: an instance with persistent volumes always "
                "waits for its agent");
 
-  forbid(app, path, "secrets", "secrets");
   forbid(app, path, "storeUrls", "the artifact store");
   if (is_blank(app["tty"]))
     app.take("tty");

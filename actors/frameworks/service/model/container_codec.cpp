@@ -108,12 +108,27 @@ void add_volumes(const App& app, v1::ContainerInfo& info) {
   for (const auto& from : app.container().host_volumes()) {
     auto& volume = *info.add_volumes();
     volume.set_container_path(from.container_path());
-    volume.set_host_path(from.host_path());
+    if (from.has_secret()) {
+      volume.mutable_source()->set_type(v1::Volume::Source::SECRET);
+      *volume.mutable_source()->mutable_secret()
+        = secret_reference(app, from.secret());
+    } else {
+      volume.set_host_path(from.host_path());
+    }
     volume.set_mode(from.mode() == "RO" ? v1::Volume::RO : v1::Volume::RW);
   }
 }
 
 } // namespace
+
+v1::Secret secret_reference(const App& app, const std::string& key) {
+  v1::Secret secret;
+  secret.set_type(v1::Secret::REFERENCE);
+  auto found = app.secrets().find(key);
+  secret.mutable_reference()->set_name(
+    found != app.secrets().end() ? found->second.source() : "");
+  return secret;
+}
 
 bool is_bridged(const App& app) {
   return !app.networks().empty() && app.networks(0).mode() == bridge_mode;
@@ -284,6 +299,19 @@ void validate_app_container(const App& app, const std::string& path,
   for (const auto& volume : app.container().host_volumes())
     found.require(volume.mode() == "RO" || volume.mode() == "RW",
                   path + "/container/volumes", "mode must be RO or RW");
+  auto require_source = [&](const std::string& key, const std::string& place) {
+    found.require(!secret_reference(app, key).reference().name().empty(), place,
+                  "needs an entry " + quoted_excerpt(key)
+                    + " with a source in secrets");
+  };
+  for (const auto& [name, key] : app.secret_env()) {
+    require_source(key, (path + "/env/").append(name));
+    found.require(!name.empty() && name.find('=') == std::string::npos,
+                  (path + "/env/").append(name), "is not a variable's name");
+  }
+  for (const auto& volume : app.container().host_volumes())
+    if (volume.has_secret())
+      require_source(volume.secret(), path + "/container/volumes");
   if (auto options = read_container(container_info(app));
       !options && found.errors.size() == errors)
     found.require(false, path + "/container", text_of(options.error()));

@@ -52,4 +52,8 @@ void add_linux_info(const LinuxInfo& from, v1::ContainerInfo& info);
 void validate_app_container(const App& app, const std::string& path,
                             findings& found);
 
+/// The cluster's secret that the app knows as `key`; without a name if it has
+/// none.
+v1::Secret secret_reference(const App& app, const std::string& key);
+
 } // namespace agora::service

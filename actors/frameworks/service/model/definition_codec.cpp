@@ -60,10 +60,8 @@ struct field_reader {
   void read_text(const json_value& value) const {
     auto is_scalar = value.is<double>() || value.is<bool>();
     auto text = is_scalar ? to_json(value) : value.text();
-    found.forbid(!value["secret"].is_null(), path, "secrets");
-    found.require(is_scalar || value.is<std::string>()
-                    || !value["secret"].is_null(),
-                  path, "must be a string");
+    found.require(is_scalar || value.is<std::string>(), path,
+                  "must be a string");
     found.require(text.find('\0') == std::string::npos, path,
                   "must not contain a zero byte");
     if (field->is_repeated())
@@ -123,6 +121,28 @@ effective_members(const json_value& object, const std::string& path,
   return members;
 }
 
+/// The map of variables, in a message that has one. Those whose value is
+/// {"secret": KEY} are kept in `secret_env` beside it.
+const field_type* variables_of(const pb::Message& message) {
+  const auto* of_app = message.GetDescriptor()->FindFieldByName("env");
+  return of_app != nullptr
+           ? of_app
+           : message.GetDescriptor()->FindFieldByName("environment");
+}
+
+json_value with_secret_variables(json_value definition,
+                                 const std::string& key) {
+  auto variables = definition[key];
+  auto secret_env = definition.take("secretEnv");
+  for (const auto& [name, secret] : secret_env.members())
+    variables.set(name, json_object{{"secret", secret}});
+  if (!secret_env.members().empty())
+    definition.set(key, std::move(variables));
+  if (definition["secrets"].members().empty())
+    definition.take("secrets");
+  return definition;
+}
+
 void read_field(const json_value& value, pb::Message& message,
                 const field_type* field, const std::string& path,
                 findings& found) {
@@ -132,13 +152,20 @@ void read_field(const json_value& value, pb::Message& message,
                      path, "has too many items"))
     return;
   if (field->is_map()) {
+    const auto* secret_env
+      = field == variables_of(message)
+          ? message.GetDescriptor()->FindFieldByName("secret_env")
+          : nullptr;
     for (const auto* member : effective_members(value, path, found)) {
-      auto& entry = *message.GetReflection()->AddMessage(&message, field);
+      const auto& secret = member->second["secret"];
+      const auto* list
+        = secret_env != nullptr && !secret.is_null() ? secret_env : field;
+      auto& entry = *message.GetReflection()->AddMessage(&message, list);
       auto place = path + "/" + member->first;
-      field_reader{entry, field->message_type()->map_key(), place, found}.read(
+      field_reader{entry, list->message_type()->map_key(), place, found}.read(
         member->first);
-      field_reader{entry, field->message_type()->map_value(), place, found}
-        .read(member->second);
+      field_reader{entry, list->message_type()->map_value(), place, found}.read(
+        list == field ? member->second : secret);
     }
   } else if (!field->is_repeated()) {
     field_reader{message, field, path, found}.read(value);
@@ -224,6 +251,9 @@ json_value write_definition(const pb::Message& message) {
       members.emplace_back(field->camelcase_name(),
                            write_field_value(message, field, -1));
   }
+  const auto* variables = variables_of(message);
+  if (variables != nullptr)
+    return with_secret_variables(std::move(members), variables->name());
   return members;
 }
 

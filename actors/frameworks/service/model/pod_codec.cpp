@@ -25,7 +25,7 @@ bool normalize_pod(json_value& pod, const std::string& path, findings& found) {
   auto errors = found.errors.size();
   pod.take("version");
   pod.take("legacySharedCgroups");
-  found.forbid(!is_blank(pod.take("secrets")), path + "/secrets", "secrets");
+
   auto volumes = sort_volumes(pod.take("volumes"), path + "/volumes", found);
   auto scheduling = pod.take("scheduling");
   if (!volumes.persistent.empty())
@@ -225,7 +225,7 @@ void add_image_and_mounts(const Pod& pod, const Container& container,
     auto volume
       = std::ranges::find(pod.volumes(), mount.name(), &Pod::Volume::name);
     if (volume == pod.volumes().end()
-        || (!volume->has_host()
+        || (!volume->has_host() && !volume->has_secret()
             && !(volume->has_persistent()
                  && link_of(mount) != mount.mount_path())))
       continue;
@@ -233,6 +233,8 @@ void add_image_and_mounts(const Pod& pod, const Container& container,
     added.set_container_path(mount.mount_path());
     added.set_host_path(volume->has_host() ? volume->host() : link_of(mount));
     added.set_mode(mount.read_only() ? "RO" : "RW");
+    if (volume->has_secret())
+      added.set_secret(volume->secret());
   }
   if (container.has_linux_info())
     *app.mutable_container()->mutable_linux_info() = container.linux_info();
@@ -255,6 +257,11 @@ App container_app(const Spec& spec, const Container& container) {
   app.set_gpus(container.resources().gpus());
   *app.mutable_env() = container.environment();
   app.mutable_env()->insert(pod.environment().begin(), pod.environment().end());
+  *app.mutable_secrets() = pod.secrets();
+  *app.mutable_secret_env() = container.secret_env();
+  for (const auto& variable : pod.secret_env())
+    if (!container.environment().contains(variable.first))
+      app.mutable_secret_env()->insert(variable);
   *app.mutable_labels() = container.labels();
   *app.mutable_fetch() = container.artifacts();
   add_image_and_mounts(pod, container, app);

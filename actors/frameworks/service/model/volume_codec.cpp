@@ -43,9 +43,13 @@ sorted_volumes sort_volumes(const json_value& volumes, const std::string& path,
     auto volume = volumes.items()[i];
     auto place = item_path(path, i);
     auto persistent = volume.take("persistent");
-    for (const auto* key : {"external", "secret"})
-      found.forbid(!is_blank(volume.take(key)), place,
-                   std::string{key} + " volumes");
+    found.forbid(!is_blank(volume.take("external")), place, "external volumes");
+    if (is_blank(volume["secret"]))
+      volume.take("secret");
+    found.require(volume["secret"].is_null()
+                    || (persistent.is_null() && is_blank(volume["hostPath"])
+                        && is_blank(volume["host"])),
+                  place, "a secret volume has no other source");
     if (persistent.is_null()) {
       kept.others.push_back(std::move(volume));
       continue;

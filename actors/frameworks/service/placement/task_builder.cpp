@@ -115,6 +115,13 @@ v1::CommandInfo task_command(const App& app, environment env) {
     command.set_user(app.user());
   for (const auto& variable : app.env())
     env[variable.first] = variable.second;
+  for (const auto& [name, key] : app.secret_env()) {
+    env.erase(name);
+    auto& variable = *command.mutable_environment()->add_variables();
+    variable.set_name(name);
+    variable.set_type(v1::Environment::Variable::SECRET);
+    *variable.mutable_secret() = secret_reference(app, key);
+  }
   for (auto& [name, value] : env) {
     auto& variable = *command.mutable_environment()->add_variables();
     variable.set_name(name);
@@ -355,7 +362,7 @@ void mount_pod_volume(v1::TaskInfo& task, const resources& pool, const Pod& pod,
     = *std::ranges::find(pod.volumes(), mount.name(), &Pod::Volume::name);
   if (volume.has_persistent())
     return mount_volume(task, pool, mount.name(), link_of(mount));
-  if (volume.has_host())
+  if (volume.has_host() || volume.has_secret())
     return;
   if (!task.has_container())
     task.mutable_container()->set_type(v1::ContainerInfo::MESOS);

@@ -1,0 +1,187 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/master/access/cluster_authority.hpp"
+
+#include "runtime/base/words.hpp"
+#include "runtime/resources/role_name.hpp"
+#include "runtime/security/certificates.hpp"
+#include "runtime/security/client_credentials.hpp"
+#include "runtime/security/crypto.hpp"
+
+namespace agora {
+
+namespace {
+
+using session::Principal;
+
+constexpr std::chrono::hours ticket_ttl{1};
+
+/// A tenant must not get a certificate with which it could pose as a master.
+status check_server_hosts(const Principal& who,
+                          const session::IssueCertificate& request,
+                          const cluster_state& state) {
+  if (!authorize(&who, permission::operate))
+    return {};
+  std::string agent_host;
+  const auto* child = state.find_framework(framework_id{who.framework_id()});
+  if (child != nullptr && child->lineage)
+    if (const auto* task
+        = state.find_task({id_of<framework_id>(child->lineage->parent_id()),
+                           task_id{who.task_id()}}))
+      agent_host = task->agent->hostname;
+  for (const auto& host : request.hosts())
+    if (host != who.address() && host != agent_host
+        && !(host == "localhost" && who.address() == "127.0.0.1"))
+      return fail(
+        errc::permission_denied,
+        "only an operator of the whole cluster gets a certificate for "
+          + quoted_excerpt(host) + "; this client's address is "
+          + who.address());
+  return {};
+}
+
+} // namespace
+
+Principal make_join_claims(Principal::Level level, std::string ca_fingerprint,
+                           wall_time until) {
+  Principal claims;
+  claims.set_level(level);
+  claims.set_id("join-" + encode_hex(secure_random(4)));
+  claims.set_expires_ns(to_nanoseconds(until));
+  claims.set_ca_fingerprint(std::move(ca_fingerprint));
+  return claims;
+}
+
+std::string node_name_for(std::string_view kind, std::string_view public_key) {
+  return std::string{kind} + "-"
+         + encode_hex(sha256_of(public_key).substr(0, 12));
+}
+
+void cluster_authority::publish(credential_table table) {
+  auto made = std::make_shared<const credential_table>(std::move(table));
+  const std::lock_guard guard{mutex_};
+  table_.swap(made);
+}
+
+std::shared_ptr<const credential_table> cluster_authority::table() const {
+  const std::lock_guard guard{mutex_};
+  return table_;
+}
+
+std::string cluster_authority::sign(Principal claims) const {
+  claims.clear_address();
+  claims.clear_users();
+  return sign_token(key_.token_key(), claims);
+}
+
+result<session::TokenInfo>
+cluster_authority::identify(const peer_credential& shown, wall_time now) const {
+  auto who = shown.node ? result<Principal>{*shown.node}
+                        : table()->check_token(key_, shown.token, {}, now);
+  if (!who)
+    return who.error();
+  if (auto bad = shown.node ? table()->check_claims(*who, now) : status{})
+    return bad;
+  session::TokenInfo info;
+  *info.mutable_principal() = std::move(*who);
+  return info;
+}
+
+result<session::TokenInfo>
+cluster_authority::check(const Principal& asker,
+                         const session::CheckToken& request,
+                         wall_time now) const {
+  auto known = table();
+  auto is_agent = asker.level() == Principal::AGENT;
+  auto who = request.has_token() ? known->check_token(
+               key_, request.token(), is_agent ? asker.id() : "", now)
+                                 : result<Principal>{asker};
+  if (!who)
+    return who.error();
+  session::TokenInfo info;
+  *info.mutable_principal() = *who;
+  auto users = known->users_within(who->role());
+  users.insert(settings_.default_user);
+  info.mutable_principal()->mutable_users()->Assign(users.begin(), users.end());
+  if (!request.has_ticket_role())
+    return info;
+  const auto& role = request.ticket_role();
+  if (auto bad = authorize(
+        &*who,
+        who->level() == Principal::BALANCER ? permission::read_catalog
+                                            : permission::view_metrics,
+        is_within_role(who->role(), role) ? who->role() : role);
+      bad || who->level() == Principal::PLAINTEXT)
+    return bad ? bad : fail(errc::permission_denied, "a ticket needs a token");
+  if (is_within_role(role, who->role()))
+    who->set_role(role);
+  if (who->level() == Principal::ADMIN)
+    who->set_level(Principal::OPERATOR);
+  auto until = to_nanoseconds(now + ticket_ttl);
+  who->set_expires_ns(who->has_expires_ns() ? std::min(who->expires_ns(), until)
+                                            : until);
+  info.set_token(sign(std::move(*who)));
+  return info;
+}
+
+std::string cluster_authority::agent_ticket(Principal who,
+                                            const std::string& node) const {
+  who.set_audience(node);
+  return sign(std::move(who));
+}
+
+std::map<std::string, std::string>
+cluster_authority::scheduler_variables(const framework_record& child,
+                                       const std::string& task) const {
+  auto lineage = child.lineage.value_or(v1::Lineage{});
+  Principal claims;
+  claims.set_level(Principal::OPERATOR);
+  claims.set_name("scheduler/" + lineage.path());
+  claims.set_role(lineage.declaration().role());
+  claims.set_id(child.id.text());
+  claims.set_framework_id(child.id.text());
+  claims.set_task_id(task);
+  return {{token_variable, sign(claims)},
+          {ca_text_variable, tls_->material().ca}};
+}
+
+result<session::IssuedCertificate>
+cluster_authority::issue(const Principal& who,
+                         const session::IssueCertificate& request,
+                         const cluster_state& state, wall_time now) const {
+  session::IssuedCertificate issued;
+  issued.set_ca(tls_->material().ca);
+  if (who.level() == Principal::JOIN_MASTER) {
+    issued.set_cluster_key(key_.text());
+    return issued;
+  }
+  if (who.level() == Principal::PLAINTEXT)
+    return fail(errc::permission_denied, "a certificate needs a token");
+  if (state.version() < security_since_version)
+    return fail(errc::unreachable,
+                "security begins when every master runs and is upgraded");
+  auto is_agent
+    = who.level() == Principal::AGENT || who.level() == Principal::JOIN_AGENT;
+  certificate_terms terms{std::string{is_agent ? agent_unit : server_unit},
+                          who.level() == Principal::JOIN_AGENT
+                            ? node_name_for("agent", request.public_key())
+                            : who.id().substr(0, 64),
+                          {request.hosts().begin(), request.hosts().end()},
+                          now,
+                          now + settings_.certificate_ttl};
+  if (state.access().find(access_keys::revoked, terms.name) != nullptr)
+    return fail(
+      errc::unauthenticated,
+      "the certificate of " + terms.name
+        + " was revoked; remove WORK_DIR/security to join with a new key");
+  if (auto bad = is_agent ? status{} : check_server_hosts(who, request, state))
+    return bad;
+  auto certificate
+    = issue_certificate(key_.text(), request.public_key(), terms);
+  if (!certificate)
+    return certificate.error();
+  issued.set_certificate(std::move(*certificate));
+  return issued;
+}
+
+} // namespace agora

@@ -1,0 +1,131 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/master/access/credential_table.hpp"
+
+#include "runtime/resources/role_name.hpp"
+#include "runtime/security/crypto.hpp"
+
+#include <charconv>
+
+namespace agora {
+
+namespace {
+
+/// Hexadecimal, of the seconds since the Unix epoch.
+constexpr size_t time_digits = 9;
+
+int64_t whole_seconds(int64_t nanoseconds) {
+  return nanoseconds / 1'000'000'000;
+}
+
+status not_valid(const std::string& why) {
+  return fail(errc::unauthenticated, why);
+}
+
+} // namespace
+
+std::string make_token_id(wall_time now) {
+  std::string time(time_digits, '0');
+  auto seconds = whole_seconds(to_nanoseconds(now));
+  for (auto at = time.rbegin(); at != time.rend(); ++at, seconds /= 16)
+    *at = "0123456789abcdef"[seconds % 16];
+  return time + encode_hex(secure_random(4)).substr(1);
+}
+
+const framework_record* framework_run_by(const task_record& task) {
+  if (task.framework->children.empty() || !is_scheduler_role(task.role.text()))
+    return nullptr;
+  for (const auto& [name, child] : task.framework->children)
+    if (child->lineage && child->lineage->scheduler_role() == task.role.text())
+      return child;
+  return nullptr;
+}
+
+credential_table::credential_table(const cluster_state& state, bool is_current)
+  : is_current_(is_current),
+    has_key_(state.access().find(access_keys::key) != nullptr),
+    as_of_ns_(state.last_proposed_ns()) {
+  for (const auto& [key, record] : state.access().range(access_keys::tokens))
+    tokens_.emplace(record.token().principal().id(), record.token());
+  for (const auto& [key, record] : state.access().range(access_keys::revoked))
+    revoked_.insert(record.revoked());
+  for (const auto& [key, record] : state.access().range(access_keys::policies))
+    users_[record.policy().role()].assign(record.policy().users().begin(),
+                                          record.policy().users().end());
+  state.for_each_framework([&](const framework_record& parent) {
+    if (!parent.children.empty())
+      for (const auto& [id, task] : parent.tasks)
+        if (const auto* child = framework_run_by(task);
+            child != nullptr && !task.terminal())
+          schedulers_.emplace(child->id.text(), id);
+    return true;
+  });
+}
+
+status credential_table::unknown(const std::string& id, wall_time now) const {
+  constexpr int64_t skew_seconds = 3600;
+  int64_t made = 0;
+  std::from_chars(id.data(), id.data() + std::min(id.size(), time_digits), made,
+                  16);
+  auto may_be_newer
+    = made >= whole_seconds(as_of_ns_) - 1
+      && made <= whole_seconds(to_nanoseconds(now)) + skew_seconds;
+  if (!has_key_ || (!is_current_ && may_be_newer))
+    return fail(errc::not_leader,
+                "this master does not know the token yet, and does not lead");
+  return not_valid("the token is wrong, or of another cluster");
+}
+
+status credential_table::check_claims(const session::Principal& claims,
+                                      wall_time now) const {
+  auto is_node = claims.level() == session::Principal::AGENT
+                 || claims.level() == session::Principal::MASTER;
+  if (revoked_.contains(claims.id()))
+    return not_valid((is_node ? "the certificate of " : "the token ")
+                     + claims.id() + " was revoked");
+  if (claims.has_expires_ns() && claims.expires_ns() <= to_nanoseconds(now))
+    return not_valid("the token " + claims.id() + " has expired");
+  if (claims.is_stored() && !tokens_.contains(claims.id()))
+    return unknown(claims.id(), now);
+  if (claims.has_framework_id()
+      && !schedulers_.contains({claims.framework_id(), claims.task_id()}))
+    return fail(is_current_ ? errc::unauthenticated : errc::not_leader,
+                "the token is that of a scheduler whose task does not run");
+  return {};
+}
+
+result<session::Principal>
+credential_table::check_token(const cluster_key& key, std::string_view token,
+                              std::string_view audience, wall_time now) const {
+  auto claims = verify_token(key.token_key(), token);
+  if (auto id = id_of_stored_token(token)) {
+    auto found = tokens_.find(*id);
+    if (found == tokens_.end())
+      return revoked_.contains(*id)
+               ? not_valid("the token " + *id + " was revoked")
+               : unknown(*id, now);
+    if (is_same_secret(found->second.hash(), sha256_of(token)))
+      claims = found->second.principal();
+  }
+  if (!claims)
+    return not_valid("the token is wrong, or of another cluster");
+  if (claims->has_audience() && claims->audience() != audience)
+    return not_valid("the token is a ticket for another node");
+  if (auto bad = check_claims(*claims, now))
+    return bad;
+  return std::move(*claims);
+}
+
+std::set<std::string>
+credential_table::users_within(std::string_view role) const {
+  auto nearest = role;
+  while (!nearest.empty() && !users_.contains(std::string{nearest}))
+    nearest = parent_role(nearest);
+  std::set<std::string> all;
+  for (const auto& [of, users] : users_)
+    if (of == nearest || is_within_role(of, role))
+      all.insert(users.begin(), users.end());
+  return all;
+}
+
+} // namespace agora

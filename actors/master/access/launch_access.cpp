@@ -1,0 +1,300 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/master/access/launch_access.hpp"
+
+#include "runtime/base/words.hpp"
+#include "runtime/resources/role_name.hpp"
+#include "runtime/validation/container_options.hpp"
+
+#include <algorithm>
+#include <filesystem>
+
+namespace agora {
+
+namespace {
+
+/// Of all secrets of one launch. They travel in one message.
+constexpr size_t launch_secrets_bytes = size_t{2} << 20;
+
+/// A scheduler has the secrets of its framework's role.
+std::string_view secrets_role(std::string_view role) {
+  return role.substr(0, role.find(scheduler_role_mark));
+}
+
+/// Calls `visit(secret, is_variable)` until it fails. `Info` is a task or an
+/// executor.
+template <class Info, class Visit>
+status for_each_secret(Info& info, Visit visit) {
+  status bad;
+  const auto& variables = info.command().environment().variables();
+  for (int i = 0; !bad && i < variables.size(); ++i)
+    if (variables[i].has_secret())
+      bad = visit(*info.mutable_command()
+                     ->mutable_environment()
+                     ->mutable_variables(i)
+                     ->mutable_secret(),
+                  true);
+  for (int i = 0; !bad && i < info.container().volumes_size(); ++i)
+    if (info.container().volumes(i).source().has_secret())
+      bad = visit(*info.mutable_container()
+                     ->mutable_volumes(i)
+                     ->mutable_source()
+                     ->mutable_secret(),
+                  false);
+  return bad;
+}
+
+template <class Info>
+bool has_secrets(const Info& info) {
+  return std::ranges::any_of(info.command().environment().variables(),
+                             &v1::Environment::Variable::has_secret)
+         || std::ranges::any_of(info.container().volumes(),
+                                [](const auto& one) {
+                                  return one.source().has_secret();
+                                });
+}
+
+std::vector<const v1::CommandInfo*> check_commands(const v1::TaskInfo& task) {
+  std::vector commands{&task.health_check().command(),
+                       &task.check().command().command()};
+  for (const auto& check : task.more_health_checks())
+    commands.push_back(&check.command());
+  return commands;
+}
+
+bool raises_priority(const v1::RLimitInfo::RLimit& limit) {
+  using kind = v1::RLimitInfo::RLimit;
+  return limit.type() == kind::RLMT_NICE || limit.type() == kind::RLMT_RTPRIO;
+}
+
+} // namespace
+
+std::string secret_context(std::string_view role, std::string_view name) {
+  return std::string{role}.append(" ").append(name);
+}
+
+std::string_view plain_secret_name(std::string_view name) {
+  return name.substr(name.starts_with('/') ? 1 : 0);
+}
+
+launch_screen::launch_screen(const cluster_state& state,
+                             const cluster_authority* authority,
+                             const principal_ptr& who,
+                             const framework_record& framework,
+                             std::string role)
+  : state_(state),
+    authority_(authority),
+    framework_(framework),
+    role_(std::move(role)) {
+  if (authority == nullptr || !is_authenticated(who))
+    return;
+  if (const auto* stored = state.access().policy_of(role_))
+    policy_ = *stored;
+  else
+    policy_.emplace().add_users(authority->settings().default_user);
+}
+
+status launch_screen::denied(const std::string& what) const {
+  return fail(errc::permission_denied, "the task policy of role " + role_
+                                         + " does not allow " + what
+                                         + "; see `agora policy`");
+}
+
+// NOLINTBEGIN(bugprone-unchecked-optional-access): screen_process has looked.
+
+status launch_screen::check_user(const std::string& user) const {
+  return user.empty() || std::ranges::count(policy_->users(), user) > 0
+           ? status{}
+           : denied("the user " + quoted_excerpt(user));
+}
+
+status launch_screen::check_path(const std::string& path, bool is_mount,
+                                 bool writes) const {
+  auto wanted = (std::filesystem::path{path} / "").lexically_normal().string();
+  for (const auto& allowed : policy_->host_paths()) {
+    auto base
+      = (std::filesystem::path{allowed.substr(0, allowed.find(':'))} / "")
+          .lexically_normal()
+          .string();
+    // A mount of something below could follow a link of the tenant's.
+    if ((is_mount
+           ? wanted == base
+           : wanted.starts_with(base) && path.find("..") == std::string::npos)
+        && !(writes && allowed.ends_with(":ro")))
+      return {};
+  }
+  return denied((writes ? "writing to the host path " : "the host path ")
+                + quoted_excerpt(path));
+}
+
+status launch_screen::check_command(v1::CommandInfo& command,
+                                    bool has_image) const {
+  // An empty user would be the agent's, or the image's. A managed framework
+  // could change its own user before the task starts.
+  if (command.user().empty()
+      && (command.has_user() || has_image || framework_.lineage
+          || framework_.info.user().empty()))
+    command.set_user(framework_.info.user().empty() ? policy_->users(0)
+                                                    : framework_.info.user());
+  auto bad
+    = check_user(command.has_user() ? command.user() : framework_.info.user());
+  for (const auto& uri : command.uris()) {
+    const auto& source = uri.value();
+    constexpr std::string_view file = "file://";
+    if (!bad && !source.starts_with("http://")
+        && !source.starts_with("https://"))
+      bad
+        = check_path(source.substr(source.starts_with(file) ? file.size() : 0),
+                     false, false);
+  }
+  return bad;
+}
+
+status launch_screen::check_container(const v1::ContainerInfo& container,
+                                      bool in_group) const {
+  auto options = read_container(container);
+  if (!options)
+    return options.error();
+  auto bad = check_user(options->user);
+  if (auto start = options->image.find(":/");
+      !bad && start != std::string::npos
+      && !options->image.starts_with("docker://")) {
+    auto path = options->image.substr(
+      start + 1, options->image.find(':', start + 1) - start - 1);
+    // The agent reads it, and would follow a link of the tenant's.
+    bad = check_path(path, false, true)
+            ? check_path(path, false, false)
+            : denied("an image below a writable host path");
+  }
+  for (const auto& volume : options->volumes)
+    if (!bad && volume.source == volume_option::kind::host)
+      bad = check_path(volume.from, true, !volume.read_only);
+  if (bad || policy_->privileged())
+    return bad;
+  if (options->privileged || options->unconfined || options->shares_pids
+      || (!in_group && options->shares_ipc.value_or(false))
+      || std::ranges::any_of(options->rlimits.rlimits(), raises_priority))
+    return denied("a container that is privileged, has no seccomp filter, "
+                  "shares the host's pids or IPC, or raises its priority");
+  auto wanted = options->added | options->effective.value_or(0)
+                | options->bounding.value_or(0);
+  for (const auto& name : policy_->capabilities())
+    if (auto allowed = parse_capability(name))
+      wanted &= ~*allowed;
+  return wanted == 0 ? status{}
+                     : denied("the capabilities " + capability_names(wanted));
+}
+
+// NOLINTEND(bugprone-unchecked-optional-access)
+
+status launch_screen::screen_secret(v1::Secret& secret,
+                                    bool is_variable) const {
+  if (authority_ == nullptr
+      || state_.access().find(access_keys::key) == nullptr)
+    return fail(errc::invalid_argument,
+                "a secret needs a cluster with --secure");
+  auto role = secrets_role(role_);
+  if (secret.has_reference()) {
+    auto name = plain_secret_name(secret.reference().name());
+    if (state_.access().find_secret(role, name) != nullptr)
+      return {};
+    return fail(errc::not_found, "role " + std::string{role} + " has no secret "
+                                   + quoted_excerpt(name)
+                                   + "; see `agora secret`");
+  }
+  const auto& value = secret.value().data();
+  if (value.size() > secret_bytes_limit
+      || (is_variable && value.find('\0') != std::string::npos))
+    return fail(errc::invalid_argument,
+                "a secret has at most 64 KiB, and as a variable no zero byte");
+  secret.mutable_value()->set_data(
+    authority_->key().seal(secret_context(role, ""), value));
+  return {};
+}
+
+template <class Info>
+status launch_screen::screen_process(Info& info, bool in_group) const {
+  status bad;
+  if (policy_ && info.has_command())
+    bad = check_command(*info.mutable_command(), has_image(info.container()));
+  if (!bad && policy_ && info.has_container())
+    bad = check_container(info.container(), in_group);
+  return bad ? bad
+             : for_each_secret(info,
+                               [this](v1::Secret& secret, bool is_variable) {
+                                 return screen_secret(secret, is_variable);
+                               });
+}
+
+status launch_screen::screen(v1::TaskInfo& task,
+                             const v1::ExecutorInfo* group) const {
+  for (const auto* command : check_commands(task)) {
+    if (std::ranges::any_of(command->environment().variables(),
+                            &v1::Environment::Variable::has_secret))
+      return fail(errc::invalid_argument,
+                  "a check cannot have secrets of its own");
+    if (policy_ && command->has_user() && command->user().empty())
+      return denied("a check with an empty user");
+    if (auto bad = policy_ ? check_user(command->user()) : status{})
+      return bad;
+  }
+  if (group != nullptr ? group->type() == v1::ExecutorInfo::DEFAULT
+                       : !task.has_executor())
+    return screen_process(task, group != nullptr);
+  if (has_secrets(task))
+    return fail(errc::invalid_argument, "a custom executor's task cannot have "
+                                        "secrets; give them to the executor");
+  return task.has_executor() ? screen(*task.mutable_executor()) : status{};
+}
+
+status launch_screen::screen(v1::ExecutorInfo& executor) const {
+  return screen_process(executor, false);
+}
+
+session::LaunchSecrets secrets_for(const cluster_state& state,
+                                   const cluster_authority& authority,
+                                   const framework_id& framework,
+                                   const proposed_launch& launch) {
+  session::LaunchSecrets secrets;
+  const auto* record
+    = launch.tasks.empty()
+        ? nullptr
+        : state.find_task(
+          {framework, id_of<task_id>(launch.tasks[0].task_id())});
+  if (record == nullptr)
+    return secrets;
+  if (const auto* child = framework_run_by(*record))
+    for (const auto& [name, value] :
+         authority.scheduler_variables(*child, *record->id))
+      (*secrets.mutable_variables())[name] = value;
+  auto role = secrets_role(record->role.text());
+  size_t bytes = 0;
+  auto resolve = [&](const v1::Secret& secret, bool) {
+    auto name = plain_secret_name(secret.reference().name());
+    const auto* stored = state.access().find_secret(role, name);
+    auto value = authority.key().unseal(
+      secret_context(role, name),
+      stored != nullptr ? stored->sealed() : secret.value().data());
+    if (value && (bytes += value->size()) <= launch_secrets_bytes) {
+      auto& resolved = *secrets.add_resolved();
+      *resolved.mutable_secret() = secret;
+      resolved.set_value(std::move(*value));
+    }
+    return status{};
+  };
+  auto resolve_all = [&](const auto& info) {
+    if (!has_secrets(info))
+      return;
+    auto copy = info;
+    static_cast<void>(for_each_secret(copy, resolve));
+  };
+  if (launch.group_executor)
+    resolve_all(*launch.group_executor);
+  for (const auto& task : launch.tasks) {
+    resolve_all(task);
+    resolve_all(task.executor());
+  }
+  return secrets;
+}
+
+} // namespace agora

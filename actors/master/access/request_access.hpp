@@ -1,0 +1,59 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/master/access/cluster_authority.hpp"
+
+#include "agora/v1/scheduler/scheduler.pb.h"
+
+namespace agora {
+
+/// What a request is about.
+struct request_target {
+  /// Empty: the whole cluster.
+  std::string role = {};
+  /// For the audit log; never a secret.
+  std::string text = {};
+};
+
+request_target target_of(const session::ToolRequest& request,
+                         const cluster_state& state);
+
+/// Authorizes an operator request by its row, and limits it to what `who` may
+/// see.
+/// @returns errc::permission_denied.
+status authorize_request(const principal_ptr& who,
+                         session::ToolRequest& request,
+                         const cluster_state& state);
+
+/// The record of a request that was made, or refused.
+session::AuditRecord audit_of(const session::Principal& who,
+                              const session::ToolRequest& request,
+                              const cluster_state& state,
+                              const status& refusal = {});
+
+/// Takes out of a response what is outside of the role of `who`. A response
+/// that has no rule here becomes an error.
+void restrict_response(const session::Principal& who,
+                       const cluster_state& state,
+                       const cluster_authority& authority,
+                       session::ToolResponse& response);
+
+/// Authorizes a SUBSCRIBE or an UPDATE_FRAMEWORK, and completes its principal.
+/// @param known The framework that it would become; null for a new one.
+/// @returns errc::permission_denied.
+status authorize_framework(const principal_ptr& who,
+                           const framework_record* known,
+                           v1::FrameworkInfo& info);
+
+/// Authorizes the calls that reach beyond the caller's own framework.
+status authorize_call(const principal_ptr& who, const v1::scheduler::Call& call,
+                      const framework_id& caller, const cluster_state& state);
+
+/// The record of a call that starts, ends or manages a framework; nothing for
+/// offers and tasks, which the log has.
+std::optional<session::AuditRecord>
+audit_of(const session::Principal& who, const v1::scheduler::Call& call,
+         const std::optional<framework_id>& caller, const cluster_state& state);
+
+} // namespace agora

@@ -1,0 +1,24 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/http/http_client.hpp"
+#include "runtime/security/client_credentials.hpp"
+
+#include <optional>
+
+namespace agora {
+
+/// `options` for a server of this process's own cluster.
+/// @param token Unset: the process's own.
+inline http_client_options with_credentials(http_client_options options,
+                                            std::optional<std::string> token
+                                            = std::nullopt) {
+  if (auto own = process_credentials(); own && *own) {
+    options.ca = (*own)->tls->material().ca;
+    options.token = std::move(token).value_or((*own)->token);
+  }
+  return options;
+}
+
+} // namespace agora

@@ -1,0 +1,68 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/base/text_file.hpp"
+#include "runtime/http/http_connection.hpp"
+#include "runtime/http/request_authentication.hpp"
+
+namespace agora::beast_server {
+
+void http_connection::authenticate() {
+  auto given = parse_authorization(parser_->get()[http::field::authorization]);
+  if (!given)
+    return on_authenticated(given.error(), {});
+  shown_.token = given->token;
+  if (!transport_ && !server_.options.guard->options().allows_plaintext
+      && !server_.options.guard->options().serves_executors)
+    return refuse(400, "This port needs HTTPS");
+  // The timer keeps the connection until the verdict comes.
+  server_.options.guard->authenticate(
+    shown_, [weak = weak_from_this(), mailbox = mailbox_,
+             name = given->name](const result<principal_ptr>& who) {
+      mailbox->post([weak, who, name] {
+        if (auto self = weak.lock(); self && *self->open_)
+          self->on_authenticated(who, name);
+      });
+    });
+}
+
+void http_connection::on_authenticated(const result<principal_ptr>& who,
+                                       const std::string& name) {
+  if (who
+      && (name.empty() || !is_authenticated(*who) || name == (*who)->name())) {
+    principal_ = *who;
+    return begin_body();
+  }
+  is_head_ = parser_->get().method() == http::verb::head;
+  keep_alive_ = false;
+  respond(access_response(
+    who ? fail(errc::unauthenticated, "the user is not the token's name")
+        : who.error()));
+}
+
+void http_connection::watch_credential() {
+  if (!is_authenticated(principal_))
+    return;
+  lease_ = server_.options.guard->watch(
+    shown_, [weak = weak_from_this(), mailbox = mailbox_](const status&) {
+      mailbox->post([weak] {
+        if (auto self = weak.lock())
+          self->close();
+      });
+    });
+}
+
+void http_connection::audit_refusal(const http_response& response) {
+  auto who = principal_ ? *principal_ : session::Principal{};
+  who.set_address(shown_.address);
+  const auto& head = parser_->get();
+  const std::string target = head.target();
+  auto reason = trim_blanks(response.body);
+  if (constexpr std::string_view json = R"({"message":")";
+      reason.starts_with(json))
+    reason = reason.substr(json.size(), reason.rfind('"') - json.size());
+  server_.options.guard->audit(make_audit_record(
+    who, head.method_string(), target.substr(0, target.find('?')), who.role(),
+    fail(errc::permission_denied, std::string{reason})));
+}
+
+} // namespace agora::beast_server

@@ -1,0 +1,11 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+find_package(OpenSSL 3 REQUIRED)
+
+agora_library(runtime/security
+  SOURCES access_guard.cpp authorization.cpp certificates.cpp
+          client_credentials.cpp cluster_key.cpp crypto.cpp private_file.cpp
+          tls.cpp tls_acceptor.cpp
+  DEPENDS agora::proto agora::runtime_base OpenSSL::SSL spdlog::spdlog
+          Threads::Threads)
+target_compile_options(agora_runtime_security PRIVATE ${AGORA_COLD_CODE})

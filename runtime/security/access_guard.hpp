@@ -1,0 +1,125 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/security/authorization.hpp"
+#include "runtime/security/tls.hpp"
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <set>
+#include <vector>
+
+namespace agora {
+
+/// What a peer has shown.
+struct peer_credential {
+  std::string address;
+  bool is_encrypted = false;
+  bool is_local = false;
+  /// What its certificate names; null without one.
+  principal_ptr node = {};
+  std::string token = {};
+};
+
+/// Says whom a token or a certificate stands for. It may answer at once, or
+/// later on any thread. It fails with errc::unauthenticated, or with another
+/// code if that cannot be told now.
+struct credential_checker {
+  using callback = std::function<void(result<session::TokenInfo>)>;
+
+  /// The second argument asks for a ticket, if it has a role.
+  std::function<void(const peer_credential&, const session::CheckToken&,
+                     callback)>
+    check;
+  /// Whether a check is cheap, because it needs no master.
+  bool is_local = false;
+};
+
+struct guard_options {
+  std::shared_ptr<const tls_context> tls;
+  credential_checker checker;
+  /// Plaintext peers may do everything, as without security.
+  bool allows_plaintext = false;
+  /// An agent: executors on its machine may come in plaintext.
+  bool serves_executors = false;
+  std::function<std::chrono::steady_clock::time_point()> now
+    = std::chrono::steady_clock::now;
+};
+
+/// Authenticates the peers of one secure node, ends their streams when a
+/// credential is no longer valid, and collects the node's audit records.
+/// Thread-safe.
+class access_guard : public std::enable_shared_from_this<access_guard> {
+public:
+  using verdict_handler = std::function<void(result<principal_ptr>)>;
+
+  /// Failures that one address has at once; it gets one more each second.
+  static constexpr int failures_burst = 20;
+
+  explicit access_guard(guard_options options) : options_(std::move(options)) {
+    // nop
+  }
+
+  const guard_options& options() const {
+    return options_;
+  }
+
+  /// Calls `done` once, on any thread. A peer without a credential is
+  /// anonymous. Fails as the checker does, and with errc::limit_reached for an
+  /// address that has failed too often.
+  void authenticate(const peer_credential& shown, const verdict_handler& done);
+
+  /// Calls `revoked` once, on any thread, if the credential becomes invalid
+  /// while the result lives.
+  std::shared_ptr<void> watch(const peer_credential& shown,
+                              std::function<void(const status&)> revoked);
+
+  /// Checks the watched tokens again, and the certificates if asked to.
+  void recheck(bool with_certificates);
+
+  /// Logs a record, and keeps it for take_audit. Beyond an address's limit of
+  /// failures, refusals are only counted.
+  void audit(session::AuditRecord record);
+
+  std::vector<session::AuditRecord> take_audit();
+
+  /// Takes back records that no master has accepted.
+  void return_audit(std::vector<session::AuditRecord> records);
+
+private:
+  struct watched_credential {
+    peer_credential shown;
+    std::map<uint64_t, std::function<void(const status&)>> watchers;
+    bool is_checked = false;
+  };
+
+  /// How many more failures the address has.
+  double& failures_left(const std::string& address);
+
+  bool is_throttled(const std::string& address);
+  result<principal_ptr> conclude(const peer_credential& shown,
+                                 result<session::TokenInfo> checked);
+  void rechecked(const std::string& key, const status& outcome);
+
+  const guard_options options_;
+  std::mutex mutex_;
+  std::map<std::string,
+           std::pair<double, std::chrono::steady_clock::time_point>>
+    budgets_;
+  /// Hashes of tokens that were valid lately: a flood does not lock them out.
+  std::set<std::string> known_tokens_;
+  std::map<std::string, watched_credential> watched_;
+  uint64_t last_watcher_ = 0;
+  std::vector<session::AuditRecord> audit_;
+  size_t unrecorded_ = 0;
+};
+
+using guard_ptr = std::shared_ptr<access_guard>;
+
+/// Writes the record to this process's log.
+void log_audit_record(const session::AuditRecord& record);
+
+} // namespace agora

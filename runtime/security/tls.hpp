@@ -1,0 +1,73 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/security/transport.hpp"
+
+#include "agora/session/access.pb.h"
+
+#include <memory>
+#include <mutex>
+#include <string>
+
+namespace agora {
+
+/// PEM text.
+struct tls_material {
+  /// The CAs that peers must chain to.
+  std::string ca;
+  /// With its intermediates; empty for a client without one.
+  std::string certificate = {};
+  std::string key = {};
+
+  friend bool operator==(const tls_material&, const tls_material&) = default;
+};
+
+/// One TLS 1.3 connection.
+class tls_transport : public transport {
+public:
+  /// Goes on with the handshake.
+  /// @param wire What has arrived; loses what belongs to the handshake.
+  /// @param reply Gets what is to be sent, also after a failure.
+  /// @returns whether it is complete, or errc::unauthenticated with the reason.
+  virtual result<bool> handshake(std::string_view& wire, std::string& reply)
+    = 0;
+
+  /// The master or agent that the peer's certificate names; anonymous if it has
+  /// shown none.
+  /// @returns errc::unauthenticated with the reason, if it is not valid.
+  virtual result<session::Principal> peer() const = 0;
+};
+
+/// The certificates of a process. Thread-safe. They can be replaced at any
+/// time; open connections stay as they are.
+class tls_context {
+public:
+  /// @param pin If set, a client trusts the CA with this SHA-256 only, and
+  /// takes
+  ///        it from the server's chain.
+  explicit tls_context(std::string pin = {});
+
+  /// @returns errc::invalid_config, and keeps what it had.
+  status update(tls_material material);
+
+  tls_material material() const;
+
+  /// SHA-256 of the CA that its own certificate chains to.
+  std::string root_fingerprint() const;
+
+  /// @pre update has succeeded, for these two.
+  std::unique_ptr<tls_transport> make_client() const;
+  std::unique_ptr<tls_transport> make_server(bool asks_for_certificate) const;
+
+private:
+  struct loaded;
+
+  std::shared_ptr<const loaded> current() const;
+
+  const std::string pin_;
+  mutable std::mutex mutex_;
+  std::shared_ptr<const loaded> loaded_;
+};
+
+} // namespace agora

@@ -1,0 +1,75 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/process/unique_fd.hpp"
+#include "runtime/security/tls.hpp"
+
+#include <atomic>
+#include <chrono>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <thread>
+
+namespace agora {
+
+/// A connection that a secure port has accepted.
+struct accepted_connection {
+  unique_fd socket;
+  /// Null if the peer has begun in plaintext.
+  std::unique_ptr<tls_transport> tls;
+  /// The peer's, numeric.
+  std::string address;
+  /// Whether the peer is on this machine.
+  bool is_local = false;
+};
+
+struct handshake_limits {
+  std::chrono::milliseconds timeout{10'000};
+  /// Beyond this, or a quarter of the descriptors, the oldest is closed.
+  size_t pending = 4096;
+};
+
+/// Runs the server's side of TLS handshakes on a thread of its own. A
+/// connection that says nothing costs a descriptor until its deadline.
+class tls_acceptor {
+public:
+  /// Runs on the acceptor's thread.
+  using handler = std::function<void(accepted_connection)>;
+
+  tls_acceptor(std::shared_ptr<const tls_context> context,
+               bool asks_for_certificate, handler done,
+               handshake_limits limits = {});
+
+  /// Closes the connections that are pending.
+  ~tls_acceptor();
+
+  /// From any thread.
+  void add(unique_fd socket);
+
+private:
+  struct handshake {
+    accepted_connection connection;
+    std::chrono::steady_clock::time_point deadline;
+  };
+
+  void run();
+
+  /// @returns whether the connection is ready; an error to close it.
+  result<bool> advance(accepted_connection& connection) const;
+
+  std::shared_ptr<const tls_context> context_;
+  bool asks_for_certificate_;
+  handler done_;
+  handshake_limits limits_;
+  unique_fd poll_;
+  unique_fd stop_;
+  std::mutex mutex_;
+  uint64_t last_number_ = 0;
+  /// From the oldest on.
+  std::map<uint64_t, handshake> pending_;
+  std::thread thread_;
+};
+
+} // namespace agora

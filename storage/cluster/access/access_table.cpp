@@ -1,0 +1,153 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "storage/cluster/access/access_table.hpp"
+
+#include "runtime/base/words.hpp"
+#include "runtime/resources/role_name.hpp"
+#include "storage/cluster/record_codec.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace agora {
+
+namespace {
+
+using access_record = session::AccessRecord;
+
+std::string audit_prefix(const session::AuditRecord& record) {
+  const auto* changes = record.has_reporter() ? "reported/" : "committed/";
+  return std::string{access_keys::audit}
+         + (record.has_refusal() ? "refused/" : changes);
+}
+
+/// Roles have no spaces.
+std::string secret_name(std::string_view role, std::string_view name) {
+  return std::string{role}.append(" ").append(name);
+}
+
+std::pair<std::string, std::string>
+prefix_and_name(const access_record& record) {
+  using text = std::string;
+  switch (record.record_case()) {
+    case access_record::kKey:
+      return {text{access_keys::key}, ""};
+    case access_record::kToken:
+      return {text{access_keys::tokens}, record.token().principal().id()};
+    case access_record::kRevoked:
+      return {text{access_keys::revoked}, record.revoked()};
+    case access_record::kSecret:
+      return {text{access_keys::secrets},
+              secret_name(record.secret().role(), record.secret().name())};
+    case access_record::kPolicy:
+      return {text{access_keys::policies}, record.policy().role()};
+    case access_record::kAudit: {
+      constexpr size_t digits = 20;
+      auto number = std::to_string(record.number());
+      return {audit_prefix(record.audit()),
+              text(digits - number.size(), '0') + number};
+    }
+    default:
+      return {};
+  }
+}
+
+std::string access_key_of(const access_record& record) {
+  auto [prefix, name] = prefix_and_name(record);
+  return prefix + name;
+}
+
+} // namespace
+
+std::ranges::subrange<access_table::record_map::const_iterator>
+access_table::range(std::string_view prefix, std::string_view after) const {
+  auto first = after.starts_with(prefix) ? records_.upper_bound(after)
+                                         : records_.lower_bound(prefix);
+  std::string end{prefix};
+  ++end.back();
+  return {first, records_.lower_bound(end)};
+}
+
+const access_record* access_table::find(std::string_view prefix,
+                                        std::string_view name) const {
+  auto found = records_.find(std::string{prefix}.append(name));
+  return found != records_.end() ? &found->second : nullptr;
+}
+
+const session::StoredSecret*
+access_table::find_secret(std::string_view role, std::string_view name) const {
+  const auto* found = find(access_keys::secrets, secret_name(role, name));
+  return found != nullptr ? &found->secret() : nullptr;
+}
+
+const session::TaskPolicy*
+access_table::policy_of(std::string_view role) const {
+  for (; !role.empty(); role = parent_role(role))
+    if (const auto* found = find(access_keys::policies, role))
+      return &found->policy();
+  return nullptr;
+}
+
+status access_table::check(const cluster::AccessChanged& change) const {
+  if (auto [prefix, name] = prefix_and_name(change.erase());
+      change.has_erase() && find(prefix, name) == nullptr)
+    return fail(errc::not_found, "there is no " + quoted_excerpt(name));
+  for (const auto& record : change.put()) {
+    auto [prefix, name] = prefix_and_name(record);
+    if (prefix.empty())
+      return fail(errc::invalid_argument, "a record is of no known kind");
+    auto exists = find(prefix, name) != nullptr;
+    if (exists && record.has_key())
+      return fail(errc::already_exists, "the cluster has a key already");
+    if (exists || record.has_audit())
+      continue;
+    auto limit = record.has_revoked() ? revoked_limit : records_limit;
+    const auto& role = record.secret().role();
+    auto is_of_tenant
+      = [top = role.substr(0, role.find('/'))](const auto& entry) {
+          return is_within_role(entry.second.secret().role(), top);
+        };
+    if (std::cmp_greater_equal(std::ranges::distance(range(prefix)), limit))
+      return fail(errc::limit_reached, "the cluster has "
+                                         + std::to_string(limit)
+                                         + " of these, which is the limit");
+    if (record.has_secret()
+        && std::cmp_greater_equal(
+          std::ranges::count_if(range(prefix), is_of_tenant),
+          tenant_secrets_limit))
+      return fail(errc::limit_reached, "a top-level role has at most "
+                                         + std::to_string(tenant_secrets_limit)
+                                         + " secrets");
+  }
+  return {};
+}
+
+void access_table::put(access_record record, int64_t now_ns,
+                       write_batch& changes) {
+  record.set_at_ns(now_ns);
+  if (record.has_audit()) {
+    auto kept = range(audit_prefix(record.audit()));
+    record.set_number(kept.empty() ? 1 : kept.back().second.number() + 1);
+    if (!kept.empty()
+        && record.number() - kept.front().second.number() >= audit_limit)
+      erase(kept.front().second, changes);
+  }
+  auto key = access_key_of(record);
+  changes.put(key, stable_bytes(record));
+  records_[key] = std::move(record);
+}
+
+void access_table::erase(const access_record& record, write_batch& changes) {
+  auto key = access_key_of(record);
+  changes.erase(key);
+  records_.erase(key);
+}
+
+status access_table::load(std::string_view key, access_record record) {
+  if (key != access_key_of(record))
+    return fail(errc::conflict, "its content is that of another key");
+  records_.emplace(key, std::move(record));
+  return {};
+}
+
+} // namespace agora

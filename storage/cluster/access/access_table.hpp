@@ -1,0 +1,71 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/base/result.hpp"
+#include "storage/store/write_batch.hpp"
+
+#include "agora/cluster/entries.pb.h"
+
+#include <map>
+#include <ranges>
+#include <string>
+#include <string_view>
+
+namespace agora {
+
+/// What the keys of each kind of AccessRecord begin with.
+namespace access_keys {
+inline constexpr std::string_view all = "access/";
+inline constexpr std::string_view audit = "access/audit/";
+inline constexpr std::string_view key = "access/key";
+inline constexpr std::string_view policies = "access/policy/";
+inline constexpr std::string_view revoked = "access/revoked/";
+inline constexpr std::string_view secrets = "access/secret/";
+inline constexpr std::string_view tokens = "access/token/";
+} // namespace access_keys
+
+/// The part of the cluster's state that security needs: tokens, revocations,
+/// secrets, task policies and the audit log. Its limits are part of the fold.
+class access_table {
+public:
+  using record_map = std::map<std::string, session::AccessRecord, std::less<>>;
+
+  /// Of tokens, of secrets and of policies, each.
+  static constexpr size_t records_limit = 10'000;
+  static constexpr size_t revoked_limit = 100'000;
+  /// Of one top-level role with those below it.
+  static constexpr size_t tenant_secrets_limit = 1'000;
+  /// Committed changes, reported changes and refusals, each; the oldest goes
+  /// first. They are apart so that refusals cannot push changes out.
+  static constexpr uint64_t audit_limit = 10'000;
+
+  /// The records whose keys begin with `prefix`, from the one behind `after`.
+  std::ranges::subrange<record_map::const_iterator>
+  range(std::string_view prefix, std::string_view after = {}) const;
+
+  /// Null if there is none.
+  const session::AccessRecord* find(std::string_view prefix,
+                                    std::string_view name = {}) const;
+  const session::StoredSecret* find_secret(std::string_view role,
+                                           std::string_view name) const;
+
+  /// That of `role`, or of its nearest ancestor with one; or null.
+  const session::TaskPolicy* policy_of(std::string_view role) const;
+
+  /// @returns errc::not_found, errc::already_exists (the cluster key),
+  ///          errc::limit_reached, errc::invalid_argument.
+  status check(const cluster::AccessChanged& change) const;
+
+  /// @pre It has passed check, or is an audit record.
+  void put(session::AccessRecord record, int64_t now_ns, write_batch& changes);
+  void erase(const session::AccessRecord& record, write_batch& changes);
+
+  /// @returns errc::conflict if `key` is not the record's.
+  status load(std::string_view key, session::AccessRecord record);
+
+private:
+  record_map records_;
+};
+
+} // namespace agora

@@ -1,0 +1,130 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/security/certificates.hpp"
+#include "runtime/security/tls_acceptor.hpp"
+
+#include <gmock/gmock.h>
+#include <sys/socket.h>
+
+#include <array>
+#include <random>
+
+namespace agora {
+
+namespace {
+
+using namespace std::chrono_literals;
+using testing::HasSubstr;
+
+class TlsTest : public testing::Test {
+protected:
+  std::shared_ptr<tls_context> node(std::string_view unit,
+                                    std::chrono::hours left = 1h) {
+    auto key = make_private_key();
+    auto made = std::make_shared<tls_context>();
+    auto issued = issue_certificate(
+      authority_, public_key_of(key),
+      {std::string{unit}, "one", {"localhost"}, now_ - 9h, now_ + left});
+    EXPECT_FALSE(made->update({certificates_in(authority_), *issued, key}));
+    return made;
+  }
+
+  /// @returns the client's verdict.
+  status shake_hands(const tls_context& from, const tls_context& to) {
+    client_ = from.make_client();
+    server_ = to.make_server(true);
+    std::string bytes;
+    for (auto* side :
+         {client_.get(), server_.get(), client_.get(), server_.get()}) {
+      auto arrived = std::exchange(bytes, {});
+      std::string_view wire = arrived;
+      if (auto done = side->handshake(wire, bytes); !done)
+        return done.error();
+    }
+    return {};
+  }
+
+  wall_time now_ = std::chrono::system_clock::now();
+  std::string authority_ = make_authority(now_);
+  std::unique_ptr<tls_transport> client_;
+  std::unique_ptr<tls_transport> server_;
+};
+
+TEST_F(TlsTest, BytesArriveHoweverTheWireIsCut) {
+  ASSERT_FALSE(shake_hands(*node(agent_unit), *node(master_unit)));
+  EXPECT_EQ(server_->peer()->level(), session::Principal::AGENT);
+  EXPECT_EQ(client_->peer()->level(), session::Principal::MASTER);
+  std::mt19937 random{7}; // NOLINT(cert-msc32-c,cert-msc51-cpp)
+  std::string sent;
+  std::string wire;
+  std::string received;
+  for (int i = 0; i < 200; ++i) {
+    const std::string part(random() % 40'000, static_cast<char>(i));
+    sent += part;
+    ASSERT_FALSE(client_->encode(part, wire));
+    auto cut = i == 199 ? wire.size() : random() % (wire.size() + 1);
+    ASSERT_FALSE(server_->decode(wire.substr(0, cut), received));
+    wire.erase(0, cut);
+  }
+  EXPECT_TRUE(sent == received);
+  ASSERT_FALSE(client_->encode("more", wire));
+  wire.back() ^= 1;
+  EXPECT_TRUE(server_->decode(wire, received));
+}
+
+TEST_F(TlsTest, ExpiredCertificatesAreRefusedWithTheReason) {
+  EXPECT_THAT(text_of(shake_hands(*node(agent_unit), *node(master_unit, -1h))),
+              HasSubstr("expired"));
+  ASSERT_FALSE(shake_hands(*node(agent_unit, -1h), *node(master_unit)));
+  EXPECT_THAT(text_of(server_->peer().error()), HasSubstr("expired"));
+}
+
+TEST_F(TlsTest, ASchedulersCertificateIdentifiesNoNode) {
+  ASSERT_FALSE(shake_hands(*node(server_unit), *node(server_unit)));
+  EXPECT_FALSE(client_->peer());
+  EXPECT_FALSE(server_->peer());
+}
+
+TEST_F(TlsTest, APinnedClientTrustsThatCaOnly) {
+  auto master = node(master_unit);
+  tls_context pinned{master->root_fingerprint()};
+  ASSERT_FALSE(pinned.update({}));
+  EXPECT_FALSE(shake_hands(pinned, *master));
+  // The pinned CA is public, so an impostor can send it along.
+  auto genuine
+    = certificates_in(std::exchange(authority_, make_authority(now_)));
+  auto material = node(master_unit)->material();
+  material.certificate += genuine;
+  tls_context impostor;
+  ASSERT_FALSE(impostor.update(material));
+  EXPECT_TRUE(shake_hands(pinned, impostor));
+}
+
+/// @returns whether the acceptor closes the first of two silent connections.
+bool closes_silent_peer(const std::shared_ptr<tls_context>& context,
+                        handshake_limits limits) {
+  tls_acceptor acceptor{context, true,
+                        [](accepted_connection) {
+                          FAIL();
+                        },
+                        limits};
+  std::array<unique_fd, 2> peers;
+  for (auto& peer : peers) {
+    std::array<int, 2> ends{};
+    ::socketpair(AF_UNIX, SOCK_STREAM, 0, ends.data());
+    peer.reset(ends[0]);
+    acceptor.add(unique_fd{ends[1]});
+  }
+  char byte = 0;
+  return ::recv(peers[0].get(), &byte, 1, 0) == 0;
+}
+
+TEST_F(TlsTest, HandshakesHaveADeadlineAndALimit) {
+  EXPECT_TRUE(closes_silent_peer(node(master_unit), {.timeout = 1ms}));
+  EXPECT_TRUE(
+    closes_silent_peer(node(master_unit), {.timeout = 1h, .pending = 1}));
+}
+
+} // namespace
+
+} // namespace agora

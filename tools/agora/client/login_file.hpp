@@ -1,0 +1,34 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/messaging/address.hpp"
+#include "runtime/security/client_credentials.hpp"
+#include "tools/agora/output/console.hpp"
+
+#include <filesystem>
+#include <optional>
+
+namespace agora {
+
+/// What `agora login` stores. Its file has a line with the masters, a line with
+/// the token, and the CA certificates.
+struct saved_login {
+  std::vector<node_address> masters;
+  std::string token;
+  std::string ca;
+};
+
+/// $XDG_CONFIG_HOME/agora/login, or that below ~/.config.
+std::filesystem::path login_path();
+
+/// Nothing if there is none that can be read.
+std::optional<saved_login> read_login();
+
+status write_login(const saved_login& login);
+
+/// From flags or the environment, or else from the login, if it is for one of
+/// the masters that the tool asks.
+result<credentials_ptr> tool_credentials(const tool_settings& settings);
+
+} // namespace agora

@@ -1,0 +1,273 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agora/commands/access/access_commands.hpp"
+
+#include "runtime/base/words.hpp"
+#include "runtime/resources/role_name.hpp"
+#include "tools/agora/client/lookup.hpp"
+#include "tools/agora/output/access_views.hpp"
+
+#include <algorithm>
+#include <cstdio>
+
+namespace agora {
+
+result<std::string> access_call::role() {
+  if (tool.tenant.empty())
+    return with.role;
+  // A tenant need not have a scheduler: then its name is its role.
+  auto tenant = find_tenant(cluster, tool.tenant);
+  if (!tenant && code_of(tenant.error()) != errc::not_found)
+    return tenant.error();
+  auto own = tenant ? tenant->lineage().declaration().role() : tool.tenant;
+  if (!with.role.empty() && !is_within_role(with.role, own))
+    return fail(errc::invalid_config,
+                "--role: is outside of the tenant's role " + own);
+  return with.role.empty() ? own : with.role;
+}
+
+tool_exit access_call::change(session::ToolRequest request,
+                              const std::string& done) {
+  auto answer = cluster.ask(std::move(request));
+  if (!answer)
+    return report(answer.error());
+  return tool.json() ? print_json(answer->done()) : print_text(done + "\n");
+}
+
+result<session::AccessRecords>
+access_call::list(session::ListAccess* (session::ToolRequest::*choose)()) {
+  auto within = role();
+  if (!within)
+    return within.error();
+  session::ToolRequest request;
+  auto& query = *(request.*choose)();
+  query.set_role(*within);
+  session::AccessRecords all;
+  do {
+    auto page = cluster.ask(request);
+    if (!page)
+      return page.error();
+    all.mutable_records()->MergeFrom(page->access().records());
+    query.set_after(page->access().next());
+  } while (!query.after().empty());
+  return all;
+}
+
+tool_exit access_call::print(const result<session::AccessRecords>& records,
+                             std::string (*view)(const session::AccessRecords&,
+                                                 bool)) const {
+  if (!records)
+    return report(records.error());
+  return tool.json() ? print_json(*records)
+                     : print_text(view(*records, style_of(tool).colour));
+}
+
+namespace {
+
+using access_action = tool_exit (*)(access_call&);
+
+/// Without a value, it removes the secret.
+tool_exit change_secret(access_call& call,
+                        const std::optional<std::string>& value) {
+  auto role = call.role();
+  if (role && role->empty()) {
+    auto who = own_principal(call.cluster);
+    if (!who)
+      return report(who.error());
+    role = who->role().empty() ? "*" : who->role();
+  }
+  if (!role)
+    return report(role.error());
+  session::ToolRequest request;
+  auto& secret = *request.mutable_set_secret();
+  secret.set_role(*role);
+  secret.set_name(call.with.name);
+  if (value)
+    secret.set_value(*value);
+  return call.change(std::move(request),
+                     "secret " + call.with.name + " of role " + *role
+                       + (value ? " is set" : " is removed"));
+}
+
+tool_exit store_secret(access_call& call) {
+  // One byte more than a master takes, so that it refuses what was cut.
+  std::string value((size_t{64} << 10) + 1, '\0');
+  value.resize(std::fread(value.data(), 1, value.size(), stdin));
+  if (std::ferror(stdin) != 0)
+    return report(fail(errc::io_failed, "cannot read standard input"));
+  return change_secret(call, value);
+}
+
+tool_exit change_policy(access_call& call, bool removes) {
+  const auto& with = call.with;
+  session::ToolRequest request;
+  auto& policy = *request.mutable_set_policy();
+  policy.set_role(with.name);
+  for (auto [from, to] : {std::pair{&with.users, policy.mutable_users()},
+                          {&with.host_paths, policy.mutable_host_paths()},
+                          {&with.capabilities, policy.mutable_capabilities()}})
+    for (auto& word : split_words(join_words(*from, ","), ","))
+      to->Add(std::move(word));
+  policy.set_privileged(with.privileged);
+  if (policy.users().empty() && !removes)
+    return report(fail(errc::invalid_config,
+                       "policy set: name at least one user with --users"));
+  return call.change(std::move(request),
+                     "the task policy of role " + with.name
+                       + (removes ? " is removed" : " is set"));
+}
+
+tool_exit show_audit(access_call& call) {
+  const auto& with = call.with;
+  auto all = call.list(&session::ToolRequest::mutable_get_audit);
+  if (!all)
+    return report(all.error());
+  auto from = with.since ? style_of(call.tool).now_ns
+                             - std::chrono::nanoseconds{*with.since}.count()
+                         : 0;
+  std::vector<session::AccessRecord> shown;
+  for (auto& record : *all->mutable_records())
+    if (record.at_ns() >= from
+        && (!with.refusals || record.audit().has_refusal())
+        && (with.name.empty() || record.audit().principal() == with.name))
+      shown.push_back(std::move(record));
+  std::ranges::stable_sort(shown, {}, &session::AccessRecord::at_ns);
+  auto count = with.limit == 0
+                 ? std::ssize(shown)
+                 : std::min<ptrdiff_t>(with.limit, std::ssize(shown));
+  all->mutable_records()->Assign(shown.end() - count, shown.end());
+  return call.print(all, audit_table);
+}
+
+template <auto Choose, auto View>
+tool_exit show_records(access_call& call) {
+  return call.print(call.list(Choose), View);
+}
+
+struct access_builder {
+  const tool_settings& tool;
+  access_settings& with;
+
+  command& add(command& parent, const char* name, access_action run,
+               const char* help) const {
+    auto& cmd = parent.subcommand(name, help);
+    cmd.flags_only();
+    cmd.on_run([self = *this, run] {
+      access_call call{self.tool, self.with};
+      return static_cast<int>(run(call));
+    });
+    return cmd;
+  }
+
+  command& with_role(command& cmd) const {
+    cmd.option("--role", with.role,
+               "the role that is meant, in place of a tenant");
+    return cmd;
+  }
+
+  void add_tokens(command& line) const {
+    add(line, "login", log_in,
+        "Saves --master, --ca-file and a token for later commands; reads the "
+        "token from standard input unless it is given.");
+    add(line, "logout", log_out, "Forgets what login has saved.");
+    add(line, "whoami", show_principal, "Shows whom the token stands for.");
+    auto& token
+      = line.subcommand("token", "Creates, lists and revokes tokens.");
+    auto& create = with_role(
+      add(token, "create", create_token, "Prints a new token, once."));
+    create.option("--name", with.name,
+                  "its principal; by default its role or level");
+    create.choice("--level", with.level,
+                  {"admin", "operator", "viewer", "metrics", "balancer"},
+                  "what it may do; for a tenant, operator by default");
+    create.choice("--join", with.join, {"agent", "master"},
+                  "a join token for this kind of node");
+    create.option(
+      "--ttl", with.ttl,
+      "how long it is valid; by default for ever, and a join token for 24h");
+    with_role(
+      add(token, "list",
+          show_records<&session::ToolRequest::mutable_get_tokens, token_table>,
+          "Lists the tokens."));
+    add(token, "revoke", revoke_token,
+        "Revokes a token, and ends its sessions.")
+      .argument("ID", with.name, "its id, or the token itself");
+    auto& revoke = add(
+      line.subcommand("node", "Manages the certificates of nodes."), "revoke",
+      revoke_node, "Revokes a node's certificate, and ends its sessions.");
+    revoke.argument("AGENT", with.name,
+                    "its id, or the beginning or end of it");
+    revoke.flag("--by-name", with.by_name,
+                "AGENT is the CN of the certificate of any node");
+  }
+
+  void add_secrets(command& line) const {
+    auto& secret
+      = line.subcommand("secret", "Keeps secrets for the tasks of a role.");
+    with_role(
+      add(secret, "set", store_secret, "Stores standard input, byte for byte."))
+      .argument("NAME", with.name, "such as db-password");
+    with_role(add(
+      secret, "list",
+      show_records<&session::ToolRequest::mutable_get_secrets, secret_table>,
+      "Lists the secrets, without their values."));
+    with_role(add(
+                secret, "remove",
+                [](access_call& call) {
+                  return change_secret(call, std::nullopt);
+                },
+                "Removes a secret."))
+      .argument("NAME", with.name, "its name");
+  }
+
+  void add_policies(command& line) const {
+    auto& policy
+      = line.subcommand("policy", "Says which users, host paths and privileges "
+                                  "the tasks of a role may have.");
+    auto& set = add(
+      policy, "set",
+      [](access_call& call) {
+        return change_policy(call, false);
+      },
+      "Replaces the policy of a role and those below it.");
+    set.argument("ROLE", with.name, "such as eng/search, or *");
+    set.repeated("--users", with.users, "USER[,USER...]",
+                 "the first is for tasks that name none");
+    set.repeated("--host-paths", with.host_paths, "PATH[:ro][,...]",
+                 "to mount, and to read files and images from");
+    set.repeated("--capabilities", with.capabilities, "NAME[,NAME...]",
+                 "that containers may add");
+    set.flag("--privileged", with.privileged,
+             "allow privileged containers, and all capabilities");
+    with_role(add(
+      policy, "list",
+      show_records<&session::ToolRequest::mutable_get_policies, policy_table>,
+      "Lists the policies."));
+    add(
+      policy, "remove",
+      [](access_call& call) {
+        return change_policy(call, true);
+      },
+      "Removes a role's policy.")
+      .argument("ROLE", with.name, "its role");
+  }
+};
+
+} // namespace
+
+void add_access_commands(command& line, const tool_settings& tool,
+                         access_settings& with) {
+  const access_builder builder{tool, with};
+  builder.add_tokens(line);
+  builder.add_secrets(line);
+  builder.add_policies(line);
+  auto& audit = builder.with_role(
+    builder.add(line, "audit", show_audit,
+                "Shows who changed what, and what was refused."));
+  audit.flag("--refusals", with.refusals, "only refusals");
+  audit.option("--principal", with.name, "only of this principal");
+  audit.option("--since", with.since, "only of the last 2h, say");
+  audit.option("--limit", with.limit, "the newest so many; 0: all");
+}
+
+} // namespace agora

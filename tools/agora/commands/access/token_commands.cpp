@@ -1,0 +1,136 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/base/text_file.hpp"
+#include "runtime/base/words.hpp"
+#include "runtime/security/authorization.hpp"
+#include "runtime/security/cluster_key.hpp"
+#include "tools/agora/client/login_file.hpp"
+#include "tools/agora/client/lookup.hpp"
+#include "tools/agora/commands/access/access_commands.hpp"
+#include "tools/agora/output/access_views.hpp"
+
+#include <algorithm>
+#include <cstdio>
+#include <unistd.h>
+
+namespace agora {
+
+namespace {
+
+/// Reads a line from standard input, without showing it on a terminal.
+result<std::string> ask_for_token() {
+  if (::isatty(STDIN_FILENO) == 0)
+    return read_text_file("-", size_t{1} << 16);
+  const auto* typed = ::getpass("Token: "); // NOLINT(concurrency-mt-unsafe)
+  return std::string{typed != nullptr ? typed : ""};
+}
+
+tool_exit send_revocation(access_call& call, const std::string& id,
+                          const std::string& done) {
+  session::ToolRequest request;
+  request.set_revoke(id);
+  return call.change(std::move(request), done);
+}
+
+} // namespace
+
+tool_exit show_principal(access_call& call) {
+  auto who = own_principal(call.cluster);
+  if (!who)
+    return report(who.error());
+  return call.tool.json() ? print_json(*who) : print_text(principal_line(*who));
+}
+
+tool_exit log_in(access_call& call) {
+  auto given = read_credentials(call.tool.ca_file, call.tool.token_file,
+                                read_login().value_or(saved_login{}).ca);
+  if (!given || !*given)
+    return report(given
+                    ? fail(errc::invalid_config,
+                           "login: name the cluster's ca.pem with --ca-file")
+                    : given.error());
+  auto ca = (*given)->tls->material().ca;
+  auto token = (*given)->token.empty() ? ask_for_token() : (*given)->token;
+  auto credentials = token ? make_credentials(ca, *token) : token.error();
+  if (!credentials)
+    return report(credentials.error());
+  set_process_credentials(*credentials);
+  if (auto shown = show_principal(call); shown != tool_exit::ok)
+    return shown;
+  auto bad = write_login({call.tool.masters, (*credentials)->token, ca});
+  return bad ? report(bad) : tool_exit::ok;
+}
+
+tool_exit log_out(access_call& /*call*/) {
+  std::error_code error;
+  std::filesystem::remove(login_path(), error);
+  return error ? report(fail(errc::io_failed, "cannot remove "
+                                                + login_path().string() + ": "
+                                                + error.message()))
+               : tool_exit::ok;
+}
+
+tool_exit create_token(access_call& call) {
+  const auto& with = call.with;
+  auto role = call.role();
+  if (!role)
+    return report(role.error());
+  // A token for everything is never made by leaving a flag out.
+  if (role->empty() && with.join.empty() && with.level.empty())
+    return report(fail(errc::invalid_config,
+                       "token create: name a --tenant or --role, a "
+                       "--level for the whole cluster, or --join"));
+  if (!with.join.empty() && !with.level.empty())
+    return report(
+      fail(errc::invalid_config, "token create: a join token has no --level"));
+  auto level = with.join.empty() ? with.level : "join-" + with.join;
+  session::ToolRequest request;
+  auto& wanted = *request.mutable_create_token();
+  for (int one = 0; session::Principal::Level_IsValid(one); ++one)
+    if (name_of(static_cast<session::Principal::Level>(one))
+        == (level.empty() ? "operator" : level))
+      wanted.set_level(static_cast<session::Principal::Level>(one));
+  wanted.set_name(with.name);
+  wanted.set_role(*role);
+  if (with.ttl)
+    wanted.set_ttl_ns(std::chrono::nanoseconds{*with.ttl}.count());
+  auto made = call.cluster.ask(std::move(request));
+  if (!made)
+    return report(made.error());
+  if (call.tool.json())
+    return print_json(made->token());
+  std::fputs(principal_line(made->token().principal()).c_str(), stderr);
+  return print_text(made->token().token() + "\n");
+}
+
+tool_exit revoke_token(access_call& call) {
+  const auto& given = call.with.name;
+  auto claims = claims_of_token(given);
+  auto id = claims ? claims->id() : id_of_stored_token(given).value_or(given);
+  auto all = call.list(&session::ToolRequest::mutable_get_tokens);
+  if (!all)
+    return report(all.error());
+  // A signed token need not be in the list.
+  if (!claims && std::ranges::none_of(all->records(), [&](const auto& one) {
+        return one.token().principal().id() == id;
+      }))
+    return report(fail(errc::not_found,
+                       "there is no token with the id " + quoted_excerpt(id)));
+  return send_revocation(call, id, "token " + id + " is revoked");
+}
+
+tool_exit revoke_node(access_call& call) {
+  auto name = call.with.name;
+  if (!call.with.by_name) {
+    auto agent = find_agent(call.cluster, name);
+    if (!agent || !agent->has_node())
+      return report(
+        agent ? fail(errc::conflict, "this agent has shown no certificate")
+              : agent.error());
+    name = agent->node();
+  }
+  return send_revocation(call, name,
+                         "the certificate of " + name + " is revoked");
+}
+
+} // namespace agora

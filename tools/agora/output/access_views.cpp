@@ -1,0 +1,84 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agora/output/access_views.hpp"
+
+#include "runtime/base/words.hpp"
+#include "runtime/security/authorization.hpp"
+#include "tools/agora/output/human.hpp"
+#include "tools/agora/output/table.hpp"
+
+namespace agora {
+
+namespace {
+
+std::string text_or_dash(const std::string& text) {
+  return text.empty() ? "-" : text;
+}
+
+std::string
+comma_list(const google::protobuf::RepeatedPtrField<std::string>& list) {
+  return text_or_dash(join_words({list.begin(), list.end()}, ","));
+}
+
+} // namespace
+
+std::string token_table(const session::AccessRecords& list, bool colour) {
+  table out{{{"ID"}, {"NAME"}, {"LEVEL"}, {"ROLE"}, {"CREATED"}, {"EXPIRES"}}};
+  for (const auto& record : list.records()) {
+    const auto& who = record.token().principal();
+    out.add({who.id(), who.name(), name_of(who.level()),
+             text_or_dash(who.role()), human_time(record.at_ns()),
+             human_time(who.expires_ns())});
+  }
+  return out.render(colour);
+}
+
+std::string secret_table(const session::AccessRecords& list, bool colour) {
+  table out{{{"ROLE"}, {"NAME"}, {"CHANGED"}}};
+  for (const auto& record : list.records())
+    out.add({record.secret().role(), record.secret().name(),
+             human_time(record.at_ns())});
+  return out.render(colour);
+}
+
+std::string policy_table(const session::AccessRecords& list, bool colour) {
+  table out{
+    {{"ROLE"}, {"USERS"}, {"HOST PATHS"}, {"CAPABILITIES"}, {"PRIVILEGED"}}};
+  for (const auto& record : list.records()) {
+    const auto& policy = record.policy();
+    out.add({policy.role(), comma_list(policy.users()),
+             comma_list(policy.host_paths()), comma_list(policy.capabilities()),
+             policy.privileged() ? "yes" : "no"});
+  }
+  return out.render(colour);
+}
+
+std::string audit_table(const session::AccessRecords& list, bool colour) {
+  table out{{{"TIME"},
+             {"PRINCIPAL"},
+             {"ADDRESS"},
+             {"ROLE"},
+             {"ACTION"},
+             {"TARGET"},
+             {"OUTCOME"}}};
+  for (const auto& record : list.records()) {
+    const auto& one = record.audit();
+    out.add(
+      {human_time(record.at_ns()), one.principal(), text_or_dash(one.address()),
+       text_or_dash(one.role()), one.action(), text_or_dash(one.target()),
+       one.has_refusal() ? table_cell{"refused: " + one.refusal(), tone::bad}
+                         : "ok"});
+  }
+  return out.render(colour);
+}
+
+std::string principal_line(const session::Principal& who) {
+  return who.name() + ": " + name_of(who.level()) + " of "
+         + (who.role().empty() ? "the cluster" : who.role()) + ", token "
+         + who.id()
+         + (who.has_expires_ns() ? ", expires " + human_time(who.expires_ns())
+                                 : "")
+         + "\n";
+}
+
+} // namespace agora

@@ -1,0 +1,99 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agorad/security/master_link.hpp"
+
+#include <caf/event_based_actor.hpp>
+#include <caf/send.hpp>
+#include <spdlog/spdlog.h>
+
+#include <csignal>
+#include <future>
+#include <thread>
+
+namespace agora {
+
+struct master_question {
+  session::ToolRequest request;
+  master_link::callback done;
+};
+
+} // namespace agora
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::master_question)
+
+namespace agora {
+
+namespace {
+
+/// Signals are blocked while a node starts.
+bool is_told_to_end() {
+  sigset_t pending;
+  ::sigpending(&pending);
+  return ::sigismember(&pending, SIGTERM) == 1
+         || ::sigismember(&pending, SIGINT) == 1;
+}
+
+} // namespace
+
+master_link::master_link(caf::actor_system& system,
+                         std::vector<node_address> masters,
+                         const credentials_ptr& credentials) {
+  relay_ = system.spawn([masters = std::move(masters), credentials](
+                          caf::event_based_actor* self) -> caf::behavior {
+    auto link = spawn_tcp_link(self->system(), self->address(),
+                               {.credentials = credentials});
+    auto leader = spawn_tool_session(
+      self->system(), caf::actor_cast<caf::strong_actor_ptr>(self), masters,
+      link, {.patience = std::chrono::seconds{5}});
+    return {[self, leader](master_question& asked) {
+      self->request(leader, std::chrono::seconds{12}, std::move(asked.request))
+        .then(
+          [done = asked.done](session::ToolResponse& response) {
+            done(std::move(response));
+          },
+          [done = asked.done](caf::error& reason) {
+            done(std::move(reason));
+          });
+    }};
+  });
+}
+
+master_link::~master_link() {
+  caf::anon_send_exit(relay_, caf::exit_reason::user_shutdown);
+}
+
+void master_link::ask(session::ToolRequest request, callback done) const {
+  caf::anon_send(relay_, master_question{std::move(request), std::move(done)});
+}
+
+result<session::ToolResponse>
+master_link::await(const session::ToolRequest& request) const {
+  using namespace std::chrono_literals;
+  auto deadline = std::chrono::steady_clock::now() + 10min;
+  for (auto pause = 50ms;; pause = std::min(2 * pause, 1000ms)) {
+    auto promise
+      = std::make_shared<std::promise<result<session::ToolResponse>>>();
+    ask(request, [promise](result<session::ToolResponse> answer) {
+      promise->set_value(std::move(answer));
+    });
+    auto future = promise->get_future();
+    while (future.wait_for(100ms) != std::future_status::ready)
+      if (is_told_to_end())
+        return fail(errc::shutting_down,
+                    "the node was stopped while it waited for a master");
+    auto answer = future.get();
+    auto refusal = answer ? error_of(*answer) : answer.error();
+    if (!refusal)
+      return answer;
+    auto is_final = answer ? code_of(refusal) != errc::unreachable
+                           : code_of(refusal) == errc::unauthenticated;
+    if (is_final || is_told_to_end()
+        || std::chrono::steady_clock::now() > deadline)
+      return refusal;
+    if (pause == 800ms)
+      spdlog::warn("waiting for a master reason=\"{}\"", text_of(refusal));
+    std::this_thread::sleep_for(pause);
+  }
+}
+
+} // namespace agora

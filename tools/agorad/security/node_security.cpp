@@ -1,0 +1,97 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agorad/security/node_security.hpp"
+
+namespace agora {
+
+credential_checker remote_checker(const std::shared_ptr<master_link>& masters) {
+  return {[link = std::weak_ptr{masters}](
+            const peer_credential& shown, const session::CheckToken& more,
+            const credential_checker::callback& done) {
+    // Only masters know which certificates are revoked.
+    if (shown.node)
+      return done(fail(errc::unauthenticated,
+                       "a node's certificate is accepted by masters only"));
+    session::ToolRequest request;
+    *request.mutable_check_token() = more;
+    request.mutable_check_token()->set_token(shown.token);
+    auto alive = link.lock();
+    if (!alive)
+      return done(fail(errc::unreachable, "this node is shutting down"));
+    alive->ask(
+      std::move(request), [done](const result<session::ToolResponse>& answer) {
+        auto refusal = answer ? error_of(*answer) : answer.error();
+        if (!refusal)
+          done(answer->token());
+        else if (answer && is_access_refusal(refusal))
+          done(refusal);
+        else
+          done(fail(errc::unreachable,
+                    "the token cannot be checked now: " + text_of(refusal)));
+      });
+  }};
+}
+
+certificate_keeper::issuer
+remote_issuer(const std::shared_ptr<master_link>& masters) {
+  return [masters](const session::IssueCertificate& wanted,
+                   const certificate_keeper::receiver& done) {
+    session::ToolRequest request;
+    *request.mutable_issue_certificate() = wanted;
+    masters->ask(
+      std::move(request), [done](const result<session::ToolResponse>& answer) {
+        auto refusal = answer ? error_of(*answer) : answer.error();
+        done(refusal
+               ? refusal
+               : result<session::IssuedCertificate>{answer->certificate()});
+      });
+  };
+}
+
+node_security::node_security(certificate_keeper keeper,
+                             std::shared_ptr<master_link> masters,
+                             guard_options options)
+  : keeper_(std::move(keeper)), masters_(std::move(masters)) {
+  options.tls = keeper_.context();
+  if (!options.checker.check)
+    options.checker = remote_checker(masters_);
+  guard_ = std::make_shared<access_guard>(std::move(options));
+  thread_ = std::thread{&node_security::run, this};
+}
+
+node_security::~node_security() {
+  {
+    const std::lock_guard lock{mutex_};
+    stopping_ = true;
+  }
+  stopped_.notify_all();
+  thread_.join();
+}
+
+void node_security::run() {
+  std::unique_lock lock{mutex_};
+  while (!stopped_.wait_for(lock, std::chrono::seconds{1}, [this] {
+    return stopping_;
+  })) {
+    keeper_.refresh(std::chrono::system_clock::now());
+    guard_->recheck(false);
+    send_audit();
+  }
+}
+
+void node_security::send_audit() {
+  auto records = guard_->take_audit();
+  if (records.empty())
+    return;
+  session::ToolRequest request;
+  for (const auto& record : records)
+    *request.mutable_append_audit()->add_records()->mutable_audit() = record;
+  masters_->ask(
+    std::move(request),
+    [guard = guard_, records](const result<session::ToolResponse>& answer) {
+      if (!answer || answer->has_error())
+        guard->return_audit(records);
+    });
+}
+
+} // namespace agora

@@ -1,0 +1,324 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agorad/security/secure_start.hpp"
+
+#include "runtime/base/text_file.hpp"
+#include "runtime/security/crypto.hpp"
+#include "runtime/security/private_file.hpp"
+#include "tools/agorad/security/key_files.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include <cstdio>
+
+namespace agora {
+
+namespace {
+
+using session::Principal;
+
+std::vector<std::string> node_hosts(const cluster_node_settings& settings,
+                                    const std::string& advertised) {
+  return certificate_hosts(
+    settings.security,
+    {advertised, settings.listens_at().host,
+     settings.http_listen.value_or(settings.listens_at()).host});
+}
+
+result<session::IssuedCertificate>
+ask_for_certificate(const master_link& masters,
+                    session::IssueCertificate wanted) {
+  session::ToolRequest request;
+  *request.mutable_issue_certificate() = std::move(wanted);
+  auto answer = masters.await(request);
+  if (!answer)
+    return answer.error();
+  return answer->certificate();
+}
+
+/// The token pins the CA, so that it is sent to no other cluster.
+result<session::IssuedCertificate>
+join_cluster(const security_flags& flags, Principal::Level level,
+             const std::vector<node_address>& masters,
+             session::IssueCertificate wanted, caf::actor_system& system) {
+  auto given = expand_file_value(flags.join, ' ');
+  if (!given)
+    return fail(errc::invalid_config, "join: " + text_of(given.error()));
+  const std::string token{trim_blanks(*given)};
+  auto claims = claims_of_token(token);
+  if (!claims || claims->level() != level || claims->ca_fingerprint().empty())
+    return fail(
+      errc::invalid_config,
+      std::string{
+        "join: this node needs a token of `agora token create --join "}
+        + (level == Principal::JOIN_AGENT ? "agent`" : "master`"));
+  if (masters.empty())
+    return fail(errc::invalid_config,
+                "join: name a master with --peers or --master");
+  auto pinned = std::make_shared<tls_context>(claims->ca_fingerprint());
+  if (auto bad = pinned->update({}))
+    return bad;
+  auto issued = ask_for_certificate(
+    {system, masters,
+     std::make_shared<client_credentials>(client_credentials{pinned, token})},
+    std::move(wanted));
+  if (!issued)
+    return fail(code_of(issued.error()),
+                "cannot join: " + text_of(issued.error()));
+  return issued;
+}
+
+/// A node shows its certificate, and no token.
+std::shared_ptr<master_link>
+link_as_node(const security_flags& flags, const certificate_keeper& keeper,
+             const std::vector<node_address>& masters,
+             caf::actor_system& system) {
+  auto credentials = std::make_shared<client_credentials>(
+    client_credentials{keeper.context(), {}, flags.allow_plaintext});
+  set_process_credentials(credentials);
+  if (flags.allow_plaintext)
+    spdlog::warn("plaintext peers may do everything; remove --allow-plaintext "
+                 "when all nodes and frameworks are secure");
+  return std::make_shared<master_link>(system, masters, credentials);
+}
+
+status check_unit(const certificate_keeper& keeper, std::string_view unit) {
+  auto terms = read_certificate(keeper.context()->material().certificate);
+  if (terms && terms->unit == unit)
+    return {};
+  return fail(errc::invalid_config,
+              "this node's certificate needs the OU " + std::string{unit});
+}
+
+/// @returns whether the key is new.
+result<bool> provide_cluster_key(const security_flags& flags,
+                                 const std::filesystem::path& key_file,
+                                 const std::filesystem::path& directory,
+                                 std::vector<node_address> others,
+                                 bool bootstraps, caf::actor_system& system) {
+  if (std::error_code ignored;
+      std::filesystem::exists(key_file, ignored) || !flags.key_file.empty())
+    return false;
+  if (flags.join.empty() && !bootstraps)
+    return fail(errc::invalid_config,
+                "this master has no cluster key: the first one makes it with "
+                "--bootstrap, and the others need --join or --key-file");
+  if (flags.join.empty()) {
+    auto bad = write_private_file(
+      key_file, cluster_key::generate(std::chrono::system_clock::now()).text());
+    return bad ? bad : result<bool>{true};
+  }
+  others.insert(others.end(), flags.join_at.begin(), flags.join_at.end());
+  auto issued = join_cluster(flags, Principal::JOIN_MASTER, others, {}, system);
+  auto bad = issued
+               ? write_private_file(directory / "ca.pem", issued->ca(), 0644)
+               : issued.error();
+  bad = bad ? bad : write_private_file(key_file, issued->cluster_key());
+  return bad ? bad : result<bool>{false};
+}
+
+certificate_keeper::issuer own_issuer(const cluster_key& key,
+                                      const security_flags& flags,
+                                      std::string ca) {
+  return [key, ca = std::move(ca), ttl = flags.authority.certificate_ttl](
+           const session::IssueCertificate& wanted,
+           const certificate_keeper::receiver& done) {
+    auto now = std::chrono::system_clock::now();
+    auto made
+      = issue_certificate(key.text(), wanted.public_key(),
+                          {std::string{master_unit},
+                           node_name_for("master", wanted.public_key()),
+                           {wanted.hosts().begin(), wanted.hosts().end()},
+                           now,
+                           now + ttl});
+    if (!made)
+      return done(made.error());
+    session::IssuedCertificate issued;
+    issued.set_certificate(std::move(*made));
+    issued.set_ca(ca);
+    done(std::move(issued));
+  };
+}
+
+status load_master_certificate(certificate_keeper& keeper,
+                               const cluster_key& key,
+                               const security_flags& flags,
+                               const std::filesystem::path& directory) {
+  auto loaded = keeper.load(certificates_in(key.text()));
+  if (!loaded || !flags.tls_cert.empty())
+    return loaded ? check_unit(keeper, master_unit) : loaded.error();
+  // It has the site's CAs too, if the master that it joined at had them.
+  auto stored = read_private_file(directory / "ca.pem");
+  auto issue
+    = own_issuer(key, flags, stored ? *stored : certificates_in(key.text()));
+  status outcome;
+  issue(keeper.request(),
+        [&](const result<session::IssuedCertificate>& issued) {
+          outcome = issued ? keeper.take(*issued) : issued.error();
+        });
+  keeper.renew_by(std::move(issue));
+  return outcome;
+}
+
+void print_join_commands(const cluster_authority& authority,
+                         const std::filesystem::path& work_dir,
+                         const std::vector<node_address>& masters) {
+  auto token = [&](Principal::Level level) {
+    return sign_token(authority.key().token_key(),
+                      make_join_claims(level, authority.ca_fingerprint(),
+                                       std::chrono::system_clock::now()
+                                         + cluster_authority::join_token_ttl));
+  };
+  std::string all;
+  for (const auto& master : masters)
+    all += (all.empty() ? "" : ",") + to_string(master);
+  auto text = "Add agents within 24 hours with:\n  agorad agent --master " + all
+              + " --join " + token(Principal::JOIN_AGENT) + "\n";
+  if (masters.size() > 1)
+    text += "Start the other masters with:\n  --join "
+            + token(Principal::JOIN_MASTER) + "\n";
+  text += "Use the cluster with:\n  agora --master " + all + " --ca-file "
+          + (work_dir / "ca.pem").string() + " --token-file "
+          + (work_dir / "admin.token").string() + " login\nKeep a copy of "
+          + key_file_in(work_dir).string() + ": backups need it.\n";
+  std::fputs(text.c_str(), stdout);
+  std::fflush(stdout);
+}
+
+} // namespace
+
+result<security_ptr> secure_master(const cluster_node_settings& settings,
+                                   const std::filesystem::path& work_dir,
+                                   const std::vector<node_address>& masters,
+                                   bool bootstraps, caf::actor_system& system) {
+  const auto& flags = settings.security;
+  set_process_credentials(nullptr);
+  if (!flags.secure)
+    return security_ptr{};
+  if (flags.authority.default_user.empty()
+      || flags.authority.certificate_ttl < std::chrono::seconds{10}
+      || flags.authority.certificate_ttl > std::chrono::years{10})
+    return fail(errc::invalid_config, "default-user must not be empty, and "
+                                      "certificate-ttl is from 10s to 3650d");
+  auto directory = security_directory(work_dir);
+  auto key_file
+    = flags.key_file.empty() ? key_file_in(work_dir) : flags.key_file;
+  auto is_new = provide_cluster_key(flags, key_file, directory,
+                                    {masters.begin() + 1, masters.end()},
+                                    bootstraps, system);
+  auto key = is_new ? read_cluster_key(key_file) : is_new.error();
+  if (!key)
+    return key.error();
+  certificate_keeper keeper{flags, directory,
+                            node_hosts(settings, masters[0].host)};
+  auto bad = load_master_certificate(keeper, *key, flags, directory);
+  bad = bad ? bad
+            : write_private_file(work_dir / "ca.pem",
+                                 keeper.context()->material().ca, 0644);
+  if (!bad && *is_new)
+    bad = write_private_file(work_dir / "admin.token",
+                             key->first_admin_token() + "\n");
+  if (bad)
+    return bad;
+  auto authority = std::make_shared<cluster_authority>(*key, keeper.context(),
+                                                       flags.authority);
+  if (*is_new)
+    print_join_commands(*authority, work_dir, masters);
+  guard_options options{
+    .tls = {},
+    .checker
+    = {[authority](const peer_credential& shown, const session::CheckToken&,
+                   const credential_checker::callback& done) {
+         done(authority->identify(shown, std::chrono::system_clock::now()));
+       },
+       true},
+    .allows_plaintext = flags.allow_plaintext};
+  auto link = link_as_node(flags, keeper, masters, system);
+  auto security = std::make_shared<node_security>(std::move(keeper), link,
+                                                  std::move(options));
+  security->authority = authority;
+  return security;
+}
+
+result<security_ptr> secure_agent(const cluster_node_settings& settings,
+                                  const std::filesystem::path& work_dir,
+                                  const std::vector<node_address>& masters,
+                                  caf::actor_system& system) {
+  const auto& flags = settings.security;
+  set_process_credentials(nullptr);
+  if (!flags.secure)
+    return security_ptr{};
+  auto directory = security_directory(work_dir);
+  certificate_keeper keeper{
+    flags, directory, node_hosts(settings, settings.advertised_at(0).host)};
+  auto loaded = keeper.load({});
+  if (loaded && !*loaded) {
+    auto issued = join_cluster(flags, Principal::JOIN_AGENT, masters,
+                               keeper.request(), system);
+    if (auto bad = issued ? keeper.take(*issued) : issued.error())
+      return bad;
+  }
+  if (auto bad = loaded ? check_unit(keeper, agent_unit) : loaded.error())
+    return bad;
+  auto executor_key = provide_secret(directory / "executor.key");
+  if (!executor_key)
+    return executor_key.error();
+  auto link = link_as_node(flags, keeper, masters, system);
+  keeper.renew_by(remote_issuer(link));
+  auto check = [key = *executor_key, remote = remote_checker(link).check](
+                 const peer_credential& shown, const session::CheckToken& more,
+                 const credential_checker::callback& done) {
+    session::TokenInfo info;
+    if (claims_of_token(shown.token).value_or(Principal{}).level()
+        != Principal::EXECUTOR)
+      return remote(shown, more, done);
+    auto claims = verify_token(key, shown.token);
+    if (!claims)
+      return done(
+        fail(errc::unauthenticated, "the token is wrong, or of another agent"));
+    *info.mutable_principal() = std::move(*claims);
+    done(std::move(info));
+  };
+  auto security = std::make_shared<node_security>(
+    std::move(keeper), link,
+    guard_options{{}, {check}, flags.allow_plaintext, true});
+  security->executor_key = std::move(*executor_key);
+  return security;
+}
+
+status use_client_credentials(const security_flags& flags) {
+  auto credentials = read_credentials(flags.ca_file, flags.token_file);
+  if (!credentials)
+    return credentials.error();
+  if (!*credentials && !flags.tls_cert.empty())
+    return fail(errc::invalid_config, "--tls-cert needs --ca-file and a token");
+  set_process_credentials(*credentials);
+  return {};
+}
+
+result<security_ptr> secure_server(const cluster_node_settings& settings,
+                                   const std::vector<node_address>& masters,
+                                   caf::actor_system& system) {
+  auto credentials = process_credentials();
+  if (!credentials || !*credentials || masters.empty())
+    return credentials ? result<security_ptr>{security_ptr{}}
+                       : credentials.error();
+  auto link = std::make_shared<master_link>(system, masters, *credentials);
+  certificate_keeper keeper{
+    settings.security,
+    {},
+    certificate_hosts(settings.security, {settings.advertised_at(0).host})};
+  auto loaded = keeper.load((*credentials)->tls->material().ca);
+  if (!loaded)
+    return loaded.error();
+  if (!*loaded) {
+    auto issued = ask_for_certificate(*link, keeper.request());
+    if (auto bad = issued ? keeper.take(*issued) : issued.error())
+      return bad;
+  }
+  keeper.renew_by(remote_issuer(link));
+  return std::make_shared<node_security>(std::move(keeper), link,
+                                         guard_options{});
+}
+
+} // namespace agora
