@@ -10,7 +10,8 @@ from cluster import Cluster, eventually
 
 class MesosFrameworkTest(unittest.TestCase):
     def test_tasks_finish_after_the_leader_is_killed(self):
-        with Cluster(masters=3) as cluster:
+        # This client has neither TLS nor authentication.
+        with Cluster(masters=3, secure=False) as cluster:
             self.run_with_failover(cluster)
 
     def run_with_failover(self, cluster):

@@ -23,8 +23,12 @@ class PrometheusTest(unittest.TestCase):
         return result.stdout
 
     def start_prometheus(self, cluster):
+        token = cluster.agora("token", "create", "--level", "metrics").strip()
+        security = {"scheme": "https", "authorization": {"credentials": token},
+                    "tls_config": {"ca_file": str(cluster.ca_file)}}
+
         def job(name, nodes):
-            return {"job_name": name, "static_configs": [
+            return {"job_name": name, **security, "static_configs": [
                 {"targets": [cluster.http[node]], "labels": {"node": node}}
                 for node in nodes]}
         config = cluster.directory / "prometheus.yml"
@@ -82,7 +86,7 @@ class PrometheusTest(unittest.TestCase):
         self.assertRegex(output, rb"SUCCESS: [1-9]\d* rules")
 
     def test_scrapes_every_node_across_a_change_of_leader(self):
-        with Cluster(masters=3, agents=2) as cluster, \
+        with Cluster(masters=3, agents=2, secure=True) as cluster, \
                 self.start_prometheus(cluster) as prometheus:
             try:
                 self.scrape_with_failover(cluster)

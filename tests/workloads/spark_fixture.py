@@ -7,7 +7,7 @@ import subprocess
 import threading
 import time
 
-from cluster import eventually
+from cluster import SECURE_ADDRESSES, eventually
 from workload import INSTALLED, LIBMESOS, SHORT_LIVED_JVM, SOURCES
 
 COARSE = {}
@@ -45,6 +45,12 @@ class Job:
 
     def __init__(self, directory, master, settings, script, *arguments):
         self.directory = directory
+        cluster = SECURE_ADDRESSES.get(master.split("/")[-1].split(",")[0])
+        self._environment = {**os.environ, **ENVIRONMENT}
+        if cluster:
+            self._environment["AGORA_CA_FILE"] = str(cluster.ca_file)
+            settings = {"spark.mesos.principal": "admin",
+                        "spark.mesos.secret": cluster.token, **settings}
         directory.mkdir()
         settings = {**SETTINGS, "spark.app.name": directory.name,
                     "spark.local.dir": directory, **settings}
@@ -57,7 +63,7 @@ class Job:
     def __enter__(self):
         with open(self.directory / "log", "w") as log:
             self._process = subprocess.Popen(
-                self.command, env={**os.environ, **ENVIRONMENT},
+                self.command, env=self._environment,
                 cwd=self.directory, stdout=log, stderr=log)
         return self
 

@@ -3,6 +3,7 @@
 """Unmodified Spark runs a shuffle job through libmesos.so."""
 import contextlib
 import functools
+import getpass
 import json
 import os
 import pathlib
@@ -69,7 +70,9 @@ def completed_framework(cluster):
 
 class SparkQuick(unittest.TestCase):
     def test_shuffle(self):
-        with (Cluster(resources=f"cpus:2;mem:{EXECUTOR_MEM}") as cluster,
+        with (Cluster(resources=f"cpus:2;mem:{EXECUTOR_MEM}", secure=True,
+                      master_flags=["--default-user", getpass.getuser()])
+              as cluster,
               ShuffleJob(cluster.directory, mesos_url(cluster), COARSE,
                          partitions=2) as job):
             self.assertEqual(job.result(), SUMS)

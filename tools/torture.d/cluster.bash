@@ -3,7 +3,8 @@
 #
 # A cluster of real processes, each on a machine of its own as far as the network
 # can tell: a network namespace, of which the names are private to this mount
-# namespace. Part of tools/torture, which sets bin, scratch, masters and agents.
+# namespace. Part of tools/torture, which sets bin, scratch, masters,
+# agents and secure.
 
 master_port=7050
 
@@ -88,6 +89,20 @@ signal() { # <name> <signal>
   kill "-$2" "$(pid_of "$1")" 2> /dev/null || true
 }
 
+# Prints the flags by which a node lets the others in. The first master has
+# printed the join tokens: that of agents, then that of masters.
+access_flags() { # <first | master | agent>
+  if [[ -z $secure ]]; then
+    echo --insecure-listen
+  elif [[ $1 == first ]]; then
+    echo --secure
+  else
+    until grep -qs 'Keep a copy' "$scratch/m1.out"; do sleep 0.05; done
+    grep -o -- '--join .*' "$scratch/m1.out" \
+      | sed -n "$([[ $1 == agent ]] && echo 1 || echo 2)p"
+  fi
+}
+
 start_master() { # <number>
   local machine
   machine=$(master_machine "$1")
@@ -95,7 +110,8 @@ start_master() { # <number>
   mount -t tmpfs -o "size=$disk_bytes" tmpfs "$scratch/$machine/data"
   set_clock "$1" 0
   local flags=(--id "$1" --peers "$peers" --listen "$(master_address "$1")"
-    --insecure-listen --work-dir "$scratch/$machine"
+    $(access_flags "$( (($1 > 1)) && echo master || echo first)")
+    --default-user "$(id -un)" --work-dir "$scratch/$machine"
     --data "$scratch/$machine/data/log" --log-file "$scratch/$machine.log")
   (($1 > 1)) || flags+=(--bootstrap)
   keep "$machine" nsenter --net="/run/netns/$machine" \
@@ -108,7 +124,7 @@ start_agent() { # <number>
   local machine
   machine=$(agent_machine "$1")
   keep "$machine" nsenter --net="/run/netns/$machine" \
-    "$bin/agorad" agent --master "$addresses" --insecure-listen \
+    "$bin/agorad" agent --master "$addresses" $(access_flags agent) --isolation auto \
     --listen "10.77.0.$((100 + $1)):7051" --work-dir "$scratch/$machine" \
     --log-file "$scratch/$machine.log" --resources 'cpus:8;mem:4096;disk:4096' &
 }

@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"log"
 	"net/url"
+	"os"
 	"time"
 
 	mesos "github.com/mesos/mesos-go/api/v1/lib"
@@ -136,7 +137,13 @@ func reconcile(f *framework) {
 }
 
 func newClient(address, path string) *httpcli.Client {
-	return httpcli.New(httpcli.Endpoint("http://"+address+path),
+	scheme, config := "http://", []httpcli.ConfigOpt{}
+	if token := os.Getenv("AGORA_TOKEN"); token != "" {
+		scheme = "https://"
+		config = append(config, httpcli.BasicAuth("admin", token))
+	}
+	return httpcli.New(httpcli.Endpoint(scheme+address+path),
+		httpcli.Do(httpcli.With(config...)),
 		httpcli.Codec(codecs.ByMediaType[encoding.MediaType(*mediaType)]))
 }
 
