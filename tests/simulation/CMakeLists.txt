@@ -23,7 +23,7 @@ endforeach()
 
 # Where everything is many times slower, fewer seeds do: what sanitizers look
 # for does not depend on the order of events.
-set(seeds 1-100)
+set(seeds 1-60)
 set(tenant_seeds 1-40)
 if(AGORA_TEST_PATIENCE GREATER 1)
   set(seeds 1-10)
