@@ -7,6 +7,7 @@
 #include "actors/session/connector_actor.hpp"
 #include "runtime/base/check.hpp"
 #include "runtime/node/node_config.hpp"
+#include "runtime/security/client_credentials.hpp"
 #include "tools/agora-load/load_scheduler_actor.hpp"
 #include "tools/agora-load/shared_link_actor.hpp"
 
@@ -76,7 +77,7 @@ void emulated_frameworks::start(uint32_t count, const std::string& name) {
     auto& home = *all.islands[all.drivers.size() % all.islands.size()];
     driver_options options;
     options.info.set_name(name + "-" + std::to_string(i));
-    options.info.set_user(current_user());
+    options.info.set_user(uses_tls() ? "" : current_user());
     options.info.add_roles("*");
     *options.info.add_capabilities() = [] {
       v1::FrameworkInfo::Capability what;
