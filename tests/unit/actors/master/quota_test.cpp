@@ -116,8 +116,8 @@ TEST(OperatorTableTest, HasOneRowForEachRequestToAMaster) {
   std::multiset<std::string> rows;
   for (const auto& row : operator_table())
     rows.emplace(row.name);
-  rows.insert(
-    {"read_file", "get_agent_view", "containers"}); // Agents answer these.
+  // Agents answer these.
+  rows.insert({"read_file", "get_agent_view", "containers", "check_sandboxes"});
   std::multiset<std::string> fields;
   const auto& requests
     = *session::ToolRequest::descriptor()->FindOneofByName("request");

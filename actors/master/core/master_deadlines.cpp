@@ -1,0 +1,33 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/master/core/master_machine.hpp"
+
+namespace agora {
+
+void master_machine::tick() {
+  offers_.rescind_expired();
+  agents_.give_up_overdue();
+  drains_.kill_overdue();
+  frameworks_.end_overdue();
+  frameworks_.promote_standbys();
+  frameworks_.disconnect_silent();
+  watches_.tick();
+  tasks_.go_on_reconciling();
+}
+
+std::optional<master_machine::time_point>
+master_machine::next_deadline() const {
+  std::optional<time_point> earliest;
+  for (auto next :
+       {context_.offers.next_deadline(), context_.agents.awaited.next(),
+        context_.frameworks.awaited.next(), frameworks_.next_promotion(),
+        frameworks_.next_silence(), drains_.next_deadline(),
+        watches_.next_deadline()})
+    if (next && (!earliest || *next < *earliest))
+      earliest = next;
+  if (tasks_.is_reconciling())
+    earliest = context_.now;
+  return earliest;
+}
+
+} // namespace agora
