@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Measures a master's CPU time while 1,000 handshakes stay unfinished.
 
-Each client sends a whole ClientHello, and connects again when it is closed.
+Each client sends nothing or a ClientHello, and redials when it is closed.
 """
 
 import contextlib
@@ -20,9 +20,10 @@ CLIENTS = 1000
 SECONDS = 30
 
 
-def client_hello():
-    sent = ssl.MemoryBIO()
-    tls = ssl.create_default_context().wrap_bio(ssl.MemoryBIO(), sent)
+def client_hello(curve):
+    sent, context = ssl.MemoryBIO(), ssl.create_default_context()
+    context.set_ecdh_curve(curve)
+    tls = context.wrap_bio(ssl.MemoryBIO(), sent)
     with contextlib.suppress(ssl.SSLWantReadError):
         tls.do_handshake()
     return sent.read()
@@ -33,8 +34,8 @@ def cpu_seconds(pid):
     return (int(fields[13]) + int(fields[14])) / os.sysconf("SC_CLK_TCK")
 
 
-def measure(cluster, address):
-    hello, clients = client_hello(), selectors.DefaultSelector()
+def measure(cluster, hello):
+    address, clients = cluster.address["master1"], selectors.DefaultSelector()
     pid = cluster._processes["master1"].pid
     start, used, joined = time.monotonic(), cpu_seconds(pid), None
     dialed = 0
@@ -65,5 +66,6 @@ def measure(cluster, address):
 if __name__ == "__main__":
     resource.setrlimit(resource.RLIMIT_NOFILE, (4 * CLIENTS + 4096,) * 2)
     with Cluster(secure=True) as running:
-        print("nodes:", measure(running, running.address["master1"]))
-        print("HTTP:", measure(running, running.http["master1"]))
+        print("silent:", measure(running, b""))
+        for name in "prime256v1", "secp384r1":
+            print(f"{name}:", measure(running, client_hello(name)))
