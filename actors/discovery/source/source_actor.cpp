@@ -94,15 +94,14 @@ void start_exchange(source_ptr self, source_request what) {
       });
       return true;
     };
-  state->client->send(std::move(what.request),
-                      with_credentials(std::move(options),
-                                       token_for_source(self)),
-                      [=](result<http_response> answer) {
-                        post([=, answer = std::move(answer)] {
-                          state->follower->take_answer(tag, answer,
-                                                       self->clock().now());
-                        });
-                      });
+  state->client->send(
+    std::move(what.request),
+    with_credentials(std::move(options), token_for_source(self)),
+    [=](result<http_response> answer) {
+      post([=, answer = std::move(answer)] {
+        state->follower->take_answer(tag, answer, self->clock().now());
+      });
+    });
 }
 
 void log_update(follower_state& state, const source_update& update) {

@@ -53,39 +53,39 @@ void add_executor_api(router& routes, caf::actor_system& system,
                       const agent_actor& agent) {
   auto streams = std::make_shared<stream_table<executor_call>>();
   // The agent knows which executors were started without a token.
-  routes.add("api/v1/executor", permission::none, lane::direct,
-             [&system, agent, streams](exchange& asked) -> answer {
-               if (auto denied = is_authenticated(asked.who())
-                                   ? asked.check_access(permission::execute)
-                                   : status{})
-                 return denied;
-               executor_call call;
-               if (auto refusal = decode_call(asked.request, call))
-                 return *refusal;
-               if (call.type() == executor_call::UNKNOWN)
-                 return call.has_type()
-                          ? text_response(501, "UNKNOWN is not implemented")
-                          : text_response(400, "type is missing or unknown");
-               if (auto bad = check_mesos_call(call))
-                 return bad;
-               local_peer_actor<http_call<executor_call>> stream;
-               if (call.type() == executor_call::SUBSCRIBE) {
-                 auto format = accepted_codec(asked.request);
-                 if (!format)
-                   return not_acceptable();
-                 stream = system.spawn<executor_stream>(
-                   agent, asked.who(), streams, *format,
-                   executor_name(call, asked.who()));
-               } else if (auto known
-                          = streams->find(executor_name(call, asked.who()))) {
-                 stream = known->actor;
-               } else {
-                 return text_response(403, "Executor is not subscribed");
-               }
-               caf::anon_send(stream, http_call<executor_call>{std::move(call),
-                                                               asked.reply});
-               return answered();
-             });
+  routes.add(
+    "api/v1/executor", permission::none, lane::direct,
+    [&system, agent, streams](exchange& asked) -> answer {
+      if (auto denied = is_authenticated(asked.who())
+                          ? asked.check_access(permission::execute)
+                          : status{})
+        return denied;
+      executor_call call;
+      if (auto refusal = decode_call(asked.request, call))
+        return *refusal;
+      if (call.type() == executor_call::UNKNOWN)
+        return call.has_type()
+                 ? text_response(501, "UNKNOWN is not implemented")
+                 : text_response(400, "type is missing or unknown");
+      if (auto bad = check_mesos_call(call))
+        return bad;
+      local_peer_actor<http_call<executor_call>> stream;
+      if (call.type() == executor_call::SUBSCRIBE) {
+        auto format = accepted_codec(asked.request);
+        if (!format)
+          return not_acceptable();
+        stream
+          = system.spawn<executor_stream>(agent, asked.who(), streams, *format,
+                                          executor_name(call, asked.who()));
+      } else if (auto known = streams->find(executor_name(call, asked.who()))) {
+        stream = known->actor;
+      } else {
+        return text_response(403, "Executor is not subscribed");
+      }
+      caf::anon_send(stream,
+                     http_call<executor_call>{std::move(call), asked.reply});
+      return answered();
+    });
 }
 
 } // namespace agora::mesos

@@ -59,8 +59,8 @@ std::string access_key_of(const access_record& record) {
 
 } // namespace
 
-std::ranges::subrange<access_table::record_map::const_iterator>
-access_table::range(std::string_view prefix, std::string_view after) const {
+access_table::record_range access_table::range(std::string_view prefix,
+                                               std::string_view after) const {
   auto first = after.starts_with(prefix) ? records_.upper_bound(after)
                                          : records_.lower_bound(prefix);
   std::string end{prefix};
@@ -126,11 +126,11 @@ void access_table::put(access_record record, int64_t now_ns,
                        write_batch& changes) {
   record.set_at_ns(now_ns);
   if (record.has_audit()) {
-    auto kept = range(audit_prefix(record.audit()));
-    record.set_number(kept.empty() ? 1 : kept.back().second.number() + 1);
-    if (!kept.empty()
-        && record.number() - kept.front().second.number() >= audit_limit)
-      erase(kept.front().second, changes);
+    auto [first, last] = range(audit_prefix(record.audit()));
+    record.set_number(first == last ? 1 : std::prev(last)->second.number() + 1);
+    if (first != last
+        && record.number() - first->second.number() >= audit_limit)
+      erase(first->second, changes);
   }
   auto key = access_key_of(record);
   changes.put(key, stable_bytes(record));

@@ -40,9 +40,23 @@ public:
   /// first. They are apart so that refusals cannot push changes out.
   static constexpr uint64_t audit_limit = 10'000;
 
+  /// Clang 14 cannot compile libstdc++'s std::ranges::subrange.
+  struct record_range {
+    record_map::const_iterator first;
+    record_map::const_iterator last;
+
+    record_map::const_iterator begin() const {
+      return first;
+    }
+
+    record_map::const_iterator end() const {
+      return last;
+    }
+  };
+
   /// The records whose keys begin with `prefix`, from the one behind `after`.
-  std::ranges::subrange<record_map::const_iterator>
-  range(std::string_view prefix, std::string_view after = {}) const;
+  record_range range(std::string_view prefix,
+                     std::string_view after = {}) const;
 
   /// Null if there is none.
   const session::AccessRecord* find(std::string_view prefix,

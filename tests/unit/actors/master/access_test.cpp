@@ -110,7 +110,7 @@ TEST(AuditLog, RefusalsDoNotPushChangesOut) {
     table.put(record, 0, changes);
   auto kept = table.range(access_keys::audit);
   EXPECT_EQ(std::ranges::distance(kept), access_table::audit_limit + 1);
-  EXPECT_FALSE(kept.front().second.audit().has_refusal());
+  EXPECT_FALSE(kept.begin()->second.audit().has_refusal());
 }
 
 } // namespace
