@@ -236,10 +236,10 @@ class Cluster:
     def metric(self, name):
         return self.get("/metrics/snapshot").get(name)
 
-    def agora(self, *arguments, check=True):
+    def agora(self, *arguments, check=True, timeout=120):
         """Runs the admin tool, and returns what it prints."""
         return subprocess.run(
-            [BIN / "agora", *arguments], check=check, text=True, timeout=120,
-            env={**os.environ, **self.environment,
-                 "AGORA_MASTER": self.master_list},
+            [BIN / "agora", *arguments], check=check, text=True,
+            timeout=timeout, env={**os.environ, **self.environment,
+                                  "AGORA_MASTER": self.master_list},
             stdout=subprocess.PIPE).stdout
