@@ -215,6 +215,9 @@ using containerizer_actor = caf::typed_actor<
   // From the agent, for a tool. Fails: not_found, invalid_argument (path leads
   // out of the sandbox, not a file), permission_denied, io_failed.
   caf::replies_to<sandbox_read>::with<session::FileChunk>,
+  // From the agent, for a framework. Fails: not_found (container), and as the
+  // sandbox keeper's.
+  caf::replies_to<sandbox_write>::with<caf::ok_atom>,
   // From the agent. Fails: io_failed.
   caf::replies_to<volume_remove>::with<caf::ok_atom>,
   // From the launcher's thread.
@@ -232,6 +235,8 @@ using sandbox_keeper_actor = caf::typed_actor<
   caf::replies_to<sandbox_prepare>::with<sandbox_prepared>,
   // From the containerizer. Fails: as the containerizer's.
   caf::replies_to<sandbox_read>::with<session::FileChunk>,
+  // From the containerizer. Fails: invalid_argument, too_large, io_failed.
+  caf::replies_to<sandbox_write>::with<caf::ok_atom>,
   // From the containerizer. Fails: io_failed.
   caf::replies_to<sandbox_list>::with<sandbox_inventory>,
   // From the containerizer. Fails: io_failed.

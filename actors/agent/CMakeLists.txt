@@ -24,6 +24,6 @@ agora_library(actors/agent ACTORS
           health/network_probe.cpp host/host_check.cpp
           host/host_monitor_actor.cpp operator/tool_requests.cpp
           operator/volume_requests.cpp registration/agent_masters.cpp
-          spawn_agent.cpp
+          spawn_agent.cpp tasks/task_files.cpp
   DEPENDS agora::actors_agent_decisions agora::actors_agent_status_stream
           agora::actors_executor agora::runtime_http_client)

@@ -11,6 +11,7 @@
 #include "actors/agent/sandbox/sandbox_keeper_actor.hpp"
 #include "actors/agent/tasks/kill_tasks.hpp"
 #include "actors/agent/tasks/run_tasks.hpp"
+#include "actors/agent/tasks/task_files.hpp"
 #include "actors/agent/tasks/task_statuses.hpp"
 #include "actors/session/session_actor.hpp"
 
@@ -216,6 +217,8 @@ void handle_master(agent_ptr self, session::MasterMessage& what) {
     state.owners.note(what.run_tasks().framework());
   if (code == message::kRemoveVolume)
     remove_destroyed_volume(self, what.remove_volume());
+  if (code == message::kWriteFiles)
+    write_task_files(self, *what.mutable_write_files());
   if (code == message::kResendStatuses)
     resend_statuses(self, id_of<framework_id>(what.resend_statuses()));
   if (code == message::kFrameworkMessage)

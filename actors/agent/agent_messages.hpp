@@ -128,6 +128,14 @@ struct sandbox_read {
   size_t consume_below = 0;
 };
 
+/// Replaces files in a sandbox. A container that has not started yet keeps them
+/// for its start.
+struct sandbox_write {
+  container_id container;
+  std::filesystem::path sandbox;
+  google::protobuf::RepeatedPtrField<v1::SandboxFile> files;
+};
+
 struct volume_link {
   std::filesystem::path directory;
   /// Relative to the sandbox.
@@ -386,6 +394,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::actor_continuation)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::containers_forget)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::containers_known)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::sandbox_read)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::sandbox_write)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::sandbox_prepare)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::sandbox_prepared)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::sandbox_inventory)

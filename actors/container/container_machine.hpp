@@ -13,10 +13,11 @@ namespace agora {
 /// The phases of a container, in order. Those that it does not need are
 /// skipped.
 ///
-///   locking -> provisioning -> preparing -> isolating -> launching -> running
-///                 |    ^          |            ^                         |
-///                pulling       fetching -------+                         v
-///   a failure or a kill, in any phase ------------------> cleaning -> ended
+///   locking -> provisioning -> preparing -> configuring -> isolating
+///                 |    ^          |            ^               |
+///                pulling       fetching -------+      launching -> running
+///                                                                     v
+///   a failure or a kill, in any phase ----------------> cleaning -> ended
 enum class container_phase : uint8_t {
   created,
   /// It waits for its persistent volumes.
@@ -27,6 +28,8 @@ enum class container_phase : uint8_t {
   /// Its sandbox is made.
   preparing,
   fetching,
+  /// The files that its command brings are awaited and written.
+  configuring,
   /// Its network and its files in /etc are made.
   isolating,
   launching,
@@ -42,6 +45,7 @@ struct container_needs {
   bool sandbox = true;
   /// Isolating, and cleaning.
   bool host_files = false;
+  bool config_files = false;
 };
 
 /// Ends the current phase early; its result still comes.

@@ -27,6 +27,7 @@ agora_library(actors/master_decisions
           operator/tool_desk.cpp operator/tool_listings.cpp
           roles/role_forecast.cpp roles/role_handler.cpp tasks/task_desk.cpp
           tasks/task_statuses.cpp core/master_deadlines.cpp
+          agents/agent_listing.cpp tasks/file_relay.cpp
   DEPENDS agora::actors_allocator agora::proto
           agora::runtime_base agora::runtime_messaging
           agora::runtime_resources agora::runtime_validation

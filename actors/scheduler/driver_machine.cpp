@@ -320,7 +320,9 @@ status driver_machine::keep(Call call) {
     case Call::ACCEPT_INVERSE_OFFERS:
     case Call::DECLINE_INVERSE_OFFERS: // Of offers that are void.
     case Call::WATCH_FRAMEWORKS: // It would have ended with the subscription.
-    case Call::TEARDOWN:               // Sent again until it is confirmed.
+    case Call::LIST_AGENTS:
+    case Call::WRITE_FILES: // Their sender repeats them until it has an answer.
+    case Call::TEARDOWN:    // Sent again until it is confirmed.
       return {};
     case Call::REVIVE:
       for (auto& role : call.revive().roles())

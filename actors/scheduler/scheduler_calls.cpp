@@ -193,6 +193,22 @@ v1::scheduler::Call set_child(v1::ChildFramework child, uint64_t request) {
   return call;
 }
 
+v1::scheduler::Call write_files(v1::WriteFiles files) {
+  auto call = of_type(Call::WRITE_FILES);
+  *call.mutable_write_files() = std::move(files);
+  return call;
+}
+
+v1::scheduler::Call list_agents(std::optional<uint64_t> revision,
+                                const std::string& after) {
+  auto call = of_type(Call::LIST_AGENTS);
+  if (revision)
+    call.mutable_list_agents()->set_revision(*revision);
+  if (!after.empty())
+    call.mutable_list_agents()->mutable_after()->set_value(after);
+  return call;
+}
+
 v1::scheduler::Call remove_child(const std::string& name, bool recursive,
                                  uint64_t request) {
   v1::scheduler::Call call;

@@ -88,6 +88,15 @@ v1::scheduler::Call set_child(v1::ChildFramework child, uint64_t request = 0);
 v1::scheduler::Call remove_child(const std::string& name, bool recursive,
                                  uint64_t request = 0);
 
+/// Replaces files of a task's command. Send it again until FILES_WRITTEN comes.
+v1::scheduler::Call write_files(v1::WriteFiles files);
+
+/// Asks for one AGENTS event.
+/// @param revision Of the list that the scheduler has.
+/// @param after The id of the last agent of the previous page.
+v1::scheduler::Call list_agents(std::optional<uint64_t> revision = {},
+                                const std::string& after = {});
+
 // -- what goes into them ------------------------------------------------------
 
 v1::Offer::Operation launch(std::vector<v1::TaskInfo> tasks);

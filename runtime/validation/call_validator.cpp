@@ -3,6 +3,7 @@
 #include "runtime/validation/call_validator.hpp"
 
 #include "runtime/validation/required_fields.hpp"
+#include "runtime/validation/sandbox_file_rules.hpp"
 
 namespace agora {
 
@@ -43,6 +44,9 @@ bool has_content(const Call& call) {
       return call.has_set_child();
     case Call::REMOVE_CHILD:
       return call.has_remove_child();
+    case Call::WRITE_FILES:
+      return call.has_write_files();
+    case Call::LIST_AGENTS:
     case Call::WATCH_FRAMEWORKS:
     case Call::TEARDOWN:
     case Call::REVIVE:
@@ -93,6 +97,8 @@ status check_call_content(const Call& call) {
 status check_call(const v1::scheduler::Call& call) {
   auto name = v1::scheduler::Call::Type_Name(call.type());
   if (auto bad = check_call_content(call))
+    return bad;
+  if (auto bad = check_sandbox_files(call.write_files().files()))
     return bad;
   if (call.type() != v1::scheduler::Call::ACCEPT || !call.has_accept())
     return check_required(call, name);

@@ -5,6 +5,7 @@
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/validation/docker_parameters.hpp"
+#include "runtime/validation/framework_volume.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -235,6 +236,10 @@ status check_volume(const volume_option& volume) {
   if (!is_plain_path(volume.to) || target == "/" || target == ".")
     return bad_container(quoted_excerpt(volume.to)
                          + " cannot be a mount point");
+  if (is_framework_volume(volume))
+    return volume.read_only
+             ? status{}
+             : bad_container("the framework's sandboxes need the mode RO");
   if (volume.source != kind::tmpfs && volume.source != kind::secret
       && (!is_plain_path(volume.from)
           || volume.from.starts_with('/') != (volume.source == kind::host)))

@@ -1,7 +1,8 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 agora_library(actors/agent/containerizer ACTORS
-  SOURCES container_phases.cpp container_requests.cpp containerizer_actor.cpp
-          disk_cleanup.cpp disk_limits.cpp process_changes.cpp
-          process_limits.cpp process_spec.cpp volume_locks.cpp
+  SOURCES container_files.cpp container_phases.cpp container_requests.cpp
+          containerizer_actor.cpp disk_cleanup.cpp disk_limits.cpp
+          process_changes.cpp process_limits.cpp process_spec.cpp
+          volume_locks.cpp
   DEPENDS agora::actors_agent_sandbox agora::actors_container)

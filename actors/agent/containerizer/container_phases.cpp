@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/containerizer/container_phases.hpp"
 
+#include "actors/agent/containerizer/container_files.hpp"
 #include "actors/agent/containerizer/process_spec.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
@@ -58,6 +59,8 @@ struct phase_performer {
           fetcher_spec(which.what, std::exchange(which.fetch_steps, {}),
                        state.options.fetcher, state.options.work_dir,
                        state.options.own_user));
+      case container_phase::configuring:
+        return configure_container(self, which);
       case container_phase::isolating:
         return isolate();
       case container_phase::launching:
@@ -71,6 +74,8 @@ struct phase_performer {
     auto phase = which.machine.phase();
     if (phase == container_phase::locking)
       state.volumes.cancel(id);
+    else if (phase == container_phase::configuring)
+      stop_awaiting_files(self, id);
     else if (phase == container_phase::pulling
              || phase == container_phase::fetching)
       static_cast<void>(state.processes->signal(helper_key(), kill_mode::kill));
@@ -319,8 +324,9 @@ status add_container(containerizer_ptr self, container_start what,
   auto needs_user = what.config && what.command.has_user() && parent != nullptr
                     && is_isolated(self, *parent)
                     && !parent->what.config->options.image.empty();
-  const container_needs needs{!what.volumes.empty(), has_files || needs_user,
-                              !what.shares_sandbox, has_files};
+  const container_needs needs{
+    !what.volumes.empty(), has_files || needs_user, !what.shares_sandbox,
+    has_files, !what.shares_sandbox && !what.command.files().empty()};
   auto refusal = state.options.host && what.config && what.parent.empty()
                    ? state.options.host->check(*what.config)
                    : status{};

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/containerizer/containerizer_actor.hpp"
 
+#include "actors/agent/containerizer/container_files.hpp"
 #include "actors/agent/containerizer/container_phases.hpp"
 #include "actors/agent/containerizer/container_requests.hpp"
 #include "actors/agent/containerizer/disk_cleanup.hpp"
@@ -144,6 +145,9 @@ containerizer(self_ptr self, containerizer_options options,
     },
     [self](sandbox_read& what) {
       return self->delegate(self->state.keepers.janitor, std::move(what));
+    },
+    [self](sandbox_write& what) {
+      return update_container_files(self, std::move(what));
     },
     [self](const volume_remove& what) {
       return destroy_volume(self, what);

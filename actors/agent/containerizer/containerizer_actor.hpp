@@ -28,7 +28,7 @@ struct containerizer_options {
   std::filesystem::path work_dir;
   sandbox_gc_settings gc;
   fetcher_settings fetcher;
-  /// For a command's local files to be copied.
+  /// For a command's local files to be copied, and for pending ones to come.
   std::chrono::milliseconds prepare_timeout{600'000};
   /// For a look at all sandboxes, and for a part of a file.
   std::chrono::milliseconds file_timeout{60'000};
@@ -71,6 +71,8 @@ struct containerizer_state {
     /// Of a nested container: the answer to its launch, and how it has ended.
     std::function<void(const status&)> on_launched = {};
     std::optional<container_event> end = {};
+    /// It is configuring, and a file's content has not come yet.
+    bool awaits_files = false;
   };
 
   containerizer_options options;

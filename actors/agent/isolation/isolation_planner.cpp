@@ -7,6 +7,7 @@
 #include "actors/container/container_secrets.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/isolation/group_namespaces.hpp"
+#include "runtime/validation/framework_volume.hpp"
 
 #include <arpa/inet.h>
 #include <linux/capability.h>
@@ -355,6 +356,10 @@ mount_spec isolation_planner::volume_mount(const container_start& what,
     return mount;
   if (volume.source == kind::secret) {
     mount.base = secret_file(facts_.work_dir, what, volume);
+    return mount;
+  }
+  if (is_framework_volume(volume)) {
+    mount.base = what.sandbox.parent_path().parent_path();
     return mount;
   }
   mount.creates_source = !volume.read_only || volume.source != kind::host;

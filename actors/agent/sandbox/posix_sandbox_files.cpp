@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/sandbox/command_files.hpp"
+#include "actors/agent/sandbox/config_files.hpp"
 #include "actors/agent/sandbox/rotated_logs.hpp"
 #include "actors/agent/sandbox/sandbox_files.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
@@ -175,6 +176,10 @@ public:
     return read_part(file.get(), info.st_size, what, name);
   }
 
+  status write(const sandbox_write& what) override {
+    return write_config_files(what);
+  }
+
   result<sandbox_inventory> list(const fs::path& root) override {
     sandbox_inventory found;
     auto top = open_root(root);
@@ -342,6 +347,10 @@ public:
   result<session::FileChunk> read(const sandbox_read& what) override {
     return fail(errc::not_found,
                 "file '" + what.path + "': this agent keeps no files");
+  }
+
+  status write(const sandbox_write&) override {
+    return {};
   }
 
   result<sandbox_inventory> list(const fs::path&) override {

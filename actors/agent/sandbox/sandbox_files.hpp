@@ -34,6 +34,9 @@ public:
   ///          file), errc::permission_denied, errc::io_failed.
   virtual result<session::FileChunk> read(const sandbox_read& what) = 0;
 
+  /// See write_config_files.
+  virtual status write(const sandbox_write& what) = 0;
+
   /// Every sandbox below `root`, up to sandbox_list_limit, and how full the
   /// file system is, in bytes or in files, whichever is more.
   virtual result<sandbox_inventory> list(const std::filesystem::path& root) = 0;

@@ -33,6 +33,11 @@ sandbox_keeper_actor::behavior_type sandbox_keeper(
     [self](const sandbox_read& what) -> caf::result<session::FileChunk> {
       return answer(self->state.files->read(what));
     },
+    [self](const sandbox_write& what) -> caf::result<caf::ok_atom> {
+      if (auto err = self->state.files->write(what))
+        return err;
+      return caf::ok_atom::value;
+    },
     [self](const sandbox_list& what) -> caf::result<sandbox_inventory> {
       return answer(self->state.files->list(what.root));
     },

@@ -6,6 +6,7 @@
 #include "actors/master/agents/machine_handler.hpp"
 #include "actors/master/core/entry_application.hpp"
 #include "actors/master/operator/cluster_changes.hpp"
+#include "actors/master/tasks/file_relay.hpp"
 #include "runtime/base/check.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/validation/call_validator.hpp"
@@ -113,6 +114,9 @@ void master_machine::handle(const agent_id& agent,
       return tasks_.executor_ended(agent, message.executor_ended());
     case session::AgentMessage::kFrameworkMessage:
       return tasks_.message_to_framework(agent, message.framework_message());
+    case session::AgentMessage::kFilesWritten:
+      return relay_files_written(context_, agent,
+                                 *message.mutable_files_written());
     case session::AgentMessage::kHostCondition:
       return agents_.condition_changed(agent, message.host_condition());
     case session::AgentMessage::kIdentityProbe:
@@ -231,6 +235,10 @@ void master_machine::handle_subscribed(const framework_id& framework,
       return tasks_.reconcile(framework, call.reconcile());
     case wire::MESSAGE:
       return tasks_.message_to_executor(framework, call.message());
+    case wire::WRITE_FILES:
+      return relay_files(context_, framework, *call.mutable_write_files());
+    case wire::LIST_AGENTS:
+      return listing_.answer(from.session, call.list_agents());
     case wire::UPDATE_FRAMEWORK:
       return frameworks_.update(framework, from,
                                 *call.mutable_update_framework());
@@ -351,6 +359,7 @@ status master_machine::apply(const log_entry& entry, write_batch& changes) {
       auto parent = asking != nullptr ? std::optional{*asking} : std::nullopt;
       spread(applied, parsed, std::move(why));
       watches_.applied(applied);
+      listing_.applied(applied, parsed);
       publish_changes(context_, applied);
       machine_handler{context_}.applied(applied, offers_);
       if (parent)

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/master/agents/agent_desk.hpp"
+#include "actors/master/agents/agent_listing.hpp"
 #include "actors/master/agents/drain_handler.hpp"
 #include "actors/master/core/master_context.hpp"
 #include "actors/master/framework_state/framework_state_desk.hpp"
@@ -179,6 +180,7 @@ private:
   drain_handler drains_{context_};
   child_handler children_{context_, frameworks_, roles_};
   watch_handler watches_{context_};
+  agent_listing listing_{context_};
   framework_state_desk states_{context_};
   struct own_proposal {
     proposal_context why;

@@ -36,6 +36,10 @@ public:
     return real_->read(what);
   }
 
+  status write(const sandbox_write& what) override {
+    return real_->write(what);
+  }
+
   result<sandbox_inventory> list(const fs::path& root) override {
     auto found = real_->list(root);
     if (found)

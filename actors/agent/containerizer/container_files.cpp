@@ -1,0 +1,77 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/agent/containerizer/container_files.hpp"
+
+#include "runtime/validation/sandbox_file_rules.hpp"
+
+#include <algorithm>
+
+namespace agora {
+
+namespace {
+
+/// Null if all files have their content.
+const v1::SandboxFile* first_pending(const held_container& which) {
+  for (const auto& file : which.what.command.files())
+    if (!file.has_content())
+      return &file;
+  return nullptr;
+}
+
+void write_first_files(containerizer_ptr self, held_container& which) {
+  const auto& id = which.what.container;
+  which.awaits_files = false;
+  self
+    ->request(self->state.keepers.maker, self->state.options.file_timeout,
+              sandbox_write{id, which.what.sandbox, which.what.command.files()})
+    .then(
+      [self, id](caf::ok_atom) {
+        phase_done(self, id);
+      },
+      [self, id](const caf::error& reason) {
+        phase_failed(self, id, "cannot start: " + text_of(reason));
+      });
+}
+
+} // namespace
+
+void configure_container(containerizer_ptr self, held_container& which) {
+  auto id = which.what.container;
+  if (auto err = check_sandbox_files(which.what.command.files()))
+    return phase_failed(self, id, "cannot start: " + text_of(err));
+  if (first_pending(which) == nullptr)
+    return write_first_files(self, which);
+  which.awaits_files = true;
+  self->delayed_send(self, self->state.options.prepare_timeout,
+                     actor_continuation{[self, id] {
+                       stop_awaiting_files(self, id);
+                     }});
+}
+
+void stop_awaiting_files(containerizer_ptr self, const container_id& id) {
+  auto* which = find_container(self, id);
+  if (which != nullptr && std::exchange(which->awaits_files, false))
+    phase_failed(self, id,
+                 "cannot start: its framework has not sent file '"
+                   + first_pending(*which)->path() + "' in time");
+}
+
+caf::result<caf::ok_atom> update_container_files(containerizer_ptr self,
+                                                 sandbox_write what) {
+  auto* which = find_container(self, what.container);
+  if (which == nullptr)
+    return fail(errc::not_found, "its container does not exist");
+  if (which->machine.phase() >= container_phase::configuring
+      && !which->awaits_files)
+    return self->delegate(self->state.keepers.maker, std::move(what));
+  for (auto& file : *which->what.command.mutable_files())
+    if (auto update
+        = std::ranges::find(what.files, file.path(), &v1::SandboxFile::path);
+        update != what.files.end())
+      file = std::move(*update);
+  if (which->awaits_files && first_pending(*which) == nullptr)
+    write_first_files(self, *which);
+  return caf::ok_atom::value;
+}
+
+} // namespace agora

@@ -1,0 +1,36 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/master/agents/agent_listing.hpp"
+
+namespace agora {
+
+void agent_listing::applied(const applied_entry& what,
+                            const cluster::Entry& entry) {
+  if (what.attached || what.agent_changed || entry.has_maintenance_set()
+      || entry.has_term_started())
+    revision_ = context_.applied_index;
+}
+
+void agent_listing::answer(session_number session,
+                           const v1::scheduler::Call::ListAgents& call) {
+  auto& page = *context_.out.to_scheduler(session, v1::scheduler::Event::AGENTS)
+                  .mutable_agents();
+  page.set_revision(revision_);
+  if (call.has_after())
+    *page.mutable_after() = call.after();
+  else if (call.has_revision() && call.revision() == revision_)
+    return page.set_unchanged(true);
+  const auto after = id_of<agent_id>(call.after());
+  context_.state.for_each_agent([&](const agent_record& agent) {
+    if (!(after < agent.id) || !agent.attached() || agent.maintenance)
+      return true;
+    if (page.agents_size() == page_size) {
+      page.set_has_more(true);
+      return false;
+    }
+    (*page.add_agents() = agent.info()).clear_resources();
+    return true;
+  });
+}
+
+} // namespace agora
