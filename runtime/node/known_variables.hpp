@@ -97,6 +97,9 @@ inline constexpr std::array known_variables = std::to_array<std::string_view>({
   "AGORA_TENANT_PROGRAM",
   // agorad discovery
   "AGORA_CERTIFICATES",
+  "AGORA_DNS_DOMAIN",
+  "AGORA_DNS_LISTEN",
+  "AGORA_DNS_TTL",
   "AGORA_ETCD",
   "AGORA_ETCD_DRAIN_DELAY",
   "AGORA_ETCD_PREFIX",
@@ -130,6 +133,8 @@ inline constexpr std::array known_variables = std::to_array<std::string_view>({
   "AGORA_FRAMEWORK_ID",
   "AGORA_TASK_ID",
   "AGORA_TASK_KEY",
+  // what the service framework tells a numbered instance
+  "AGORA_INSTANCE",
   // what a parent tells the scheduler of a managed framework
   "AGORA_MANAGED_ID",
   "AGORA_MANAGED_MASTERS",

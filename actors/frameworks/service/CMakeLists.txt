@@ -7,8 +7,10 @@ agora_library(actors/frameworks/service_names
 
 agora_library(actors/frameworks/service_model ACTORS
   SOURCES model/app_codec.cpp model/app_validator.cpp model/container_codec.cpp
-          model/definition_codec.cpp model/framework_codec.cpp
-          model/instance.cpp model/pod_codec.cpp model/volume_codec.cpp
+          model/definition_codec.cpp model/extension_codec.cpp
+          model/framework_codec.cpp model/instance.cpp
+          model/instance_variables.cpp model/pod_codec.cpp
+          model/text_template.cpp model/volume_codec.cpp
   DEPENDS agora::actors_frameworks_service_names agora::proto
           agora::runtime_json agora::runtime_pattern agora::runtime_resources
           agora::runtime_validation CAF::core spdlog::spdlog)
@@ -16,17 +18,20 @@ agora_library(actors/frameworks/service_model ACTORS
 # The decisions, apart from the API and the actor.
 agora_library(actors/frameworks/service_decisions ACTORS
   SOURCES balancing/balancer_handler.cpp balancing/catalog_publisher.cpp
-          deployment/change_limits.cpp deployment/deployment_handler.cpp
-          deployment/instance_tracker.cpp deployment/port_assigner.cpp
-          deployment/rollout_planner.cpp deployment/scope_rules.cpp
-          deployment/service_change.cpp deployment/step_planner.cpp
+          configuration/address_lists.cpp configuration/file_handler.cpp
+          configuration/instance_files.cpp deployment/change_limits.cpp
+          deployment/daemon_planner.cpp deployment/deployment_handler.cpp
+          deployment/instance_tracker.cpp deployment/numbered_planner.cpp
+          deployment/port_assigner.cpp deployment/rollout_planner.cpp
+          deployment/scope_rules.cpp deployment/service_change.cpp
+          deployment/step_planner.cpp placement/agent_directory.cpp
           placement/constraint_matcher.cpp placement/launch_queue.cpp
-          placement/offer_balance.cpp placement/reservation_handler.cpp
-          placement/reservation_planner.cpp placement/role_subscription.cpp
-          placement/task_builder.cpp service_machine.cpp state/commit_queue.cpp
-          state/service_context.cpp state/service_table.cpp
-          tenants/cluster_directory.cpp tenants/discovered_services.cpp
-          tenants/framework_handler.cpp
+          placement/offer_balance.cpp placement/placement_round.cpp
+          placement/reservation_handler.cpp placement/reservation_planner.cpp
+          placement/role_subscription.cpp placement/task_builder.cpp
+          service_machine.cpp state/commit_queue.cpp state/service_context.cpp
+          state/service_table.cpp tenants/cluster_directory.cpp
+          tenants/discovered_services.cpp tenants/framework_handler.cpp
   DEPENDS agora::actors_frameworks_service_model agora::actors_scheduler)
 
 agora_library(actors/frameworks/service_api ACTORS

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/service_machine.hpp"
 
+#include "actors/frameworks/service/deployment/daemon_planner.hpp"
 #include "actors/frameworks/service/model/volume_codec.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 
@@ -14,6 +15,7 @@ namespace {
 
 constexpr timestamp first_reconcile_pause = 1'000;
 constexpr timestamp longest_reconcile_pause = 15'000;
+constexpr timestamp drain_check_interval = 500;
 
 } // namespace
 
@@ -62,6 +64,10 @@ void service_machine::handle(const v1::scheduler::Event& event) {
     take_report(event.frameworks());
   if (event.has_child_result())
     frameworks.take_result(event.child_result());
+  if (event.has_agents())
+    agents.take_page(event.agents());
+  if (event.has_files_written())
+    files.take_result(event.files_written());
   if (event.has_update_operation_status())
     reservations.take_status(event.update_operation_status().status());
   if (event.type() == v1::scheduler::Event::UPDATE
@@ -75,6 +81,7 @@ void service_machine::handle(const v1::scheduler::Event& event) {
       wakeups_.emplace((context.now + grid - 1) / grid * grid, service->id);
     }
   } else if (event.type() == v1::scheduler::Event::OFFERS) {
+    agents.take_offers(event.offers());
     settle();
     launches.take_offers(event.offers());
   }
@@ -113,22 +120,29 @@ void service_machine::settle() {
   balancers.expire();
   reservations.ask_if_due();
   do {
+    // They stay out of `changed`, or two that list each other would loop.
+    std::set<std::string> readers;
     while (!context.changed.empty()) {
       auto id = context.changed.extract(context.changed.begin());
       if (auto* service = context.table.find(id.value()))
         converge(*service);
       publisher.publish(id.value());
+      readers.merge(files.readers_of(id.value()));
     }
+    for (const auto& id : readers)
+      if (auto* service = context.table.find(id))
+        converge(*service);
     deployments.advance();
   } while (!context.changed.empty());
+  agents.ask_if_due();
 }
 
 rollout_plan service_machine::plan_of(const service_entry& service) const {
   const auto* lock = context.table.lock_of(service);
   auto has_turn
     = lock != nullptr && lock->record.step() >= service.record.step();
-  return plan_rollout(context.table.effective_spec(service), service.instances,
-                      has_turn, context.now);
+  return plan_service(context.table.effective_spec(service), service, has_turn,
+                      context.now);
 }
 
 timestamp service_machine::delayed_until(const service_entry& service) const {
@@ -145,6 +159,16 @@ void service_machine::reset_delay(service_entry& service) {
   context.changed.insert(service.id);
 }
 
+void service_machine::drain_daemon(service_entry& service) {
+  auto draining = find_draining_daemons(context.table, service);
+  for (const auto& id : draining.due)
+    instances.stop(service, id);
+  if (draining.others_wait)
+    wakeups_.emplace((context.now / drain_check_interval + 1)
+                       * drain_check_interval,
+                     service.id);
+}
+
 void service_machine::converge(service_entry& service) {
   using allowed = framework_handler::verdict::kind;
   auto verdict = frameworks.review(service);
@@ -155,6 +179,9 @@ void service_machine::converge(service_entry& service) {
     if (auto next = instances.expunge_overdue(
           service, spec->app().unreachable_strategy()))
       wakeups_.emplace(*next, service.id);
+  agents.review(service, spec);
+  if (service.agents)
+    drain_daemon(service);
   auto plan
     = verdict.what == allowed::proceed ? plan_of(service) : rollout_plan{};
   plan.converged = plan.converged || verdict.what == allowed::ended;
@@ -167,7 +194,13 @@ void service_machine::converge(service_entry& service) {
   auto until = delayed_until(service);
   if (until > context.now)
     wakeups_.emplace(until, service.id);
-  launches.set_demand(service.id, spec, plan.launch, until > context.now);
+  auto lacks_addresses
+    = plan.launch > 0
+      && blocks_launch(list_addresses(context.table, spec->app()));
+  launches.set_demand(service.id, spec, plan.launch,
+                      until > context.now || lacks_addresses);
+  if (auto next = files.review(service))
+    wakeups_.emplace(*next, service.id);
   deployments.report(service, plan.converged);
   // A running deployment needs the original for its rollback.
   if (service.target() == nullptr && service.instances.empty()
@@ -176,6 +209,7 @@ void service_machine::converge(service_entry& service) {
     auto id = service.id;
     for (const auto& reservation : context.table.reservations_of(id))
       reservations.release(reservation);
+    files.forget(id);
     context.table.erase_service(id);
     context.publish("app_terminated_event", {{"appId", id}});
   }
@@ -183,10 +217,10 @@ void service_machine::converge(service_entry& service) {
 
 std::optional<timestamp> service_machine::next_deadline() const {
   auto next = deployments.next_deadline();
-  for (auto other :
-       {reconcile_at_, balancers.next_deadline(), reservations.next_deadline(),
-        wakeups_.empty() ? std::nullopt
-                         : std::optional{wakeups_.begin()->first}})
+  for (auto other : {reconcile_at_, balancers.next_deadline(),
+                     reservations.next_deadline(), agents.next_deadline(),
+                     wakeups_.empty() ? std::nullopt
+                                      : std::optional{wakeups_.begin()->first}})
     if (other && (!next || *other < *next))
       next = other;
   return next;

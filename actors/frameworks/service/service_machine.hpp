@@ -4,9 +4,11 @@
 
 #include "actors/frameworks/service/balancing/balancer_handler.hpp"
 #include "actors/frameworks/service/balancing/catalog_publisher.hpp"
+#include "actors/frameworks/service/configuration/file_handler.hpp"
 #include "actors/frameworks/service/deployment/deployment_handler.hpp"
 #include "actors/frameworks/service/deployment/instance_tracker.hpp"
 #include "actors/frameworks/service/deployment/rollout_planner.hpp"
+#include "actors/frameworks/service/placement/agent_directory.hpp"
 #include "actors/frameworks/service/placement/launch_queue.hpp"
 #include "actors/frameworks/service/tenants/cluster_directory.hpp"
 #include "actors/frameworks/service/tenants/framework_handler.hpp"
@@ -53,6 +55,8 @@ public:
   instance_tracker instances{context};
   reservation_handler reservations{context};
   launch_queue launches{context, reservations};
+  agent_directory agents{context};
+  file_handler files{context};
   balancer_handler balancers{context};
   catalog_publisher publisher{context};
   framework_handler frameworks{context, deployments, instances};
@@ -60,6 +64,8 @@ public:
 
 private:
   void converge(service_entry& service);
+  /// Stops a daemon app on the draining agents that all others have left.
+  void drain_daemon(service_entry& service);
   void reconcile();
   void take_report(const v1::scheduler::Event::Frameworks& report);
   void set_draining(const std::string& agent, bool draining);

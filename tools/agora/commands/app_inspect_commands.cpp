@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
+#include "runtime/base/words.hpp"
 #include "tools/agora/client/cluster_client.hpp"
 #include "tools/agora/client/services_client.hpp"
 #include "tools/agora/commands/app_commands.hpp"
@@ -69,6 +70,23 @@ void add_master_reasons(const tool_settings& tool, json_value& explanation) {
   }
   explanation.set("reasons", std::move(reasons))
     .set("agents", std::move(agents));
+}
+
+/// Adds the last lines that the task under suspicion has written.
+void add_last_output(const tool_settings& tool, json_value& explanation) {
+  constexpr int64_t tail_bytes = 4096;
+  constexpr size_t lines_limit = 15;
+  auto task = explanation["suspectTask"].text();
+  // Many servers log their errors to standard output.
+  for (const auto* file : {"stderr", "stdout"}) {
+    auto tail = read_tail(tool, task, file, tail_bytes);
+    if (!tail)
+      return;
+    auto lines = split_words(valid_utf8(*tail), "\r\n");
+    if (lines.size() > lines_limit)
+      lines.erase(lines.begin(), lines.end() - lines_limit);
+    explanation.set(file, to_json_array(lines));
+  }
 }
 
 /// Without a task that has started, the one that failed last.
@@ -184,7 +202,7 @@ tool_exit follow_events(services_client& api, const std::string& query,
 
 result<json_value> find_app_or_pod(services_client& api,
                                    const app_settings& app) {
-  auto found = api.get("/v2/apps" + app.path());
+  auto found = api.get("/v2/apps" + app.path() + "?embed=agora");
   if (found && (*found)["app"].is_null())
     return fail(errc::not_found, "'" + app.id + "' is not the id of an app");
   if (found || code_of(found.error()) != errc::not_found)
@@ -195,7 +213,7 @@ result<json_value> find_app_or_pod(services_client& api,
 
 tool_exit list_apps(const tool_settings& tool, const app_settings& app) {
   services_client api{tool, app.services};
-  auto all = api.get("/v2/apps");
+  auto all = api.get("/v2/apps?embed=agora");
   auto pods = all ? api.get("/v2/pods/::status") : all;
   if (!pods)
     return report(pods.error());
@@ -251,6 +269,8 @@ result<json_value> explanation_of(services_client& api,
   auto explanation = api.get("/agora/explain" + path);
   if (explanation && (*explanation)["waitsForOffers"].is_true())
     add_master_reasons(tool, *explanation);
+  if (explanation && !(*explanation)["suspectTask"].text().empty())
+    add_last_output(tool, *explanation);
   return explanation;
 }
 

@@ -197,29 +197,55 @@ tool_exit explain_offers(const tool_settings& settings,
                          : print_text(view_of(why, style_of(settings)));
 }
 
-tool_exit show_log(const tool_settings& settings, const std::string& id,
-                   const std::string& path, bool follow) {
+namespace {
+
+status read_task_file(const tool_settings& settings, const std::string& id,
+                      file_request what,
+                      std::function<status(std::string_view)> sink) {
   cluster_client cluster{settings.masters, settings.timeout};
   auto task = find_task(cluster, id);
   if (!task)
-    return report(task.error());
-  file_request what;
+    return task.error();
   what.framework = task->framework_id();
   what.task = task->task_id();
-  what.path = path;
-  what.follow = follow;
   what.answer_timeout = settings.timeout;
   // Who does not follow wants to know at once that the agent is cut off.
-  if (!follow)
+  if (!what.follow)
     what.failures_limit = what.away_limit = 0;
-  auto outcome = cluster.read(
-    task->agent_id(), std::move(what), [](std::string_view chunk) -> status {
+  return cluster.read(task->agent_id(), std::move(what), std::move(sink));
+}
+
+} // namespace
+
+tool_exit show_log(const tool_settings& settings, const std::string& id,
+                   const std::string& path, bool follow) {
+  file_request what;
+  what.path = path;
+  what.follow = follow;
+  auto outcome = read_task_file(
+    settings, id, std::move(what), [](std::string_view chunk) -> status {
       if (std::fwrite(chunk.data(), 1, chunk.size(), stdout) != chunk.size()
           || std::fflush(stdout) != 0)
         return fail(errc::io_failed, "cannot write to standard output");
       return {};
     });
   return outcome ? report(outcome) : tool_exit::ok;
+}
+
+result<std::string> read_tail(const tool_settings& settings,
+                              const std::string& id, const std::string& path,
+                              int64_t bytes) {
+  file_request what;
+  what.path = path;
+  what.offset = -bytes;
+  std::string tail;
+  if (auto err = read_task_file(settings, id, std::move(what),
+                                [&](std::string_view chunk) {
+                                  tail += chunk;
+                                  return status{};
+                                }))
+    return err;
+  return tail;
 }
 
 } // namespace agora

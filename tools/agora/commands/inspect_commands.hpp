@@ -49,4 +49,9 @@ tool_exit explain_offers(const tool_settings& settings,
 tool_exit show_log(const tool_settings& settings, const std::string& id,
                    const std::string& path, bool follow);
 
+/// The last `bytes` of a file in a task's sandbox.
+result<std::string> read_tail(const tool_settings& settings,
+                              const std::string& id, const std::string& path,
+                              int64_t bytes);
+
 } // namespace agora

@@ -23,8 +23,12 @@ std::string joined_items(const json_value& list, const char* separator = ",") {
   return text;
 }
 
+const json_value& wanted_instances(const json_value& app) {
+  return app[app["matchingAgents"].is_null() ? "instances" : "matchingAgents"];
+}
+
 table_cell app_status(const json_value& app) {
-  auto wanted = app["instances"].number();
+  auto wanted = wanted_instances(app).number();
   const auto& good = app[app["healthChecks"].items().empty() ? "tasksRunning"
                                                              : "tasksHealthy"];
   if (!app["deployments"].items().empty())
@@ -69,7 +73,7 @@ std::string apps_view(const json_value& apps, const json_value& pods,
   for (const auto& app : apps.items())
     rows.add(
       {app["id"].text(), app_status(app),
-       to_json(app["tasksRunning"]) + "/" + to_json(app["instances"]),
+       to_json(app["tasksRunning"]) + "/" + to_json(wanted_instances(app)),
        app["healthChecks"].items().empty() ? "-" : to_json(app["tasksHealthy"]),
        human_number(app["cpus"].number()), human_mib(app["mem"].number()),
        app["version"].text()});
@@ -103,17 +107,24 @@ std::string app_view(const json_value& app, const view_style& style) {
       + field_line("command",
                    app["cmd"].text() + joined_items(app["args"], " "))
       + field_line("instances", to_json(app["tasksRunning"]) + " of "
-                                  + to_json(app["instances"]) + " running")
+                                  + to_json(wanted_instances(app)) + " running")
       + field_line("each", "cpus " + human_number(app["cpus"].number())
                              + ", mem " + human_mib(app["mem"].number()))
       + field_line("service ports", joined_items(app["ports"]))
       + field_line("last failure", app["lastTaskFailure"]["message"].text());
   table rows{
     {{"TASK"}, {"STATE"}, {"HEALTH"}, {"HOST"}, {"PORTS"}, {"VERSION"}}};
-  for (const auto& task : app["tasks"].items())
-    rows.add({task["id"].text(), task["state"].text(), task_health(task),
-              task["host"].text(), joined_items(task["ports"]),
-              task["version"].text()});
+  auto tasks = app["tasks"].items();
+  std::ranges::stable_sort(tasks, {}, [](const json_value& task) {
+    return task["number"].number();
+  });
+  for (const auto& task : tasks)
+    rows.add(
+      {task["id"].text()
+         + (task["number"].is_null() ? ""
+                                     : " (" + to_json(task["number"]) + ")"),
+       task["state"].text(), task_health(task), task["host"].text(),
+       joined_items(task["ports"]), task["version"].text()});
   return rows.empty() ? text : text + "\n" + rows.render(style.colour);
 }
 
@@ -168,6 +179,13 @@ std::string explanation_view(const json_value& explanation,
       + "\n";
   for (const auto& reason : explanation["reasons"].items())
     text += "  " + printable(reason.text()) + "\n";
+  for (const std::string file : {"stdout", "stderr"}) {
+    if (!explanation[file].items().empty())
+      text += "  The end of " + file + " of "
+              + printable(explanation["suspectTask"].text()) + ":\n";
+    for (const auto& line : explanation[file].items())
+      text += "    " + printable(line.text()) + "\n";
+  }
   table rows{{{"AGENT"}, {"HOST"}, {"WHY NOT"}}};
   for (const auto& agent : explanation["agents"].items())
     rows.add({agent["agentId"].text(), agent["host"].text(),

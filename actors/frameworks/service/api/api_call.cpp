@@ -21,7 +21,7 @@ bool api_call::flag(std::string_view name, bool by_default) const {
 bool api_call::embeds(std::string_view part) const {
   return std::ranges::any_of(query, [&](const auto& field) {
     return field.first == "embed"
-           && field.second.ends_with("." + std::string{part});
+           && ("." + field.second).ends_with("." + std::string{part});
   });
 }
 

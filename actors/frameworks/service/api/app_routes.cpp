@@ -6,6 +6,7 @@
 #include "actors/frameworks/service/model/app_codec.hpp"
 #include "actors/frameworks/service/model/app_validator.hpp"
 #include "actors/frameworks/service/model/definition_codec.hpp"
+#include "actors/frameworks/service/model/extension_codec.hpp"
 
 #include <algorithm>
 
@@ -146,7 +147,10 @@ http_response get_app_version(api_call& call) {
   if (spec == nullptr)
     return message_response(404, "App '" + call.id()
                                    + "' does not exist in version " + version);
-  return json_response(write_app(*spec));
+  auto definition = write_app(*spec);
+  if (call.embeds("agora"))
+    add_extension_keys(spec->app(), definition);
+  return json_response(definition);
 }
 
 http_response create_app(api_call& call) {

@@ -3,6 +3,7 @@
 #include "actors/frameworks/service/api/app_views.hpp"
 
 #include "actors/frameworks/service/model/app_codec.hpp"
+#include "actors/frameworks/service/model/extension_codec.hpp"
 #include "actors/frameworks/service/model/volume_codec.hpp"
 
 #include <algorithm>
@@ -120,6 +121,7 @@ app_embeds embeds_of(const api_call& call, app_embeds always) {
   always.failure |= failures || call.embeds("lastTaskFailure");
   always.statistics |= call.embeds("taskStats");
   always.readiness |= call.embeds("readiness");
+  always.extensions |= call.embeds("agora");
   return always;
 }
 
@@ -217,8 +219,15 @@ json_value app_view(const service_table& table, const service_entry& service,
                               : json_array{});
   if (embeds.tasks)
     view.set("tasks", to_json_array(service.instances, [&](const auto& entry) {
-               return task_view(service, entry.first, entry.second);
+               auto task = task_view(service, entry.first, entry.second);
+               if (embeds.extensions && entry.second.record.has_number())
+                 task.set("number", entry.second.record.number());
+               return task;
              }));
+  if (embeds.extensions)
+    add_extension_keys(service.target()->app(), view);
+  if (embeds.extensions && service.agents)
+    view.set("matchingAgents", service.agents->matching.size());
   if (embeds.failure && service.failure.has_task_id())
     view.set("lastTaskFailure", failure_view(service));
   if (embeds.statistics)

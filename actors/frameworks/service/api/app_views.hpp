@@ -14,6 +14,8 @@ struct app_embeds {
   bool failure = false;
   bool statistics = false;
   bool readiness = false;
+  /// The keys that Marathon does not have.
+  bool extensions = false;
 };
 
 /// `always`, and what the request's `embed=` asks for.

@@ -133,11 +133,9 @@ http_response get_deployment(api_call& call) {
   for (const auto& step : which.steps) {
     for (const auto& member : step) {
       const auto& service = *table.find(member);
-      auto plan = plan_rollout(service.target(), service.instances, true,
+      auto plan = plan_service(service.target(), service, true,
                                call.machine.context.now);
-      wanted += service.target() != nullptr
-                  ? service.target()->app().instances()
-                  : 0;
+      wanted += plan.wanted;
       available += plan.available;
       outdated += plan.outdated;
     }

@@ -56,6 +56,8 @@ std::string waiting_reason(const service_table& table, const std::string& id,
     return "not confirmed by the master since the failover";
   if (!which.is_running())
     return "starting";
+  if (!which.files.error.empty())
+    return "has outdated files (" + which.files.error + ")";
   if (which.record.unsubscribed())
     return "running, but not subscribed";
   for (const auto& task : which.record.tasks())
@@ -124,11 +126,62 @@ void explain_child(const api_call& call, const std::string& id,
                        "when the scheduler has exited.");
 }
 
+/// @returns whether launches wait for another app.
+bool explain_addresses(const service_table& table, const App& app,
+                       json_array& lines) {
+  auto lists = list_addresses(table, app);
+  for (const auto& [name, list] : lists)
+    if (!list.obstacle.empty())
+      lines.emplace_back("The addresses in " + name
+                         + " are not complete: " + list.obstacle + ".");
+  return blocks_launch(lists);
+}
+
+void explain_daemon(const api_call& call, const service_entry& service,
+                    json_array& lines) {
+  constexpr size_t listed_limit = 20;
+  if (!service.agents) {
+    lines.emplace_back("Waiting for the master to list the agents.");
+    return;
+  }
+  if (service.agents->matching.empty())
+    lines.emplace_back("No agent passes its constraints.");
+  size_t listed = 0;
+  for (const auto& agent : service.vacant_agents())
+    if (++listed <= listed_limit)
+      lines.emplace_back("Agent " + agent + " ("
+                         + call.machine.agents.host_of(agent)
+                         + ") has no instance.");
+}
+
+/// The task whose output most likely says what is wrong: one that runs and is
+/// not available, or else the one that failed last. Empty if all is well.
+std::string suspect_task(const service_entry& service,
+                         const rollout_plan& plan) {
+  if (plan.converged)
+    return {};
+  const auto& failure = service.failure;
+  // While instances keep failing, the newest has not said why yet.
+  if (failure.has_task_id() && service.target() != nullptr
+      && failure.version() >= service.target()->configured_at()
+      && std::ranges::none_of(service.instances, [&](const auto& entry) {
+           return entry.second.record.tasks(0).first_success() > failure.at();
+         }))
+    return failure.task_id();
+  for (const auto& [id, which] : service.instances)
+    if (which.is_running() && !which.record.stopping() && !which.is_available())
+      return task_id_of(id, which.record.tasks(0));
+  return failure.task_id();
+}
+
 void explain_launches(const api_call& call, const service_entry& service,
-                      const launch_demand& demand, json_array& lines) {
+                      const launch_demand& demand, bool lacks_addresses,
+                      json_array& lines) {
   auto left = call.machine.delayed_until(service) - call.machine.context.now;
   auto text = "Waiting to launch " + counted(demand.count, "instance") + ": ";
-  if (left > 0)
+  if (lacks_addresses)
+    lines.emplace_back(text + "it needs those addresses.");
+  else if (left > 0)
     lines.emplace_back(text + "backing off for "
                        + std::to_string((left + 999) / 1000)
                        + " s more after a failure.");
@@ -167,17 +220,24 @@ http_response explain_service(api_call& call) {
   if (spec != nullptr && plan.outdated > stopping)
     lines.emplace_back(
       counted(plan.outdated - stopping, "old instance")
-      + ": kept for minimumHealthCapacity until new ones are available.");
+      + (spec->app().numbered()
+           ? ": replaced one at a time, while all others are available."
+           : ": kept for minimumHealthCapacity until new ones are available."));
   if (call.table().lock_of(*service) == nullptr && spec != nullptr
+      && !spec->app().daemon()
       && std::ranges::any_of(service->instances, [&](const auto& entry) {
            return entry.second.record.config() != spec->config();
          }))
     lines.emplace_back("A cancelled deployment has left instances of an older "
                        "version; deploy the app again to replace them.");
+  auto lacks_addresses
+    = spec != nullptr && explain_addresses(call.table(), spec->app(), lines);
+  if (spec != nullptr && spec->app().daemon() && spec->app().instances() > 0)
+    explain_daemon(call, *service, lines);
   const auto& demands = call.machine.launches.demands();
   auto demand = demands.find(service->id);
   if (spec != nullptr && demand != demands.end()) {
-    explain_launches(call, *service, demand->second, lines);
+    explain_launches(call, *service, demand->second, lacks_addresses, lines);
     if (const auto& roles = spec->app().accepted_resource_roles();
         !roles.empty() && !demand->second.last_unused.empty())
       lines.emplace_back(
@@ -198,7 +258,9 @@ http_response explain_service(api_call& call) {
     lines.push_back(std::move(line));
   auto summary
     = std::to_string(plan.available) + " of "
-      + counted(service->record.target().app().instances(), "instance")
+      + counted(service->agents ? plan.wanted
+                                : service->record.target().app().instances(),
+                "instance")
       + " available.";
   return json_response(
     json_object{{"id", service->id},
@@ -207,9 +269,10 @@ http_response explain_service(api_call& call) {
                          : spec != nullptr       ? spec->app().role()
                                                  : "*"},
                 {"frameworkId", call.node.framework_id},
-                {"waitsForOffers", demand != demands.end()
+                {"waitsForOffers", demand != demands.end() && !lacks_addresses
                                      && call.machine.delayed_until(*service)
                                           <= call.machine.context.now},
+                {"suspectTask", suspect_task(*service, plan)},
                 {"reasons", std::move(lines)},
                 {"agents", std::move(agents)}});
 }

@@ -4,6 +4,7 @@
 #include "actors/frameworks/service/model/app_codec.hpp"
 #include "actors/frameworks/service/model/app_validator.hpp"
 #include "actors/frameworks/service/model/definition_codec.hpp"
+#include "actors/frameworks/service/model/extension_codec.hpp"
 #include "actors/frameworks/service/model/framework_codec.hpp"
 
 namespace agora::service {
@@ -39,6 +40,7 @@ http_response get_framework(api_call& call) {
     return not_found("Framework", call.id());
   auto definition = write_app(*spec);
   keep_framework_keys(spec->app(), definition);
+  add_extension_keys(spec->app(), definition);
   return json_response(definition);
 }
 

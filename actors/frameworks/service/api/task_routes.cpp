@@ -72,6 +72,10 @@ http_response kill_and_scale(api_call& call, const kill_list& victims) {
   for (const auto& [id, instances] : victims) {
     const auto& service = *call.table().find(id);
     auto spec = *service.target();
+    call.found.require(!spec.app().numbered() && !spec.app().daemon(), "/scale",
+                       "'" + id
+                         + "' is numbered or a daemon, so a kill cannot choose "
+                           "which instance it loses");
     auto active = std::ranges::count_if(instances, [&](const std::string& one) {
       return !service.instances.at(one).record.stopping();
     });

@@ -99,6 +99,8 @@ std::optional<catalog::Service> catalog_entry(const service_table& table,
     listed.set_id(id);
     listed.set_state(catalog_state(which));
     listed.set_host(which.record.host());
+    if (which.record.has_number())
+      listed.set_number(which.record.number());
     const auto* launched = service.find_version(which.record.version());
     for (int i = 0; i < definition.ports_size(); ++i)
       listed.add_ports(host_port(which.record, launched, spec->app(), i));

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/deployment/rollout_planner.hpp"
 
+#include "actors/frameworks/service/deployment/daemon_planner.hpp"
+#include "actors/frameworks/service/deployment/numbered_planner.hpp"
 #include "actors/frameworks/service/model/volume_codec.hpp"
 
 #include <algorithm>
@@ -56,13 +58,12 @@ struct capacity {
   size_t maximum;
 };
 
+/// 100 * 0.07 is slightly above 7.
+constexpr double rounding = 1e-9;
+
 capacity capacity_of(const App& app) {
-  // 100 * 0.07 is slightly above 7.
-  constexpr double rounding = 1e-9;
   const auto& strategy = app.upgrade_strategy();
-  auto minimum = static_cast<size_t>(std::max(
-    std::ceil(app.instances() * strategy.minimum_health_capacity() - rounding),
-    0.0));
+  auto minimum = minimum_available(app, app.instances());
   auto maximum = static_cast<size_t>(
     app.instances() * (1 + strategy.maximum_over_capacity()) + rounding);
   // A resident instance must stop before its successor gets the volume, and a
@@ -73,6 +74,12 @@ capacity capacity_of(const App& app) {
 }
 
 } // namespace
+
+size_t minimum_available(const App& app, size_t instances) {
+  auto share = app.upgrade_strategy().minimum_health_capacity();
+  return static_cast<size_t>(std::max(
+    std::ceil(static_cast<double>(instances) * share - rounding), 0.0));
+}
 
 rollout_plan plan_rollout(const Spec* spec, const instance_map& instances,
                           bool replace, timestamp now) {
@@ -117,6 +124,7 @@ rollout_plan plan_rollout(const Spec* spec, const instance_map& instances,
     current.erase(current.begin(),
                   current.begin() + static_cast<ptrdiff_t>(surplus));
   }
+  plan.wanted = app.instances();
   plan.current = current.size();
   plan.available = count_available(current);
   plan.outdated = old.size() + stopping;
@@ -139,6 +147,15 @@ rollout_plan plan_rollout(const Spec* spec, const instance_map& instances,
   plan.converged = plan.kill.empty() && plan.outdated == 0 && all_confirmed
                    && plan.available == app.instances();
   return plan;
+}
+
+rollout_plan plan_service(const Spec* spec, const service_entry& service,
+                          bool replace, timestamp now) {
+  if (spec != nullptr && spec->app().numbered())
+    return plan_numbered(*spec, service.instances, replace, now);
+  if (spec != nullptr && spec->app().daemon() && spec->app().instances() > 0)
+    return plan_daemon(*spec, service);
+  return plan_rollout(spec, service.instances, replace, now);
 }
 
 } // namespace agora::service

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/frameworks/service/model/instance.hpp"
+#include "actors/frameworks/service/state/service_table.hpp"
 
 #include <vector>
 
@@ -19,7 +19,11 @@ struct rollout_plan {
   size_t current = 0;
   size_t available = 0;
   size_t outdated = 0;
+  size_t wanted = 0;
 };
+
+/// How many of `instances` the app's `minimumHealthCapacity` stands for.
+size_t minimum_available(const App& app, size_t instances);
 
 /// Compares instances with a spec. It looks at the present only, so it plans
 /// the same after a failover.
@@ -34,6 +38,11 @@ struct rollout_plan {
 /// @param replace Whether instances of another configuration are replaced, or
 ///        count like the others.
 rollout_plan plan_rollout(const Spec* spec, const instance_map& instances,
+                          bool replace, timestamp now);
+
+/// The same for any kind of service. Numbered and daemon apps have rules of
+/// their own.
+rollout_plan plan_service(const Spec* spec, const service_entry& service,
                           bool replace, timestamp now);
 
 } // namespace agora::service

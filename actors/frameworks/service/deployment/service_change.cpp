@@ -6,6 +6,7 @@
 #include "actors/frameworks/service/deployment/port_assigner.hpp"
 #include "actors/frameworks/service/deployment/rollout_planner.hpp"
 #include "actors/frameworks/service/deployment/scope_rules.hpp"
+#include "actors/frameworks/service/model/extension_codec.hpp"
 #include "actors/frameworks/service/model/framework_codec.hpp"
 #include "actors/frameworks/service/model/volume_codec.hpp"
 
@@ -62,7 +63,7 @@ bool changes_nothing(const service_table& table, const std::string& id,
     return before == nullptr && !spec;
   const auto& service = *table.find(id);
   return is_same_target(*before, *spec) && table.lock_of(service) == nullptr
-         && plan_rollout(before, service.instances, true, now).converged;
+         && plan_service(before, service, true, now).converged;
 }
 
 bool will_exist(const service_change& change, const service_table& table,
@@ -177,9 +178,13 @@ void prepare_change(service_change& change, const service_table& table,
     // A tenant keeps its ports in a rollback, and must restart to learn them.
     if (spec->app().tenant().service_ports() != asked_ports)
       spec->clear_config();
-    if (const auto* service = table.find(id))
-      validate_resident_change(service->last_spec().app(), spec->app(), found);
-    stamp(*spec, table.find(id), change.restart, version);
+    const auto* service = table.find(id);
+    const auto* before
+      = service != nullptr ? &service->last_spec().app() : nullptr;
+    if (before != nullptr)
+      validate_resident_change(*before, spec->app(), found);
+    validate_extension_change(before, spec->app(), found);
+    stamp(*spec, service, change.restart, version);
   }
   std::erase_if(change.services, [&](const auto& entry) {
     return changes_nothing(table, entry.first, entry.second, version);

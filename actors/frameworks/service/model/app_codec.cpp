@@ -5,6 +5,7 @@
 #include "actors/frameworks/service/model/app_validator.hpp"
 #include "actors/frameworks/service/model/container_codec.hpp"
 #include "actors/frameworks/service/model/definition_codec.hpp"
+#include "actors/frameworks/service/model/extension_codec.hpp"
 #include "actors/frameworks/service/model/framework_codec.hpp"
 #include "actors/frameworks/service/model/service_id.hpp"
 #include "actors/frameworks/service/model/volume_codec.hpp"
@@ -19,10 +20,10 @@ namespace {
 
 /// What GET adds to a definition, and what older versions stored unused.
 constexpr std::array output_keys{
-  "deployments",    "lastTaskFailure", "readinessCheckResults",
-  "taskRateLimit",  "taskStats",       "tasks",
-  "tasksHealthy",   "tasksRunning",    "tasksStaged",
-  "tasksUnhealthy", "version",         "versionInfo"};
+  "deployments",   "lastTaskFailure", "matchingAgents", "readinessCheckResults",
+  "taskRateLimit", "taskStats",       "tasks",          "tasksHealthy",
+  "tasksRunning",  "tasksStaged",     "tasksUnhealthy", "version",
+  "versionInfo"};
 
 void remove_unsupported(json_value& app, const std::string& path,
                         findings& found) {
@@ -173,6 +174,7 @@ void resolve_ids(App& app, const std::string& group, const std::string& path,
   auto field = path + "/dependencies";
   for (auto& dependency : *app.mutable_dependencies())
     dependency = read_id(dependency, parent_of(app.id()), field, found);
+  resolve_address_ids(app, path, found);
 }
 
 } // namespace
@@ -205,13 +207,16 @@ Spec read_app(json_value definition, const std::string& group,
   upgrade_list(definition, before, {"uris", "fetch", "uri"}, path, found);
   validate_network_forms(definition, path, found);
   // What a GET has answered lacks these keys, but has a version.
-  if (current != nullptr && (partial || !definition["version"].is_null()))
+  if (current != nullptr && (partial || !definition["version"].is_null())) {
     keep_framework_keys(current->app(), definition);
+    add_extension_keys(current->app(), definition);
+  }
   if (partial && current != nullptr)
     definition = overlay(std::move(before), definition);
   for (const auto* key : output_keys)
     definition.take(key);
   set_framework_defaults(definition);
+  set_extension_defaults(definition);
   remove_unsupported(definition, path, found);
   // After such a mistake, a missing command or port is no second one.
   auto is_supported = found.errors.size() == errors;
@@ -228,6 +233,7 @@ Spec read_app(json_value definition, const std::string& group,
   validate_scheduling(app, path, found);
   validate_residency(app, path, path + "/container/volumes", found);
   validate_framework(app, path, found);
+  validate_extensions(spec, path, found);
   if (is_supported)
     validate_process(app, path, found);
   return spec;
@@ -239,6 +245,8 @@ json_value write_app(const Spec& spec) {
   // Marathon's clients fail on keys that they do not know.
   json.take("failover");
   json.take("tenant");
+  for (const auto* key : extension_keys)
+    json.take(key);
   for (const auto* key : {"args", "acceptedResourceRoles"})
     if (is_blank(json[key]))
       json.take(key);

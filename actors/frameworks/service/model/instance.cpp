@@ -45,4 +45,15 @@ bool instance::is_active(const UnreachableStrategy& strategy,
                         + milliseconds_of(strategy.inactive_after_seconds()));
 }
 
+std::set<uint32_t> free_numbers(const App& app, const instance_map& instances,
+                                timestamp now) {
+  std::set<uint32_t> numbers;
+  for (uint32_t number = 0; number < app.instances(); ++number)
+    numbers.insert(numbers.end(), number);
+  for (const auto& [id, one] : instances)
+    if (one.record.stopping() || one.is_active(app.unreachable_strategy(), now))
+      numbers.erase(one.record.number());
+  return numbers;
+}
+
 } // namespace agora::service

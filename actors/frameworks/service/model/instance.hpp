@@ -8,8 +8,22 @@
 
 #include <map>
 #include <optional>
+#include <set>
 
 namespace agora::service {
+
+/// How far an instance's files are current. See file_handler.
+struct file_delivery {
+  /// Of the contents that it should have.
+  uint64_t digest = 0;
+  /// Tells the answer about these contents from earlier ones.
+  uint64_t request = 0;
+  bool is_written = false;
+  timestamp retry_at = 0;
+  timestamp pause = 0;
+  /// Why they cannot be rendered or written.
+  std::string error = {};
+};
 
 /// One copy of an app, or of all containers of a pod.
 struct instance {
@@ -18,6 +32,7 @@ struct instance {
   bool confirmed = true;
   /// Its agent is being drained.
   bool leaving = false;
+  file_delivery files = {};
 
   bool is_unreachable() const {
     return record.has_unreachable_at();
@@ -40,6 +55,11 @@ struct instance {
 
 /// By instance id.
 using instance_map = std::map<std::string, instance>;
+
+/// The numbers that a numbered app lacks. An instance holds its number until it
+/// has ended, or has been unreachable for too long.
+std::set<uint32_t> free_numbers(const App& app, const instance_map& instances,
+                                timestamp now);
 
 inline std::string task_id_of(const std::string& instance_id,
                               const InstanceRecord::Task& task) {

@@ -2,41 +2,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/frameworks/service/placement/offer_balance.hpp"
+#include "actors/frameworks/service/placement/launch_demand.hpp"
 #include "actors/frameworks/service/placement/reservation_handler.hpp"
 #include "actors/frameworks/service/placement/role_subscription.hpp"
 #include "actors/frameworks/service/state/service_context.hpp"
 
-#include <deque>
-
 namespace agora::service {
-
-/// Why an agent's last offer was of no use to a service.
-struct unused_offer {
-  std::string offer_id;
-  std::string agent_id;
-  std::string host;
-  shortages reasons;
-  /// The index of the violated constraint; -1 for none.
-  int constraint = -1;
-  scalar_amounts offered{};
-  scalar_amounts needed{};
-  timestamp at = 0;
-};
-
-/// The instances of one service that wait for an offer.
-struct launch_demand {
-  size_t count = 0;
-  timestamp config = 0;
-  std::string role;
-  timestamp since = 0;
-  size_t processed_offers = 0;
-  size_t unused_offers = 0;
-  std::array<size_t, shortage_names.size()> declined{};
-  timestamp last_used_at = 0;
-  /// Of the agents that were rejected last.
-  std::deque<unused_offer> last_unused;
-};
 
 /// Places waiting instances on offers, and asks for offers only while some
 /// wait. Services take turns, and each spreads over the agents on offer.
@@ -48,7 +19,8 @@ public:
   }
 
   /// Says how many instances of `spec` a service lacks.
-  /// @param delayed Its backoff forbids launching them now.
+  /// @param delayed Its backoff, or an address that it waits for, forbids
+  ///        launching them now.
   void set_demand(const std::string& id, const Spec* spec, size_t count,
                   bool delayed);
 

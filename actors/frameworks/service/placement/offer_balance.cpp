@@ -123,13 +123,17 @@ shortages offer_balance::missing(const App& app,
 }
 
 allotment offer_balance::take(const App& app, const scalar_amounts& needed,
-                              std::mt19937_64& random) {
+                              std::mt19937_64& random,
+                              const std::vector<uint32_t>& kept) {
   auto pool = usable(app);
   auto free = host_ports_in(pool);
   allotment made;
   for (const auto& port : app.port_definitions())
     if (made.ports.emplace_back(required_port(app, port)) != 0)
       free = free.without(single_port(made.ports.back()));
+  for (size_t i = 0; i < std::min(kept.size(), made.ports.size()); ++i)
+    if (made.ports[i] == 0 && free.contains(kept[i]))
+      free = free.without(single_port(made.ports[i] = kept[i]));
   for (auto& port : made.ports) {
     if (port != 0)
       continue;

@@ -54,9 +54,11 @@ public:
 
   /// Takes an instance's resources. Host ports are chosen at random, so that a
   /// port is not reused while clients still know it.
+  /// @param kept The instance's earlier ports, which it keeps where it can.
   /// @pre Nothing is missing.
   allotment take(const App& app, const scalar_amounts& needed,
-                 std::mt19937_64& random);
+                 std::mt19937_64& random,
+                 const std::vector<uint32_t>& kept = {});
 
   /// Takes disk of one reservation, as a volume needs, and returns its tag.
   std::optional<resource_tag> take_disk(const App& app, scalar_amount size);

@@ -151,18 +151,24 @@ size_t reservation_handler::review(const service_entry& service,
     waiting_.erase(id);
   }
   auto count = active.size();
-  for (auto id = active.rbegin();
-       id != active.rend() && count > spec.app().instances(); ++id) {
-    if (is_in_use(records.at(*id)))
+  // Whether it is among the wanted instances, if so many are active before it.
+  auto is_wanted = [&](const std::string& id, size_t before) {
+    return (spec.app().numbered() ? records.at(id).number() : before)
+           < spec.app().instances();
+  };
+  for (auto id = active.rbegin(); id != active.rend(); ++id) {
+    if (is_wanted(*id, count - 1) || is_in_use(records.at(*id)))
       continue;
     records.at(*id).set_state(ReservationRecord::SUSPENDED);
     save(*id);
     --count;
   }
-  for (auto id = suspended.begin();
-       id != suspended.end() && count < spec.app().instances(); ++id, ++count) {
-    records.at(*id).set_state(ReservationRecord::ACTIVE);
-    save(*id);
+  for (const auto& id : suspended) {
+    if (!is_wanted(id, count))
+      continue;
+    records.at(id).set_state(ReservationRecord::ACTIVE);
+    save(id);
+    ++count;
   }
   auto idle = idle_of(service);
   if (waiting_.empty())
@@ -182,8 +188,21 @@ reservation_handler::idle_of(const service_entry& service) const {
   return ids;
 }
 
+std::set<uint32_t>
+reservation_handler::unreserved_numbers(const service_entry& service,
+                                        const Spec& spec) const {
+  auto numbers = free_numbers(spec.app(), service.instances, context_.now);
+  for (const auto& id : context_.table.reservations_of(service.id))
+    if (const auto& record = context_.table.reservations.at(id);
+        record.state() != ReservationRecord::RELEASING)
+      numbers.erase(record.number());
+  return numbers;
+}
+
 size_t reservation_handler::room_of(const service_entry& service,
                                     const Spec& spec) const {
+  if (spec.app().numbered())
+    return unreserved_numbers(service, spec).size();
   auto kept = std::ranges::count_if(
     context_.table.reservations_of(service.id), [this](const std::string& id) {
       return context_.table.reservations.at(id).state()

@@ -46,6 +46,10 @@ public:
   /// The active reservations of a service that no instance runs on.
   std::vector<std::string> idle_of(const service_entry& service) const;
 
+  /// The numbers of a numbered app that no instance and no reservation holds.
+  std::set<uint32_t> unreserved_numbers(const service_entry& service,
+                                        const Spec& spec) const;
+
   /// How many more reservations a service may make.
   size_t room_of(const service_entry& service, const Spec& spec) const;
 

@@ -105,7 +105,7 @@ std::optional<reservation_plan> plan_return(const resident_request& request,
   left.add(stripped(rest, 1));
   if (left.missing(app, needed).any())
     return std::nullopt;
-  plan.given = left.take(app, needed, request.random);
+  plan.given = left.take(app, needed, request.random, plan.given.ports);
   plan.given.amount
     = refined_by(plan.given.amount, reservation_for(request.offer, id));
   if (!rest.empty())

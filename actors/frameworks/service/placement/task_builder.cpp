@@ -7,92 +7,18 @@
 #include "actors/frameworks/service/model/pod_codec.hpp"
 #include "actors/frameworks/service/model/volume_codec.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
-#include "runtime/json/json_value.hpp"
 #include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <limits>
 
 namespace agora::service {
 
 namespace {
 
-using environment = std::map<std::string, std::string>;
+using environment = task_variables;
 using text_map = google::protobuf::Map<std::string, std::string>;
-
-std::string variable_name(std::string text) {
-  for (auto& c : text)
-    c = std::isalnum(static_cast<unsigned char>(c)) != 0
-          ? static_cast<char>(std::toupper(c))
-          : '_';
-  return text;
-}
-
-/// As Java prints a double: "1.0", "0.25".
-std::string decimal_text(double value) {
-  auto text = to_json(value);
-  return text.find('.') == std::string::npos ? text + ".0" : text;
-}
-
-void add_resource_variables(environment& env, const std::string& prefix,
-                            const App& app) {
-  env[prefix + "CPUS"] = decimal_text(app.cpus());
-  env[prefix + "MEM"] = decimal_text(app.mem());
-  env[prefix + "DISK"] = decimal_text(app.disk());
-  env[prefix + "GPUS"] = std::to_string(app.gpus());
-}
-
-void add_port_variables(environment& env, const Spec& spec,
-                        const InstanceRecord& record) {
-  for (int i = 0; i < record.ports_size(); ++i) {
-    const auto& definition = spec.app().port_definitions(i);
-    auto port = std::to_string(record.ports(i));
-    auto name = variable_name(definition.name());
-    if (spec.has_pod()) {
-      env["EP_HOST_" + name] = port;
-      env["ENDPOINT_" + name]
-        = std::to_string(inner_port(definition, record.ports(i)));
-      if (is_bridged(spec.app()))
-        env["EP_CONTAINER_" + name] = env["ENDPOINT_" + name];
-      continue;
-    }
-    env.emplace("PORT", port);
-    env["PORTS"] += (i == 0 ? "" : ",") + port;
-    env["PORT" + std::to_string(i)] = port;
-    if (auto known = is_bridged(spec.app())
-                       ? inner_port(definition, record.ports(i))
-                       : definition.port();
-        known != 0)
-      env["PORT_" + std::to_string(known)] = port;
-    if (!name.empty())
-      env["PORT_" + name] = port;
-  }
-}
-
-environment instance_environment(const Spec& spec,
-                                 const InstanceRecord& record) {
-  // Longer labels are left out, as in Marathon.
-  constexpr size_t label_bytes = 512;
-  const auto& app = spec.app();
-  environment env{{"HOST", record.host()},
-                  {"MARATHON_APP_ID", app.id()},
-                  {"MARATHON_APP_VERSION", format_time(spec.version())}};
-  add_resource_variables(env, "MARATHON_APP_RESOURCE_", app);
-  add_port_variables(env, spec, record);
-  if (has_image(app))
-    env["MARATHON_APP_DOCKER_IMAGE"] = app.container().docker().image();
-  auto& names = env["MARATHON_APP_LABELS"];
-  for (const auto& [key, value] :
-       environment(app.labels().begin(), app.labels().end())) {
-    if (key.size() > label_bytes || value.size() > label_bytes)
-      continue;
-    names += (names.empty() ? "" : " ") + variable_name(key);
-    env["MARATHON_APP_LABEL_" + variable_name(key)] = value;
-  }
-  return env;
-}
 
 /// `Words` is a list of strings.
 template <class Words>
@@ -378,12 +304,13 @@ void mount_pod_volume(v1::TaskInfo& task, const resources& pool, const Pod& pod,
 
 v1::Offer::Operation build_pod_launch(const Spec& spec,
                                       const std::string& instance_id,
-                                      resources pool, InstanceRecord& record) {
+                                      resources pool, InstanceRecord& record,
+                                      const task_variables& variables) {
   std::vector<v1::TaskInfo> tasks;
   int first_port = 0;
   for (const auto& container : spec.pod().containers()) {
     auto app = container_app(spec, container);
-    auto env = instance_environment(spec, record);
+    auto env = variables;
     env["MARATHON_CONTAINER_ID"] = container.name();
     add_resource_variables(env, "MARATHON_CONTAINER_RESOURCE_", app);
     tasks.push_back(
@@ -416,10 +343,10 @@ v1::Offer::Operation build_launch(const Spec& spec,
                                   const std::string& instance_id,
                                   const resources& amount,
                                   InstanceRecord& record, task_variables more) {
+  more.merge(instance_variables(spec, record));
   if (spec.has_pod())
-    return build_pod_launch(spec, instance_id, amount, record);
+    return build_pod_launch(spec, instance_id, amount, record, more);
   std::vector<v1::TaskInfo> tasks;
-  more.merge(instance_environment(spec, record));
   auto& task = tasks.emplace_back(
     build_task(spec.app(), instance_id, "_app.1", std::move(more), record));
   task.set_name(reversed_name(spec.app().id()));

@@ -3,21 +3,19 @@
 #pragma once
 
 #include "actors/frameworks/service/model/instance.hpp"
+#include "actors/frameworks/service/model/instance_variables.hpp"
 #include "runtime/resources/resources.hpp"
 
 #include "agora/v1/offers.pb.h"
 
-#include <map>
 #include <string>
 
 namespace agora::service {
 
-using task_variables = std::map<std::string, std::string>;
-
 /// The LAUNCH of an app's instance, or the LAUNCH_GROUP of a pod's. Adds the
 /// tasks to `record`, which has the agent and the ports.
 /// @param amount What the instance needs, as the offer has it, and its volumes.
-/// @param more For an app, besides those of every instance.
+/// @param more Besides those of every instance.
 v1::Offer::Operation build_launch(const Spec& spec,
                                   const std::string& instance_id,
                                   const resources& amount,

@@ -111,6 +111,13 @@ void service_table::finish_loading() {
   }
 }
 
+std::set<std::string> service_entry::vacant_agents() const {
+  auto vacant = agents ? agents->matching : std::set<std::string>{};
+  for (const auto& entry : instances)
+    vacant.erase(entry.second.record.agent_id());
+  return vacant;
+}
+
 service_entry* service_table::find(const std::string& id) {
   auto found = services.find(id);
   return found != services.end() ? &found->second : nullptr;

@@ -20,6 +20,12 @@ namespace agora::service {
 /// Versions that are kept of each service and group.
 inline constexpr size_t versions_limit = 50;
 
+/// Where a daemon app belongs. Agents that are away are in neither set.
+struct daemon_agents {
+  std::set<std::string> matching;
+  std::set<std::string> excluded;
+};
+
 /// An app or a pod, with its instances.
 struct service_entry {
   std::string id;
@@ -28,6 +34,8 @@ struct service_entry {
   std::map<timestamp, Spec> history;
   instance_map instances;
   FailureRecord failure;
+  /// Of a daemon app, once the master has listed the agents. Not stored.
+  std::optional<daemon_agents> agents = {};
 
   /// Null while it is being deleted.
   const Spec* target() const {
@@ -45,6 +53,9 @@ struct service_entry {
   bool is_pod() const {
     return last_spec().has_pod();
   }
+
+  /// The matching agents of a daemon app that have no instance of it.
+  std::set<std::string> vacant_agents() const;
 };
 
 struct deployment {

@@ -10,7 +10,8 @@ agora_test(actors_frameworks_test
 
 agora_test(actors_service_test
   SOURCES service/api_test.cpp service/balancing_test.cpp
-          service/deployment_test.cpp service/placement_test.cpp
-          service/tenants_test.cpp
+          service/configuration_test.cpp service/daemon_test.cpp
+          service/deployment_test.cpp service/numbered_test.cpp
+          service/placement_test.cpp service/tenants_test.cpp
   DEPENDS agora::actors_discovery_decisions
           agora::actors_frameworks_service_api)

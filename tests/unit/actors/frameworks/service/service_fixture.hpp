@@ -93,6 +93,16 @@ protected:
     commit();
   }
 
+  void handle(const v1::scheduler::Event& event) {
+    machine->handle(event);
+    commit();
+  }
+
+  /// The reasons of `agora explain app`, as one text.
+  std::string explanation_of(const std::string& id) {
+    return to_json(get("/agora/explain" + id)["reasons"]);
+  }
+
   void report_health(const std::string& task, bool healthy) {
     update(task, v1::TASK_RUNNING, [healthy](auto& news) {
       news.set_healthy(healthy);
@@ -172,6 +182,7 @@ protected:
   std::string offered_role = "*";
   /// SET_CHILD and REMOVE_CHILD.
   std::vector<v1::scheduler::Call> child_calls;
+  std::vector<v1::WriteFiles> file_calls;
 
 private:
   v1::Offer offer_of(const agent& one) const {
@@ -221,6 +232,8 @@ private:
   void take_call(const v1::scheduler::Call& call) {
     if (call.has_set_child() || call.has_remove_child())
       child_calls.push_back(call);
+    if (call.has_write_files())
+      file_calls.push_back(call.write_files());
     if (call.has_kill())
       killed.insert(call.kill().task_id().value());
     for (const auto& operation : call.accept().operations()) {

@@ -1,0 +1,65 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/deployment/daemon_planner.hpp"
+
+#include <algorithm>
+
+namespace agora::service {
+
+rollout_plan plan_daemon(const Spec& spec, const service_entry& service) {
+  rollout_plan plan;
+  if (!service.agents)
+    return plan;
+  const auto& [matching, excluded] = *service.agents;
+  plan.wanted = matching.size();
+  std::vector<std::string> replaceable;
+  auto all_confirmed = true;
+  for (const auto& [id, one] : service.instances) {
+    const auto& agent = one.record.agent_id();
+    auto is_excluded = excluded.contains(agent);
+    if (!is_excluded && !matching.contains(agent))
+      continue;
+    all_confirmed = all_confirmed && one.confirmed;
+    if (!one.record.stopping() && !is_excluded
+        && one.record.config() == spec.config()) {
+      ++plan.current;
+      plan.available += one.is_available() ? 1 : 0;
+      continue;
+    }
+    ++plan.outdated;
+    if (!one.record.stopping())
+      (one.is_available() && !is_excluded ? replaceable : plan.kill)
+        .push_back(id);
+  }
+  auto minimum = std::min(minimum_available(spec.app(), plan.wanted),
+                          std::max<size_t>(plan.wanted, 1) - 1);
+  while (all_confirmed && !replaceable.empty()
+         && replaceable.size() + plan.available > minimum) {
+    plan.kill.push_back(std::move(replaceable.back()));
+    replaceable.pop_back();
+  }
+  plan.launch = service.vacant_agents().size();
+  plan.converged
+    = all_confirmed && plan.outdated == 0 && plan.available == plan.wanted;
+  return plan;
+}
+
+draining_daemons find_draining_daemons(const service_table& table,
+                                       const service_entry& service) {
+  std::map<std::string, std::string> by_agent;
+  for (const auto& [id, one] : service.instances)
+    if (one.leaving && !one.record.stopping())
+      by_agent.emplace(one.record.agent_id(), id);
+  draining_daemons found;
+  if (by_agent.empty())
+    return found;
+  for (const auto& entry : table.services)
+    if (!entry.second.last_spec().app().daemon())
+      for (const auto& [id, one] : entry.second.instances)
+        found.others_wait |= by_agent.erase(one.record.agent_id()) > 0;
+  for (auto& entry : by_agent)
+    found.due.push_back(std::move(entry.second));
+  return found;
+}
+
+} // namespace agora::service

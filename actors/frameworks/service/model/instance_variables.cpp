@@ -1,0 +1,91 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/model/instance_variables.hpp"
+
+#include "actors/frameworks/service/model/container_codec.hpp"
+#include "actors/frameworks/service/model/service_id.hpp"
+#include "runtime/json/json_value.hpp"
+
+#include <cctype>
+
+namespace agora::service {
+
+namespace {
+
+std::string variable_name(std::string text) {
+  for (auto& c : text)
+    c = std::isalnum(static_cast<unsigned char>(c)) != 0
+          ? static_cast<char>(std::toupper(c))
+          : '_';
+  return text;
+}
+
+/// As Java prints a double: "1.0", "0.25".
+std::string decimal_text(double value) {
+  auto text = to_json(value);
+  return text.find('.') == std::string::npos ? text + ".0" : text;
+}
+
+void add_port_variables(task_variables& env, const Spec& spec,
+                        const InstanceRecord& record) {
+  for (int i = 0; i < record.ports_size(); ++i) {
+    const auto& definition = spec.app().port_definitions(i);
+    auto port = std::to_string(record.ports(i));
+    auto name = variable_name(definition.name());
+    if (spec.has_pod()) {
+      env["EP_HOST_" + name] = port;
+      env["ENDPOINT_" + name]
+        = std::to_string(inner_port(definition, record.ports(i)));
+      if (is_bridged(spec.app()))
+        env["EP_CONTAINER_" + name] = env["ENDPOINT_" + name];
+      continue;
+    }
+    env.emplace("PORT", port);
+    env["PORTS"] += (i == 0 ? "" : ",") + port;
+    env["PORT" + std::to_string(i)] = port;
+    if (auto known = is_bridged(spec.app())
+                       ? inner_port(definition, record.ports(i))
+                       : definition.port();
+        known != 0)
+      env["PORT_" + std::to_string(known)] = port;
+    if (!name.empty())
+      env["PORT_" + name] = port;
+  }
+}
+
+} // namespace
+
+void add_resource_variables(task_variables& env, const std::string& prefix,
+                            const App& app) {
+  env[prefix + "CPUS"] = decimal_text(app.cpus());
+  env[prefix + "MEM"] = decimal_text(app.mem());
+  env[prefix + "DISK"] = decimal_text(app.disk());
+  env[prefix + "GPUS"] = std::to_string(app.gpus());
+}
+
+task_variables instance_variables(const Spec& spec,
+                                  const InstanceRecord& record) {
+  // Longer labels are left out, as in Marathon.
+  constexpr size_t label_bytes = 512;
+  const auto& app = spec.app();
+  task_variables env{{"HOST", record.host()},
+                     {"MARATHON_APP_ID", app.id()},
+                     {"MARATHON_APP_VERSION", format_time(spec.version())}};
+  add_resource_variables(env, "MARATHON_APP_RESOURCE_", app);
+  add_port_variables(env, spec, record);
+  if (record.has_number())
+    env["AGORA_INSTANCE"] = std::to_string(record.number());
+  if (has_image(app))
+    env["MARATHON_APP_DOCKER_IMAGE"] = app.container().docker().image();
+  auto& names = env["MARATHON_APP_LABELS"];
+  for (const auto& [key, value] :
+       task_variables(app.labels().begin(), app.labels().end())) {
+    if (key.size() > label_bytes || value.size() > label_bytes)
+      continue;
+    names += (names.empty() ? "" : " ") + variable_name(key);
+    env["MARATHON_APP_LABEL_" + variable_name(key)] = value;
+  }
+  return env;
+}
+
+} // namespace agora::service

@@ -1,0 +1,100 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/placement/agent_directory.hpp"
+
+#include "actors/frameworks/service/placement/constraint_matcher.hpp"
+#include "actors/scheduler/scheduler_calls.hpp"
+
+namespace agora::service {
+
+namespace {
+
+constexpr timestamp agent_poll_interval = 1'000;
+constexpr timestamp agent_page_timeout = 5'000;
+
+/// `Agent` is an AgentInfo or an Offer.
+template <class Agent>
+v1::Offer place_of_agent(const Agent& agent) {
+  v1::Offer place;
+  place.set_hostname(agent.hostname());
+  *place.mutable_attributes() = agent.attributes();
+  *place.mutable_domain() = agent.domain();
+  return place;
+}
+
+} // namespace
+
+void agent_directory::review(service_entry& service, const Spec* spec) {
+  if (spec == nullptr || !spec->app().daemon()
+      || spec->app().instances() == 0) {
+    service.agents.reset();
+    if (daemons_.erase(service.id) > 0 && daemons_.empty()) {
+      agents_.reset();
+      revision_.reset();
+      ask_at_ = 0;
+    }
+    return;
+  }
+  auto& matched = daemons_[service.id];
+  if (!agents_ || std::exchange(matched, spec->config()) == spec->config())
+    return;
+  const constraint_matcher constraints{*spec, context_, service};
+  auto& sets = service.agents.emplace();
+  for (const auto& [id, place] : *agents_)
+    (constraints.first_violated(place) < 0 ? sets.matching : sets.excluded)
+      .insert(id);
+}
+
+void agent_directory::agents_changed() {
+  for (auto& [id, matched] : daemons_) {
+    matched.reset();
+    context_.changed.insert(id);
+  }
+}
+
+void agent_directory::take_page(const v1::scheduler::Event::Agents& page) {
+  if (daemons_.empty())
+    return;
+  if (!page.has_after()) {
+    arriving_.clear();
+    arriving_revision_ = page.revision();
+  } else if (arriving_.empty()
+             || arriving_.rbegin()->first != page.after().value()) {
+    return;
+  }
+  for (const auto& agent : page.agents())
+    arriving_.emplace(agent.id().value(), place_of_agent(agent));
+  ask_at_ = context_.now
+            + (page.has_more() ? agent_page_timeout : agent_poll_interval);
+  if (page.has_more()) {
+    context_.commits.call(calls::list_agents({}, arriving_.rbegin()->first));
+  } else if (!page.unchanged()) {
+    agents_ = std::exchange(arriving_, {});
+    revision_ = arriving_revision_;
+    agents_changed();
+  }
+}
+
+void agent_directory::take_offers(const v1::scheduler::Event::Offers& offers) {
+  for (const auto& offer : offers.offers()) {
+    if (!agents_ || agents_->contains(offer.agent_id().value()))
+      continue;
+    agents_->emplace(offer.agent_id().value(), place_of_agent(offer));
+    revision_.reset();
+    agents_changed();
+  }
+}
+
+void agent_directory::ask_if_due() {
+  if (daemons_.empty() || context_.now < ask_at_)
+    return;
+  ask_at_ = context_.now + agent_page_timeout;
+  context_.commits.call(calls::list_agents(revision_));
+}
+
+std::string agent_directory::host_of(const std::string& agent) const {
+  return agents_ && agents_->contains(agent) ? agents_->at(agent).hostname()
+                                             : "";
+}
+
+} // namespace agora::service

@@ -1,0 +1,39 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/model/service_id.hpp"
+#include "actors/frameworks/service/placement/offer_balance.hpp"
+
+#include <deque>
+
+namespace agora::service {
+
+/// Why an agent's last offer was of no use to a service.
+struct unused_offer {
+  std::string offer_id;
+  std::string agent_id;
+  std::string host;
+  shortages reasons;
+  /// The index of the violated constraint; -1 for none.
+  int constraint = -1;
+  scalar_amounts offered{};
+  scalar_amounts needed{};
+  timestamp at = 0;
+};
+
+/// The instances of one service that wait for an offer.
+struct launch_demand {
+  size_t count = 0;
+  timestamp config = 0;
+  std::string role;
+  timestamp since = 0;
+  size_t processed_offers = 0;
+  size_t unused_offers = 0;
+  std::array<size_t, shortage_names.size()> declined{};
+  timestamp last_used_at = 0;
+  /// Of the agents that were rejected last.
+  std::deque<unused_offer> last_unused;
+};
+
+} // namespace agora::service
