@@ -28,8 +28,9 @@ agora_library(actors/discovery_outputs ACTORS
           haproxy/haproxy_config.cpp haproxy/haproxy_output.cpp
           haproxy/master_socket.cpp haproxy/server_planner.cpp
           haproxy/worker_tracker.cpp nginx/nginx_directory.cpp
-          nginx/nginx_output.cpp
-  DEPENDS agora::actors_discovery_decisions agora::storage_store)
+          nginx/nginx_output.cpp dns/dns_output.cpp dns/name_table.cpp
+  DEPENDS agora::actors_discovery_decisions agora::runtime_dns
+          agora::storage_store)
 target_include_directories(agora_actors_discovery_outputs SYSTEM PRIVATE
                            ${PROJECT_BINARY_DIR}/generated)
 

@@ -132,6 +132,11 @@ void add_output_options(command& cmd, discovery_node_settings& settings) {
   cmd.option("--etcd-prefix", settings.etcd_prefix, "where the keys are");
   cmd.option("--etcd-drain-delay", settings.etcd_drain_delay,
              "how long after its key is removed an instance counts as drained");
+  cmd.option("--dns-listen", settings.dns_listen,
+             "answer DNS queries at this address, over UDP and TCP");
+  cmd.option("--dns-domain", settings.dns.domain, "the domain of all names");
+  cmd.option("--dns-ttl", settings.dns.ttl,
+             "how long clients may keep an answer, and drains wait for them");
 }
 
 } // namespace

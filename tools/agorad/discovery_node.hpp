@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/discovery/dns/dns_output.hpp"
 #include "actors/discovery/etcd/etcd_output.hpp"
 #include "tools/agorad/cluster_node.hpp"
 
@@ -41,6 +42,9 @@ struct discovery_node_settings {
   std::string etcd_prefix = discovery::etcd_options{}.prefix;
   std::chrono::milliseconds etcd_drain_delay
     = discovery::etcd_options{}.drain_delay;
+
+  std::optional<node_address> dns_listen;
+  discovery::dns_options dns;
 
   bool uses_haproxy() const {
     return haproxy || !haproxy_socket.empty();

@@ -98,6 +98,11 @@ output_result make_nginx(const discovery_node_settings& settings,
   return make_nginx_output(*control, std::move(*proxy));
 }
 
+bool is_domain(const std::string& name) {
+  return is_token(name, ".-", 63)
+         && ("." + name + ".").find("..") == std::string::npos;
+}
+
 output_result make_etcd(const discovery_node_settings& settings) {
   auto urls = read_urls("--etcd", settings.etcd);
   if (!urls)
@@ -127,6 +132,7 @@ status check_output_settings(const discovery_node_settings& settings) {
   auto own_nginx = settings.nginx && settings.nginx_socket.empty();
   auto nginx_takes_http = own_nginx && !haproxy && !settings.nginx_listen;
   const auto& prefix = settings.etcd_prefix;
+  const discovery::dns_options dns_defaults;
   const std::initializer_list<std::pair<bool, const char*>> mistakes{
     {settings.haproxy_socket.empty() != settings.haproxy_config.empty(),
      "--haproxy-socket and --haproxy-config need each other"},
@@ -145,6 +151,15 @@ status check_output_settings(const discovery_node_settings& settings) {
     {!prefix.starts_with('/') || prefix.ends_with('/')
        || !is_token(prefix, "/._-", 200),
      "--etcd-prefix must be a path such as /agora"},
+    {!is_domain(settings.dns.domain),
+     "--dns-domain must be a name such as mesos or cluster.example"},
+    {settings.dns.ttl > std::chrono::hours{24}
+       || settings.dns.ttl.count() % 1000 != 0,
+     "--dns-ttl must be whole seconds, up to 24h"},
+    {!settings.dns_listen
+       && (settings.dns.domain != dns_defaults.domain
+           || settings.dns.ttl != dns_defaults.ttl),
+     "--dns-domain and --dns-ttl need --dns-listen"},
   };
   for (const auto& [is_made, text] : mistakes)
     if (is_made)
@@ -165,6 +180,8 @@ make_discovery_outputs(const discovery_node_settings& settings,
   };
   if (!settings.etcd.empty())
     add(make_etcd(settings));
+  if (!bad && settings.dns_listen)
+    add(discovery::make_dns_output(*settings.dns_listen, settings.dns));
   if (!bad && settings.uses_haproxy())
     add(make_haproxy(settings, work_dir / "haproxy"));
   if (!bad && (settings.nginx || !settings.nginx_socket.empty()))

@@ -1,0 +1,93 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/discovery/dns/dns_output.hpp"
+
+#include "actors/discovery/dns/name_table.hpp"
+#include "runtime/base/text_file.hpp"
+#include "runtime/dns/dns_server.hpp"
+#include "runtime/messaging/tcp_socket.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include <mutex>
+
+namespace agora::discovery {
+
+namespace {
+
+class dns_output final : public output {
+public:
+  explicit dns_output(std::chrono::milliseconds ttl) : ttl_(ttl) {
+    // nop
+  }
+
+  status serve(unique_fd listener, const std::string& domain) {
+    auto seconds = std::chrono::duration_cast<std::chrono::seconds>(ttl_);
+    auto started = dns_server::start(
+      std::move(listener), {domain, static_cast<uint32_t>(seconds.count()),
+                            [this](const std::string& name) {
+                              return find(name);
+                            }});
+    if (!started)
+      return started.error();
+    server_ = std::move(*started);
+    return {};
+  }
+
+  std::string kind() const override {
+    return "dns";
+  }
+
+  output_report sync(const output_batch& batch, steady_time now) override {
+    for (const auto& [name, changed] : batch.pools) {
+      const std::lock_guard guard{mutex_};
+      names_.put(name, changed);
+    }
+    output_report report;
+    auto before = std::exchange(draining_since_, {});
+    for (const auto& name : batch.draining) {
+      auto since = draining_since_[name]
+        = before.try_emplace(name, now).first->second;
+      if (now < since + ttl_)
+        report.busy.insert(name);
+    }
+    const std::lock_guard guard{mutex_};
+    is_loaded_ = true;
+    return report;
+  }
+
+private:
+  dns_lookup find(const std::string& name) {
+    const std::lock_guard guard{mutex_};
+    return is_loaded_ ? names_.find(name, random_)
+                      : dns_lookup{dns_lookup::outcome::not_loaded};
+  }
+
+  std::chrono::milliseconds ttl_;
+  std::map<std::string, steady_time> draining_since_;
+  std::mutex mutex_;
+  name_table names_;
+  bool is_loaded_ = false;
+  std::mt19937_64 random_{std::random_device{}()};
+  /// Last, because its thread calls find() until it is destroyed.
+  std::unique_ptr<dns_server> server_;
+};
+
+} // namespace
+
+result<std::unique_ptr<output>> make_dns_output(const node_address& listen,
+                                                const dns_options& options) {
+  auto listener = tcp_listen(listen.host, listen.port);
+  if (!listener)
+    return listener.error();
+  auto made = std::make_unique<dns_output>(options.ttl);
+  if (auto err = made->serve(unique_fd{listener->socket.take()},
+                             ascii_lower(options.domain)))
+    return err;
+  spdlog::info("dns up listen={} domain={}",
+               to_string(node_address{listen.host, listener->port}),
+               options.domain);
+  return std::unique_ptr<output>{std::move(made)};
+}
+
+} // namespace agora::discovery

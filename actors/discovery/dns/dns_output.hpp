@@ -1,0 +1,21 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/discovery/output.hpp"
+#include "runtime/messaging/address.hpp"
+
+namespace agora::discovery {
+
+struct dns_options {
+  std::string domain = "mesos";
+  /// Also how long a drain waits for clients to forget an instance.
+  std::chrono::milliseconds ttl{5'000};
+};
+
+/// Serves the catalog over DNS until it is destroyed.
+/// @returns the errors of tcp_listen and dns_server::start.
+result<std::unique_ptr<output>> make_dns_output(const node_address& listen,
+                                                const dns_options& options);
+
+} // namespace agora::discovery

@@ -1,0 +1,42 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/discovery/pool.hpp"
+#include "runtime/dns/dns_message.hpp"
+
+#include <random>
+
+namespace agora::discovery {
+
+/// The catalog's services by their DNS names, which are those of Mesos-DNS.
+/// A name that several services could have belongs to one of them, never to a
+/// mixture: see `rank`.
+class name_table {
+public:
+  /// Of one answer.
+  static constexpr size_t records_limit = 256;
+
+  /// Replaces the names of a pool's members. A null pool removes them.
+  void put(const std::string& pool_name, const pool_ptr& changed);
+
+  /// The records of a name below the domain, shuffled.
+  dns_lookup find(const std::string& name, std::mt19937_64& random) const;
+
+private:
+  /// The lowest wins: apps before the tasks of other frameworks, then the
+  /// longest name of a framework, so that no tenant can shadow a nested one,
+  /// then a dotted name before a dashed one, then the pool's and the app's
+  /// name.
+  using rank = std::tuple<bool, int, bool, std::string, std::string>;
+  using record_list = std::shared_ptr<const std::vector<dns_record>>;
+
+  void add_service(const std::string& pool_name,
+                   const catalog::Service& service);
+
+  /// By the name read backwards, so that those below a name follow it.
+  std::map<std::string, std::map<rank, record_list>> names_;
+  std::map<std::string, std::vector<std::pair<std::string, rank>>> by_pool_;
+};
+
+} // namespace agora::discovery

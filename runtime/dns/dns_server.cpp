@@ -1,0 +1,135 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/dns/dns_server.hpp"
+
+#include <sys/socket.h>
+
+#include <array>
+#include <cerrno>
+#include <fcntl.h>
+#include <poll.h>
+#include <system_error>
+
+namespace agora {
+
+namespace {
+
+/// No query with one question is larger.
+constexpr size_t query_bytes = 4096;
+constexpr size_t length_bytes = 2;
+
+/// How soon the thread notices a deadline, or that it should stop.
+constexpr int poll_milliseconds = 200;
+
+sockaddr* generic(sockaddr_storage& address) {
+  return reinterpret_cast<sockaddr*>(&address);
+}
+
+} // namespace
+
+result<std::unique_ptr<dns_server>> dns_server::start(unique_fd listener,
+                                                      dns_zone zone) {
+  sockaddr_storage address{};
+  socklen_t size = sizeof address;
+  ::getsockname(listener.get(), generic(address), &size);
+  unique_fd datagrams{
+    ::socket(address.ss_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
+  if (!datagrams || ::bind(datagrams.get(), generic(address), size) != 0
+      || ::fcntl(listener.get(), F_SETFL, O_NONBLOCK) != 0)
+    return fail(errc::conflict, "cannot serve DNS over UDP: "
+                                  + std::generic_category().message(errno));
+  return std::make_unique<dns_server>(std::move(listener), std::move(datagrams),
+                                      std::move(zone));
+}
+
+dns_server::dns_server(unique_fd listener, unique_fd datagrams, dns_zone zone)
+  : listener_(std::move(listener)),
+    datagrams_(std::move(datagrams)),
+    zone_(std::move(zone)),
+    thread_([this](const std::stop_token& stop) {
+      run(stop);
+    }) {
+  // nop
+}
+
+void dns_server::run(const std::stop_token& stop) {
+  while (!stop.stop_requested()) {
+    std::vector<pollfd> watched{{datagrams_.get(), POLLIN, 0},
+                                {listener_.get(), POLLIN, 0}};
+    for (const auto& client : connections_)
+      watched.push_back(
+        {client.socket.get(),
+         static_cast<short>(client.unsent.empty() ? POLLIN : POLLOUT), 0});
+    ::poll(watched.data(), watched.size(), poll_milliseconds);
+    auto now = std::chrono::steady_clock::now();
+    auto event = watched.begin() + 2;
+    for (auto at = connections_.begin(); at != connections_.end(); ++event) {
+      auto goes_on = now < at->deadline && (event->revents == 0 || serve(*at));
+      at = goes_on ? std::next(at) : connections_.erase(at);
+    }
+    if (watched[0].revents != 0)
+      answer_datagram();
+    if (watched[1].revents != 0)
+      accept_connection();
+  }
+}
+
+void dns_server::answer_datagram() {
+  std::array<char, query_bytes> buffer{};
+  sockaddr_storage from{};
+  socklen_t size = sizeof from;
+  auto got = ::recvfrom(datagrams_.get(), buffer.data(), buffer.size(), 0,
+                        generic(from), &size);
+  if (got <= 0)
+    return;
+  auto response = answer_dns_query({buffer.data(), static_cast<size_t>(got)},
+                                   dns_transport::udp, zone_);
+  if (!response.empty())
+    ::sendto(datagrams_.get(), response.data(), response.size(), 0,
+             generic(from), size);
+}
+
+void dns_server::accept_connection() {
+  unique_fd socket{
+    ::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK)};
+  // Without a free descriptor, the listener would stay ready forever.
+  if (!socket && errno == EMFILE)
+    std::this_thread::sleep_for(std::chrono::milliseconds{1});
+  if (!socket)
+    return;
+  if (connections_.size() == connections_limit)
+    connections_.pop_front();
+  connections_.push_back(
+    {std::move(socket), std::chrono::steady_clock::now() + query_timeout});
+}
+
+bool dns_server::serve(connection& client) {
+  auto& [socket, deadline, received, unsent] = client;
+  std::array<char, query_bytes> buffer{};
+  auto done
+    = unsent.empty()
+        ? ::recv(socket.get(), buffer.data(), buffer.size(), 0)
+        : ::send(socket.get(), unsent.data(), unsent.size(), MSG_NOSIGNAL);
+  if (done <= 0)
+    return done < 0 && (errno == EAGAIN || errno == EINTR);
+  if (unsent.empty())
+    received.append(buffer.data(), static_cast<size_t>(done));
+  else
+    unsent.erase(0, static_cast<size_t>(done));
+  if (!unsent.empty() || received.size() < length_bytes)
+    return true;
+  auto length = size_t{static_cast<uint8_t>(received[0])} << 8
+                | static_cast<uint8_t>(received[1]);
+  if (received.size() < length_bytes + length)
+    return length <= query_bytes;
+  auto response = answer_dns_query(received.substr(length_bytes, length),
+                                   dns_transport::tcp, zone_);
+  received.erase(0, length_bytes + length);
+  unsent = std::string{static_cast<char>(response.size() >> 8),
+                       static_cast<char>(response.size())}
+           + response;
+  deadline = std::chrono::steady_clock::now() + query_timeout;
+  return !response.empty();
+}
+
+} // namespace agora
