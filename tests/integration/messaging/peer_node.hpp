@@ -386,6 +386,9 @@ public:
 
   void signal(int number) const {
     ::kill(pid_, number);
+    // Its threads go on until one of them has taken the signal.
+    if (number == SIGSTOP)
+      ::waitpid(pid_, nullptr, WUNTRACED);
   }
 
   void kill() {
