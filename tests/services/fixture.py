@@ -31,8 +31,9 @@ class ServicesTest(unittest.TestCase):
                       key=lambda task: task.get("number", 0))
 
     def sandbox(self, task):
-        return next(self.cluster.directory.glob(
-            f"agent*/sandboxes/*/*/{task['id']}/*"))
+        """The one in which it was started."""
+        return eventually(lambda: next(self.cluster.directory.glob(
+            f"agent*/sandboxes/*/*/{task['id']}/*/stdout"), None)).parent
 
     def explain(self, app):
         return self.cluster.agora("explain", "app", app)

@@ -90,13 +90,28 @@ class Stateful(ServicesTest):
         self.assertEqual([task["id"] for task in self.tasks("/web")],
                          [web["id"]])
 
+    def test_an_edit_by_the_task_lasts_until_the_list_changes(self):
+        self.start()
+        self.deploy("/db", numbered=True)
+        self.deploy("/other", numbered=True)
+        self.deploy(
+            "/web", cmd=f"echo edited >etc/peers; echo done; {SLEEP}",
+            addresses={**PEERS, "OTHER": {"app": "other"}},
+            files=[*PEER_FILE, {"path": "other", "template": "{{OTHER}}"}])
+        web, = self.tasks("/web")
+        self.text(web, "stdout")
+        self.cluster.agora("app", "scale", "/other", "2")
+        eventually(lambda: "," in self.text(web, "other"))
+        self.assertEqual(self.text(web, "etc/peers"), "edited\n")
+
     def test_an_update_follows_no_link_that_the_task_has_made(self):
         self.start()
         outside = self.cluster.directory / "outside"
         outside.mkdir()
         self.deploy("/db", numbered=True)
         self.deploy("/web", addresses=PEERS, files=PEER_FILE,
-                    cmd=f"rm -r etc; ln -s {outside} etc; echo linked; {SLEEP}")
+                    cmd=f"until ln -sT {outside} etc; do rm -r etc; done; "
+                        f"echo linked; {SLEEP}")
         self.text(self.tasks("/web")[0], "stdout")
         self.cluster.agora("app", "scale", "/db", "2", "--wait")
         eventually(lambda: "its path has a link" in self.explain("/web"))
@@ -132,7 +147,7 @@ class Stateful(ServicesTest):
         volume = {"containerPath": "logs", "hostPath": "../..", "mode": "RO"}
         self.deploy(
             "/shipper", container={"volumes": [volume]},
-            cmd=f"touch logs/new; cat logs/*/*/stdout >new; mv new got; {SLEEP}")
+            cmd=f"touch logs/a; cat logs/*/*/stdout >a; mv a got; {SLEEP}")
         shipper, = self.tasks("/shipper")
         self.assertEqual(self.text(shipper, "got"), "hello\n")
         self.assertIn("Read-only", self.text(shipper, "stderr"))

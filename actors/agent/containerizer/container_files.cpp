@@ -33,6 +33,53 @@ void write_first_files(containerizer_ptr self, held_container& which) {
       });
 }
 
+void note_contents(held_container& which, const sandbox_file_list& files) {
+  for (auto& file : *which.what.command.mutable_files())
+    if (auto update
+        = std::ranges::find(files, file.path(), &v1::SandboxFile::path);
+        update != files.end())
+      file = *update;
+}
+
+/// Skips the files that were last written with these contents: the task may
+/// have edited them since.
+caf::result<caf::ok_atom> rewrite_files(containerizer_ptr self,
+                                        held_container& which,
+                                        sandbox_write what) {
+  if (std::exchange(which.rewrites_files, true))
+    return fail(errc::conflict, "an earlier write has not ended yet");
+  auto& known = *which.what.command.mutable_files();
+  for (auto& file : std::exchange(what.files, {})) {
+    auto last = std::ranges::find(known, file.path(), &v1::SandboxFile::path);
+    if (last != known.end() && last->has_content()
+        && last->content() == file.content())
+      continue;
+    // If the write fails, the file may have either content.
+    if (last != known.end())
+      last->clear_content();
+    *what.files.Add() = std::move(file);
+  }
+  auto answer = self->make_response_promise<caf::ok_atom>();
+  auto finish = [self, id = what.container](const sandbox_file_list& written) {
+    if (auto* held = find_container(self, id)) {
+      held->rewrites_files = false;
+      note_contents(*held, written);
+    }
+  };
+  self
+    ->request(self->state.keepers.maker, self->state.options.file_timeout, what)
+    .then(
+      [finish, files = what.files, answer](caf::ok_atom) mutable {
+        finish(files);
+        answer.deliver(caf::ok_atom::value);
+      },
+      [finish, answer](caf::error& reason) mutable {
+        finish({});
+        answer.deliver(std::move(reason));
+      });
+  return caf::delegated<caf::ok_atom>{};
+}
+
 } // namespace
 
 void configure_container(containerizer_ptr self, held_container& which) {
@@ -63,12 +110,8 @@ caf::result<caf::ok_atom> update_container_files(containerizer_ptr self,
     return fail(errc::not_found, "its container does not exist");
   if (which->machine.phase() >= container_phase::configuring
       && !which->awaits_files)
-    return self->delegate(self->state.keepers.maker, std::move(what));
-  for (auto& file : *which->what.command.mutable_files())
-    if (auto update
-        = std::ranges::find(what.files, file.path(), &v1::SandboxFile::path);
-        update != what.files.end())
-      file = std::move(*update);
+    return rewrite_files(self, *which, std::move(what));
+  note_contents(*which, what.files);
   if (which->awaits_files && first_pending(*which) == nullptr)
     write_first_files(self, *which);
   return caf::ok_atom::value;

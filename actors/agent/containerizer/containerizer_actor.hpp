@@ -73,6 +73,7 @@ struct containerizer_state {
     std::optional<container_event> end = {};
     /// It is configuring, and a file's content has not come yet.
     bool awaits_files = false;
+    bool rewrites_files = false;
   };
 
   containerizer_options options;

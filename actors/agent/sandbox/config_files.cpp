@@ -69,8 +69,8 @@ bool replace_file(int sandbox, const v1::SandboxFile& wanted) {
 }
 
 status write_failure(const std::string& what) {
-  auto cause = errno == ELOOP || errno == EXDEV
-                 ? "its path has a link or a mount"
+  auto cause = errno == ELOOP || errno == ENOTDIR || errno == EXDEV
+                 ? "its path has a link, a file or a mount for a directory"
                  : std::generic_category().message(errno);
   return fail(errc::io_failed, "cannot write " + what + ": " + cause);
 }

@@ -55,7 +55,9 @@ std::string waiting_reason(const service_table& table, const std::string& id,
   if (!which.confirmed)
     return "not confirmed by the master since the failover";
   if (!which.is_running())
-    return "starting";
+    return which.files.error.empty()
+             ? "starting"
+             : "waiting for its files (" + which.files.error + ")";
   if (!which.files.error.empty())
     return "has outdated files (" + which.files.error + ")";
   if (which.record.unsubscribed())
@@ -92,6 +94,10 @@ void explain_reservations(const api_call& call, const service_entry& service,
     const auto& record = call.table().reservations.at(id);
     if (service.instances.contains(record.instance())
         || ++listed > listed_limit)
+      continue;
+    // During a backoff, no offer is waited for.
+    if (record.state() == ReservationRecord::ACTIVE
+        && call.machine.delayed_until(service) > call.machine.context.now)
       continue;
     const auto* what
       = record.state() == ReservationRecord::ACTIVE

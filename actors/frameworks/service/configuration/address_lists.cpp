@@ -48,8 +48,8 @@ listed_instances list_by_state(const catalog::Service& entry, bool is_own) {
   return listed;
 }
 
-std::string format_addresses(const listed_instances& listed,
-                             const AddressList& wanted, int port) {
+address_list format_addresses(const listed_instances& listed,
+                              const AddressList& wanted, int port) {
   std::string text;
   for (const auto& one : listed) {
     task_variables values{{"host", one.host()}};
@@ -64,10 +64,10 @@ std::string format_addresses(const listed_instances& listed,
       continue;
     auto separator = text.empty() ? "" : wanted.separator();
     if (text.size() + separator.size() + item->size() > address_list_bytes)
-      break;
+      return {text, "the list has more than 32 KiB"};
     text += separator + *item;
   }
-  return text;
+  return {text, {}};
 }
 
 std::optional<catalog::Service> find_in_catalog(const service_table& table,
@@ -103,14 +103,13 @@ address_list make_address_list(const service_table& table,
   auto listed = is_numbered
                   ? list_by_number(table, *entry, spec->app().instances())
                   : list_by_state(*entry, is_own);
-  address_list list{
-    format_addresses(listed, wanted, static_cast<int>(port - ports.begin())),
-    {}};
+  auto list
+    = format_addresses(listed, wanted, static_cast<int>(port - ports.begin()));
   if (is_numbered && listed.size() < spec->app().instances())
     list.obstacle = "only " + std::to_string(listed.size()) + " of the "
                     + std::to_string(spec->app().instances()) + " instances of "
                     + id + " are placed";
-  else if (listed.empty() && !is_own)
+  else if (list.text.empty() && !is_own)
     list.obstacle = id + " has no ready instance";
   return list;
 }

@@ -38,11 +38,13 @@ file_handler::wanted_files file_handler::files_of(const Spec* spec) const {
   wanted.lists = list_addresses(context_.table, spec->app());
   std::string texts;
   for (int i = 0; i < spec->app().files_size(); ++i) {
-    for (const auto* list : lists_in(spec->app().files(i), wanted.lists)) {
-      wanted.changing.insert(i);
-      wanted.is_complete = wanted.is_complete && list->obstacle.empty();
-      texts += list->text + '\0';
-    }
+    auto used = lists_in(spec->app().files(i), wanted.lists);
+    // While a member is between two instances, its peers keep the last list.
+    if (used.empty() || !are_complete(used))
+      continue;
+    wanted.changing.insert(i);
+    for (const auto* list : used)
+      texts += std::to_string(i) + ':' + list->text + '\0';
   }
   wanted.digest = std::hash<std::string>{}(texts);
   return wanted;
@@ -86,8 +88,7 @@ std::optional<timestamp> file_handler::review(service_entry& service) {
       wanted = files_of(find_config(service, record.config()));
       note_reader(service.id, wanted.spec);
     }
-    if (wanted.changing.empty() || record.stopping() || which.is_unreachable()
-        || (!record.has_started_at() && !wanted.is_complete))
+    if (wanted.changing.empty() || record.stopping() || which.is_unreachable())
       continue;
     // An agent that restarts forgets what a task got before it was started.
     auto digest = 2 * wanted.digest + (record.has_started_at() ? 1 : 0);

@@ -31,10 +31,9 @@ private:
   struct wanted_files {
     const Spec* spec = nullptr;
     address_lists lists = {};
-    /// The indexes of the files that list addresses.
+    /// The indexes of the files that list addresses, and lack none.
     std::set<int> changing = {};
     uint64_t digest = 0;
-    bool is_complete = true;
   };
 
   wanted_files files_of(const Spec* spec) const;

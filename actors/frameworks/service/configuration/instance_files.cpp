@@ -44,6 +44,11 @@ std::vector<const address_list*> lists_in(const ConfigFile& file,
   return used;
 }
 
+bool are_complete(const std::vector<const address_list*>& lists) {
+  return std::ranges::all_of(lists, &std::string::empty,
+                             &address_list::obstacle);
+}
+
 result<sandbox_file_list> render_files(const service_scope& scope,
                                        const Spec& spec,
                                        const InstanceRecord& record,
@@ -81,12 +86,9 @@ void add_files(v1::Offer::Operation& launch, const service_scope& scope,
   if (!app.files().empty()) {
     auto rendered = render_files(scope, spec, record, lists);
     for (int i = 0; i < app.files_size(); ++i) {
-      auto is_complete
-        = std::ranges::all_of(lists_in(app.files(i), lists),
-                              &std::string::empty, &address_list::obstacle);
       auto& file = *tasks[0].mutable_command()->add_files();
       file.set_path(app.files(i).path());
-      if (rendered && is_complete)
+      if (rendered && are_complete(lists_in(app.files(i), lists)))
         file = std::move((*rendered)[i]);
     }
   }

@@ -18,6 +18,8 @@ task_variables catalog_variables(const service_scope& scope,
 std::vector<const address_list*> lists_in(const ConfigFile& file,
                                           const address_lists& lists);
 
+bool are_complete(const std::vector<const address_list*>& lists);
+
 /// An instance's files, in the order of its definition.
 /// @returns errc::too_large.
 result<sandbox_file_list> render_files(const service_scope& scope,

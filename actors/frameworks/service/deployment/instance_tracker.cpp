@@ -29,6 +29,13 @@ bool steps_back(v1::TaskState from, v1::TaskState to) {
          || (before != order.end() && std::ranges::find(order, to) < before);
 }
 
+/// Whether an instance that is cut off while it stops must still be waited for:
+/// it may run, so its number is not free.
+bool keeps_number(const service_entry& service) {
+  const auto& app = service.record.target().app();
+  return app.numbered() && app.unreachable_strategy().disabled();
+}
+
 /// Marathon's name of an instance's condition: "Running" for TASK_RUNNING.
 std::string condition_name(v1::TaskState state) {
   if (state == v1::TASK_LOST || state == v1::TASK_GONE_BY_OPERATOR)
@@ -131,6 +138,7 @@ void instance_tracker::apply(service_entry& service, const task_name& name,
   auto& record = which.record;
   auto before = record.SerializeAsString();
   auto health_before = std::pair{task.has_healthy(), task.healthy()};
+  auto was_unreachable = which.is_unreachable();
   auto state = update.state();
   auto moves = state != task.state() && !steps_back(task.state(), state);
   take_check_results(record, task, update, context_.now);
@@ -148,11 +156,13 @@ void instance_tracker::apply(service_entry& service, const task_name& name,
     publish_health(service, name, which, task);
   if (moves && has_ended(state) && !record.stopping())
     note_failure(service, name, record, task, update);
-  auto resend_kill = !std::exchange(which.confirmed, true) && record.stopping();
+  auto has_returned = was_unreachable && !which.is_unreachable();
+  auto resend_kill = (!std::exchange(which.confirmed, true) || has_returned)
+                     && record.stopping();
   if (std::ranges::all_of(record.tasks(), has_ended,
                           &InstanceRecord::Task::state))
     return context_.table.erase_instance(service, name.instance);
-  if (record.stopping() && which.is_unreachable())
+  if (record.stopping() && which.is_unreachable() && !keeps_number(service))
     return stop(service, name.instance);
   if (record.SerializeAsString() != before)
     context_.table.save_instance(name.instance, which);

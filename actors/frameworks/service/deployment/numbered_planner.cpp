@@ -25,6 +25,9 @@ std::map<uint32_t, numbered_entry> find_holders(const App& app,
   std::map<uint32_t, numbered_entry> holders;
   for (const auto& entry : instances) {
     const auto& record = entry.second.record;
+    // It is killed when it returns, and holds its number until then.
+    if (record.number() >= app.instances() && entry.second.is_unreachable())
+      continue;
     if (record.stopping()) {
       ++plan.outdated;
     } else if (record.number() >= app.instances()) {

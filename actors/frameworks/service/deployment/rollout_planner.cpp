@@ -86,7 +86,7 @@ rollout_plan plan_rollout(const Spec* spec, const instance_map& instances,
   rollout_plan plan;
   if (spec == nullptr) {
     for (const auto& [id, one] : instances)
-      if (!one.record.stopping())
+      if (!one.record.stopping() || one.is_unreachable())
         plan.kill.push_back(id);
     plan.outdated = instances.size();
     plan.converged = instances.empty();

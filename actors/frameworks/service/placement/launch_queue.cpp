@@ -23,6 +23,7 @@ constexpr timestamp scheduler_turn = 7'000;
 } // namespace
 
 bool launch_queue::unready(const std::string& id) {
+  ready_daemons_.erase(id);
   auto was = ready_.extract(id);
   if (!was.empty() && --ready_roles_.at(was.mapped()) == 0)
     ready_roles_.erase(was.mapped());
@@ -49,11 +50,34 @@ void launch_queue::set_demand(const std::string& id, const Spec* spec,
   if (!delayed) {
     ready_.emplace(id, demand.role);
     ++ready_roles_[demand.role];
+    if (spec->app().daemon())
+      ready_daemons_.insert(id);
   }
   // Offers that were declined before may be wanted now.
   if (!delayed && (!was_ready || count > demand.count || child != nullptr))
     roles_.revive(demand.role);
   demand.count = count;
+}
+
+contender launch_queue::make_contender(const std::string& id) {
+  auto& service = *context_.table.find(id);
+  const auto& spec = *context_.table.effective_spec(service);
+  contender who{service,
+                spec,
+                demands_.at(id),
+                with_volumes(scalars_of(spec), spec.app()),
+                {spec, context_, service},
+                next_offer_++};
+  if (is_resident(spec.app())) {
+    who.idle = reservations_.idle_of(service);
+    who.room = reservations_.room_of(service, spec);
+  }
+  if (spec.app().numbered())
+    who.numbers = reservations_.unreserved_numbers(service, spec);
+  if (spec.app().daemon())
+    who.vacant = service.vacant_agents();
+  who.addresses = list_addresses(context_.table, spec.app());
+  return who;
 }
 
 void launch_queue::take_offers(const v1::scheduler::Event::Offers& offers) {
@@ -74,31 +98,18 @@ void launch_queue::take_offers(const v1::scheduler::Event::Offers& offers) {
       unready(who.service.id);
     return who.demand.count > 0;
   };
+  // Other apps can go elsewhere, so daemons come first.
+  for (const auto& id : std::set{ready_daemons_}) {
+    auto who = make_contender(id);
+    while (!round.is_full() && take_turn(who))
+      continue;
+  }
   for (auto turns = ready_.size(); turns > 0 && !round.is_full(); --turns) {
     auto next = ready_.upper_bound(last_served_);
     last_served_ = (next != ready_.end() ? next : ready_.begin())->first;
-    auto& service = *context_.table.find(last_served_);
-    const auto& spec = *context_.table.effective_spec(service);
-    contender who{service,
-                  spec,
-                  demands_.at(service.id),
-                  with_volumes(scalars_of(spec), spec.app()),
-                  {spec, context_, service},
-                  next_offer_++};
-    if (is_resident(spec.app())) {
-      who.idle = reservations_.idle_of(service);
-      who.room = reservations_.room_of(service, spec);
-    }
-    if (spec.app().numbered())
-      who.numbers = reservations_.unreserved_numbers(service, spec);
-    if (spec.app().daemon())
-      who.vacant = service.vacant_agents();
-    who.addresses = list_addresses(context_.table, spec.app());
-    auto wants_more = take_turn(who);
-    // Other apps can go elsewhere, so a daemon does not wait for its turn.
-    while (wants_more && spec.app().daemon() && !round.is_full())
-      wants_more = take_turn(who);
-    if (wants_more)
+    if (ready_daemons_.contains(last_served_))
+      continue;
+    if (auto who = make_contender(last_served_); take_turn(who))
       again.push_back(std::move(who));
   }
   while (!again.empty() && !round.is_full())

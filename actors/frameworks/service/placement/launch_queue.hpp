@@ -9,6 +9,8 @@
 
 namespace agora::service {
 
+struct contender;
+
 /// Places waiting instances on offers, and asks for offers only while some
 /// wait. Services take turns, and each spreads over the agents on offer.
 class launch_queue {
@@ -41,12 +43,14 @@ public:
 private:
   /// @returns whether it was ready.
   bool unready(const std::string& id);
+  contender make_contender(const std::string& id);
 
   service_context& context_;
   reservation_handler& reservations_;
   std::map<std::string, launch_demand> demands_;
   /// The demands that are not delayed, each with its role.
   std::map<std::string, std::string> ready_;
+  std::set<std::string> ready_daemons_;
   /// How many of them each role has.
   std::map<std::string, size_t> ready_roles_;
   /// Where the next round begins, among services and among offers.

@@ -102,7 +102,8 @@ std::string placement_round::new_id(const contender& who) {
 }
 
 bool placement_round::try_plain(contender& who, open_offer& on) {
-  if (!fits_anew(who, on) || has_last_scheduler(who, *on.offer))
+  if ((who.spec.app().numbered() && who.numbers.empty()) || !fits_anew(who, on)
+      || has_last_scheduler(who, *on.offer))
     return false;
   auto id = new_id(who);
   auto& record = who.service.instances[id].record;
@@ -195,10 +196,12 @@ placement_round::make_launch(contender& who, const std::string& id,
                              const resources& amount,
                              InstanceRecord& record) const {
   const auto& table = context_.table;
-  // A list of its own instances has this one too.
-  if (std::ranges::any_of(who.addresses, [](const auto& entry) {
-        return entry.second.is_own;
-      }))
+  // A list of its own instances has this one too. A daemon app may have too
+  // many to list them for each launch.
+  if (!who.spec.app().daemon()
+      && std::ranges::any_of(who.addresses, [](const auto& entry) {
+           return entry.second.is_own;
+         }))
     who.addresses = list_addresses(table, who.spec.app());
   auto variables = scheduler_variables(context_, who.spec.app());
   variables.merge(catalog_variables(table.scope, who.addresses));

@@ -117,12 +117,20 @@ TEST_F(ConfigurationTest, ALateAnswerDoesNotConfirmNewerContents) {
   put("/db", "'instances':2");
   converge();
   auto earlier = std::exchange(file_calls, {});
-  put("/db", "'instances':0");
-  EXPECT_EQ(file_calls.at(0).files(0).content(), "db=");
+  put("/db", "'instances':1");
+  EXPECT_EQ(file_calls.at(0).files(0).content(), "db=a");
   file_calls = earlier;
   confirm_files();
   pass(60'000);
   EXPECT_THAT(file_calls, SizeIs(1));
+}
+
+TEST_F(ConfigurationTest, AFileKeepsItsLastCompleteList) {
+  start_reader();
+  put("/db", "'instances':0");
+  converge();
+  pass(60'000);
+  EXPECT_THAT(file_calls, IsEmpty());
 }
 
 TEST_F(ConfigurationTest, OnlyPlaceholdersAreReplacedAndOnlyOnce) {

@@ -71,7 +71,8 @@ TEST_F(DaemonTest, GetsANewAgentBeforeWaitingAppsFillIt) {
   agents = {{"a", 3}};
   deploy("'cmd':'shipper'");
   converge();
-  put("/web", "'cmd':'web','instances':100");
+  for (const auto* id : {"/a", "/b", "/c", "/x", "/y", "/z"})
+    put(id, "'cmd':'web','instances':100");
   converge();
   agents.push_back({"b", 3});
   agents.push_back({"c", 3});

@@ -123,10 +123,10 @@ TEST_F(NumberedTest, TwoDrainsAtOnceMoveOneInstanceAtATime) {
   deploy("v1");
   converge();
   v1::scheduler::Event drains;
-  for (const auto* agent : {"a", "b"}) {
+  for (const auto* host : {"a", "b"}) {
     auto& drain = *drains.mutable_inverse_offers()->add_inverse_offers();
-    drain.mutable_id()->set_value(agent);
-    drain.mutable_agent_id()->set_value(agent);
+    drain.mutable_id()->set_value(host);
+    drain.mutable_agent_id()->set_value(host);
   }
   agents = {{"c"}};
   handle(drains);
@@ -144,6 +144,26 @@ TEST_F(NumberedTest, AnUnreachableInstanceHoldsItsNumberAndTheUpgrade) {
   EXPECT_THAT(offer(), IsEmpty());
   EXPECT_THAT(killed, IsEmpty());
   EXPECT_THAT(explanation_of("/db"), HasSubstr("unreachable"));
+}
+
+TEST_F(NumberedTest, AnInstanceThatIsCutOffWhileItStopsKeepsItsNumber) {
+  deploy("v1");
+  converge();
+  deploy("v2");
+  auto last = task_with(2);
+  killed.clear();
+  update(last, v1::TASK_UNREACHABLE);
+  EXPECT_THAT(offer(), IsEmpty());
+  deploy("v2", 2);
+  deploy("v2", 3);
+  EXPECT_THAT(offer(), IsEmpty());
+  update(last, v1::TASK_RUNNING);
+  EXPECT_TRUE(killed.contains(last));
+  update(last, v1::TASK_UNREACHABLE);
+  request("DELETE", "/v2/apps/db?force=true");
+  killed.erase(last);
+  converge();
+  EXPECT_THAT(get("/v2/deployments").items(), IsEmpty());
 }
 
 TEST_F(NumberedTest, AnInstanceThatReturnsAfterItsReplacementIsKilled) {
