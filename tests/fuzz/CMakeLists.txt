@@ -9,6 +9,8 @@ agora_fuzz_target(config_fuzz
   DEPENDS agora::runtime_node)
 agora_fuzz_target(discovery_labels_fuzz
   DEPENDS agora::actors_discovery_outputs)
+agora_fuzz_target(dns_fuzz
+  DEPENDS agora::runtime_dns)
 agora_fuzz_target(journal_fuzz
   DEPENDS agora::storage_journal agora::storage_store)
 agora_fuzz_target(json_fuzz

@@ -36,15 +36,21 @@ struct task_identity {
   bool is_foreign = false;
 };
 
+/// The path "a/b" is "b.a", so that a tenant's names all lie below its own.
+std::string reversed_path(std::vector<std::string> segments) {
+  std::ranges::reverse(segments);
+  return ascii_lower(join_words(segments, "."));
+}
+
 task_identity identify(const catalog::Service& service) {
   auto segments = split_words(service.definition().id(), "/");
   auto is_foreign = service.definition().has_owner() && segments.size() > 2
                     && segments.front() == "tasks";
   if (is_foreign)
     return {segments.back(),
-            join_words({segments.begin() + 1, segments.end() - 1}, "."), true};
-  std::ranges::reverse(segments);
-  return {join_words(segments, "."), ascii_lower(service.framework())};
+            reversed_path({segments.begin() + 1, segments.end() - 1}), true};
+  return {reversed_path(segments),
+          reversed_path(split_words(service.framework(), "."))};
 }
 
 /// The records of a service, by what stands before its task's name.
@@ -66,6 +72,10 @@ service_records records_of(const catalog::Service& service,
     // Numbered peers must find each other before any of them is ready.
     if (one.address().empty() || one.state() == catalog::Instance::UNREACHABLE
         || (!is_ready && !one.has_number()))
+      continue;
+    // The catalog lists frameworks of one name together.
+    if (who.is_foreign
+        && !one.id().starts_with(service.definition().owner() + "/"))
       continue;
     auto name = one.has_number()
                   ? std::to_string(one.number()) + "." + who.task
@@ -99,6 +109,9 @@ service_records records_of(const catalog::Service& service,
 void name_table::add_service(const std::string& pool_name,
                              const catalog::Service& service) {
   auto who = identify(service);
+  // Those names are aliases in all other frameworks.
+  if (("." + who.framework).ends_with(".slave"))
+    return;
   auto records = records_of(service, who);
   auto add = [&](const std::string& name, const std::string& framework,
                  bool is_dashed, const record_list& list) {

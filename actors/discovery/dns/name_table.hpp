@@ -25,7 +25,7 @@ public:
 
 private:
   /// The lowest wins: apps before the tasks of other frameworks, then the
-  /// longest name of a framework, so that no tenant can shadow a nested one,
+  /// longest name of a framework, so that no tenant shadows one inside it,
   /// then a dotted name before a dashed one, then the pool's and the app's
   /// name.
   using rank = std::tuple<bool, int, bool, std::string, std::string>;

@@ -13,8 +13,13 @@ protected:
     auto service = sample(id);
     service.set_framework(framework);
     service.mutable_instances(0)->set_address(address);
-    if (is_foreign)
-      service.mutable_definition()->set_owner("other");
+    if (is_foreign) {
+      service.mutable_definition()->set_owner("first");
+      service.mutable_instances(0)->set_id("first/task");
+      auto& namesake = *service.add_instances() = service.instances(0);
+      namesake.set_id("second/task");
+      namesake.set_address("10.6.6.6");
+    }
     auto made = std::make_shared<pool>();
     made->members.push_back(std::make_shared<catalog::Service>(service));
     table.put(framework + ":" + id, made);
@@ -33,15 +38,24 @@ private:
   std::mt19937_64 random_{std::random_device{}()};
 };
 
-TEST_F(NameTableTest, NoTenantTakesOrJoinsTheNameOfAnother) {
-  put("ranking", "/search/web", "10.0.0.1");
+TEST_F(NameTableTest, NoTenantTakesTheNameOfAnother) {
+  put("services", "/search/db", "10.0.0.1");
+  put("search.services", "/db", "10.0.0.2");
+  put("slave.services", "/search/db", "10.0.0.3");
+  EXPECT_EQ(addresses_of("db.search.services"), "10.0.0.1");
+  EXPECT_EQ(addresses_of("db.search.services.slave"), "10.0.0.1");
+  EXPECT_EQ(addresses_of("db.services.search"), "10.0.0.2");
+}
+
+TEST_F(NameTableTest, ANestedTenantComesBeforeItsParentAndOtherFrameworks) {
+  put("search", "/ranking/web", "10.0.0.1");
   put("search.ranking", "/web", "10.0.0.2");
   put("root", "/tasks/search/ranking/web", "10.0.0.3", true);
-  EXPECT_EQ(addresses_of("web.search.ranking"), "10.0.0.2");
+  EXPECT_EQ(addresses_of("web.ranking.search"), "10.0.0.2");
   table.put("search.ranking:/web", nullptr);
-  EXPECT_EQ(addresses_of("web.search.ranking"), "10.0.0.1");
-  table.put("ranking:/search/web", nullptr);
-  EXPECT_EQ(addresses_of("web.search.ranking"), "10.0.0.3");
+  EXPECT_EQ(addresses_of("web.ranking.search"), "10.0.0.1");
+  table.put("search:/ranking/web", nullptr);
+  EXPECT_EQ(addresses_of("web.ranking.search"), "10.0.0.3");
 }
 
 TEST_F(NameTableTest, AnAppsOwnNameWinsOverADashedOne) {
