@@ -12,6 +12,7 @@
 #include <cstdlib>
 #include <ctime>
 #include <filesystem>
+#include <thread>
 #include <unistd.h>
 
 namespace agora {
@@ -49,6 +50,17 @@ cgroups::cgroups(const std::string& mounts, const std::string& root) {
           && !has(option) && make_cgroup_root(path))
         roots_[option] = path;
   }
+  if (!has("cpu"))
+    return;
+  // By default, all tasks together would weigh as much as one process of the
+  // host. A weight that an operator has set stays.
+  auto weight_of = [this](unsigned cpus) {
+    return cpu_settings({.cpus_request = static_cast<double>(cpus)}).front();
+  };
+  if (auto file = roots_["cpu"] + "/" + weight_of(1).file;
+      read_small_file(file) == weight_of(1).value + "\n")
+    write_small_file(
+      file, weight_of(std::max(std::thread::hardware_concurrency(), 1U)).value);
 }
 
 void cgroups::add_unified(const std::string& mount, const std::string& root) {
