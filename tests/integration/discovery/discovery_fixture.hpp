@@ -109,8 +109,10 @@ protected:
     return app(id, "exec /usr/bin/python3 " AGORA_SOURCE_DIR
                    "/tests/integration/discovery/web_server.py "
                      + file("") + " " + name)
-           + "instances: " + std::to_string(instances)
-           + "\nlabels: {HAPROXY_0_PORT: '" + port + "', " + labels
+           // It has a thread for each idle connection of a proxy.
+           + "resourceLimits: {mem: 256}\ninstances: "
+           + std::to_string(instances) + "\nlabels: {HAPROXY_0_PORT: '" + port
+           + "', " + labels
            + "}\nhealthChecks: [{protocol: HTTP, path: /health, "
              "intervalSeconds: "
              "0.1, timeoutSeconds: 20, maxConsecutiveFailures: 0}]\n";
