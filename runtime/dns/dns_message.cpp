@@ -3,6 +3,7 @@
 #include "runtime/dns/dns_message.hpp"
 
 #include "runtime/base/text_file.hpp"
+#include "runtime/base/words.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -76,8 +77,8 @@ void add_records(const std::string& name, ldns_rr_type type,
       continue;
     }
     auto target = record.target + "." + zone.domain + ".";
-    into.answers.push_back(name + " SRV 0 1 " + std::to_string(record.port)
-                           + " " + target);
+    into.answers.push_back(
+      join_words({name, "SRV 0 1", std::to_string(record.port), target}));
     if (auto line = address_line(target, record.address);
         std::ranges::count(into.additional, line) == 0)
       into.additional.push_back(std::move(line));

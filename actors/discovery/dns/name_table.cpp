@@ -128,7 +128,8 @@ void name_table::add_service(const std::string& pool_name,
       = std::make_shared<std::vector<dns_record>>(set.begin(), set.end());
     for (const auto& framework : {who.framework, who.framework + ".slave"})
       for (const auto& task : std::set{who.task, dns_label(who.task)})
-        add(before + task + after, framework, task != who.task, list);
+        add(join_words({before, task, after}, ""), framework, task != who.task,
+            list);
   };
   add_all("", "", records.addresses);
   for (const auto& [key, set] : records.services)
