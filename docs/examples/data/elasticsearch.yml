@@ -1,0 +1,66 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+# Three Elasticsearch nodes on persistent volumes. See opensearch.md.
+id: /elasticsearch
+numbered: true
+instances: 3
+constraints: [[hostname, UNIQUE]]
+# Elasticsearch refuses to run as root.
+user: nobody
+cpus: 0.5
+mem: 768
+container:
+  volumes:
+    - {containerPath: data, persistent: {size: 1024}}
+portDefinitions: [{name: http}, {name: transport}]
+addresses:
+  SEEDS: {app: /elasticsearch, port: transport, separator: "\n"}
+  NODES: {app: /elasticsearch, format: "node-{number}"}
+files:
+  # Elasticsearch reads this file again whenever it looks for peers.
+  - path: config/unicast_hosts.txt
+    template: "{{SEEDS}}\n"
+  - path: config/elasticsearch.yml
+    template: |
+      node.name: node-{{AGORA_INSTANCE}}
+      network.host: {{HOST}}
+      http.port: {{PORT_HTTP}}
+      transport.port: {{PORT_TRANSPORT}}
+      discovery.seed_providers: file
+      cluster.initial_master_nodes: [{{NODES}}]
+      path.data: ${MESOS_SANDBOX}/data
+      path.logs: ${MESOS_SANDBOX}/logs
+      xpack.security.enabled: false
+  # Sized for a laptop. A real node needs more heap, and no TieredStopAtLevel.
+  - path: config/jvm.options
+    content: |
+      -Xms256m
+      -Xmx256m
+      -XX:TieredStopAtLevel=1
+      -XX:+UseG1GC
+      -Djava.io.tmpdir=${ES_TMPDIR}
+  - path: config/log4j2.properties
+    content: |
+      appender.console.type = Console
+      appender.console.name = console
+      appender.console.layout.type = PatternLayout
+      appender.console.layout.pattern = %d{ISO8601} %p %c{1} %m%n
+      appender.console.target = SYSTEM_ERR
+      rootLogger.level = info
+      rootLogger.appenderRef.console.ref = console
+env:
+  ES_JAVA_HOME: /usr
+cmd: >-
+  mkdir tmp &&
+  ES_PATH_CONF=$PWD/config ES_TMPDIR=$PWD/tmp
+  exec /opt/elasticsearch/bin/elasticsearch
+healthChecks:
+  - {protocol: HTTP, path: /_nodes/_local/os, intervalSeconds: 2,
+     maxConsecutiveFailures: 30}
+# An upgrade stops the next node only when every shard has its replicas again.
+readinessChecks:
+  - portName: http
+    path: /_cluster/health?wait_for_status=green&timeout=0s
+    intervalSeconds: 2
+    timeoutSeconds: 1
+taskKillGracePeriodSeconds: 30
