@@ -4,6 +4,7 @@
 
 #include "actors/scheduler/scheduler_calls.hpp"
 #include "runtime/validation/framework_roles.hpp"
+#include "runtime/validation/task_states.hpp"
 #include "tools/libmesos/master_search.hpp"
 
 #include <caf/actor_system.hpp>
@@ -131,15 +132,29 @@ scheduler_actor scheduler_driver::spawn_scheduler() {
 bool scheduler_driver::deliver(const scheduler_event& event) {
   mark_callback_thread();
   const std::lock_guard guard{callback_mutex_};
+  auto is_inherited = is_inherited_update(event);
   // As in Mesos, the driver is aborted before its scheduler hears of an error.
   if (event.type() == scheduler_event::ERROR
         ? life_.abort() == v1::DRIVER_RUNNING
         : life_.is_running())
-    if (!deliver_(event))
+    // Spark throws on its predecessor's executors. Without an acknowledgement,
+    // every restart would get that update again.
+    if (!deliver_(event) && !is_inherited)
       abort();
   // A `stop` on another thread sends its TEARDOWN before the scheduler quits.
   const std::lock_guard stopped{mutex_};
   return life_.is_running();
+}
+
+bool scheduler_driver::is_inherited_update(const scheduler_event& event) {
+  if (event.type() != scheduler_event::UPDATE || !options_.driver.managed
+      || options_.driver.explicit_acknowledgements)
+    return false;
+  const auto& status = event.update().status();
+  const auto& id = status.task_id().value();
+  const std::lock_guard guard{mutex_};
+  return is_terminal(status.state()) ? launched_.erase(id) == 0
+                                     : !launched_.contains(id);
 }
 
 void scheduler_driver::report_error(const status& reason) {
@@ -180,6 +195,11 @@ v1::Status scheduler_driver::send(v1::scheduler::Call call) {
   const std::lock_guard guard{mutex_};
   if (!life_.is_running())
     return life_.status();
+  if (driver_ && options_.driver.managed
+      && !options_.driver.explicit_acknowledgements)
+    for (const auto& operation : call.accept().operations())
+      for (const auto& task : operation.launch().task_infos())
+        launched_.insert(task.task_id().value());
   if (driver_)
     caf::anon_send(driver_, std::move(call));
   else if (early_calls_.size() < early_calls_limit)

@@ -6,6 +6,7 @@
 #include "tools/libmesos/driver_life.hpp"
 
 #include <memory>
+#include <set>
 
 namespace agora::libmesos {
 
@@ -63,6 +64,10 @@ private:
   /// @returns false if the event must not be acknowledged.
   bool deliver(const v1::scheduler::Event& event);
 
+  /// Whether the event is about a task of an earlier scheduler process. Also
+  /// forgets tasks that have ended.
+  bool is_inherited_update(const v1::scheduler::Event& event);
+
   void report_error(const status& reason);
 
   framework_options options_;
@@ -75,6 +80,8 @@ private:
   std::mutex mutex_;
   framework_driver_actor driver_;
   std::vector<v1::scheduler::Call> early_calls_;
+  /// The live tasks that this process launched, if it is managed.
+  std::set<std::string> launched_;
 };
 
 /// Fills in what Mesos' driver does: the user, the host name, and no failover.
