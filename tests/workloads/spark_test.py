@@ -16,6 +16,7 @@ import unittest
 from cluster import Cluster, eventually
 from spark_fixture import (COARSE, ENVIRONMENT, EXECUTOR_MEM, FINE, CpuSampler,
                            Job, mesos_url)
+from workload import kill_processes
 
 SUMS = [[key, sum(n * n for n in range(key, 100_000, 1000))]
         for key in range(1000)]
@@ -137,22 +138,25 @@ class Spark(unittest.TestCase):
     def test_fine_grained_stays_within_quota(self):
         self.stay_within_quota(FINE)
 
+    def deploy_managed(self, cluster):
+        cluster.start("root", "services", "--root", "--master",
+                      cluster.master_list, "--listen", cluster.reserve())
+        # Nothing listens at this address: the root names the masters.
+        job = ShuffleJob(cluster.directory, f"mesos://{cluster.reserve()}",
+                         {"spark.cores.max": 2}, hold=True)
+        definition = cluster.directory / "report.json"
+        definition.write_text(json.dumps({
+            "id": "report", "cmd": "exec " + shlex.join(job.command),
+            "env": ENVIRONMENT, "cpus": 1, "mem": 1024,
+            "failover": {"startTimeoutSeconds": 300}}))
+        eventually(lambda: cluster.get("/frameworks")["frameworks"])
+        cluster.agora("framework", "deploy", definition, "--wait")
+        job.held_executors(1)
+        return job
+
     def test_managed_framework(self):
         with Cluster(resources="cpus:3;mem:4096") as cluster:
-            cluster.start("root", "services", "--root", "--master",
-                          cluster.master_list, "--listen", cluster.reserve())
-            # Nothing listens at this address: the root names the masters.
-            job = ShuffleJob(cluster.directory, f"mesos://{cluster.reserve()}",
-                             {"spark.cores.max": 2}, hold=True)
-            definition = cluster.directory / "report.json"
-            definition.write_text(json.dumps({
-                "id": "report", "cmd": "exec " + shlex.join(job.command),
-                "env": ENVIRONMENT, "cpus": 1, "mem": 1024,
-                "failover": {"startTimeoutSeconds": 300}}))
-            eventually(lambda: cluster.get("/frameworks")["frameworks"])
-            cluster.agora("framework", "deploy", definition, "--wait")
-
-            job.held_executors(1)
+            job = self.deploy_managed(cluster)
             self.assertIn(["report"], [
                 [task["role"] for task in framework["tasks"]]
                 for framework in cluster.get("/frameworks")["frameworks"]
@@ -162,3 +166,15 @@ class Spark(unittest.TestCase):
             self.assertEqual(job.result(), local_result())
             # The root does not run a finished job again.
             eventually(lambda: "report" not in cluster.agora("app", "list"))
+
+    def test_restarted_driver_gets_past_its_old_executor(self):
+        with Cluster(resources="cpus:3;mem:4096") as cluster:
+            job = self.deploy_managed(cluster)
+            # The driver first, so that it does not acknowledge the other's end.
+            for task in sorted(cluster.get("/tasks")["tasks"],
+                               key=lambda task: task["role"] == "report"):
+                kill_processes(task)
+            job.held_executors(2)
+            job.release()
+            completed_framework(cluster)
+            self.assertEqual(job.result(), local_result())

@@ -11,7 +11,7 @@ import unittest
 
 from cluster import eventually, request
 from data.platform import TIMEOUT, Platform
-from workload import INSTALLED, SHORT_LIVED_JVM
+from workload import INSTALLED, SHORT_LIVED_JVM, kill_processes
 
 CLONE_NEWNET = 0x40000000
 CLASSPATH = f"{INSTALLED}/hadoop/lib/*"
@@ -115,7 +115,7 @@ class Hadoop(unittest.TestCase):
 
         before = self.daemons()
         for task in before:
-            self.platform.kill_processes(task)
+            kill_processes(task)
         check_after(before)
 
         before = self.daemons()

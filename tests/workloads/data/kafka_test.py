@@ -10,7 +10,7 @@ import unittest
 
 from cluster import eventually
 from data.platform import Platform
-from workload import INSTALLED, SHORT_LIVED_JVM
+from workload import INSTALLED, SHORT_LIVED_JVM, kill_processes
 
 CLIENT = INSTALLED / "kafka/client/usr/lib"
 ctypes.CDLL(next(CLIENT.glob("*/librdkafka.so.1")))
@@ -126,7 +126,7 @@ class Kafka(unittest.TestCase):
                 load.wait_for_progress()
 
                 # Broker 2 was up while the others handed over partitions.
-                platform.kill_processes(new[2])
+                kill_processes(new[2])
                 eventually(lambda: any(
                     task["number"] == 2 and task["id"] != new[2]["id"]
                     and any(result["alive"] for result

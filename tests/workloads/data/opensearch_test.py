@@ -8,6 +8,7 @@ import unittest
 
 from cluster import eventually, request
 from data.platform import TIMEOUT, Platform
+from workload import kill_processes
 
 BATCH = 500
 ONE_MACHINE = {
@@ -83,7 +84,7 @@ class OpenSearch(unittest.TestCase):
                   if platform.get("/state", name)["id"] == lost["slaveId"])
         platform.kill(agent)
         try:
-            platform.kill_processes(lost)
+            kill_processes(lost)
             self.check_without_one_node(survivor)
         finally:
             platform.start(agent)

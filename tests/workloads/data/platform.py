@@ -2,10 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A cluster that runs the definitions of docs/examples/data."""
 import json
-import os
-import pathlib
 import random
-import signal
 
 from cluster import Cluster, eventually, request
 from workload import INSTALLED, SOURCES
@@ -66,16 +63,3 @@ class Platform(Cluster):
             return response.status == 200 and json.loads(response.data)
         return sorted(eventually(fetch)["app"]["tasks"],
                       key=lambda task: task.get("number", 0))
-
-    def kill_processes(self, task):
-        """Sends SIGKILL to the processes of one of `tasks`."""
-        mark = f"\0AGORA_TASK_ID={task['id']}\0".encode()
-        killed = 0
-        for process in pathlib.Path("/proc").glob("[0-9]*"):
-            try:
-                if mark in b"\0" + (process / "environ").read_bytes():
-                    os.kill(int(process.name), signal.SIGKILL)
-                    killed += 1
-            except OSError:
-                continue
-        assert killed, f"{task['id']} has no process"
