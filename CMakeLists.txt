@@ -47,6 +47,7 @@ add_subdirectory(tools)
 
 if(AGORA_INSTALL)
   include(AgoraInstall)
+  add_subdirectory(tools/packaging)
 endif()
 
 if(AGORA_BUILD_TESTS)

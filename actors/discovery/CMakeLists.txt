@@ -8,7 +8,8 @@ foreach(name ${nginx_files})
   file(READ nginx/${name} contents)
   string(APPEND shipped "  {\"${name}\", R\"agora(${contents})agora\"},\n")
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS nginx/${name})
-  install(FILES nginx/${name} DESTINATION ${CMAKE_INSTALL_DATADIR}/agora/nginx)
+  install(FILES nginx/${name} DESTINATION ${CMAKE_INSTALL_DATADIR}/agora/nginx
+          COMPONENT programs)
 endforeach()
 configure_file(nginx/shipped_files.hpp.in
                ${PROJECT_BINARY_DIR}/generated/actors/discovery/nginx/shipped_files.hpp

@@ -13,6 +13,9 @@
 include(CMakePackageConfigHelpers)
 include(GNUInstallDirs)
 
+# The components are those of the packages: see tools/packaging.
+set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME dev)
+
 # agora_libraries_behind(<variable> <target>...): the targets, and all of ours
 # that they link.
 function(agora_libraries_behind variable)
@@ -68,11 +71,11 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/proto/agora
 install(TARGETS ${libraries} EXPORT agoraTargets)
 set(programs agora agora-fetch agora-load agora-shim agora-word-count
              agora-word-count-executor agorad)
-install(TARGETS ${programs})
+install(TARGETS ${programs} COMPONENT programs)
 
 if(TARGET mesos)
   # Agents look for it there.
-  install(TARGETS mesos DESTINATION lib)
+  install(TARGETS mesos DESTINATION lib COMPONENT libmesos)
   list(APPEND programs mesos)
 endif()
 

@@ -1,0 +1,136 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+"""Debian machines with systemd, in namespaces, on a network of their own."""
+import contextlib
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import tempfile
+
+from cluster import eventually
+
+SOURCE = pathlib.Path(__file__).resolve().parents[2]
+PACKAGES = SOURCE / "build" / "packages"
+ROOT = SOURCE / "build" / "debian-root"
+ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin", "HOME": "/root",
+               "DEBIAN_FRONTEND": "noninteractive"}
+
+
+def run(*command):
+    subprocess.run(list(map(str, command)), check=True, timeout=1200,
+                   stdout=subprocess.DEVNULL)
+
+
+def prepare_root(*more):
+    """A bare root with Agora's packages in /root, and what they need cached."""
+    if not (ROOT / "complete").exists():
+        shutil.rmtree(ROOT, ignore_errors=True)
+        run("debootstrap", "--variant=minbase", "--include=systemd-sysv,dbus",
+            "bookworm", ROOT)
+        (ROOT / "complete").touch()
+    for old in ROOT.glob("root/*.deb"):
+        old.unlink()
+    for package in PACKAGES.glob("*.deb"):
+        shutil.copy(package, ROOT / "root")
+    # Recommendations would only make the tests slower.
+    (ROOT / "etc/apt/apt.conf.d/tests").write_text(
+        'APT::Install-Recommends "0"; DPkg::Options { "--force-unsafe-io"; };')
+    shutil.copy("/etc/hosts", ROOT / "etc")
+    run("chroot", ROOT, "sh", "-c",
+        "apt-get update && apt-get install --yes --download-only "
+        f"/root/*.deb {' '.join(more)}")
+
+
+class Machine:
+    """`root` is its file system, as the test sees it."""
+
+    def __init__(self, cleanup, directory, hub, number):
+        self.number = number
+        self.address = f"10.0.0.{number}"
+        name = f"{hub}-{number}"
+        self._connect(cleanup, hub, name)
+        self.root, upper, work = (directory / f"{part}{number}"
+                                  for part in ("root", "upper", "work"))
+        for part in (self.root, upper, work):
+            part.mkdir()
+        run("mount", "-t", "overlay", "overlay", self.root, "-o",
+            f"lowerdir={ROOT},upperdir={upper},workdir={work}")
+        cleanup.callback(run, "umount", "--lazy", self.root)
+        (self.root / "etc/machine-id").write_text(os.urandom(16).hex() + "\n")
+        self._boot(cleanup, name)
+
+    def _connect(self, cleanup, hub, name):
+        run("ip", "netns", "add", name)
+        cleanup.callback(run, "ip", "netns", "delete", name)
+        port = f"port{self.number}"
+        run("ip", "-n", hub, "link", "add", port, "up", "master", "switch",
+            "type", "veth", "peer", "eth0", "netns", name)
+        run("ip", "-n", name, "address", "add", f"{self.address}/24", "dev",
+            "eth0")
+        for link in ("lo", "eth0"):
+            run("ip", "-n", name, "link", "set", link, "up")
+
+    def _boot(self, cleanup, name):
+        # Each systemd needs a cgroup of its own.
+        top = pathlib.Path("/sys/fs/cgroup")
+        groups = [each / name
+                  for each in (top, top / "systemd", top / "unified")
+                  if (each / "cgroup.procs").exists()]
+        for group in groups:
+            group.mkdir()
+            cleanup.callback(eventually, lambda group=group: not subprocess.run(
+                ["find", group, "-depth", "-type", "d", "-delete"]).returncode)
+
+        def enter_groups():
+            for group in groups:
+                (group / "cgroup.procs").write_text("0")
+        console = cleanup.enter_context(open(f"{self.root}.console", "w"))
+        cleanup.callback(shutil.rmtree, f"/run/systemd/nspawn/propagate/{name}",
+                         ignore_errors=True)
+        self._nspawn = subprocess.Popen(
+            ["systemd-nspawn", "--boot", "--quiet", "--register=no",
+             "--keep-unit", "--console=passive", "--link-journal=no",
+             f"--machine={name}", f"--directory={self.root}",
+             f"--network-namespace-path=/run/netns/{name}"],
+            preexec_fn=enter_groups, stdin=subprocess.DEVNULL, stderr=console,
+            stdout=console)
+        self._init = None
+        cleanup.callback(self.switch_off)
+        children = pathlib.Path(
+            "/proc/{0}/task/{0}/children".format(self._nspawn.pid))
+        self._init = eventually(lambda: next(
+            (pid for pid in children.read_text().split() if pathlib.Path(
+                f"/proc/{pid}/root/run/systemd/private").exists()), None), 300)
+        self.shell("systemctl is-system-running --wait || true")
+
+    def switch_off(self):
+        if self._nspawn.poll() is None:
+            os.kill(int(self._init or self._nspawn.pid), signal.SIGKILL)
+        self._nspawn.wait()
+
+    def shell(self, script):
+        """Runs commands as root, and returns their output. All must succeed."""
+        done = subprocess.run(
+            ["nsenter", "--target", self._init, "--all", "bash", "-ec",
+             f"cd; N={self.number}\n{script}"], env=ENVIRONMENT, text=True,
+            stdin=subprocess.DEVNULL, capture_output=True, timeout=900)
+        assert done.returncode == 0, "\n".join([
+            f"on {self.address}:", script, done.stdout[-2000:],
+            done.stderr[-2000:], *(log.read_text()[-2000:] for log in
+                                   self.root.glob("var/log/agora/*/*.log"))])
+        return done.stdout
+
+
+@contextlib.contextmanager
+def machines(count):
+    with contextlib.ExitStack() as cleanup:
+        directory = pathlib.Path(cleanup.enter_context(
+            tempfile.TemporaryDirectory(prefix="agora-machines-")))
+        hub = f"agora-{os.urandom(4).hex()}"
+        run("ip", "netns", "add", hub)
+        cleanup.callback(run, "ip", "netns", "delete", hub)
+        run("ip", "-n", hub, "link", "add", "switch", "up", "type", "bridge")
+        yield [Machine(cleanup, directory, hub, number)
+               for number in range(1, count + 1)]

@@ -1,0 +1,119 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+"""The Debian packages, on machines that have nothing else."""
+import re
+import shutil
+import unittest
+
+from cluster import eventually
+from machines import SOURCE, machines, prepare_root
+
+INSTALL = "apt-get install --yes ./agora_*.deb"
+TASKS = "agora tasks --state running | awk 'NR > 1 {print $1}' | sort"
+
+
+def setUpModule():
+    prepare_root("cmake", "curl", "fish", "g++", "haproxy", "logrotate", "make",
+                 "man-db", "python3", "zsh")
+
+
+def until(condition):
+    return f"timeout 300 bash -c 'until {condition}; do sleep 0.2; done'"
+
+
+class Production(unittest.TestCase):
+    def follow_manual(self, all_three):
+        manual = (SOURCE / "docs/production.md").read_text()
+        for place, block in re.findall(r"```sh\n# On (.*)\n([^`]*)```", manual):
+            copies = re.findall(r"^scp -r (\S+) (\S+):$", block, re.MULTILINE)
+            for machine in all_three:
+                if place == "each machine" or machine.address in place:
+                    output = machine.shell(f"scp() {{ :; }}\n{block}")
+            for name, address in copies:
+                to = next(m for m in all_three if m.address == address)
+                shutil.copytree(all_three[0].root / "root" / name,
+                                to.root / "root" / name)
+        return output
+
+    def test_the_manual_leads_to_a_service_that_survives_a_machine(self):
+        first, second, third = all_three = self.enterContext(machines(3))
+        self.assertEqual(self.follow_manual(all_three).count("hello from"), 3)
+        self.assertIn("401", first.shell(
+            "curl -si --cacert /etc/agora/ca.pem https://10.0.0.2:8080/v2/apps"
+        ))
+        tasks = first.shell(TASKS)
+        self.assertEqual(len(tasks.split()), 3)
+        pid = "systemctl show --property MainPID agora-agent"
+        before = second.shell(pid)
+        second.shell("dpkg --install agora_*.deb")
+        self.assertNotEqual(second.shell(pid), before)
+        second.shell(until('curl -s -H "Host: web.example" 10.0.0.2 '
+                           '| grep "from 10.0.0.2"'))
+        self.assertEqual(second.shell(TASKS), tasks)
+        first.switch_off()
+        third.shell(until("agora app scale /web 2 --force"))
+        third.shell(until('curl -fsm 3 -H "Host: web.example" 10.0.0.3'))
+
+
+class OneMachine(unittest.TestCase):
+    def setUp(self):
+        self.machine, = self.enterContext(machines(1))
+
+    def test_manuals_completions_logs_and_removal(self):
+        shell = self.machine.shell
+        shell(f"{INSTALL} ./agora-libmesos_*.deb fish logrotate man-db zsh")
+        self.assertNotIn("not found", shell("ldd /usr/lib/libmesos.so"))
+        self.assertEqual(shell("systemctl list-units --plain --no-legend "
+                               "'agora*'"), "")
+        self.assertIn("--rollback-after", shell("man --warnings agora 2>&1"))
+        self.assertNotIn("warning:", shell("man --warnings agorad 2>&1"))
+        self.assertEqual(shell("""
+            . /usr/share/bash-completion/completions/agora
+            COMP_WORDS=(agora --tenant a app de) COMP_CWORD=4
+            _agora agora de app; echo "${COMPREPLY[*]}"
+            fish -c 'complete -C "agora app deploy --dry"' | cut -f 1
+            zsh -c '_describe() { print ${${(P)2}%%:*} }
+              words=(agorad agent --isolation "") CURRENT=4
+              autoload _agorad; _agorad'
+            """), "deploy destroy\n--dry-run\nauto strict none\n")
+        shell("echo 'bootstrap = true' >>/etc/agora/master.conf\n"
+              "systemctl start agora-master agora-agent\n"
+              + until("agora run -- true"))
+        shell("logrotate --force /etc/logrotate.d/agora")
+        logs = self.machine.root / "var/log/agora"
+        for node in ("master", "agent"):
+            eventually((logs / node / "agorad.log").exists)
+            self.assertTrue((logs / node / "agorad.log.1").read_text())
+        shell("apt-get purge --yes agora\n! grep -qx agorad /proc/*/comm")
+        self.assertTrue((self.machine.root / "var/lib/agora/master").exists())
+
+    def test_a_framework_builds_with_the_development_package(self):
+        shutil.copytree(SOURCE / "tests/compatibility/framework-0.1",
+                        self.machine.root / "root/tally")
+        self.machine.shell("apt-get install --yes ./agora-dev_*.deb cmake g++ "
+                           "make; cmake -S tally -B build; make -C build")
+        self.assertEqual(self.machine.shell("build/tally simulate"),
+                         "tally 1\n")
+
+    def test_a_cluster_of_the_first_release_is_upgraded_with_its_tasks(self):
+        shell = self.machine.shell
+        shutil.copytree(SOURCE / "build/first-release/build/release/bin",
+                        self.machine.root / "opt/old")
+        (self.machine.root / "root/jobs").write_text(
+            f"echo $$ >>/root/starts; {until('[ -e /root/go ]')}\n")
+        # The old programs need the same libraries.
+        shell(f"""{INSTALL}
+            systemd-run --unit old-master /opt/old/agorad master --bootstrap
+            systemd-run --unit old-agent -p KillMode=process \\
+              /opt/old/agorad agent
+            systemd-run --unit batch /opt/old/agora batch /root/jobs
+            {until("[ -s starts ]")}""")
+        task = shell(TASKS.replace("agora", "/opt/old/agora", 1))
+        for node in ("master", "agent"):
+            shell(f"systemctl stop old-{node}; systemctl start agora-{node}")
+        shell("systemctl start agora-services\n" + until("agora app list")
+              + "\n" + until("agora run -- true"))
+        self.assertEqual(shell(TASKS), task)
+        shell("kill -0 $(cat starts); touch go\n"
+              + until(f"agora task {task.strip()} | grep -i finished"))
+        self.assertEqual(shell("wc -l <starts"), "1\n")

@@ -1,0 +1,78 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+#
+# The Debian packages. The component `system` is theirs alone: `cmake --install`
+# leaves it out, because it writes to /etc.
+set(made ${CMAKE_CURRENT_BINARY_DIR}/made)
+set(system COMPONENT system EXCLUDE_FROM_ALL)
+
+add_custom_target(manuals
+  COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/make_manuals.py
+          ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${made}
+  DEPENDS agora agorad)
+install(DIRECTORY ${made}/share/ DESTINATION share ${system})
+
+# agora_unit(<node> <user> <line>...)
+function(agora_unit node user)
+  list(JOIN ARGN "\n" more)
+  configure_file(agora-node.service.in agora-${node}.service @ONLY)
+  install(FILES ${CMAKE_CURRENT_BINARY_DIR}/agora-${node}.service
+          DESTINATION /lib/systemd/system ${system})
+  # It may hold a join token.
+  install(FILES ${made}/etc/${node}.conf DESTINATION /etc/agora
+          PERMISSIONS OWNER_READ OWNER_WRITE GROUP_READ ${system})
+  file(APPEND ${CMAKE_CURRENT_BINARY_DIR}/conffiles "/etc/agora/${node}.conf\n")
+endfunction()
+
+file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/conffiles "/etc/logrotate.d/agora\n")
+set(confined NoNewPrivileges=yes ProtectSystem=full ProtectHome=yes)
+agora_unit(master agora StateDirectory=agora/master StateDirectoryMode=0700
+  ${confined})
+agora_unit(services agora ${confined})
+agora_unit(discovery agora StateDirectory=agora/discovery ${confined}
+  AmbientCapabilities=CAP_NET_BIND_SERVICE
+  "# Its proxies keep serving if it crashes, and it stops them itself."
+  KillMode=process)
+agora_unit(agent root StateDirectory=agora/agent
+  "# Tasks survive a restart of the agent, and the OOM kill of another task."
+  KillMode=process OOMPolicy=continue TasksMax=infinity)
+install(FILES logrotate DESTINATION /etc/logrotate.d RENAME agora ${system})
+install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION share/doc/agora
+        RENAME copyright ${system})
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs/ DESTINATION share/doc/agora
+        ${system})
+
+set(CPACK_GENERATOR DEB)
+set(CPACK_PACKAGE_CONTACT "The Agora authors")
+set(CPACK_STRIP_FILES ON)
+set(CPACK_DEB_COMPONENT_INSTALL ON)
+set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
+set(CPACK_DEBIAN_COMPRESSION_TYPE zstd)
+set(CPACK_DEBIAN_PACKAGE_SECTION admin)
+set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
+set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
+
+set(CPACK_COMPONENT_PROGRAMS_GROUP agora)
+set(CPACK_COMPONENT_SYSTEM_GROUP agora)
+set(CPACK_DEBIAN_AGORA_PACKAGE_NAME agora)
+set(CPACK_DEBIAN_AGORA_DESCRIPTION
+  "Master, agent, service framework, discovery and the admin tool.")
+set(CPACK_DEBIAN_AGORA_PACKAGE_DEPENDS "adduser, ca-certificates")
+set(CPACK_DEBIAN_AGORA_PACKAGE_RECOMMENDS logrotate)
+set(CPACK_DEBIAN_AGORA_PACKAGE_SUGGESTS
+  "containernetworking-plugins, haproxy, iptables, skopeo, umoci")
+file(GLOB scripts ${CMAKE_CURRENT_SOURCE_DIR}/debian/*)
+set(CPACK_DEBIAN_AGORA_PACKAGE_CONTROL_EXTRA
+  ${scripts} ${CMAKE_CURRENT_BINARY_DIR}/conffiles)
+
+set(CPACK_DEBIAN_DEV_DESCRIPTION
+  "Headers, libraries and the CMake package for frameworks in C++.")
+set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
+string(JOIN ", " CPACK_DEBIAN_DEV_PACKAGE_DEPENDS
+  libcaf-dev libcli11-dev libcurl4-openssl-dev libisal-dev libprotobuf-dev
+  libre2-dev librocksdb-dev libseccomp-dev libspdlog-dev libssl-dev
+  rapidjson-dev zlib1g-dev)
+set(CPACK_DEBIAN_LIBMESOS_DESCRIPTION
+  "The native library of Mesos frameworks on the JVM, such as Spark.")
+set(CPACK_OUTPUT_CONFIG_FILE ${PROJECT_BINARY_DIR}/CPackConfig.cmake)
+include(CPack)

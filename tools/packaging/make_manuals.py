@@ -1,0 +1,90 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+"""Usage: make_manuals.py PROGRAMS INTO
+
+Writes manual pages, completions and configuration files from the programs'
+--help, so that they cannot differ from it.
+"""
+import gzip
+import pathlib
+import sys
+import textwrap
+
+import completions
+from command_tree import Command, read_command
+
+NODES = ("master", "agent", "services", "discovery")
+# These make no sense in a file.
+NOT_SETTINGS = ("--help", "--config", "--end-with-parent")
+
+
+def roff(text: str) -> str:
+    return "\\&" + text.replace("\\", "\\e").replace("-", "\\-")
+
+
+def describe(command: Command) -> list[str]:
+    lines = [f"\\fB{roff(command.usage)}\\fR", ".PP", roff(command.summary)]
+    for name, text in command.positionals:
+        lines += [".TP", f"\\fI{roff(name)}\\fR", roff(text)]
+    for option in command.options:
+        if option.name == "--help":
+            continue
+        names = ", ".join(filter(None, (option.short, option.name)))
+        lines += [".TP", f"\\fB{roff(names)}\\fR \\fI{roff(option.value)}\\fR",
+                  roff(option.text)]
+        if option.default:
+            lines += [".br", roff(f"Default: {option.default}")]
+        if option.variable:
+            lines += [".br", roff(f"Variable: {option.variable}")]
+    return lines + ([".PP", roff(command.notes)] if command.notes else [])
+
+
+def manual(program: Command, section: int) -> bytes:
+    name = program.words[0]
+    lines = [f'.TH {name.upper()} {section} "" Agora', ".SH NAME",
+             f"{name} \\- {program.summary}", ".SH SYNOPSIS",
+             *describe(program), ".SH COMMANDS"]
+    for command in list(program.walk())[1:]:
+        lines += [f'.SS "{" ".join(command.words)}"', *describe(command)]
+    lines += [".SH SEE ALSO", "agora(1), agorad(8), /usr/share/doc/agora", ""]
+    return gzip.compress("\n".join(lines).encode(), mtime=0)
+
+
+def configuration(node: Command) -> str:
+    name = node.words[-1]
+    packaged = {"--work-dir": f"/var/lib/agora/{name}",
+                "--log-file": f"/var/log/agora/{name}/agorad.log"}
+    text = (f"# The settings of agora-{name}.service, with their defaults.\n"
+            "# See /usr/share/doc/agora/production.md and settings.md.\n")
+    for option in node.options:
+        if option.name in NOT_SETTINGS:
+            continue
+        about = textwrap.fill(option.text, 79, initial_indent="# ",
+                              subsequent_indent="# ")
+        value = option.default or option.value or "false"
+        text += (f"\n{about}\n{'' if option.name in packaged else '#'}"
+                 f"{option.name[2:]} = {packaged.get(option.name, value)}\n")
+    return text
+
+
+def main(programs: pathlib.Path, into: pathlib.Path) -> None:
+    files: dict[str, bytes] = {}
+    for name, section in (("agora", 1), ("agorad", 8)):
+        program = read_command(programs, [name])
+        files[f"share/man/man{section}/{name}.{section}.gz"] = manual(
+            program, section)
+        for path, write in (
+                (f"bash-completion/completions/{name}", completions.bash),
+                (f"zsh/vendor-completions/_{name}", completions.zsh),
+                (f"fish/vendor_completions.d/{name}.fish", completions.fish)):
+            files[f"share/{path}"] = write(program).encode()
+    for node in NODES:
+        files[f"etc/{node}.conf"] = configuration(
+            read_command(programs, ["agorad", node])).encode()
+    for path, content in files.items():
+        (into / path).parent.mkdir(parents=True, exist_ok=True)
+        (into / path).write_bytes(content)
+
+
+if __name__ == "__main__":
+    main(*map(pathlib.Path, sys.argv[1:]))
