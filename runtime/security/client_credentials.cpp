@@ -61,8 +61,10 @@ result<credentials_ptr> read_credentials(std::string ca_file,
   result<std::string> token = variable_or_empty(token_variable);
   if (ca_file.empty())
     ca_file = variable_or_empty("AGORA_CA_FILE");
-  if (token_file.empty() && token->empty())
-    token_file = variable_or_empty("AGORA_TOKEN_FILE");
+  // Command lines take that variable for their flag. AGORA_TOKEN overrides it.
+  if (auto named = variable_or_empty("AGORA_TOKEN_FILE");
+      token_file.empty() || token_file == named)
+    token_file = token->empty() ? named : "";
   if (!ca_file.empty())
     ca = read_private_file(ca_file);
   if (!token_file.empty())

@@ -119,3 +119,21 @@ class TenantsTest(SecureTest):
 
         page = marathon(root, "GET", "/tenants/e/kid/v2/apps")
         self.assertEqual(page.getheader("Content-Security-Policy"), "sandbox")
+
+
+class ManagedBatchTest(SecureTest):
+    def test_it_finds_its_masters(self):
+        self.cluster.directory.chmod(0o755)
+        program = shutil.copy(BIN / "agora", self.cluster.directory)
+        self.cluster.start_services("--root")
+        # The masters' default address must play no part.
+        command = f"{program} --master {self.cluster.reserve()} batch -"
+        definition = {"id": "jobs", "cmd": f"echo true | {command}", "mem": 256}
+        self.agora("framework", "deploy", "-", stdin=json.dumps(definition))
+        [ended] = eventually(
+            lambda: self.cluster.get("/frameworks")["completed_frameworks"]
+        )
+        self.assertEqual(
+            [(one["role"], one["state"]) for one in ended["completed_tasks"]],
+            [("jobs", "TASK_FINISHED")],
+        )

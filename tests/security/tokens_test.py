@@ -182,6 +182,19 @@ class TokensTest(SecureTest):
             ),
         )
 
+    def test_a_token_overrides_the_token_file_variable(self):
+        file = self.cluster.directory / "admin-copy"
+        file.touch(0o600)
+        file.write_text(self.cluster.token)
+        env = {
+            "AGORA_MASTER": self.cluster.master_list,
+            "AGORA_CA_FILE": self.cluster.ca_file,
+            "AGORA_TOKEN_FILE": file,
+        }
+        self.assertIn("admin", self.agora("whoami", env=env))
+        env["AGORA_TOKEN"] = self.create_token("--role", "narrow")
+        self.assertIn("operator of narrow", self.agora("whoami", env=env))
+
     def test_login_serves_later_commands(self):
         home = {"HOME": str(self.cluster.directory / "home")}
         token = self.create_token("--tenant", "search")

@@ -48,7 +48,7 @@ int main(int argc, char** argv) {
   discovery_node_settings discovery;
   auto& discovery_command = line.subcommand(
     "discovery", "Runs service discovery: it keeps HAProxy, "
-                 "nginx and etcd in sync with ready instances.");
+                 "nginx, etcd and DNS in sync with ready instances.");
   add_discovery_options(discovery_command, discovery);
   discovery_command.on_run([&] {
     return run_discovery_node(discovery);

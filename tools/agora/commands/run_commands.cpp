@@ -6,6 +6,8 @@
 #include "actors/frameworks/batch/job.hpp"
 #include "actors/frameworks/batch/run_batch.hpp"
 #include "actors/frameworks/batch/run_command.hpp"
+#include "actors/scheduler/managed_scheduler.hpp"
+#include "runtime/node/command_line.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "runtime/security/client_credentials.hpp"
 #include "runtime/validation/docker_parameters.hpp"
@@ -136,7 +138,10 @@ status check_role_flag(const work_settings& work) {
 /// That of --role, or else of --tenant.
 result<std::string> role_of(const tool_settings& settings,
                             const work_settings& work) {
-  if (settings.tenant.empty() && (!work.role.empty() || !uses_tls()))
+  // A managed scheduler has its role, and its masters, from its parent.
+  auto is_managed = agora_environment().contains(managed_id_variable);
+  if (settings.tenant.empty()
+      && (!work.role.empty() || !uses_tls() || is_managed))
     return work.role;
   cluster_client cluster{settings.masters, settings.timeout};
   // A tenant's token has no other role than its own.
