@@ -151,7 +151,7 @@ bool scheduler_driver::is_inherited_update(const scheduler_event& event) {
       || options_.driver.explicit_acknowledgements)
     return false;
   const auto& status = event.update().status();
-  const auto& id = status.task_id().value();
+  const std::pair id{status.task_id().value(), status.agent_id().value()};
   const std::lock_guard guard{mutex_};
   return is_terminal(status.state()) ? launched_.erase(id) == 0
                                      : !launched_.contains(id);
@@ -198,8 +198,10 @@ v1::Status scheduler_driver::send(v1::scheduler::Call call) {
   if (driver_ && options_.driver.managed
       && !options_.driver.explicit_acknowledgements)
     for (const auto& operation : call.accept().operations())
-      for (const auto& task : operation.launch().task_infos())
-        launched_.insert(task.task_id().value());
+      for (const auto* tasks : {&operation.launch().task_infos(),
+                                &operation.launch_group().task_group().tasks()})
+        for (const auto& task : *tasks)
+          launched_.emplace(task.task_id().value(), task.agent_id().value());
   if (driver_)
     caf::anon_send(driver_, std::move(call));
   else if (early_calls_.size() < early_calls_limit)

@@ -80,8 +80,9 @@ private:
   std::mutex mutex_;
   framework_driver_actor driver_;
   std::vector<v1::scheduler::Call> early_calls_;
-  /// The live tasks that this process launched, if it is managed.
-  std::set<std::string> launched_;
+  /// The live tasks that this process launched, if it is managed, as ids of
+  /// task and agent. Every Spark driver numbers its tasks from 0.
+  std::set<std::pair<std::string, std::string>> launched_;
 };
 
 /// Fills in what Mesos' driver does: the user, the host name, and no failover.
