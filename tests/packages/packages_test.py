@@ -41,6 +41,11 @@ class Production(unittest.TestCase):
         self.assertIn("401", first.shell(
             "curl -si --cacert /etc/agora/ca.pem https://10.0.0.2:8080/v2/apps"
         ))
+        self.assertEqual(first.shell(
+            "runuser -u agora-discovery -- find /etc/agora /var/lib/agora/master"
+            " -type f -readable 2>/dev/null | sort").split(),
+            [f"/etc/agora/{name}"
+             for name in ("ca.pem", "discovery.conf", "discovery.token")])
         tasks = first.shell(TASKS)
         self.assertEqual(len(tasks.split()), 3)
         pid = "systemctl show --property MainPID agora-agent"

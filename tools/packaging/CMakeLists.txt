@@ -29,7 +29,8 @@ set(confined NoNewPrivileges=yes ProtectSystem=full ProtectHome=yes)
 agora_unit(master agora StateDirectory=agora/master StateDirectoryMode=0700
   ${confined})
 agora_unit(services agora ${confined})
-agora_unit(discovery agora StateDirectory=agora/discovery ${confined}
+# Its proxies face the public, and must not read the cluster's keys.
+agora_unit(discovery agora-discovery StateDirectory=agora/discovery ${confined}
   AmbientCapabilities=CAP_NET_BIND_SERVICE
   "# Its proxies keep serving if it crashes, and it stops them itself."
   KillMode=process)
