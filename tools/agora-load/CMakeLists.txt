@@ -17,9 +17,10 @@ agora_library(tools/agora_load_emulation ACTORS
 add_subdirectory(log)
 
 agora_program(agora-load
-  SOURCES child_program.cpp discovery_run.cpp emulate.cpp failover_run.cpp
+  SOURCES child_program.cpp core_split.cpp discovery_run.cpp emulate.cpp
+          failover_run.cpp
           hold_run.cpp http_framework.cpp http_run.cpp launch_run.cpp
-          line_pipe.cpp load_cluster.cpp load_credentials.cpp
+          line_pipe.cpp load_cluster.cpp load_credentials.cpp load_settings.cpp
           log/log_catch_up_run.cpp log/log_cluster.cpp log/log_run.cpp
           log/log_snapshot_run.cpp main.cpp own_masters.cpp process_usage.cpp
           progress_line.cpp restart_run.cpp scheduler_process.cpp

@@ -117,8 +117,8 @@ private:
   status start_agents(const StartAgents& what) {
     if (!agents_) {
       emulated_agents_options options{settings_.masters, settings_.work_dir,
-                                      settings_.connections,
-                                      what.on_loopback()};
+                                      settings_.connections, what.on_loopback(),
+                                      settings_.connection_per_agent};
       auto opened = emulated_agents::open(std::move(options), processes_);
       if (!opened)
         return opened.error();
@@ -200,6 +200,8 @@ void add_emulate_options(command& cmd, emulate_settings& settings) {
   cmd.option("--work-dir", settings.work_dir, "directory for the agents' data");
   cmd.option("--connections", settings.connections,
              "connections of agents, and of frameworks, to the master");
+  cmd.flag("--connection-per-agent", settings.connection_per_agent,
+           "agents do not share those connections");
 }
 
 int run_emulate(const emulate_settings& settings) {

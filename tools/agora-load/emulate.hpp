@@ -21,6 +21,7 @@ struct emulate_settings {
   std::vector<node_address> masters{{"127.0.0.1", 7050}};
   std::filesystem::path work_dir;
   uint32_t connections = 1;
+  bool connection_per_agent = false;
   /// One of these is the key file of a secure cluster.
   std::string admin_of;
   std::string agent_of;

@@ -121,7 +121,10 @@ private:
     options.info.set_hostname(options_.on_loopback ? "127.0.0.1" : name);
     options.software = "agora-load";
     options.key_prefix = name + "/";
-    auto seams = make_agent_seams(home.system, options, home.link);
+    auto link = options_.connection_per_agent
+                  ? link_actor{home.system.spawn(tcp_link, tcp_link_options{})}
+                  : home.link;
+    auto seams = make_agent_seams(home.system, options, link);
     if (!seams)
       return seams.error();
     seams->checkpoints = disk_.get();

@@ -28,6 +28,8 @@ struct emulated_agents_options {
   uint32_t connections = 1;
   /// They offer ports, and their host is 127.0.0.1.
   bool on_loopback = false;
+  /// Each agent dials for itself; `connections` then counts actor systems only.
+  bool connection_per_agent = false;
 };
 
 /// Agents by the thousand in one process: each is the agent's own code over

@@ -57,33 +57,7 @@ uint64_t share_of(uint64_t all, uint64_t parts, uint64_t index) {
   return all / parts + (index < all % parts ? 1 : 0);
 }
 
-status limit(uint64_t value, uint64_t least, uint64_t most,
-             const std::string& name) {
-  if (value >= least && value <= most)
-    return {};
-  return fail(errc::invalid_config, name + ": from " + std::to_string(least)
-                                      + " to " + std::to_string(most));
-}
-
 } // namespace
-
-status check_settings(const load_settings& settings) {
-  if (settings.secure && (settings.real || settings.masters))
-    return fail(
-      errc::invalid_config,
-      "--secure is for emulated agents and a cluster that is started");
-  for (auto& err :
-       {limit(settings.agents, 1,
-              settings.real ? real_agents_limit : agents_limit, "--agents"),
-        limit(settings.frameworks, 1, frameworks_limit, "--frameworks"),
-        limit(settings.tasks, 1, tasks_limit, "--tasks"),
-        limit(settings.own_masters, 1, own_masters_limit, "--masters"),
-        limit(settings.processes, 1, processes_limit, "--processes"),
-        limit(settings.connections, 1, connections_limit, "--connections")})
-    if (err)
-      return err;
-  return {};
-}
 
 load_cluster::load_cluster(load_settings settings)
   : settings_(std::move(settings)) {
@@ -112,6 +86,12 @@ load_cluster::start(load_settings settings) {
 }
 
 status load_cluster::begin() {
+  if (settings_.pin) {
+    auto cores = core_split::begin();
+    if (!cores)
+      return cores.error();
+    cores_ = *cores;
+  }
   adopt_orphans();
   sigset_t ending;
   sigemptyset(&ending);
@@ -153,12 +133,19 @@ status load_cluster::start_own_masters() {
         err || (err = use_cluster_key(own_->key_file(), false)))
       return err;
   for (size_t i = 0; i < own_->size(); ++i)
-    if (auto err = own_->start(i))
+    if (auto err = spawn_master(i))
       return err;
   for (size_t i = 0; i < own_->size(); ++i)
     if (auto err = await_listening(i))
       return err;
   return {};
+}
+
+status load_cluster::spawn_master(size_t which) {
+  auto start = [&] {
+    return own_->start(which);
+  };
+  return cores_ ? cores_->on_masters_core(start) : start();
 }
 
 status load_cluster::await_listening(size_t which) {
@@ -170,7 +157,7 @@ status load_cluster::await_listening(size_t which) {
 }
 
 status load_cluster::start_master(size_t which) {
-  if (auto err = own_->start(which))
+  if (auto err = spawn_master(which))
     return err;
   return await_listening(which);
 }
@@ -208,6 +195,8 @@ result<load_worker> load_cluster::start_worker(const std::string& name,
   std::vector<std::string> arguments{
     "emulate",  "--master",      masters_text(masters_),     "--work-dir",
     file(name), "--connections", std::to_string(connections)};
+  if (settings_.connection_per_agent)
+    arguments.emplace_back("--connection-per-agent");
   if (settings_.secure)
     arguments.insert(
       arguments.end(),
@@ -489,7 +478,9 @@ std::chrono::microseconds load_cluster::frameworks_cpu() const {
 }
 
 uint32_t load_cluster::connections() const {
-  return settings_.connections * static_cast<uint32_t>(agents_.size())
+  return (settings_.connection_per_agent && !settings_.real
+            ? settings_.agents
+            : settings_.connections * static_cast<uint32_t>(agents_.size()))
          + static_cast<uint32_t>(real_agents_.size())
          + std::min(settings_.frameworks, 2u);
 }

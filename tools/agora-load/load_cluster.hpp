@@ -5,6 +5,8 @@
 #include "runtime/base/result.hpp"
 #include "runtime/messaging/address.hpp"
 #include "tools/agora-load/child_program.hpp"
+#include "tools/agora-load/core_split.hpp"
+#include "tools/agora-load/load_settings.hpp"
 #include "tools/agora-load/own_masters.hpp"
 #include "tools/agora-load/process_usage.hpp"
 #include "tools/agora-load/progress_line.hpp"
@@ -28,42 +30,6 @@ class cluster_client;
 } // namespace agora
 
 namespace agora::load {
-
-/// What a run is made of, whatever it measures.
-struct load_settings {
-  uint32_t agents = 1'000;
-  uint32_t frameworks = 10;
-  uint64_t tasks = 100'000;
-  /// An own cluster if they are not given.
-  std::optional<std::vector<node_address>> masters;
-  /// Masters of the own cluster.
-  uint32_t own_masters = 1;
-  /// The cluster that is started has TLS and authorization.
-  bool secure = false;
-  /// Processes that emulate agents, and connections of each to the master.
-  uint32_t processes = 4;
-  uint32_t connections = 4;
-  /// Agents are `agorad agent`, and tasks are processes that run `command`.
-  bool real = false;
-  std::string command = "true";
-  /// Tasks of one framework that run at once; 0: as many as fit.
-  uint32_t in_flight = 0;
-  /// A run that comes no nearer to its end for so long fails.
-  std::chrono::seconds patience{60};
-  /// Emulated agents offer ports, and their host is 127.0.0.1.
-  bool on_loopback = false;
-};
-
-inline constexpr uint32_t agents_limit = 200'000;
-inline constexpr uint32_t real_agents_limit = 50;
-inline constexpr uint32_t frameworks_limit = 10'000;
-inline constexpr uint64_t tasks_limit = 10'000'000;
-inline constexpr uint32_t own_masters_limit = 15;
-inline constexpr uint32_t processes_limit = 64;
-inline constexpr uint32_t connections_limit = 64;
-
-/// Fails with errc::invalid_config, naming the setting.
-status check_settings(const load_settings& settings);
 
 /// The processes of a run: the load's own, and a cluster in a temporary
 /// directory unless there is an address. All of it goes with this object.
@@ -173,6 +139,7 @@ private:
 
   status begin();
   status start_own_masters();
+  status spawn_master(size_t which);
   status await_listening(size_t which);
   status start_workers();
 
@@ -189,6 +156,7 @@ private:
   unique_fd signals_;
   std::vector<node_address> masters_;
   std::optional<own_masters> own_;
+  std::optional<core_split> cores_;
   std::vector<load_worker> agents_;
   std::vector<load_worker> frameworks_;
   std::vector<child_program> real_agents_;

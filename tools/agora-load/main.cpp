@@ -28,6 +28,17 @@ void add_options(command& cmd, load_settings& settings) {
              "give up when nothing has changed for so long");
 }
 
+/// For the runs that measure the kernel at scale.
+void add_scale_options(command& cmd, load_settings& settings) {
+  add_options(cmd, settings);
+  cmd.flag("--connection-per-agent", settings.connection_per_agent,
+           "each emulated agent has its own connection to each master");
+  cmd.flag("--secure", settings.secure,
+           "start the cluster with TLS and authorization");
+  cmd.flag("--pin", settings.pin,
+           "run the masters on one core, and the load on another");
+}
+
 void add_masters(command& cmd, load_settings& settings) {
   cmd.option("--masters", settings.own_masters,
              "masters of the cluster that is started");
@@ -49,13 +60,11 @@ int main(int argc, char** argv) {
   load_settings launch;
   auto& launch_command = line.subcommand(
     "launch", "Launches tasks as fast as the cluster takes them.");
-  add_options(launch_command, launch);
+  add_scale_options(launch_command, launch);
   add_address(launch_command, launch);
   add_masters(launch_command, launch);
   launch_command.option("--in-flight", launch.in_flight,
                         "tasks of one framework at once; 0: as many as fit");
-  launch_command.flag("--secure", launch.secure,
-                      "start the cluster with TLS and authorization");
   launch_command.flag("--real", launch.real,
                       "real agents and processes instead of emulated ones");
   launch_command.option("--command", launch.command,
@@ -68,7 +77,7 @@ int main(int argc, char** argv) {
   hold.agents = 10'000;
   auto& hold_command = line.subcommand(
     "hold", "Holds agents and running tasks; measures the master's memory.");
-  add_options(hold_command, hold);
+  add_scale_options(hold_command, hold);
   add_address(hold_command, hold);
   hold_command.on_run([&] {
     return run_hold(hold);
@@ -78,7 +87,7 @@ int main(int argc, char** argv) {
   auto& restart_command = line.subcommand(
     "restart", "Kills the master of a cluster of its own while tasks run, and "
                "starts it again.");
-  add_options(restart_command, restart);
+  add_scale_options(restart_command, restart);
   restart_command.on_run([&] {
     return run_restart(restart);
   });
@@ -93,7 +102,7 @@ int main(int argc, char** argv) {
   auto& failover_command = line.subcommand(
     "failover", "Kills the leading one of the masters of a cluster of its own "
                 "while tasks run, again and again.");
-  add_options(failover_command, failover);
+  add_scale_options(failover_command, failover);
   add_masters(failover_command, failover);
   failover_command.option("--rounds", rounds, "how often");
   failover_command.on_run([&] {

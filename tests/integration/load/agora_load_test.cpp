@@ -101,6 +101,15 @@ TEST_F(agora_load_test, restart_loses_and_doubles_nothing) {
   EXPECT_GT(figures.seconds_to_all_agents(), 0);
 }
 
+TEST_F(agora_load_test, agents_with_own_tls_connections_survive_a_restart) {
+  auto figures = run<RestartFigures>({"restart", "--agents", "30",
+                                      "--frameworks", "2", "--tasks", "100",
+                                      "--connection-per-agent", "--secure"});
+  EXPECT_EQ(figures.connections(), 32u);
+  EXPECT_EQ(figures.tasks_lost(), 0u);
+  EXPECT_EQ(figures.tasks_doubled(), 0u);
+}
+
 TEST_F(agora_load_test, failover_loses_and_doubles_nothing) {
   auto figures
     = run<FailoverFigures>({"failover", "--agents", "20", "--frameworks", "2",
