@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 agora_library(actors/replication ACTORS
   SOURCES consensus_codec.cpp founding.cpp log_replica_actor.cpp
-          log_writer_actor.cpp member_change.cpp open_backups.cpp
+          member_change.cpp open_backups.cpp
           peer_sessions.cpp replica_answers.cpp replica_flow.cpp
           replica_links.cpp snapshot_receiver.cpp snapshot_sender.cpp
   DEPENDS agora::actors_session agora::runtime_messaging

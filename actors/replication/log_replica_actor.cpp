@@ -386,7 +386,6 @@ log_replica(log_replica_ptr self, replica_options options,
   state.log = std::move(log);
   state.owner = std::move(owner);
   state.awake = std::make_shared<std::atomic<bool>>(false);
-  state.writer = self->spawn(log_writer, state.log);
   for (auto& peer : state.options.peers)
     state.told_addresses[peer.number] = to_string(peer.address);
   if (!state.options.address.host.empty())

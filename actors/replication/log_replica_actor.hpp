@@ -4,7 +4,6 @@
 
 #include "actors/interfaces.hpp"
 #include "actors/replication/founding.hpp"
-#include "actors/replication/log_writer_actor.hpp"
 #include "actors/replication/member_change.hpp"
 #include "actors/replication/open_backups.hpp"
 #include "actors/replication/peer_sessions.hpp"
@@ -40,8 +39,6 @@ struct log_replica_state {
   /// Whether a wake-up is on its way: whoever writes the store may call for
   /// each group commit, and one message is enough.
   std::shared_ptr<std::atomic<bool>> awake;
-  /// Writes the disk of a leader while that is quick.
-  log_writer_actor writer;
   /// Until the cluster is founded, nothing is written or answered.
   std::optional<founding> to_found;
 

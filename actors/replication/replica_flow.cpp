@@ -363,9 +363,6 @@ void flow(log_replica_ptr self) {
   tell_leadership(self);
   follow_members(self);
   log_moves(self);
-  // What was sent above leaves first.
-  if (todo->lend_thread)
-    self->send(state.writer, caf::flush_atom::value);
 }
 
 } // namespace agora

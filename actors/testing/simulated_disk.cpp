@@ -37,12 +37,10 @@ void simulated_disk::wipe() {
 
 void simulated_disk::used_by(process_number process) {
   user_ = process;
-  armed_ = waits_ = false;
 }
 
 void simulated_disk::crash() {
   user_ = no_process;
-  armed_ = waits_ = false;
   where_->crash(random_.below(where_->queued() + 1));
   if (on_durable_)
     on_durable_();
@@ -64,7 +62,6 @@ void simulated_disk::arm() {
   if (armed_ || where_->queued() == 0)
     return;
   armed_ = true;
-  waits_ = false;
   auto takes = random_.between(settings_.latency_least, settings_.latency_most);
   sim_.after(takes * slowness_, [this, process = user_] {
     commit(process);
@@ -99,23 +96,6 @@ status simulated_disk::submit(write_batch&& batch, ticket t) {
   auto bad = where_->submit(std::move(batch), t);
   arm();
   return bad;
-}
-
-status simulated_disk::submit_quietly(write_batch&& batch, ticket t) {
-  auto is_first = where_->queued() == 0;
-  auto bad = where_->submit(std::move(batch), t);
-  waits_ = is_first && !bad && !fails_ && slowness_ == 1 && random_.chance(0.5);
-  if (!waits_)
-    arm();
-  return bad;
-}
-
-void simulated_disk::lend_thread() {
-  if (!std::exchange(waits_, false))
-    return;
-  where_->persist();
-  if (on_durable_)
-    on_durable_();
 }
 
 status simulated_disk::write_now(write_batch batch) {

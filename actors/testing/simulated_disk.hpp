@@ -67,9 +67,6 @@ public:
 
   void listen(listener who) override;
   status submit(write_batch&& batch, ticket t) override;
-  /// Now and then it is quick enough for its user's thread.
-  status submit_quietly(write_batch&& batch, ticket t) override;
-  void lend_thread() override;
   status write_now(write_batch batch) override;
   result<std::optional<std::string>> get(std::string_view key) const override;
   status scan(std::string_view prefix, std::string_view from,
@@ -90,8 +87,6 @@ private:
   std::unique_ptr<memory_store> where_;
   process_number user_ = no_process;
   bool armed_ = false;
-  /// Whether nothing happens until a thread is lent.
-  bool waits_ = false;
   bool fails_ = false;
   int64_t slowness_ = 1;
   std::function<void()> on_durable_;

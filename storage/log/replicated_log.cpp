@@ -230,19 +230,14 @@ void replicated_log::enqueue(pending_batch next) {
 
 /// Hands over what waits. Proposals wait until it is done, and what a leader
 /// sends is bounded by its window: so is this.
-/// @param quietly The last one, for which a thread is lent then.
-status replicated_log::submit_pending(bool quietly) {
+status replicated_log::submit_pending() {
   auto asked = false;
   while (!pending_.empty()) {
     auto& next = pending_.front();
     if (next.wake)
       signal_->expect(next_ticket_);
-    auto& disk = storage_.where();
-    auto lends = quietly && pending_.size() == 1;
-    auto bad = lends ? disk.submit_quietly(std::move(next.batch), next_ticket_)
-                     : disk.submit(std::move(next.batch), next_ticket_);
+    auto bad = storage_.where().submit(std::move(next.batch), next_ticket_);
     if (!bad) {
-      wants_thread_ = wants_thread_ || lends;
       if (next.machine_ticket != 0 || next.applied != 0)
         open_.push_back({next_ticket_, next.machine_ticket, next.applied});
       ++next_ticket_;
@@ -329,13 +324,6 @@ status replicated_log::answer_reads() {
   return {};
 }
 
-/// Whether somebody who is awake can write what is to be written now. Who is
-/// alone in its log gathers more while another thread writes.
-bool replicated_log::has_quick_hand() const {
-  return machine_->leads() == nullptr ? machine_->awaits_disk()
-                                      : machine_->log().members().voters() > 1;
-}
-
 /// Asks to be woken if something follows from it.
 /// @returns false if the disk has got further meanwhile.
 bool replicated_log::await_disk(store::ticket noted) {
@@ -352,16 +340,12 @@ result<replicated_log::orders> replicated_log::carry_on() {
     note_persisted(noted);
     if (auto bad = follow_machine(todo))
       return bad;
-    auto bad = submit_pending(has_quick_hand());
+    auto bad = submit_pending();
     if (bad && code_of(bad) != errc::limit_reached)
       return bad;
-    // A follower has nothing else to do: its leader waits for it.
-    if (machine_->leads() == nullptr && std::exchange(wants_thread_, false))
-      lend_thread();
     if (await_disk(noted))
       break;
   }
-  todo.lend_thread = std::exchange(wants_thread_, false);
   return todo;
 }
 

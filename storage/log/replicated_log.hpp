@@ -58,8 +58,6 @@ public:
     std::vector<consensus_message> send;
     std::vector<snapshot_order> snapshots;
     std::vector<read_permit> permits;
-    /// lend_thread is to be called when all this is on its way.
-    bool lend_thread = false;
   };
 
   /// Reads what the store holds under `name`, and checks every entry that is
@@ -79,12 +77,6 @@ public:
 
   /// Sets who hears. Call it once, before the first carry_on, and after found.
   void listen(log_listener who);
-
-  /// Writes in this thread what the store was given last, if that is quick. Any
-  /// thread.
-  void lend_thread() const {
-    storage_.where().lend_thread();
-  }
 
   // -- belonging to a cluster -------------------------------------------------
 
@@ -329,8 +321,7 @@ private:
   status follow_machine(orders& todo);
   void persist(persist_order& order);
   void enqueue(pending_batch next);
-  status submit_pending(bool quietly = false);
-  bool has_quick_hand() const;
+  status submit_pending();
   status answer_reads();
   void watch_commits();
   status check_room(const std::vector<std::string>& payloads);
@@ -372,8 +363,6 @@ private:
   std::deque<pending_batch> pending_;
   /// Submitted and not known to be persisted, if that is of interest.
   std::deque<open_ticket> open_;
-  /// Whether the store waits for a thread that is lent.
-  bool wants_thread_ = false;
   /// A snapshot that was taken into use: at which machine ticket it is on disk.
   std::optional<uint64_t> install_ticket_;
   /// Between install and carry_on: what was laid down must not be touched.

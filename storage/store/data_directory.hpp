@@ -23,7 +23,8 @@ class data_directory {
 public:
   /// The newest layout that this code knows; older code refuses it.
   /// 2: a journal beside the database, instead of the database's own logs.
-  static constexpr uint64_t format = 2;
+  /// 3: the database's own logs again, as in 1.
+  static constexpr uint64_t format = 3;
 
   /// Takes hold of `path`, making it if it is missing.
   /// @returns errc::store_locked, errc::store_foreign (not empty without
@@ -53,6 +54,11 @@ public:
     return format_ < format;
   }
 
+  /// Whether its newest writes are in journal_path().
+  bool has_journal() const noexcept {
+    return format_ == 2 && !is_new_;
+  }
+
   /// Notes durably that the database has been made, in today's layout.
   status mark_ready();
 
@@ -71,7 +77,7 @@ public:
     return path_ + "/db";
   }
 
-  /// Where the journal is: what was written last.
+  /// Where format 2 has its journal.
   std::string journal_path() const {
     return path_ + "/journal";
   }

@@ -44,17 +44,9 @@ void group_writer::listen(store::listener who) {
 }
 
 status group_writer::submit(write_batch&& batch, ticket t) {
-  return submit(std::move(batch), t, hand::own);
-}
-
-status group_writer::submit_quietly(write_batch&& batch, ticket t) {
-  return submit(std::move(batch), t, hand::lent);
-}
-
-status group_writer::submit(write_batch&& batch, ticket t, hand best) {
   if (auto bad = check_batch(batch, settings_.limits))
     return bad;
-  auto calls = false;
+  auto is_first = false;
   {
     std::lock_guard guard{mutex_};
     AGORA_CHECK(t > newest_);
@@ -67,10 +59,10 @@ status group_writer::submit(write_batch&& batch, ticket t, hand best) {
     queued_bytes_ += batch.bytes();
     ++queued_batches_;
     queue_.push_back({std::move(batch), t});
-    calls = calls_own_thread(best);
+    is_first = queue_.size() == 1;
   }
   // Whoever is woken wants the mutex.
-  if (calls)
+  if (is_first)
     work_.notify_one();
   return {};
 }
@@ -87,36 +79,11 @@ status group_writer::write_now(write_batch batch) {
   std::vector<write_batch> group;
   group.push_back(std::move(batch));
   auto bad = where_.write(std::move(group));
-  // Much may be written so, as when a backup is restored.
-  if (!bad)
-    bad = where_.tidy();
   if (bad) {
     std::lock_guard guard{mutex_};
     failure_ = bad;
   }
   return bad;
-}
-
-void group_writer::lend_thread() {
-  std::vector<queued_batch> group;
-  {
-    std::lock_guard guard{mutex_};
-    // Its own thread was called meanwhile, or has it all already.
-    if (writes_ || called_ != hand::lent)
-      return;
-    group = take_group();
-    lent_ += queued_bytes_;
-  }
-  if (auto bad = write_group(std::move(group)))
-    return give_up(std::move(bad));
-  auto calls = false;
-  {
-    std::lock_guard guard{mutex_};
-    writes_ = false;
-    calls = calls_own_thread(hand::own);
-  }
-  if (calls)
-    work_.notify_one();
 }
 
 void group_writer::fail_soon(status what) {
@@ -129,27 +96,8 @@ void group_writer::fail_soon(status what) {
   work_.notify_one();
 }
 
-/// Notes who is to take what is queued, and whether it has to be woken.
-/// @param best Who should, if the disk is quick.
-bool group_writer::calls_own_thread(hand best) {
-  // Whoever writes looks itself what there is next.
-  if (writes_)
-    return false;
-  if (closing_ || failure_elsewhere_)
-    return true;
-  if (queue_.empty() || called_ == hand::own)
-    return false;
-  // A lent thread that is not here by the next batch is late.
-  auto lends = best == hand::lent && called_ == hand::none && quick_
-               && lent_ + queued_bytes_ <= lent_bytes;
-  called_ = lends ? hand::lent : hand::own;
-  return !lends;
-}
-
-/// Takes what one group may hold, and the right to write it. The mutex is held.
+/// Takes what one group may hold. The mutex is held.
 std::vector<group_writer::queued_batch> group_writer::take_group() {
-  writes_ = true;
-  called_ = hand::none;
   std::vector<queued_batch> group;
   size_t bytes = 0;
   while (!queue_.empty() && bytes < settings_.group_bytes) {
@@ -170,15 +118,12 @@ status group_writer::write_group(std::vector<queued_batch> group) {
     bytes += queued.batch.bytes();
     batches.push_back(std::move(queued.batch));
   }
-  auto begun = std::chrono::steady_clock::now();
   if (auto bad = where_.write(std::move(batches)))
     return bad;
-  auto took = std::chrono::steady_clock::now() - begun;
   {
     std::lock_guard guard{mutex_};
     queued_bytes_ -= bytes;
     queued_batches_ -= group.size();
-    quick_ = took <= settings_.quick;
   }
   if (listener_.persisted)
     listener_.persisted(newest);
@@ -192,7 +137,7 @@ void group_writer::write_groups() {
     {
       std::unique_lock guard{mutex_};
       work_.wait(guard, [this] {
-        return !writes_ && (closing_ || failure_elsewhere_ || !queue_.empty());
+        return closing_ || failure_elsewhere_ || !queue_.empty();
       });
       if (failure_elsewhere_) {
         auto what = failure_elsewhere_;
@@ -206,13 +151,8 @@ void group_writer::write_groups() {
     auto bad = first ? where_.begin() : status{};
     if (!bad)
       bad = write_group(std::move(group));
-    if (!bad)
-      bad = where_.tidy();
     if (bad)
       return give_up(std::move(bad));
-    std::lock_guard guard{mutex_};
-    writes_ = false;
-    lent_ = 0;
   }
 }
 
@@ -221,12 +161,10 @@ void group_writer::give_up(status what) {
   std::function<void(const status&)> tell;
   {
     std::lock_guard guard{mutex_};
-    writes_ = false;
     if (failure_)
       return;
     failure_ = what;
     queue_.clear();
-    called_ = hand::none;
     tell = listener_.failed;
   }
   if (tell)

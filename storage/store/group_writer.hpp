@@ -7,7 +7,6 @@
 #include "storage/store/store_limits.hpp"
 #include "storage/store/write_batch.hpp"
 
-#include <chrono>
 #include <condition_variable>
 #include <cstddef>
 #include <deque>
@@ -20,9 +19,7 @@ namespace agora {
 
 /// Has what a store is given written in groups: while one is on its way to the
 /// disk the next gathers. So the slower the disk, the larger the groups.
-///
-/// A thread of its own writes. But to wake a thread may take as long as a quick
-/// disk takes for a small write: such a one is left to a thread that is lent.
+/// A thread of its own writes, so that a stalled disk holds up no actor.
 class group_writer {
 public:
   using ticket = store::ticket;
@@ -38,23 +35,13 @@ public:
     /// Writes the changes of `group`, which is not empty, and returns when they
     /// are on the disk.
     virtual status write(std::vector<write_batch> group) = 0;
-
-    /// Does what nobody has to wait for, after a write. Never by a thread that
-    /// was lent.
-    virtual status tidy() = 0;
   };
 
   struct settings {
     store_limits limits;
     /// No more is written at once, but for a batch that is larger.
     size_t group_bytes;
-    /// A thread is lent only while writes take no longer.
-    std::chrono::microseconds quick{1'000};
   };
-
-  /// Written at most by threads that were lent, until its own has its turn, and
-  /// tidies up.
-  static constexpr size_t lent_bytes = size_t{32} << 10;
 
   /// @param where Must outlive this object.
   /// @param path For texts.
@@ -72,9 +59,7 @@ public:
   /// As those of the store.
   void listen(store::listener who);
   status submit(write_batch&& batch, ticket t);
-  status submit_quietly(write_batch&& batch, ticket t);
   status write_now(write_batch batch);
-  void lend_thread();
 
   /// The disk failed elsewhere: the listener hears of it from the thread of
   /// this object. Any thread.
@@ -86,10 +71,6 @@ private:
     ticket t = 0;
   };
 
-  enum class hand { none, own, lent };
-
-  status submit(write_batch&& batch, ticket t, hand best);
-  bool calls_own_thread(hand best);
   std::vector<queued_batch> take_group();
   status write_group(std::vector<queued_batch> group);
   void write_groups();
@@ -109,15 +90,6 @@ private:
   size_t queued_bytes_ = 0;
   size_t queued_batches_ = 0;
   ticket newest_ = 0;
-  /// Whether somebody writes: who has the target for itself.
-  bool writes_ = false;
-  /// Who was called to take what is queued, and did not come yet. None if
-  /// nothing is.
-  hand called_ = hand::none;
-  /// Whether the last write took no longer than settings::quick.
-  bool quick_ = false;
-  /// Bytes that lent threads have written since its own had its turn.
-  size_t lent_ = 0;
   status failure_;
   status failure_elsewhere_;
   bool closing_ = false;

@@ -138,11 +138,6 @@ status memory_store::submit(write_batch&& batch, ticket t) {
   return {};
 }
 
-void memory_store::lend_thread() {
-  if (is_quick_)
-    persist();
-}
-
 status memory_store::write_now(write_batch batch) {
   AGORA_CHECK(newest_ == 0);
   if (auto bad = check_batch(batch, limits_))

@@ -35,11 +35,6 @@ public:
   /// @returns how many there were to persist.
   size_t persist(size_t count = SIZE_MAX);
 
-  /// From now on it is quick, or not: then lend_thread persists what is queued.
-  void be_quick(bool quick) noexcept {
-    is_quick_ = quick;
-  }
-
   /// The process dies: what is queued is lost, except that the oldest
   /// `survivors` batches had reached the disk without being reported. The
   /// object is then like a store opened anew: no listener, no tickets.
@@ -55,7 +50,6 @@ public:
 
   void listen(listener who) override;
   status submit(write_batch&& batch, ticket t) override;
-  void lend_thread() override;
   status write_now(write_batch batch) override;
   result<std::optional<std::string>> get(std::string_view key) const override;
   status scan(std::string_view prefix, std::string_view from,
@@ -74,7 +68,6 @@ private:
   };
 
   mode mode_;
-  bool is_quick_ = false;
   store_limits limits_;
   store_identity identity_;
   std::string path_ = "(memory)";

@@ -44,8 +44,6 @@ void never_lose_anything(rocksdb::Options& options) {
   options.paranoid_checks = true;
   // After a failed write the process ends, whatever RocksDB thinks of it.
   options.max_bgerror_resume_count = 0;
-  // What memory holds when it is closed is in the journal.
-  options.avoid_flush_during_shutdown = true;
   // wal_verifier knows plain records only.
   options.recycle_log_file_num = 0;
   options.wal_compression = rocksdb::kNoCompression;
@@ -119,14 +117,6 @@ void rocksdb_listener::OnBackgroundError(rocksdb::BackgroundErrorReason,
 void rocksdb_listener::OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason,
                                             rocksdb::Status, bool* recover) {
   *recover = false;
-}
-
-void rocksdb_listener::OnFlushCompleted(rocksdb::DB*,
-                                        const rocksdb::FlushJobInfo& what) {
-  auto before = in_tables_.load();
-  while (before < what.largest_seqno
-         && !in_tables_.compare_exchange_weak(before, what.largest_seqno))
-    continue;
 }
 
 } // namespace agora

@@ -9,7 +9,6 @@
 #include <rocksdb/options.h>
 #include <rocksdb/status.h>
 
-#include <atomic>
 #include <functional>
 #include <string>
 
@@ -36,11 +35,6 @@ public:
   /// @param failed Told why nothing can be written any more.
   explicit rocksdb_listener(failure_handler failed);
 
-  /// Up to which change all is in tables, of what was written since it hears.
-  rocksdb::SequenceNumber in_tables() const noexcept {
-    return in_tables_;
-  }
-
   void OnBackgroundError(rocksdb::BackgroundErrorReason reason,
                          rocksdb::Status* what) override;
 
@@ -49,12 +43,8 @@ public:
   void OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason reason,
                             rocksdb::Status what, bool* recover) override;
 
-  void OnFlushCompleted(rocksdb::DB* where,
-                        const rocksdb::FlushJobInfo& what) override;
-
 private:
   failure_handler failed_;
-  std::atomic<rocksdb::SequenceNumber> in_tables_ = 0;
 };
 
 } // namespace agora

@@ -17,7 +17,7 @@ namespace agora {
 
 namespace {
 
-/// A store that is looked at: what its journal holds is read into memory, and
+/// A store that is looked at: what its logs hold is read into memory, and
 /// nothing reaches the disk.
 class rocksdb_read_only_store final : public store {
 public:
@@ -36,11 +36,16 @@ public:
     if (!journal)
       return std::move(journal.error());
     auto database = directory_.database_path();
-    if (auto bytes = verify_logs(database); !bytes)
-      return std::move(bytes.error());
+    auto logs = verify_logs(database);
+    if (!logs)
+      return std::move(logs.error());
+    auto options = rocksdb_options(settings_);
+    // Stops at the tear. All before it is verified.
+    if (logs->torn_at)
+      options.wal_recovery_mode
+        = rocksdb::WALRecoveryMode::kPointInTimeRecovery;
     rocksdb::DB* opened = nullptr;
-    auto done = rocksdb::DB::OpenForReadOnly(rocksdb_options(settings_),
-                                             database, &opened);
+    auto done = rocksdb::DB::OpenForReadOnly(options, database, &opened);
     db_.reset(opened);
     if (!done.ok())
       return rocksdb_open_failure(done, path());

@@ -2,9 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "storage/store/rocksdb_reader.hpp"
 
-#include "storage/store/journaled_tables.hpp"
 #include "storage/store/rocksdb_options.hpp"
 #include "storage/store/store_keys.hpp"
+#include "storage/store/stored_journal.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -61,7 +61,7 @@ status rocksdb_reader::scan(std::string_view prefix, std::string_view from,
     how.iterate_upper_bound = &end_slice;
   std::unique_ptr<rocksdb::Iterator> at{db_.NewIterator(how)};
   for (at->Seek(slice_of(std::max(prefix, from))); at->Valid(); at->Next())
-    if (at->key() != journaled_tables::mark_key
+    if (view_of(at->key()) != journal_mark_key
         && visitor(view_of(at->key()), view_of(at->value())) == visit::stop)
       break;
   if (!at->status().ok())

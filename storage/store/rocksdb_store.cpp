@@ -2,20 +2,23 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "storage/store/rocksdb_store.hpp"
 
+#include "runtime/base/check.hpp"
 #include "storage/journal/crc32c.hpp"
-#include "storage/store/batch_codec.hpp"
 #include "storage/store/data_directory.hpp"
 #include "storage/store/group_writer.hpp"
-#include "storage/store/journaled_tables.hpp"
 #include "storage/store/rocksdb_options.hpp"
 #include "storage/store/rocksdb_reader.hpp"
+#include "storage/store/store_keys.hpp"
 #include "storage/store/store_limits.hpp"
 #include "storage/store/stored_journal.hpp"
 #include "storage/store/wal_verifier.hpp"
+#include "storage/store/write_order.hpp"
 
 #include <rocksdb/db.h>
 #include <rocksdb/perf_level.h>
 
+#include <filesystem>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -32,8 +35,31 @@ size_t own_buffer_bytes(size_t told, const store_identity& whose) {
   return told + told / 4 * (crc32c({whose.uid}) % sizes) / sizes;
 }
 
-/// The store itself: reads are RocksDB's; writes go to the journal, and RocksDB
-/// gets them later.
+rocksdb::WriteOptions unlogged() {
+  rocksdb::WriteOptions how;
+  how.disableWAL = true;
+  return how;
+}
+
+void add_to(rocksdb::WriteBatch& group, const write_operation& operation) {
+  // These fail only for a full WriteBatch, and ours has no limit.
+  auto added = rocksdb::Status::OK();
+  switch (operation.what) {
+    case write_operation::kind::put:
+      added = group.Put(operation.key, operation.value);
+      break;
+    case write_operation::kind::erase:
+      added = group.Delete(operation.key);
+      break;
+    case write_operation::kind::erase_range:
+      // RocksDB takes a range that ends before it begins for corruption.
+      if (operation.key < operation.value)
+        added = group.DeleteRange(operation.key, operation.value);
+  }
+  AGORA_CHECK(added.ok());
+}
+
+/// Writes each group as one synced batch through RocksDB's write-ahead log.
 class rocksdb_store final : public store, private group_writer::target {
 public:
   rocksdb_store(data_directory directory, rocksdb_settings settings)
@@ -52,29 +78,38 @@ public:
     // RocksDB's threads may report until it is closed.
     reader_.reset();
     db_.reset();
-    tables_.reset();
   }
 
   status open() {
     auto journal = look_at_journal(directory_);
     if (!journal)
       return journal.error();
-    auto needed = settings_.room_bytes + journal->bytes();
+    verified_logs logs;
     if (!directory_.is_new()) {
-      auto log_bytes = verify_logs(directory_.database_path());
-      if (!log_bytes)
-        return with_way_back(std::move(log_bytes.error()));
-      needed += *log_bytes;
+      auto verified = verify_logs(directory_.database_path());
+      if (!verified)
+        return std::move(verified.error());
+      logs = std::move(*verified);
     }
-    if (auto bad = directory_.check_room(needed))
+    // Opening writes the logs' content into tables.
+    if (auto bad = directory_.check_room(settings_.room_bytes + logs.bytes
+                                         + journal->bytes()))
+      return bad;
+    if (auto bad = directory_.is_new() ? status{} : logs.repair())
       return bad;
     if (auto bad = open_database())
       return bad;
-    if (auto bad = go_on_from(*journal))
+    if (auto bad = replay(*journal))
       return bad;
+    if (directory_.is_outdated() || has_several_logs())
+      if (auto bad = flush())
+        return bad;
     if (directory_.is_new() || directory_.is_outdated())
       if (auto bad = directory_.mark_ready())
         return bad;
+    // At every start, because a migration may have been interrupted here.
+    std::error_code ignored;
+    std::filesystem::remove_all(directory_.journal_path(), ignored);
     reader_ = std::make_unique<rocksdb_reader>(*db_, path(), nullptr);
     return {};
   }
@@ -87,34 +122,20 @@ public:
     return writer_.submit(std::move(batch), t);
   }
 
-  status submit_quietly(write_batch&& batch, ticket t) override {
-    return writer_.submit_quietly(std::move(batch), t);
-  }
-
-  void lend_thread() override {
-    writer_.lend_thread();
-  }
-
   status write_now(write_batch batch) override {
     return writer_.write_now(std::move(batch));
   }
 
   result<std::optional<std::string>> get(std::string_view key) const override {
-    if (auto bad = apply())
-      return bad;
     return reader_->get(key);
   }
 
   status scan(std::string_view prefix, std::string_view from,
               const store_visitor& visitor) const override {
-    if (auto bad = apply())
-      return bad;
     return reader_->scan(prefix, from, visitor);
   }
 
   result<std::unique_ptr<store_reader>> view() const override {
-    if (auto bad = apply())
-      return bad;
     return std::unique_ptr<store_reader>{
       new rocksdb_reader{*db_, path(), db_->GetSnapshot()}};
   }
@@ -132,16 +153,6 @@ public:
   }
 
 private:
-  /// The version that made a directory knows how a power cut leaves it.
-  status with_way_back(status why) const {
-    if (!directory_.is_outdated() || code_of(why) != errc::store_corrupt)
-      return why;
-    return fail(errc::store_corrupt,
-                "if the power failed under the older version that made this: "
-                "start that one once, end it, and then this one; else: "
-                  + text_of(why));
-  }
-
   status open_database() {
     auto options = rocksdb_options(settings_);
     options.write_buffer_size
@@ -153,97 +164,86 @@ private:
       = std::make_shared<rocksdb_listener>([this](const rocksdb::Status& what) {
           writer_.fail_soon(rocksdb_failure(what, "write", path()));
         });
-    options.listeners.push_back(heard);
+    options.listeners.push_back(std::move(heard));
     rocksdb::DB* opened = nullptr;
     auto done = rocksdb::DB::Open(options, directory_.database_path(), &opened);
     db_.reset(opened);
-    if (!done.ok())
-      return rocksdb_open_failure(done, path());
-    tables_ = std::make_unique<journaled_tables>(*db_, std::move(heard));
-    return {};
+    return done.ok() ? status{} : rocksdb_open_failure(done, path());
   }
 
-  /// Brings into RocksDB what it lacks of the journal, which goes on behind it.
-  status go_on_from(const journal_files& journal) {
+  /// RocksDB keeps empty logs until its next flush. They would hide the loss of
+  /// the current one from verify_logs.
+  bool has_several_logs() const {
+    auto logs = list_logs(directory_.database_path());
+    return logs && logs->size() > 1;
+  }
+
+  /// Makes unlogged writes durable, and ends all logs but a new one.
+  status flush() {
+    // Without a write, RocksDB skips the flush. Nobody uses this key.
+    auto done = db_->Delete(unlogged(), {"\0flush", 6});
+    if (done.ok())
+      done = db_->Flush({});
+    // Waits until the flush has deleted the old logs.
+    if (done.ok())
+      done = db_->PauseBackgroundWork();
+    return written(done.ok() ? db_->ContinueBackgroundWork() : done);
+  }
+
+  /// Migrates format 2, with a flush afterwards. The database's journal
+  /// position advances with each record, so an interrupted replay can continue.
+  status replay(const journal_files& journal) {
+    if (journal.files().empty())
+      return {};
     auto mark = last_in_database(*db_, journal, directory_);
     if (!mark)
       return mark.error();
     if (auto bad = journal.make_durable())
       return bad;
-    auto bad = visit_batches(
+    return visit_batches(
       journal, *mark, [&](write_batch&& batch, uint64_t record) {
-        std::vector<write_batch> one;
-        one.push_back(std::move(batch));
-        tables_->add(std::move(one), record);
-        auto done = tables_->apply_if_much();
-        return done.ok() ? status{} : rocksdb_failure(done, "write", path());
+        std::string position;
+        store_keys::append_number(position, record);
+        batch.put(std::string{journal_mark_key}, std::move(position));
+        return write({&batch, 1}, unlogged());
       });
-    if (bad)
-      return bad;
-    auto last
-      = journal.files().empty() ? *mark : journal.files().back().last_record;
-    auto begun = journal_writer::begin(directory_.journal_path(), journal,
-                                       last + 1, settings_.journal);
-    if (!begun)
-      return journal_open_failure(begun.error(), path());
-    journal_ = std::move(*begun);
-    journal_->forget(*mark);
-    if (bad = journal_->prepare(); bad)
-      return journal_open_failure(bad, path());
-    return end_journal_files();
   }
 
   status write(std::vector<write_batch> group) override {
-    record_.clear();
+    rocksdb::WriteOptions synced;
+    synced.sync = true;
+    return write(group, synced);
+  }
+
+  status write(std::span<const write_batch> group,
+               const rocksdb::WriteOptions& how) {
+    std::vector<const write_operation*> operations;
     for (auto& batch : group)
-      encode_batch(batch, record_);
+      for (auto& operation : batch.operations())
+        operations.push_back(&operation);
+    batch_.Clear();
+    for (auto* operation : write_order(std::move(operations)))
+      add_to(batch_, *operation);
     // An empty batch asks only whether those before it are there.
-    if (record_.empty())
-      return {};
-    if (auto bad = journal_->write(record_))
-      return journal_write_failure(bad, path());
-    tables_->add(std::move(group), journal_->last_record());
-    return {};
+    return batch_.Count() == 0 ? status{} : written(db_->Write(how, &batch_));
   }
 
   status begin() override {
     // What RocksDB counts for its experts costs it as much as to compare keys.
     rocksdb::SetPerfLevel(rocksdb::PerfLevel::kDisable);
     // Who writes has read what it wanted to begin with.
-    auto done = db_->EnableAutoCompaction({db_->DefaultColumnFamily()});
-    return done.ok() ? status{} : rocksdb_failure(done, "write", path());
+    return written(db_->EnableAutoCompaction({db_->DefaultColumnFamily()}));
   }
 
-  status tidy() override {
-    if (auto done = tables_->apply_if_much(); !done.ok())
-      return rocksdb_failure(done, "write", path());
-    if (auto bad = end_journal_files())
-      return bad;
-    journal_->forget(tables_->forgettable());
-    auto bad = journal_->prepare();
-    return bad ? journal_write_failure(bad, path()) : status{};
-  }
-
-  status end_journal_files() {
-    auto done
-      = tables_->end_files(journal_->ended_record(), journal_->ended_files());
-    return done.ok() ? status{} : rocksdb_failure(done, "write", path());
-  }
-
-  /// Reads see all that was reported.
-  status apply() const {
-    auto done = tables_->apply();
+  status written(const rocksdb::Status& done) const {
     return done.ok() ? status{} : rocksdb_failure(done, "write", path());
   }
 
   data_directory directory_;
   const rocksdb_settings settings_;
   std::unique_ptr<rocksdb::DB> db_;
-  std::unique_ptr<journaled_tables> tables_;
-  /// Until the first submit the opener's, then of whoever writes, as the next.
-  std::unique_ptr<journal_writer> journal_;
   /// One for all groups: it keeps its memory, as much as the largest took.
-  std::string record_;
+  rocksdb::WriteBatch batch_;
   std::unique_ptr<store_reader> reader_;
   group_writer writer_;
 };

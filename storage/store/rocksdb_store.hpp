@@ -2,7 +2,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "storage/journal/journal_writer.hpp"
 #include "storage/store/store.hpp"
 
 #include <cstddef>
@@ -25,9 +24,8 @@ struct rocksdb_settings {
   int background_threads = 2;
   /// Bytes that one group commit takes from the queue at most.
   size_t group_bytes = size_t{8} << 20;
-  journal_settings journal;
   /// Room on the disk without which a start is refused, besides as much as the
-  /// journal has.
+  /// write-ahead logs have.
   size_t room_bytes = size_t{1} << 20;
   store_limits limits;
 };
@@ -35,9 +33,10 @@ struct rocksdb_settings {
 /// Opens the data directory `path`, or makes it; its parent must exist.
 ///
 /// A fresh directory gets a file AGORA, which tells format, kind and a random
-/// uid; the data is beside it, in db/, and in journal/ what db/ may lack of it.
+/// uid; the data is beside it, in db/.
 /// Everything queued is written as one group with one fsync by a thread of the
-/// store's own. The destructor writes what is still queued.
+/// store's own. The destructor writes what is still queued. A directory of an
+/// older format is migrated.
 ///
 /// @returns errc::store_corrupt: stored bytes are damaged; none was changed.
 ///          errc::store_foreign: not empty and not ours, of another kind, or of

@@ -68,7 +68,7 @@ struct store_identity {
 /// retried in place, because after a failed fsync nobody knows what is on disk.
 ///
 /// Threads: `submit` belongs to one owner; reads may come from any thread. The
-/// listener is called by the one that writes: the store's own, or a lent one.
+/// listener is called by the store's writer thread.
 class store : public store_reader {
 public:
   /// Chosen by the owner, strictly increasing, from 1.
@@ -99,18 +99,6 @@ public:
   ///          failure; nothing is taken then, and the ticket may be used
   ///          again.
   virtual status submit(write_batch&& batch, ticket t) = 0;
-
-  /// As submit, but wakes nobody if the disk is so quick just now that it would
-  /// take as long: have lend_thread called soon, each time.
-  virtual status submit_quietly(write_batch&& batch, ticket t) {
-    return submit(std::move(batch), t);
-  }
-
-  /// Writes what was submitted quietly, if nobody else has. Takes as long as a
-  /// write of the disk. Any thread.
-  virtual void lend_thread() {
-    // Most stores have no thread of their own.
-  }
 
   /// Writes `batch` and returns when it is on disk. For start-up only.
   /// @pre Nothing was submitted yet.

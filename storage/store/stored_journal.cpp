@@ -4,8 +4,8 @@
 
 #include "storage/store/batch_codec.hpp"
 #include "storage/store/damage_advice.hpp"
-#include "storage/store/journaled_tables.hpp"
 #include "storage/store/rocksdb_options.hpp"
+#include "storage/store/store_keys.hpp"
 
 #include <utility>
 
@@ -19,27 +19,13 @@ status damaged(const std::string& what) {
 
 } // namespace
 
-status journal_open_failure(const status& why, const std::string& path) {
-  if (code_of(why) == errc::store_corrupt)
-    return damaged(text_of(why) + "; nothing was changed");
-  return code_of(why) == errc::store_full ? journal_write_failure(why, path)
-                                          : why;
-}
-
-status journal_write_failure(const status& why, const std::string& path) {
-  if (code_of(why) != errc::store_full)
-    return fail(errc::io_failed, text_of(why));
-  return fail(errc::store_full,
-              "the disk of " + path
-                + " is full; make room and start again: " + text_of(why));
-}
-
 result<journal_files> look_at_journal(const data_directory& directory) {
+  if (!directory.has_journal())
+    return journal_files{};
   auto journal = journal_files::check(directory.journal_path());
-  if (!journal)
-    return journal_open_failure(journal.error(), directory.path());
-  auto must_be_there = !directory.is_new() && !directory.is_outdated();
-  if (must_be_there && journal->files().empty())
+  if (!journal && code_of(journal.error()) == errc::store_corrupt)
+    return damaged(text_of(journal.error()) + "; nothing was changed");
+  if (journal && journal->files().empty())
     return damaged(directory.journal_path() + " has no files");
   return journal;
 }
@@ -47,12 +33,16 @@ result<journal_files> look_at_journal(const data_directory& directory) {
 result<uint64_t> last_in_database(rocksdb::DB& database,
                                   const journal_files& journal,
                                   const data_directory& directory) {
-  uint64_t mark = 0;
-  auto read = journaled_tables::read_mark(database, mark);
-  if (!read.ok())
-    return rocksdb_failure(read, "read", directory.path());
   if (journal.files().empty())
-    return mark;
+    return uint64_t{0};
+  std::string value;
+  auto read = database.Get({}, journal_mark_key, &value);
+  if (!read.ok() && !read.IsNotFound())
+    return rocksdb_failure(read, "read", directory.path());
+  auto stored = store_keys::trailing_number(value);
+  if (read.ok() && !stored)
+    return damaged(directory.path() + " has a damaged journal position");
+  uint64_t mark = stored.value_or(0);
   auto first = journal.files().front().first_record;
   auto last = journal.files().back().last_record;
   if (first > mark + 1 || last < mark)

@@ -10,11 +10,16 @@
 
 #include <cstdint>
 #include <functional>
-#include <string>
+#include <string_view>
 
 namespace agora {
 
-/// The journal in a data directory, checked. Changes nothing.
+/// The key of the number of the last journal record that the database has. No
+/// user's key begins with a zero.
+inline constexpr std::string_view journal_mark_key{"\0journal", 8};
+
+/// The journal of a directory of format 2, checked; no files for other formats.
+/// Changes nothing.
 /// @returns errc::store_corrupt also if there is none where one must be;
 ///          errc::io_failed.
 result<journal_files> look_at_journal(const data_directory& directory);
@@ -31,13 +36,5 @@ result<uint64_t> last_in_database(rocksdb::DB& database,
 /// @returns as `to`; errc::store_corrupt if a record has none; errc::io_failed.
 status visit_batches(const journal_files& journal, uint64_t after,
                      const std::function<status(write_batch&&, uint64_t)>& to);
-
-/// What a journal said of the data directory `path` when it was opened, with
-/// what may be done about it.
-status journal_open_failure(const status& why, const std::string& path);
-
-/// Likewise, when something was written.
-/// @returns errc::store_full or errc::io_failed.
-status journal_write_failure(const status& why, const std::string& path);
 
 } // namespace agora

@@ -2,13 +2,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "storage/store/wal_verifier.hpp"
 
+#include "storage/journal/errno_failure.hpp"
 #include "storage/store/damage_advice.hpp"
+#include "storage/store/torn_write.hpp"
 #include "storage/store/wal_format.hpp"
 
+#include <spdlog/spdlog.h>
+
 #include <algorithm>
+#include <cerrno>
+#include <fcntl.h>
 #include <filesystem>
 #include <fstream>
 #include <system_error>
+#include <unistd.h>
 #include <vector>
 
 namespace agora {
@@ -70,27 +77,27 @@ wal_verifier::check_record(std::string_view block, bool last, size_t& at) {
 
 namespace {
 
-status verify_file(const fs::path& file) {
+/// @returns where a torn write begins, if the file `may_be_torn`.
+result<std::optional<size_t>> verify_file(const fs::path& file,
+                                          bool may_be_torn) {
+  std::error_code error;
+  auto size = fs::file_size(file, error);
+  std::string bytes(error ? 0 : size, '\0');
   std::ifstream in{file, std::ios::binary};
-  if (!in)
+  if (error
+      || !in.read(bytes.data(), static_cast<std::streamsize>(bytes.size())))
     return fail(errc::io_failed, "cannot read " + file.string());
+  auto torn_at = may_be_torn ? find_torn_write(bytes) : std::nullopt;
+  auto whole = std::string_view{bytes}.substr(0, torn_at.value_or(size));
   wal_verifier verifier;
-  std::string block(wal_verifier::block_bytes, '\0');
-  auto last = false;
-  while (!last) {
-    in.read(block.data(), static_cast<std::streamsize>(block.size()));
-    auto got = static_cast<size_t>(in.gcount());
-    if (in.bad())
-      return fail(errc::io_failed, "cannot read " + file.string());
-    last = got < block.size() || in.peek() == std::ifstream::traits_type::eof();
-    if (auto found
-        = verifier.check(std::string_view{block}.substr(0, got), last))
+  for (size_t at = 0; at < whole.size(); at += block_bytes)
+    if (auto found = verifier.check(whole.substr(at, block_bytes),
+                                    at + block_bytes >= whole.size()))
       return fail(errc::store_corrupt,
                   file.string() + " is damaged: " + found->what + " at byte "
                     + std::to_string(found->offset) + "; nothing was changed"
                     + damage_advice);
-  }
-  return {};
+  return torn_at;
 }
 
 /// The manifest that the file CURRENT names, which ends in a newline.
@@ -103,9 +110,25 @@ fs::path current_manifest(const fs::path& db) {
 
 } // namespace
 
-result<uint64_t> verify_logs(const std::string& db_path) {
+status verified_logs::repair() const {
+  auto fd = ::open(newest_path.c_str(), O_WRONLY | O_CLOEXEC);
+  if (fd < 0)
+    return errno_failure(errno, "open", newest_path);
+  auto done = (!torn_at || ::ftruncate(fd, static_cast<off_t>(*torn_at)) == 0)
+              && ::fsync(fd) == 0;
+  auto error = errno;
+  ::close(fd);
+  if (!done)
+    return errno_failure(error, "repair", newest_path);
+  if (torn_at)
+    spdlog::warn("dropped a torn, unacknowledged write file={} byte={}",
+                 newest_path, *torn_at);
+  return {};
+}
+
+result<std::vector<std::string>> list_logs(const std::string& db_path) {
   std::error_code error;
-  std::vector<fs::path> files;
+  std::vector<std::string> files;
   for (fs::directory_iterator at{db_path, error}, end; !error && at != end;
        at.increment(error))
     if (at->path().extension() == ".log")
@@ -115,23 +138,39 @@ result<uint64_t> verify_logs(const std::string& db_path) {
                 "cannot list " + db_path + ": " + error.message());
   if (error)
     return fail(errc::store_corrupt, db_path + " is missing");
+  // Numbers grow beyond their six digits.
+  std::ranges::sort(files, {}, [](const std::string& file) {
+    return std::pair{file.size(), file};
+  });
+  return files;
+}
+
+result<verified_logs> verify_logs(const std::string& db_path) {
+  auto listed = list_logs(db_path);
+  if (!listed)
+    return std::move(listed.error());
+  auto& files = *listed;
   // An open database has one at any time, and a closed one keeps it.
   if (files.empty())
     return fail(errc::store_corrupt,
                 db_path + " has lost its write-ahead log (*.log)");
-  std::sort(files.begin(), files.end());
+  std::error_code error;
   auto manifest = current_manifest(db_path);
   if (!fs::is_regular_file(manifest, error))
     return fail(errc::store_corrupt,
                 db_path + " has lost its manifest or the file CURRENT");
-  uint64_t log_bytes = 0;
-  for (auto& file : files)
-    log_bytes += fs::file_size(file, error);
-  files.push_back(std::move(manifest));
-  for (auto& file : files)
-    if (auto bad = verify_file(file))
-      return bad;
-  return log_bytes;
+  if (auto checked = verify_file(manifest, false); !checked)
+    return std::move(checked.error());
+  verified_logs logs;
+  logs.newest_path = files.back();
+  for (auto& file : files) {
+    auto torn_at = verify_file(file, file == files.back());
+    if (!torn_at)
+      return std::move(torn_at.error());
+    logs.torn_at = *torn_at;
+    logs.bytes += fs::file_size(file, error);
+  }
+  return logs;
 }
 
 } // namespace agora

@@ -10,11 +10,12 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace agora {
 
 /// Checks a file in RocksDB's log format record by record, before RocksDB opens
-/// it: manifests, and the write-ahead logs that older versions have left.
+/// it: manifests and write-ahead logs.
 ///
 /// Why, if RocksDB checks itself: with every recovery mode there is one bit in
 /// each record (it turns the record type into that of a recycled log) which
@@ -49,11 +50,25 @@ private:
   bool padding_ = false;
 };
 
+/// The write-ahead logs in the directory `db_path`, oldest first.
+result<std::vector<std::string>> list_logs(const std::string& db_path);
+
+struct verified_logs {
+  /// The size of all write-ahead logs.
+  uint64_t bytes = 0;
+  std::string newest_path;
+  /// Where the newest log's torn write begins. See find_torn_write.
+  std::optional<size_t> torn_at;
+
+  /// Cuts a torn write off, which RocksDB would refuse, and syncs the newest
+  /// log, so that a power cut cannot tear it once it has a successor.
+  status repair() const;
+};
+
 /// Checks every write-ahead log and the current manifest in the directory
 /// `db_path`, changing nothing.
-/// @returns the bytes of the write-ahead logs; errc::store_corrupt naming file
-///          and offset, also if there is no write-ahead log or manifest at
-///          all; errc::io_failed.
-result<uint64_t> verify_logs(const std::string& db_path);
+/// @returns errc::store_corrupt naming file and offset, also if there is no
+///          write-ahead log or manifest at all; errc::io_failed.
+result<verified_logs> verify_logs(const std::string& db_path);
 
 } // namespace agora

@@ -16,4 +16,3 @@ agora_benchmark(session_benchmark ACTORS
   SOURCES session_benchmark.cpp
   DEPENDS agora::actors_session)
 add_subdirectory(etcd)
-add_subdirectory(least_log)

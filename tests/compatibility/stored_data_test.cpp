@@ -42,7 +42,7 @@ protected:
     EXPECT_THAT(contents(file("agent.log")), HasSubstr("-S0 "));
     if (has_volumes())
       expect_sharing();
-    if (GetParam() == "cluster-8.tar.xz")
+    if (has_cluster_version(8))
       expect_mesos_state();
     EXPECT_EQ(run_shell("echo new").out, "new\n");
     std::smatch id;
@@ -95,6 +95,11 @@ protected:
     EXPECT_EQ(agora({"tenant", "remove", "team", "--recursive"}).code, 0);
   }
 
+  static bool has_cluster_version(int least) {
+    return GetParam() != "discovery-1.tar.xz"
+           && GetParam() >= "cluster-" + std::to_string(least);
+  }
+
   static std::string fetch(const std::string& url) {
     child_process curl{{"curl", "--silent", "--noproxy", "*", url}};
     curl.wait();
@@ -138,7 +143,7 @@ protected:
       expect_balancing();
     if (has_volumes())
       expect_resident_app();
-    if (GetParam() == "cluster-7.tar.xz" || GetParam() == "cluster-8.tar.xz")
+    if (has_cluster_version(7))
       expect_tenants();
     EXPECT_THAT(agora({"deployments"}).out,
                 HasSubstr("RestartApplication  /shop/db"));

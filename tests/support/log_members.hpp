@@ -156,8 +156,6 @@ public:
       wire.push_back(std::move(message));
     for (auto& order : todo->snapshots)
       snapshots.emplace_back(n, order.to.value);
-    if (todo->lend_thread)
-      one.log->lend_thread();
     if (auto index = one.log->take_installed()) {
       one.taken.clear();
       ++one.loads;

@@ -139,27 +139,29 @@ take_down() {
   until [[ $(cat "$scratch/$machine.code") != - ]]; do sleep 0.02; done
 }
 
-# The file that was written last: they are numbered.
-journal_of() {
-  local files=("$scratch/$machine/data/log/journal"/*.log)
-  echo "${files[-1]}"
+wal_of() {
+  # shellcheck disable=SC2012
+  ls -S "$scratch/$machine/data/log/db"/*.log | head -n 1
 }
 
-# Where the records of a file end, and the zeros begin that are written ahead. A
-# record has a head of 20 bytes, which tells the length of the rest.
+# Where the records of a log end. A
+# record is 7 bytes, which tell its length and type, and so many more; none crosses
+# a block of 32 KiB.
 written_bytes() { # <file>
   perl -0777 -ne '
-    while ($at + 20 <= length) {
-      my ($bytes, $number) = unpack "VQ<", substr $_, $at + 4, 12;
-      last unless $number;
-      $at += 20 + $bytes;
+    while ($at + 7 <= length) {
+      my $left = 32768 - $at % 32768;
+      if ($left < 7) { $at += $left; next }
+      my ($bytes, $type) = unpack "vC", substr $_, $at + 4, 3;
+      last unless $type;
+      $at += 7 + $bytes;
     }
     print $at + 0' "$1"
 }
 
 # There is something to damage: a master that was just started has written little.
 has_written() {
-  (($(written_bytes "$(journal_of)") > 4000))
+  (($(written_bytes "$(wal_of)") > 4000))
 }
 
 flip() { # <file> <offset>
@@ -174,11 +176,11 @@ flip_bit() {
   choose_follower "$1"
   await "$whole_within" "master $master writes nothing" has_written
   take_down
-  local journal at
-  journal=$(journal_of)
-  at=$(($(written_bytes "$journal") / 2))
+  local wal at
+  wal=$(wal_of)
+  at=$(($(written_bytes "$wal") / 2))
   say "a bit of the data of master $master flips"
-  flip "$journal" "$at"
+  flip "$wal" "$at"
   echo - > "$scratch/$machine.code"
   release "$machine"
   await 30 "master $master started on damaged data: $(tail -n 2 "$scratch/$machine.log")" \
@@ -187,7 +189,7 @@ flip_bit() {
   # It may have been started once more by now.
   signal "$machine" KILL
   sleep 0.3
-  flip "$journal" "$at"
+  flip "$wal" "$at"
   release "$machine"
 }
 
@@ -198,13 +200,18 @@ tear_file() {
   choose_follower "$1"
   await "$whole_within" "master $master writes nothing" has_written
   take_down
-  local journal size
-  journal=$(journal_of)
-  size=$(written_bytes "$journal")
-  say "the last append of master $master is torn"
-  truncate -s "$size" "$journal"
-  head -c 10 "$journal" > "$scratch/torn"
-  cat "$scratch/torn" >> "$journal"
+  local wal size
+  wal=$(wal_of)
+  size=$(written_bytes "$wal")
+  # Within one block of the file's format.
+  if ((size % 32768 > 32000)); then
+    nothing_done=1
+  else
+    say "the last append of master $master is torn"
+    truncate -s "$size" "$wal"
+    head -c 20 "$wal" > "$scratch/torn"
+    cat "$scratch/torn" >> "$wal"
+  fi
   release "$machine"
 }
 

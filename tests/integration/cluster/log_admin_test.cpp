@@ -232,8 +232,8 @@ TEST_F(LogAdminTest, DamageIsNamed) {
   stop();
   // A bit in the middle of what was written last.
   std::string file;
-  for (auto& one : std::filesystem::directory_iterator{data_of(2) + "/journal"})
-    if (one.file_size() > 1'000)
+  for (auto& one : std::filesystem::directory_iterator{data_of(2) + "/db"})
+    if (one.path().extension() == ".log" && one.file_size() > 1'000)
       file = one.path();
   ASSERT_FALSE(file.empty());
   std::fstream disk{file, std::ios::in | std::ios::out | std::ios::binary};

@@ -29,20 +29,14 @@ protected:
     expect_batch_done();
   }
 
-  /// The largest file of the journal of a master that does not run.
-  fs::path journal_of(int number) const {
+  /// The largest write-ahead log of a master that does not run.
+  fs::path wal_of(int number) const {
     fs::path largest;
-    for (auto& entry : fs::directory_iterator{data_of(number) + "/journal"})
-      if (largest.empty() || entry.file_size() > fs::file_size(largest))
+    for (auto& entry : fs::directory_iterator{data_of(number) + "/db"})
+      if (entry.path().extension() == ".log"
+          && (largest.empty() || entry.file_size() > fs::file_size(largest)))
         largest = entry.path();
     return largest;
-  }
-
-  /// Behind what was written there are zeros.
-  static uint64_t written_bytes(const fs::path& file) {
-    std::ifstream in{file, std::ios::binary};
-    std::string bytes{std::istreambuf_iterator<char>{in}, {}};
-    return bytes.find_last_not_of('\0') + 1;
   }
 
   static void flip_bit(const fs::path& file, uint64_t at) {
@@ -119,10 +113,10 @@ TEST_F(DiskFaults, AFollowerWithATornFileCatchesUp) {
   fill_logs();
   auto torn = others({leader()}).front();
   kill_master(torn);
-  auto journal = journal_of(torn);
-  ASSERT_GT(written_bytes(journal), 4'096u);
+  auto wal = wal_of(torn);
+  ASSERT_GT(fs::file_size(wal), 4'096u);
   // Entries that it has confirmed are behind that.
-  fs::resize_file(journal, written_bytes(journal) / 4 * 3);
+  fs::resize_file(wal, fs::file_size(wal) / 4 * 3);
   start_master(torn);
   EXPECT_TRUE(log_says(leader(), "it is sent again what it lacks"));
   expect_whole();
@@ -133,15 +127,15 @@ TEST_F(DiskFaults, AFlippedBitStopsTheStartAndNothingElse) {
   fill_logs();
   auto damaged = others({leader()}).front();
   kill_master(damaged);
-  auto journal = journal_of(damaged);
-  auto middle = written_bytes(journal) / 2;
-  flip_bit(journal, middle);
+  auto wal = wal_of(damaged);
+  auto middle = fs::file_size(wal) / 2;
+  flip_bit(wal, middle);
   start_master(damaged);
   EXPECT_EQ(master(damaged).wait(), 1);
   EXPECT_THAT(last_line_of(damaged), HasSubstr("is damaged"));
-  EXPECT_THAT(last_line_of(damaged), HasSubstr(journal.string()));
+  EXPECT_THAT(last_line_of(damaged), HasSubstr(wal.string()));
   EXPECT_EQ(agora({"run", "--", "/bin/true"}).code, 0);
-  flip_bit(journal, middle);
+  flip_bit(wal, middle);
   start_master(damaged);
   expect_whole();
 }

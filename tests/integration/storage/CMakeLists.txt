@@ -7,10 +7,10 @@ target_link_libraries(store_process PRIVATE agora::storage_store
                       agora_compile_options)
 
 agora_test(storage_integration_test INTEGRATION
-  SOURCES store_damage_test.cpp store_journal_test.cpp store_limits_test.cpp
+  SOURCES store_damage_test.cpp store_limits_test.cpp store_migration_test.cpp
   DEPENDS agora::storage_store
   TIMEOUT 120)
 target_compile_definitions(storage_integration_test PRIVATE
-  AGORA_FIRST_FORMAT="${CMAKE_CURRENT_SOURCE_DIR}/first_format.tar"
+  AGORA_OLD_FORMATS="${CMAKE_CURRENT_SOURCE_DIR}"
   AGORA_STORE_PROCESS="$<TARGET_FILE:store_process>")
 add_dependencies(storage_integration_test store_process)

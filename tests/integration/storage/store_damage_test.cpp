@@ -3,7 +3,6 @@
 //
 // What a data directory does after damage and crashes: a start either finds
 // everything that was reported as persisted, or is refused and changes nothing.
-#include "storage/journal/journal_records.hpp"
 #include "storage/store/rocksdb_store.hpp"
 #include "tests/integration/storage/store_command.hpp"
 #include "tests/support/scratch_directory.hpp"
@@ -11,7 +10,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -23,9 +21,11 @@ namespace {
 namespace fs = std::filesystem;
 
 using testing::HasSubstr;
+using opener = decltype(&open_rocksdb_store);
 
 constexpr size_t key_count = 1000;
-constexpr size_t head_bytes = journal_record::head_bytes;
+constexpr size_t header_bytes = 7;
+constexpr size_t block_bytes = size_t{32} << 10;
 
 std::string read_file(const fs::path& path) {
   std::ifstream in{path, std::ios::binary};
@@ -34,11 +34,6 @@ std::string read_file(const fs::path& path) {
 
 void write_file(const fs::path& path, const std::string& bytes) {
   std::ofstream{path, std::ios::binary | std::ios::trunc} << bytes;
-}
-
-/// Without the zeros ahead. Values end in a letter.
-size_t written_bytes(const std::string& log) {
-  return log.find_last_not_of('\0') + 1;
 }
 
 void flip(std::string& bytes, size_t bit) {
@@ -55,7 +50,7 @@ std::map<std::string, std::string> files_below(const fs::path& path) {
 }
 
 /// A data directory whose process was killed after it had written key_count
-/// keys, each with its own fsync: they are in the journal only.
+/// keys, each with its own fsync: they are in the write-ahead log only.
 class StoreDamage : public testing::Test {
 protected:
   static void SetUpTestSuite() {
@@ -74,23 +69,13 @@ protected:
     restore();
   }
 
-  /// The journal ends with its last record, as without zeros ahead of it.
   void restore() {
-    restore_as_left();
-    fs::resize_file(journal(), written_bytes(read_file(journal())));
-  }
-
-  void restore_as_left() {
     fs::remove_all(path_);
     fs::copy(scratch_->file("original"), path_, fs::copy_options::recursive);
   }
 
-  /// Its newest file.
-  fs::path journal() const {
-    fs::path newest;
-    for (auto& at : fs::directory_iterator{path_ + "/journal"})
-      newest = std::max(newest, at.path());
-    return newest;
+  fs::path wal() const {
+    return only_file(".log");
   }
 
   fs::path only_file(const std::string& part) const {
@@ -103,20 +88,25 @@ protected:
     return found;
   }
 
-  /// Where each record begins.
-  static std::vector<size_t> records_of(const std::string& file) {
+  /// Where each record of `log` begins.
+  static std::vector<size_t> records_of(const std::string& log) {
     std::vector<size_t> found;
-    journal_records records{file, 1};
-    do {
-      found.push_back(records.offset());
-    } while (records.next());
-    found.pop_back();
+    for (size_t at = 0; at + header_bytes <= log.size();) {
+      auto left = block_bytes - at % block_bytes;
+      if (left < header_bytes) {
+        at += left;
+        continue;
+      }
+      found.push_back(at);
+      at += header_bytes + static_cast<uint8_t>(log[at + 4])
+            + (static_cast<uint8_t>(log[at + 5]) << 8);
+    }
     return found;
   }
 
   /// How many keys are there, or the error.
-  result<size_t> count() const {
-    auto opened = open_rocksdb_store(path_);
+  result<size_t> count(opener open = open_rocksdb_store) const {
+    auto opened = open(path_, {});
     if (!opened)
       return opened.error();
     size_t keys = 0;
@@ -140,8 +130,8 @@ protected:
     EXPECT_TRUE(files_below(path_) == before) << "the refused start wrote";
   }
 
-  void expect_all() {
-    auto counted = count();
+  void expect_all(opener open = open_rocksdb_store) {
+    auto counted = count(open);
     ASSERT_TRUE(counted) << describe(counted.error());
     EXPECT_EQ(*counted, key_count);
   }
@@ -153,78 +143,83 @@ protected:
 scratch_directory* StoreDamage::scratch_ = nullptr;
 
 TEST_F(StoreDamage, AKilledProcessLosesNothing) {
-  restore_as_left();
-  EXPECT_EQ(read_file(journal()).back(), '\0');
   expect_all();
   expect_all();
 }
 
-// Of a log that has zeros ahead, a power cut may leave any sectors of the last
-// write, here its last ones only.
+// A power cut may leave any sectors of the last write, here only its last ones.
 TEST_F(StoreDamage, AWriteThatHasLostItsBeginIsLeftOut) {
-  restore_as_left();
-  auto bytes = read_file(journal());
-  auto next = (written_bytes(bytes) / 512 + 2) * 512;
-  bytes.replace(next, 5, "later");
-  write_file(journal(), bytes);
-  EXPECT_TRUE(open_rocksdb_store_to_read(path_));
+  auto bytes = read_file(wal());
+  bytes.resize((bytes.size() / 512 + 2) * 512);
+  bytes += "later";
+  write_file(wal(), bytes);
+  expect_all(open_rocksdb_store_to_read);
   expect_all();
 }
 
 TEST_F(StoreDamage, OneFlippedBitInTheMiddleRefusesAndFlippedBackAllIsThere) {
-  auto bytes = read_file(journal());
+  auto bytes = read_file(wal());
   flip(bytes, bytes.size() / 2 * 8);
-  write_file(journal(), bytes);
-  expect_refused_unchanged(journal().string());
+  write_file(wal(), bytes);
+  expect_refused_unchanged(wal().string());
   flip(bytes, bytes.size() / 2 * 8);
-  write_file(journal(), bytes);
+  write_file(wal(), bytes);
   expect_all();
 }
 
-TEST_F(StoreDamage, NoBitOfAnyHeadCanHideWhatFollows) {
-  auto whole = read_file(journal());
+// Among these are the bits that RocksDB alone takes for the end of the log:
+// bit 2 of each type, and the upper bits of each length in the last 32 KiB.
+TEST_F(StoreDamage, NoBitOfAnyHeaderCanHideWhatFollows) {
+  auto whole = read_file(wal());
   auto records = records_of(whole);
   ASSERT_GE(records.size(), key_count);
   auto last = records.size() - 1;
   for (auto record : {size_t{0}, size_t{1}, last / 4, last / 2, last - 20,
                       last - 2, last - 1}) {
-    for (size_t bit = 0; bit < (head_bytes + 2) * 8; bit += 3) {
+    for (size_t bit = 0; bit < (header_bytes + 2) * 8; ++bit) {
       SCOPED_TRACE("record " + std::to_string(record) + " bit "
                    + std::to_string(bit));
       auto damaged = whole;
       flip(damaged, records[record] * 8 + bit);
-      write_file(journal(), damaged);
-      expect_refused_unchanged(journal().string());
+      write_file(wal(), damaged);
+      expect_refused_unchanged(wal().string());
       if (HasFailure())
         return;
     }
   }
-  write_file(journal(), whole);
+  write_file(wal(), whole);
   expect_all();
 }
 
-TEST_F(StoreDamage, NoBitOfTheLastRecordCanHideIt) {
-  auto whole = read_file(journal());
-  for (auto bit = records_of(whole).back() * 8; bit < whole.size() * 8;
-       bit += 3) {
-    SCOPED_TRACE("bit " + std::to_string(bit));
+// Only a length in the very last record looks like a torn append.
+TEST_F(StoreDamage, TheLastRecordIsRefusedOrAloneLost) {
+  auto whole = read_file(wal());
+  auto last = records_of(whole).back();
+  for (auto bit = last * 8; bit < whole.size() * 8; bit += 3) {
+    SCOPED_TRACE("bit " + std::to_string(bit - last * 8));
+    restore();
     auto damaged = whole;
     flip(damaged, bit);
-    write_file(journal(), damaged);
-    expect_refused_unchanged(journal().string());
-    if (HasFailure())
-      return;
+    write_file(wal(), damaged);
+    auto in_length = bit / 8 == last + 4 || bit / 8 == last + 5;
+    auto counted = count();
+    if (counted) {
+      EXPECT_TRUE(in_length);
+      EXPECT_EQ(*counted, key_count - 1);
+    } else {
+      EXPECT_EQ(code_of(counted.error()), errc::store_corrupt);
+    }
   }
 }
 
 TEST_F(StoreDamage, ATornTailLosesOnlyTheTornRecord) {
-  auto whole = read_file(journal());
+  auto whole = read_file(wal());
   auto records = records_of(whole);
   auto second_to_last = records[records.size() - 2];
   for (auto size = second_to_last; size < whole.size(); size += 5) {
     SCOPED_TRACE("cut at " + std::to_string(size));
     restore();
-    fs::resize_file(journal(), size);
+    fs::resize_file(wal(), size);
     auto counted = count();
     ASSERT_TRUE(counted) << describe(counted.error());
     EXPECT_EQ(*counted, key_count - (size < records.back() ? 2 : 1));
@@ -240,45 +235,25 @@ TEST_F(StoreDamage, AWriteThatAPowerCutHasTornIsLeftOut) {
     last.put("key of the last write", std::string(70'000, 'x'));
     ASSERT_FALSE((*opened)->write_now(std::move(last)));
   }
-  auto whole = read_file(journal());
+  auto whole = read_file(wal());
   ASSERT_GT(whole.size(), 70'000u);
   auto saved = scratch_->file("saved");
   fs::copy(path_, saved, fs::copy_options::recursive);
-  for (size_t lost = 4'096; lost < written_bytes(whole); lost += 3 * 4'096) {
+  for (size_t lost = 4'096; lost < whole.size(); lost += 3 * 4'096) {
     SCOPED_TRACE("zeros from " + std::to_string(lost));
     fs::remove_all(path_);
     fs::copy(saved, path_, fs::copy_options::recursive);
     auto torn = whole.substr(0, lost) + std::string(whole.size() - lost, '\0');
-    write_file(journal(), torn);
-    EXPECT_TRUE(open_rocksdb_store_to_read(path_));
+    write_file(wal(), torn);
+    expect_all(open_rocksdb_store_to_read);
     expect_all();
   }
   fs::remove_all(saved);
 }
 
-// As a process left it that was killed after five writes, when the database had
-// a log of its own.
-TEST_F(StoreDamage, TheFirstFormatIsTakenOver) {
-  auto unpacked = run_shell("tar -C " + scratch_->path() + " -xf "
-                            + std::string{AGORA_FIRST_FORMAT});
-  ASSERT_EQ(unpacked.status, 0) << unpacked.output;
-  path_ = scratch_->file("first_format");
-  for (auto keys : {size_t{5}, size_t{6}, size_t{7}}) {
-    auto counted = count();
-    ASSERT_TRUE(counted) << describe(counted.error());
-    EXPECT_EQ(*counted, keys);
-    auto opened = open_rocksdb_store(path_);
-    ASSERT_TRUE(opened) << describe(opened.error());
-    write_batch batch;
-    batch.put("key of today " + std::to_string(keys), "value");
-    ASSERT_FALSE((*opened)->write_now(std::move(batch)));
-  }
-  EXPECT_THAT(read_file(path_ + "/AGORA"), HasSubstr("format 2"));
-}
-
 TEST_F(StoreDamage, MissingPartsAreNamed) {
-  fs::remove(journal());
-  expect_refused_unchanged(path_ + "/journal");
+  fs::remove(wal());
+  expect_refused_unchanged("write-ahead log");
   restore();
   fs::remove(path_ + "/db/CURRENT");
   expect_refused_unchanged("CURRENT");
@@ -290,11 +265,18 @@ TEST_F(StoreDamage, MissingPartsAreNamed) {
   expect_refused_unchanged(path_ + "/db");
 }
 
+TEST_F(StoreDamage, EmptyLogsOfEarlierStartsDoNotHideALostOne) {
+  expect_all();
+  expect_all();
+  run_store_command("write " + path_ + " 3");
+  fs::remove(wal());
+  expect_refused_unchanged("write-ahead log");
+}
+
 TEST_F(StoreDamage, AFlippedBitInTheManifestRefuses) {
   auto manifest = only_file("MANIFEST");
   auto whole = read_file(manifest);
-  // Of the last record of such a file, a longer length looks like a tear.
-  auto last = whole.size() - 60;
+  auto last = records_of(whole).back();
   for (size_t bit = 0; bit < last * 8; bit += 5) {
     auto damaged = whole;
     flip(damaged, bit);

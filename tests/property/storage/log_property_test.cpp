@@ -132,9 +132,6 @@ private:
   void open() {
     rocksdb_settings settings;
     settings.limits.queued_batches = 6;
-    // Copies of its directory are made while it writes, and may end in the
-    // middle of a sector. With zeros behind that, no disk would leave it so.
-    settings.journal.zeros_ahead_bytes = 0;
     auto opened = open_rocksdb_store(path(), settings);
     if (!opened)
       throw std::runtime_error(describe(opened.error()));

@@ -52,24 +52,6 @@ TEST(ReplicatedLogMembers, TwoDisksCommitAndOneDoesNot) {
   EXPECT_THAT(all.commands(), ElementsAre("a"));
 }
 
-TEST(ReplicatedLogMembers, QuickDisksAreWrittenByWhoeverIsAwake) {
-  log_members all{3};
-  all.elect(1);
-  for (uint64_t n = 1; n <= 3; ++n)
-    all.at(n).slow = true;
-  all.propose(1, {"a"});
-  all.settle();
-  EXPECT_EQ(all.view(1).commit_index(), 2U);
-  all.at(1).disk->be_quick(true);
-  all.at(2).disk->be_quick(true);
-  all.propose(1, {"b"});
-  all.settle();
-  EXPECT_TRUE(has_entry(all, 1, 4));
-  EXPECT_TRUE(has_entry(all, 2, 4));
-  EXPECT_FALSE(has_entry(all, 3, 4));
-  EXPECT_THAT(all.commands(), ElementsAre("a", "b"));
-}
-
 // The majority does not need the leader's disk; the leader's state needs it.
 TEST(ReplicatedLogMembers, ALeadersCommitMayBeAheadOfItsOwnDisk) {
   for (size_t survivors = 0; survivors <= 3; ++survivors) {

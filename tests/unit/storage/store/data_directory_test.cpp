@@ -96,8 +96,8 @@ TEST_F(DataDirectory, RefusesAnotherKind) {
 
 TEST_F(DataDirectory, RefusesANewerFormatWhateverItLooksLike) {
   fs::create_directories(path_);
-  write("AGORA", "format 3\nsomething else\n");
-  expect_failure(errc::store_foreign, "format 3");
+  write("AGORA", "format 4\nsomething else\n");
+  expect_failure(errc::store_foreign, "format 4");
 }
 
 TEST_F(DataDirectory, RefusesADamagedMarker) {

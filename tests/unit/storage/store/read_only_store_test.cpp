@@ -19,7 +19,7 @@ namespace fs = std::filesystem;
 
 class ReadOnlyStore : public testing::Test {
 protected:
-  /// A directory with one key, which is in the journal only.
+  /// A directory with one key, which is in the write-ahead log only.
   void make() {
     auto made = open_rocksdb_store(path_);
     ASSERT_TRUE(made) << describe(made.error());
@@ -93,12 +93,13 @@ TEST_F(ReadOnlyStore, RefusesWhatIsInUseMissingOrSomebodyElses) {
 
 TEST_F(ReadOnlyStore, RefusesDamage) {
   make();
-  for (auto& one : fs::directory_iterator{path_ + "/journal"}) {
-    std::fstream disk{one.path(),
-                      std::ios::in | std::ios::out | std::ios::binary};
-    disk.seekp(12);
-    disk.put('\x7f');
-  }
+  for (auto& one : fs::directory_iterator{path_ + "/db"})
+    if (one.path().extension() == ".log") {
+      std::fstream disk{one.path(),
+                        std::ios::in | std::ios::out | std::ios::binary};
+      disk.seekp(12);
+      disk.put('\x7f');
+    }
   EXPECT_EQ(refusal(), errc::store_corrupt);
 }
 

@@ -1,10 +1,13 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "storage/journal/crc32c.hpp"
+#include "storage/store/torn_write.hpp"
 #include "storage/store/wal_verifier.hpp"
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <random>
 #include <string>
 #include <vector>
 
@@ -25,10 +28,18 @@ std::string record(std::string_view payload, char type = 1) {
   return bytes.append(payload);
 }
 
+/// What RocksDB writes begins with a number that grows.
+std::string numbered(uint64_t sequence, std::string_view rest) {
+  std::string bytes;
+  for (int shift = 0; shift < 64; shift += 8)
+    bytes.push_back(static_cast<char>(sequence >> shift));
+  return bytes.append(rest);
+}
+
 std::string records(size_t count) {
   std::string bytes;
   for (size_t i = 0; i < count; ++i)
-    bytes += record("payload " + std::to_string(i));
+    bytes += record(numbered(i + 1, "payload " + std::to_string(i)));
   return bytes;
 }
 
@@ -108,6 +119,90 @@ TEST(WalVerifier, GoesOnBehindABlock) {
     ASSERT_TRUE(found);
     EXPECT_EQ(found->offset, block);
   }
+}
+
+std::string zeroed(std::string bytes, size_t from) {
+  bytes.replace(from, bytes.size() - from, bytes.size() - from, '\0');
+  return bytes;
+}
+
+TEST(TornWrite, BeginsWithItsFirstPart) {
+  auto before = records(60);
+  auto part = wal_verifier::block_bytes - before.size() - header_bytes;
+  auto whole = before + record(std::string(part, 'x'), 2)
+               + record(std::string(9'000, 'y'), 4);
+  for (size_t lost = 512; lost < whole.size(); lost += 512) {
+    auto found = find_torn_write(zeroed(whole, lost));
+    if (lost >= before.size())
+      ASSERT_EQ(found, before.size()) << lost;
+    else
+      ASSERT_TRUE(found && *found < lost) << lost;
+  }
+}
+
+// The file was so long before: its sectors reach the disk in any order.
+TEST(TornWrite, MayLackAnySectors) {
+  constexpr auto block = wal_verifier::block_bytes;
+  auto before = records(60);
+  auto part = block - before.size() - header_bytes;
+  auto write = record(numbered(61, std::string(part - 8, 'x')), 2)
+               + record(std::string(block - header_bytes, 'y'), 3)
+               + record(std::string(9'000, 'z'), 4);
+  auto behind = std::string(20'000, '\0');
+  EXPECT_EQ(find_torn_write(before + write + behind), std::nullopt);
+  std::mt19937 chance{1};
+  auto size = before.size() + write.size();
+  for (int round = 0; round < 300; ++round) {
+    auto torn = before + write;
+    auto lost_of_ten = chance() % 10 + 1;
+    auto lost = false;
+    for (auto at = before.size(); at < size; at = (at / 512 + 1) * 512) {
+      auto end = std::min((at / 512 + 1) * 512, size);
+      if (chance() % 10 < lost_of_ten) {
+        torn.replace(at, end - at, end - at, '\0');
+        lost = true;
+      }
+    }
+    if (!lost)
+      continue;
+    auto found = find_torn_write(torn + behind);
+    // If all of it is lost, there is nothing to cut off.
+    auto all = torn.find_first_not_of('\0', before.size()) == std::string::npos;
+    ASSERT_EQ(found, all ? std::nullopt : std::optional{before.size()})
+      << "round " << round;
+    // It was whole once if another write follows.
+    ASSERT_EQ(find_torn_write(torn + record(numbered(62, "next")) + behind),
+              std::nullopt)
+      << "round " << round;
+  }
+}
+
+// A sector that a disk has lost may hold the end of a write and the header of
+// the next one.
+TEST(TornWrite, IsNotTheLastButOne) {
+  auto two = record(numbered(1, std::string(600, 'x')))
+             + record(numbered(2, std::string(600, 'y')));
+  two.replace(512, 512, 512, '\0');
+  EXPECT_EQ(find_torn_write(two + std::string(9'000, '\0')), std::nullopt);
+}
+
+TEST(TornWrite, MayHoldWhatLooksLikeAWrite) {
+  auto before = records(60);
+  auto value = std::string(2'000, 'x') + records(1) + std::string(2'000, 'y');
+  auto torn = before + record(numbered(61, value));
+  torn.replace((before.size() / 512 + 1) * 512, 512, 512, '\0');
+  EXPECT_EQ(find_torn_write(torn + std::string(9'000, '\0')), before.size());
+}
+
+TEST(TornWrite, IsNotWhatIsWholeOrDamagedElsewhere) {
+  EXPECT_EQ(find_torn_write(""), std::nullopt);
+  EXPECT_EQ(find_torn_write(std::string(9'000, '\0')), std::nullopt);
+  auto zeros = records(3) + record(std::string(9'000, '\0'));
+  EXPECT_EQ(find_torn_write(zeros), std::nullopt);
+  EXPECT_EQ(find_torn_write(zeros + std::string(9'000, '\0')), std::nullopt);
+  auto flip = flipped(records(300) + std::string(9'000, '\0'), 1'000);
+  EXPECT_EQ(find_torn_write(flip), std::nullopt);
+  EXPECT_TRUE(check(flip));
 }
 
 // In a block that is not the last, a length over the end cannot be a tear.
