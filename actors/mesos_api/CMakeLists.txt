@@ -14,7 +14,9 @@ agora_library(actors/mesos_api ACTORS
           master/master_api.cpp master/master_reader.cpp
           master/operator_changes.cpp master/operator_reads.cpp
           master/scheduler_api.cpp node/call_stream.cpp node/logging_switch.cpp
-          node/node_api.cpp node/node_client.cpp
+          node/node_api.cpp node/node_client.cpp web/destinations.cpp
+          web/forwarder.cpp web/summaries.cpp web/task_summaries.cpp
+          web/usage_history.cpp web/web_api.cpp
   DEPENDS agora::actors_agent_sandbox agora::actors_mesos_protocol
           agora::runtime_messaging agora::storage_log)
 target_compile_options(agora_actors_mesos_api PRIVATE ${AGORA_COLD_CODE})

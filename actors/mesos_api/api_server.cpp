@@ -4,6 +4,7 @@
 
 #include "actors/mesos_api/agent/agent_api.hpp"
 #include "actors/mesos_api/master/master_api.hpp"
+#include "actors/mesos_api/web/web_api.hpp"
 #include "runtime/validation/mesos_rules.hpp"
 
 #include <arpa/inet.h>
@@ -22,10 +23,13 @@ struct running_api {
 };
 
 result<api_server> start_api(api_options& options,
-                             std::unique_ptr<node_api> api) {
+                             std::unique_ptr<node_api> api,
+                             const master_handles* master = nullptr) {
   auto running = std::make_shared<running_api>();
   running->api = std::move(api);
   running->api->add_routes(running->routes);
+  if (master != nullptr)
+    add_web_api(running->routes, *master, options.web_ui);
   http_server_options limits;
   limits.connections = options.connections;
   // A reconciliation of 100,000 tasks comes at once.
@@ -56,10 +60,11 @@ result<api_server> serve_master(api_options options, caf::actor_system& system,
                                 const master_actor& master,
                                 const log_replica_actor& log,
                                 v1::MasterInfo info) {
+  const master_handles node{&system, master, log};
   return start_api(
-    options, std::make_unique<master_api>(facts_of(options),
-                                          master_handles{&system, master, log},
-                                          std::move(info)));
+    options,
+    std::make_unique<master_api>(facts_of(options), node, std::move(info)),
+    &node);
 }
 
 result<api_server> serve_agent(api_options options, caf::actor_system& system,

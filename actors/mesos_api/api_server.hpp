@@ -28,6 +28,8 @@ struct api_options {
   std::map<std::string, std::string> flags;
   /// Null without security.
   std::shared_ptr<access_guard> guard;
+  /// Of a master: the files of the web UI, by name. The texts are not copied.
+  std::map<std::string, std::string_view> web_ui;
 };
 
 /// Serves until it is dropped, which must be after its node's actors were told

@@ -18,7 +18,7 @@ from secure import ROOT, SecureTest, bearer, marathon
 
 # It is in the names of all that the tenant "victim" has.
 CANARY = "victim"
-OPEN_ROUTES = {"/health", "/ping"}
+OPEN_ROUTES = {"/health", "/ping", "/ui"}
 
 
 def call_types(node):

@@ -22,7 +22,7 @@ agora_program(agorad ACTORS
           agora::actors_gateway agora::actors_master agora::actors_mesos_api
           agora::runtime_resources agora::storage_inspection
           agora::storage_store
-          agora::tools_agorad_supervisor agora_allocator)
+          agora::tools_agorad_supervisor agora_allocator agora_web_ui)
 target_compile_definitions(agorad PRIVATE AGORA_VERSION="${PROJECT_VERSION}")
 # The agent starts each task below a shim, which it looks for beside itself,
 # like the fetcher.

@@ -326,6 +326,8 @@ int run_local_cluster(
                to_string(api).c_str());
   std::fprintf(stderr, "agorad local: Mesos API on %s://%s\n", scheme,
                to_string(http).c_str());
+  std::fprintf(stderr, "agorad local: web UI on %s://%s/ui/\n", scheme,
+               to_string(http).c_str());
   if (settings.secure)
     std::fprintf(stderr,
                  "agorad local: export AGORA_CA_FILE=%s/ca.pem "

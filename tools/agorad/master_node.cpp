@@ -16,6 +16,7 @@
 #include "tools/agorad/security/secure_start.hpp"
 #include "tools/agorad/software.hpp"
 #include "tools/agorad/work_directory.hpp"
+#include "tools/web-ui/web_ui_files.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/send.hpp>
@@ -191,6 +192,7 @@ result<running_node> start(const master_node_settings& settings,
   auto open = open_gate(system, node->gateway, std::move(listener), guard);
   if (!open)
     return open.error();
+  http->web_ui = web_ui_files();
   auto api = mesos::serve_master(std::move(*http), system, node->master,
                                  node->log, std::move(info));
   if (!api)

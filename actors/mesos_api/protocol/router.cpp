@@ -59,6 +59,10 @@ answer router::route(exchange& asked) {
     return where == lane::direct ? handle(asked)
                                  : run(where, std::move(asked), handle);
   }
+  // Browsers get the web UI, and other clients the list of endpoints.
+  if (path.empty() && routes_.contains("ui")
+      && field_value(asked.request.headers, "Accept").starts_with("text/html"))
+    return http_response{307, {{"Location", "/ui/"}}};
   if (auto denied = asked.check_access(permission::identify))
     return denied;
   auto is_help = path.empty() || path[0] == "help";

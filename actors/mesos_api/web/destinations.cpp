@@ -1,0 +1,130 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/mesos_api/web/destinations.hpp"
+
+#include "actors/frameworks/service/framework_key.hpp"
+#include "runtime/base/words.hpp"
+#include "runtime/http/request_authentication.hpp"
+#include "runtime/messaging/address.hpp"
+#include "runtime/validation/framework_roles.hpp"
+
+namespace agora::mesos {
+
+namespace {
+
+/// What follows the id in the path.
+std::string inner_route(const exchange& asked) {
+  const auto& path = asked.target.path;
+  return path.empty() ? "" : join_words({path.begin() + 1, path.end()}, "/");
+}
+
+destination make_destination(const exchange& asked, std::string origin,
+                             std::string ticket) {
+  const auto& target = asked.request.target;
+  auto route = inner_route(asked);
+  return {std::move(origin),
+          "/" + percent_encode(route)
+            + target.substr(std::min(target.find('?'), target.size())),
+          std::move(ticket), route == "v2/events"};
+}
+
+std::string scheme_for(const exchange& asked) {
+  return is_authenticated(asked.who()) ? "https://" : "http://";
+}
+
+result<std::string> ticket_for(master_reader& reader,
+                               const session::FrameworkSummary& framework) {
+  auto role = framework.has_lineage() ? framework.lineage().declaration().role()
+                                      : scope_of(framework.info());
+  session::ToolRequest request;
+  // No operator's token is limited to "*", so that stands for the cluster.
+  request.mutable_check_token()->set_ticket_role(
+    role == "*" && !framework.has_lineage() ? "" : role);
+  auto issued = reader.ask(std::move(request));
+  if (!issued)
+    return issued.error();
+  return issued->token().token();
+}
+
+} // namespace
+
+bool serves_apps(const session::FrameworkSummary& framework) {
+  return framework.has_lineage()
+           ? framework.lineage().declaration().has_tenancy()
+           : framework.key()
+               == std::string{service::framework_key_prefix}
+                    + framework.info().name();
+}
+
+result<destination> services_destination(master_reader& reader,
+                                         const exchange& asked) {
+  auto parts = split_words(inner_route(asked), "/");
+  if (parts.empty() || (parts[0] != "v2" && parts[0] != "agora")
+      || std::ranges::count(parts, "..") > 0)
+    return fail(errc::not_found, "only FRAMEWORK/v2/... and "
+                                 "FRAMEWORK/agora/... are forwarded");
+  auto all = reader.frameworks();
+  if (!all)
+    return all.error();
+  for (const auto& one : all->frameworks()) {
+    if (one.info().id().value() != asked.target.path[0] || !serves_apps(one))
+      continue;
+    // Another program may have its last address by now.
+    if (one.state() != "connected")
+      return fail(errc::unreachable, "its scheduler is not subscribed");
+    auto ticket = is_authenticated(asked.who())
+                    ? ticket_for(reader, one)
+                    : result<std::string>{std::string{}};
+    if (!ticket)
+      return ticket.error();
+    return make_destination(asked, one.info().webui_url(), *ticket);
+  }
+  return fail(errc::not_found, "no service framework has this id");
+}
+
+result<destination> agent_destination(master_reader& reader,
+                                      const exchange& asked) {
+  auto route = inner_route(asked);
+  if (route != "containers" && route != "files/browse" && route != "files/read"
+      && route != "files/download")
+    return fail(errc::not_found, "only AGENT/containers and AGENT/files/browse,"
+                                 " read and download are forwarded");
+  session::ToolRequest request;
+  auto& query = *request.mutable_get_agents();
+  query.add_only()->set_value(asked.target.path[0]);
+  query.set_detailed(true);
+  query.set_with_tickets(true);
+  auto found = reader.ask(std::move(request));
+  if (!found)
+    return found.error();
+  if (found->agents().agents().empty())
+    return fail(errc::not_found, "no agent has this id");
+  const auto& agent = found->agents().agents(0);
+  if (agent.state() != "attached" || agent.http_port() == 0)
+    return fail(errc::unreachable,
+                "the agent is not attached, or has no HTTP API");
+  const node_address address{agent.info().hostname(),
+                             static_cast<uint16_t>(agent.http_port())};
+  return make_destination(asked, scheme_for(asked) + to_string(address),
+                          agent.ticket());
+}
+
+result<destination> leader_destination(const master_handles& node,
+                                       const exchange& asked) {
+  const auto& headers = asked.request.headers;
+  auto masters = master_reader{node, nullptr}.masters();
+  if (!masters)
+    return masters.error();
+  auto given = parse_authorization(field_value(headers, "Authorization"));
+  // One hop only: two masters may each take the other for the leader.
+  for (const auto& one : masters->masters())
+    if (one.number() == masters->leader() && one.has_http_address()
+        && one.number() != masters->answered_by()
+        && field_value(headers, forwarded_header).empty())
+      return destination{scheme_for(asked) + one.http_address(),
+                         asked.request.target, given ? given->token : "",
+                         inner_route(asked) == "v2/events"};
+  return fail(errc::unreachable, "No leader elected");
+}
+
+} // namespace agora::mesos

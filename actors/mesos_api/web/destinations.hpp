@@ -1,0 +1,35 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/mesos_api/master/master_reader.hpp"
+#include "actors/mesos_api/web/forwarder.hpp"
+
+// Where a master forwards to, and with which credential. A client names an id,
+// never an address. Its token goes to masters only; all others get a ticket.
+
+namespace agora::mesos {
+
+/// A tenant, or a framework with the key of `agorad services`. Names and labels
+/// prove nothing.
+bool serves_apps(const session::FrameworkSummary& framework);
+
+/// For the path FRAMEWORK/v2/... or FRAMEWORK/agora/... The ticket is limited
+/// to the framework's own role, so its scheduler gains no permission.
+/// @returns errc::not_found, also for a framework that the client may not see;
+///          errc::unreachable.
+result<destination> services_destination(master_reader& reader,
+                                         const exchange& asked);
+
+/// For the path AGENT/containers or AGENT/files/... Only that agent accepts the
+/// ticket.
+/// @returns errc::not_found, errc::unreachable.
+result<destination> agent_destination(master_reader& reader,
+                                      const exchange& asked);
+
+/// For a request that this master cannot answer, because it does not lead.
+/// @returns errc::unreachable.
+result<destination> leader_destination(const master_handles& node,
+                                       const exchange& asked);
+
+} // namespace agora::mesos

@@ -1,0 +1,56 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/mesos_api/protocol/exchange.hpp"
+#include "runtime/http/http_client.hpp"
+
+#include <mutex>
+#include <set>
+
+namespace agora::mesos {
+
+/// Marks a request that a master has forwarded.
+inline constexpr const char* forwarded_header = "Agora-Forwarded";
+
+/// Where a request is forwarded to.
+struct destination {
+  /// "SCHEME://HOST:PORT". It may be a tenant's or an agent's choice.
+  std::string origin;
+  /// The path and the query.
+  std::string target;
+  /// The only credential that is sent.
+  std::string token = {};
+  /// Whether the answer is an event stream.
+  bool is_stream = false;
+};
+
+/// Passes requests on to other servers of the cluster, on one thread. It does
+/// not choose destinations, and trusts none: an answer cannot redirect, set
+/// cookies, or become a page of the master's origin. Thread-safe.
+class forwarder {
+public:
+  /// Answers `asked` later, with 502 if the destination fails.
+  /// @returns errc::limit_reached, or errc::unreachable for an origin that is
+  ///          malformed, or lacks TLS although the client has shown a token.
+  answer forward(const exchange& asked, const destination& to);
+
+private:
+  /// Exchanges in flight.
+  struct slots {
+    size_t limit;
+    size_t origin_limit;
+    std::multiset<std::string> taken = {};
+  };
+
+  /// Null if none is free. Dropping the result frees the slot.
+  std::shared_ptr<void> take_slot(slots& from, const std::string& origin);
+
+  std::mutex mutex_;
+  slots requests_{64, 32};
+  slots streams_{256, 64};
+  /// Last: its callbacks hold slots.
+  http_client client_;
+};
+
+} // namespace agora::mesos

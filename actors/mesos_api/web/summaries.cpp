@@ -1,0 +1,251 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/mesos_api/web/summaries.hpp"
+
+#include "actors/mesos_api/protocol/legacy_json.hpp"
+#include "actors/mesos_api/web/destinations.hpp"
+#include "runtime/validation/framework_roles.hpp"
+
+namespace agora::mesos {
+
+namespace {
+
+using session::ToolRequest;
+using session::ToolResponse;
+
+/// A page of agents holds up the master for a few milliseconds.
+constexpr int64_t agents_page_limit = 1000;
+
+void write_amounts(json_stream& out, const char* key,
+                   const google::protobuf::Map<std::string, double>& amounts) {
+  out.key(key).object();
+  for (const auto& [name, amount] : amounts)
+    out.key(name).number(amount);
+  out.end();
+}
+
+void write_agent_row(json_stream& out, const session::AgentSummary& agent) {
+  out.object().key("id").text(agent.info().id().value());
+  out.key("hostname").text(agent.info().hostname());
+  out.key("state").text(agent.state()).key("tasks").integer(agent.tasks());
+  out.key("since").number(to_seconds(agent.state_since_ns()));
+  out.key("software").text(agent.software());
+  out.key("maintenance").text(agent.maintenance());
+  out.key("problem").text(agent.problem());
+  write_scalars(out, "total", agent.info().resources());
+  write_scalars(out, "used", agent.used());
+  out.key("attributes").object();
+  for (const auto& one : agent.info().attributes())
+    if (one.has_text())
+      out.key(one.name()).text(one.text().value());
+    else if (one.has_scalar())
+      out.key(one.name()).number(one.scalar().value());
+  out.end().end();
+}
+
+void write_framework_row(json_stream& out,
+                         const session::FrameworkSummary& one) {
+  const auto& lineage = one.lineage();
+  out.object().key("id").text(one.info().id().value());
+  out.key("name").text(one.has_lineage() ? lineage.path() : one.info().name());
+  out.key("parent_id").text(lineage.parent_id().value());
+  out.key("role").text(one.has_lineage() ? lineage.declaration().role()
+                                         : scope_of(one.info()));
+  out.key("is_tenant").boolean(lineage.declaration().has_tenancy());
+  out.key("serves_apps").boolean(serves_apps(one));
+  out.key("state").text(one.state()).key("tasks").integer(one.tasks());
+  out.key("since").number(to_seconds(one.state_since_ns()));
+  out.key("restarts").integer(static_cast<int64_t>(one.restarts()));
+  if (!one.used().empty())
+    write_scalars(out, "used", one.used());
+  out.end();
+}
+
+} // namespace
+
+void write_scalars(json_stream& out, const char* key,
+                   const wire_resources& list) {
+  scalar_sums sums;
+  sums.add(list);
+  out.key(key).object();
+  for (const auto& one : sums.to_wire())
+    out.key(one.name()).number(one.scalar().value());
+  out.end();
+}
+
+status summarize_status(master_reader& reader, const exchange& /*asked*/,
+                        json_stream& out) {
+  auto response = reader.ask(&ToolRequest::mutable_get_status);
+  auto masters = response ? reader.masters() : response.error();
+  if (!masters)
+    return masters.error();
+  const auto& cluster = response->status();
+  out.key("software").text(cluster.software());
+  out.key("leading_since").number(to_seconds(cluster.leading_since_ns()));
+  out.key("agents_attached").integer(cluster.agents_attached());
+  out.key("agents_detached").integer(cluster.agents_detached());
+  out.key("agents_unreachable").integer(cluster.agents_unreachable());
+  out.key("tasks_active").integer(cluster.tasks_active());
+  write_scalars(out, "total", cluster.total());
+  write_scalars(out, "used", cluster.used());
+  out.key("masters").array();
+  for (const auto& one : masters->masters()) {
+    out.object().key("number").integer(one.number());
+    out.key("address").text(one.address());
+    out.key("http_address").text(one.http_address());
+    out.key("state").text(one.number() == masters->leader() ? "leader"
+                          : !one.connected()                ? "disconnected"
+                          : one.learner()                   ? "learner"
+                                                            : "standby");
+    out.end();
+  }
+  out.end();
+  return {};
+}
+
+status summarize_agents(master_reader& reader, const exchange& asked,
+                        json_stream& out) {
+  auto limit = asked.number("limit", agents_page_limit, 1);
+  if (!limit)
+    return limit.error();
+  ToolRequest request;
+  auto& query = *request.mutable_get_agents();
+  query.mutable_page()->set_after(asked.query("after"));
+  query.mutable_page()->set_limit(std::min(*limit, agents_page_limit));
+  if (auto id = asked.query("agent_id"); !id.empty())
+    query.add_only()->set_value(id);
+  auto page = reader.ask(std::move(request));
+  if (!page)
+    return page.error();
+  out.key("agents").array();
+  for (const auto& agent : page->agents().agents())
+    write_agent_row(out, agent);
+  out.end().key("next").text(page->agents().next());
+  return {};
+}
+
+status summarize_frameworks(master_reader& reader, const exchange& asked,
+                            json_stream& out) {
+  session::GetFrameworks query;
+  query.set_without_usage(asked.query("usage") != "true");
+  auto all = reader.list(&ToolRequest::mutable_get_frameworks, query,
+                         &ToolResponse::mutable_frameworks);
+  if (!all)
+    return all.error();
+  out.key("frameworks").array();
+  for (auto& one : *all->mutable_frameworks()) {
+    // It has the executors' part even so.
+    if (query.without_usage())
+      one.clear_used();
+    write_framework_row(out, one);
+  }
+  out.end();
+  return {};
+}
+
+status summarize_roles(master_reader& reader, const exchange& /*asked*/,
+                       json_stream& out) {
+  auto all = reader.roles();
+  if (!all)
+    return all.error();
+  out.key("roles").array();
+  for (const auto& role : all->roles()) {
+    out.object().key("name").text(role.name());
+    out.key("weight").number(role.weight());
+    write_amounts(out, "guarantees", role.guarantees());
+    write_amounts(out, "limits", role.limits());
+    write_amounts(out, "consumed", role.consumed());
+    out.end();
+  }
+  out.end();
+  return {};
+}
+
+status summarize_reservations(master_reader& reader, const exchange& /*asked*/,
+                              json_stream& out) {
+  auto reserved = reader.list(&ToolRequest::mutable_get_reservations, {},
+                              &ToolResponse::mutable_reservations);
+  auto volumes = reserved ? reader.list(&ToolRequest::mutable_get_volumes, {},
+                                        &ToolResponse::mutable_volumes)
+                          : reserved.error();
+  if (!volumes)
+    return volumes.error();
+  auto begin_row = [&](const auto& one, const auto& stack) {
+    out.object().key("agent_id").text(one.agent_id().value());
+    out.key("hostname").text(one.hostname());
+    out.key("role").text(stack.empty() ? "*" : stack.rbegin()->role());
+  };
+  out.key("reservations").array();
+  for (const auto& one : reserved->reservations()) {
+    begin_row(one, one.stack());
+    write_scalars(out, "total", one.resources());
+    write_scalars(out, "used", one.used());
+    out.end();
+  }
+  out.end().key("volumes").array();
+  for (const auto& one : volumes->volumes()) {
+    begin_row(one, one.resource().reservations());
+    out.key("id").text(one.resource().disk().persistence().id());
+    out.key("size").number(one.resource().scalar().value());
+    out.key("users").array();
+    for (const auto& user : one.users())
+      out.text(user);
+    out.end().end();
+  }
+  out.end();
+  return {};
+}
+
+status summarize_explanation(master_reader& reader, const exchange& asked,
+                             json_stream& out) {
+  ToolRequest request;
+  request.mutable_explain_framework()->mutable_framework_id()->set_value(
+    asked.query("framework_id"));
+  auto response = reader.ask(std::move(request));
+  if (!response)
+    return response.error();
+  out.key("summary").text(response->explanation().summary());
+  out.key("reasons").array();
+  for (const auto& reason : response->explanation().general())
+    out.text(reason);
+  out.end();
+  return {};
+}
+
+status change_maintenance(master_reader& reader, const exchange& asked,
+                          json_stream& out) {
+  using change = session::SetMaintenance;
+  auto mode = asked.query("mode");
+  auto dry_run = asked.query("dry_run");
+  if ((mode != "active" && mode != "deactivated" && mode != "draining")
+      || asked.target.query.size() != (dry_run == "true" ? 3U : 2U))
+    return fail(errc::invalid_argument,
+                "the query must have agent_id, mode (active, deactivated or "
+                "draining), and at most dry_run=true");
+  ToolRequest request;
+  request.set_dry_run(dry_run == "true");
+  auto& wanted = *request.mutable_set_maintenance();
+  wanted.mutable_agent_id()->set_value(asked.query("agent_id"));
+  wanted.set_mode(mode == "active"     ? change::ACTIVE
+                  : mode == "draining" ? change::DRAINING
+                                       : change::DEACTIVATED);
+  auto response = reader.ask(std::move(request));
+  if (!response)
+    return response.error();
+  out.key("frameworks").array();
+  for (const auto& one : response->forecast().tasks()) {
+    out.object().key("name").text(one.framework_name());
+    out.key("moves_tasks").boolean(one.moved_by_framework());
+    out.key("tasks").array();
+    for (const auto& task : one.tasks())
+      out.text(task.value());
+    out.end().end();
+  }
+  out.end().key("warnings").array();
+  for (const auto& warning : response->forecast().warnings())
+    out.text(warning);
+  out.end();
+  return {};
+}
+
+} // namespace agora::mesos

@@ -1,0 +1,38 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/mesos_api/master/master_reader.hpp"
+#include "actors/mesos_api/protocol/exchange.hpp"
+#include "runtime/json/json_stream.hpp"
+
+// The answers below /agora, which docs/web-ui.md describes. Each writes the
+// members of one JSON object. They block, and the master hides what the client
+// may not see.
+
+namespace agora::mesos {
+
+status summarize_status(master_reader& reader, const exchange& asked,
+                        json_stream& out);
+status summarize_agents(master_reader& reader, const exchange& asked,
+                        json_stream& out);
+status summarize_frameworks(master_reader& reader, const exchange& asked,
+                            json_stream& out);
+status summarize_tasks(master_reader& reader, const exchange& asked,
+                       json_stream& out);
+status summarize_roles(master_reader& reader, const exchange& asked,
+                       json_stream& out);
+status summarize_reservations(master_reader& reader, const exchange& asked,
+                              json_stream& out);
+status summarize_explanation(master_reader& reader, const exchange& asked,
+                             json_stream& out);
+
+/// Drains, deactivates or reactivates an agent, or forecasts that.
+status change_maintenance(master_reader& reader, const exchange& asked,
+                          json_stream& out);
+
+/// Writes `key`, and the sums of the scalars by name.
+void write_scalars(json_stream& out, const char* key,
+                   const wire_resources& list);
+
+} // namespace agora::mesos

@@ -1,0 +1,155 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/mesos_api/protocol/legacy_json.hpp"
+#include "actors/mesos_api/web/summaries.hpp"
+#include "runtime/base/text_file.hpp"
+#include "runtime/validation/task_states.hpp"
+
+namespace agora::mesos {
+
+namespace {
+
+constexpr int64_t task_rows_default = 1000;
+constexpr int64_t task_rows_limit = 10'000;
+
+/// Counts the tasks that match a query, and keeps the newest of them.
+class task_selection {
+public:
+  task_selection(const exchange& asked, size_t limit)
+    : text_(ascii_lower(asked.query("search"))),
+      framework_(asked.query("framework_id")),
+      state_(asked.query("state")),
+      limit_(limit) {
+    // nop
+  }
+
+  /// `Task` is a v1::Task or a TaskSummary.
+  /// @returns the row to fill in; null if the task is not kept.
+  template <class Task>
+  session::TaskSummary* add(const Task& task, int64_t launched_ns) {
+    if ((!framework_.empty() && framework_ != task.framework_id().value())
+        || !matches(task.state())
+        || !(contains(task.task_id().value()) || contains(task.name())))
+      return nullptr;
+    ++total;
+    if (rows.size() == limit_) {
+      if (launched_ns <= rows.rbegin()->first)
+        return nullptr;
+      rows.erase(std::prev(rows.end()));
+    }
+    return &rows.emplace(launched_ns, session::TaskSummary{})->second;
+  }
+
+  int64_t total = 0;
+  /// By launch, the newest first.
+  std::multimap<int64_t, session::TaskSummary, std::greater<>> rows;
+
+private:
+  bool contains(const std::string& name) const {
+    return text_.empty() || ascii_lower(name).find(text_) != std::string::npos;
+  }
+
+  bool matches(v1::TaskState state) const {
+    if (state_ == "failed")
+      return is_terminal(state) && state != v1::TASK_FINISHED
+             && state != v1::TASK_KILLED;
+    return state_.empty() || is_terminal(state) == (state_ == "ended");
+  }
+
+  std::string text_;
+  std::string framework_;
+  std::string state_;
+  size_t limit_;
+};
+
+/// The master has an index for these, and few tasks match.
+status select_by_id(master_reader& reader, const exchange& asked,
+                    task_selection& selection) {
+  session::ToolRequest request;
+  auto& query = *request.mutable_get_tasks();
+  query.set_ended(true);
+  query.set_limit(task_rows_limit);
+  if (auto id = asked.query("agent_id"); !id.empty())
+    query.mutable_agent_id()->set_value(id);
+  if (auto id = asked.query("framework_id"); !id.empty())
+    query.mutable_framework_id()->set_value(id);
+  if (auto id = asked.query("task_id"); !id.empty())
+    query.mutable_task_id()->set_value(id);
+  auto response = reader.ask(std::move(request));
+  if (!response)
+    return response.error();
+  for (const auto& task : response->tasks().tasks())
+    if (auto* row = selection.add(task, task.launched_ns()))
+      *row = task;
+  return {};
+}
+
+/// Reads the stored state, so that the master does not wait for the search.
+status select_by_scan(master_reader& reader, const exchange& asked,
+                      task_selection& selection) {
+  auto frozen = reader.freeze();
+  if (!frozen)
+    return frozen.error();
+  auto visit = [&](const v1::Task& task, int64_t launched_ns) {
+    if (auto* row = selection.add(task, launched_ns)) {
+      row->set_name(task.name());
+      row->set_state(task.state());
+      *row->mutable_task_id() = task.task_id();
+      *row->mutable_framework_id() = task.framework_id();
+      *row->mutable_agent_id() = task.agent_id();
+      *row->mutable_executor_id() = task.executor_id();
+      *row->mutable_resources() = task.resources();
+      if (!task.statuses().empty())
+        *row->mutable_status() = task.statuses(0);
+    }
+    return asked.reply->is_open();
+  };
+  auto bad = frozen->for_each_task(asked.query("framework_id"), visit);
+  return bad ? bad : frozen->for_each_ended_task(visit);
+}
+
+void write_task_row(json_stream& out, const session::TaskSummary& task,
+                    int64_t launched_ns) {
+  out.object().key("id").text(task.task_id().value());
+  out.key("name").text(task.name());
+  out.key("framework_id").text(task.framework_id().value());
+  out.key("agent_id").text(task.agent_id().value());
+  out.key("executor_id").text(task.executor_id().value());
+  out.key("state").text(v1::TaskState_Name(task.state()));
+  out.key("ended").boolean(is_terminal(task.state()));
+  out.key("launched").number(to_seconds(launched_ns));
+  out.key("updated").number(task.status().timestamp());
+  out.key("message").text(task.status().message());
+  if (task.status().has_healthy())
+    out.key("healthy").boolean(task.status().healthy());
+  write_scalars(out, "resources", task.resources());
+  out.end();
+}
+
+} // namespace
+
+status summarize_tasks(master_reader& reader, const exchange& asked,
+                       json_stream& out) {
+  auto limit = asked.number("limit", task_rows_default, 1);
+  if (!limit)
+    return limit.error();
+  if (auto state = asked.query("state"); !state.empty() && state != "active"
+                                         && state != "ended"
+                                         && state != "failed")
+    return fail(errc::invalid_argument,
+                "state must be active, ended or failed");
+  task_selection selection{
+    asked, static_cast<size_t>(std::min(*limit, task_rows_limit))};
+  auto has_id
+    = !asked.query("agent_id").empty() || !asked.query("task_id").empty();
+  if (auto bad
+      = (has_id ? select_by_id : select_by_scan)(reader, asked, selection))
+    return bad;
+  out.key("total").integer(selection.total).key("tasks").array();
+  for (const auto& [launched_ns, task] : selection.rows)
+    write_task_row(out, task, launched_ns);
+  out.end();
+  return {};
+}
+
+} // namespace agora::mesos

@@ -1,0 +1,62 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/mesos_api/web/usage_history.hpp"
+
+#include "actors/mesos_api/protocol/legacy_json.hpp"
+#include "actors/mesos_api/web/summaries.hpp"
+#include "runtime/base/wall_clock.hpp"
+#include "runtime/base/words.hpp"
+
+#include <condition_variable>
+
+namespace agora::mesos {
+
+namespace {
+
+constexpr std::chrono::seconds sample_interval{5};
+constexpr size_t samples_limit = std::chrono::hours{1} / sample_interval;
+
+/// Waits for one interval. False if the thread must stop.
+bool await_next_sample(const std::stop_token& stop) {
+  std::mutex unshared;
+  std::unique_lock lock{unshared};
+  return !std::condition_variable_any{}.wait_for(lock, stop, sample_interval,
+                                                 [&] {
+                                                   return stop.stop_requested();
+                                                 });
+}
+
+} // namespace
+
+std::string usage_history::to_json() {
+  std::call_once(started_, [this] {
+    sample();
+    sampler_ = std::jthread{[this](const std::stop_token& stop) {
+      while (await_next_sample(stop))
+        sample();
+    }};
+  });
+  const std::lock_guard guard{mutex_};
+  return R"({"samples":[)" + join_words({samples_.begin(), samples_.end()}, ",")
+         + "]}";
+}
+
+void usage_history::sample() {
+  session::ToolRequest request;
+  request.mutable_get_status();
+  request.set_may_be_old(true);
+  auto response = master_reader{node_, nullptr}.ask(std::move(request));
+  if (!response)
+    return;
+  json_stream out;
+  out.object().key("time").number(
+    to_seconds(to_nanoseconds(std::chrono::system_clock::now())));
+  write_scalars(out, "total", response->status().total());
+  write_scalars(out, "used", response->status().used());
+  const std::lock_guard guard{mutex_};
+  samples_.push_back(out.end().take());
+  if (samples_.size() > samples_limit)
+    samples_.pop_front();
+}
+
+} // namespace agora::mesos

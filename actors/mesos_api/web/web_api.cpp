@@ -1,0 +1,133 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/mesos_api/web/web_api.hpp"
+
+#include "actors/mesos_api/web/destinations.hpp"
+#include "actors/mesos_api/web/summaries.hpp"
+#include "actors/mesos_api/web/usage_history.hpp"
+#include "runtime/base/words.hpp"
+
+namespace agora::mesos {
+
+namespace {
+
+constexpr const char* page_policy
+  = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
+    "connect-src 'self'; base-uri 'none'; form-action 'none'; "
+    "frame-ancestors 'none'; require-trusted-types-for 'script'";
+
+answer serve_ui_file(const std::map<std::string, std::string_view>& files,
+                     const exchange& asked) {
+  if (auto refusal = check_method(asked.request, "GET, HEAD"))
+    return *refusal;
+  const auto& path = asked.target.path;
+  auto found = files.find(path.empty() ? "index.html" : join_words(path, "/"));
+  if (found == files.end())
+    return fail(errc::not_found, "The web UI has no such file");
+  const auto& name = found->first;
+  const auto* type = name.ends_with(".js")    ? "text/javascript; charset=utf-8"
+                     : name.ends_with(".css") ? "text/css; charset=utf-8"
+                     : name.ends_with(".svg") ? "image/svg+xml"
+                                              : "text/html; charset=utf-8";
+  return http_response{200,
+                       {{"Content-Type", type},
+                        {"Content-Security-Policy", page_policy},
+                        {"Referrer-Policy", "same-origin"},
+                        {"Cache-Control", "no-cache"}},
+                       std::string{found->second}};
+}
+
+http_response uncached_json(std::string body) {
+  return {200,
+          {{"Content-Type", "application/json"}, {"Cache-Control", "no-store"}},
+          std::move(body)};
+}
+
+answer describe_client(const exchange& asked) {
+  json_stream out;
+  out.object().key("secure").boolean(is_authenticated(asked.who()));
+  if (const auto& who = asked.who(); is_authenticated(who)) {
+    out.key("name").text(who->name()).key("role").text(who->role());
+    out.key("level").text(name_of(who->level()));
+  }
+  return uncached_json(out.end().take());
+}
+
+/// Adds the routes that only the leader can answer.
+struct leader_routes {
+  using handler = std::function<answer(master_reader&, const exchange&)>;
+
+  router& routes;
+  master_handles node;
+  std::shared_ptr<forwarder> proxy = std::make_shared<forwarder>();
+
+  void add(const char* path, const char* methods, permission needs, lane where,
+           const handler& handle) const {
+    routes.add(path, needs, where,
+               [methods, handle, own = node,
+                via = proxy](const exchange& asked) -> answer {
+                 if (auto refusal = check_method(asked.request, methods))
+                   return *refusal;
+                 master_reader reader{own, asked.who()};
+                 auto outcome = handle(reader, asked);
+                 if (outcome || code_of(outcome.error()) != errc::not_leader)
+                   return outcome;
+                 auto leader = leader_destination(own, asked);
+                 return leader ? via->forward(asked, *leader) : leader.error();
+               });
+  }
+
+  static handler summary(decltype(&summarize_status) write) {
+    return [write](master_reader& reader, const exchange& asked) -> answer {
+      json_stream out;
+      if (auto bad = write(reader, asked, out.object()))
+        return bad;
+      return uncached_json(out.end().take());
+    };
+  }
+
+  handler forwarded(decltype(&agent_destination) find) const {
+    return [find, via = proxy](master_reader& reader,
+                               const exchange& asked) -> answer {
+      auto to = find(reader, asked);
+      return to ? via->forward(asked, *to) : to.error();
+    };
+  }
+};
+
+} // namespace
+
+void add_web_api(router& routes, const master_handles& node,
+                 const std::map<std::string, std::string_view>& files) {
+  // The page has the login, and no data.
+  routes.add("ui", permission::none, lane::direct,
+             std::bind_front(serve_ui_file, files));
+  routes.add("agora/whoami", permission::identify, lane::direct,
+             describe_client);
+  routes.add("agora/usage", permission::view_cluster, lane::quick,
+             [history = std::make_shared<usage_history>(node)](exchange&) {
+               return uncached_json(history->to_json());
+             });
+  const leader_routes leader{routes, node};
+  auto add_read = [&](const char* path, lane where, auto write) {
+    leader.add(path, "GET", permission::view, where,
+               leader_routes::summary(write));
+  };
+  add_read("agora/status", lane::quick, summarize_status);
+  add_read("agora/explain", lane::quick, summarize_explanation);
+  add_read("agora/frameworks", lane::quick, summarize_frameworks);
+  add_read("agora/agents", lane::bulk, summarize_agents);
+  add_read("agora/reservations", lane::bulk, summarize_reservations);
+  add_read("agora/roles", lane::bulk, summarize_roles);
+  add_read("agora/tasks", lane::bulk, summarize_tasks);
+  leader.add("agora/maintenance", "POST", permission::administer, lane::quick,
+             leader_routes::summary(change_maintenance));
+  // The destination decides on more than `view`, by the ticket.
+  leader.add("agora/services", "GET, POST, PUT, PATCH, DELETE",
+             permission::view, lane::quick,
+             leader.forwarded(services_destination));
+  leader.add("agora/agent", "GET", permission::view, lane::quick,
+             leader.forwarded(agent_destination));
+}
+
+} // namespace agora::mesos

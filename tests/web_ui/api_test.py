@@ -1,0 +1,231 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+"""The web UI's files, summaries and forwarding, asked of a secure standby."""
+
+import concurrent.futures
+import contextlib
+import http.server
+import json
+import re
+import socket
+import ssl
+import threading
+
+from client import Scheduler
+from cluster import connect, eventually, request
+from secure import SecureTest, bearer
+
+
+class Recorder(http.server.BaseHTTPRequestHandler):
+    """A tenant's scheduler. /v2/STATUS/BYTES answers with such a web page."""
+
+    def do_GET(self):
+        self.server.seen.append(self.headers)
+        status, size = map(int, self.path.split("/")[2:])
+        self.send_response(status)
+        self.send_header("Content-Type", "text/html")
+        self.send_header("Content-Length", size)
+        self.send_header("Set-Cookie", "a=b")
+        self.send_header("Location", "/v2/200/0")
+        self.end_headers()
+        with contextlib.suppress(OSError):
+            self.wfile.write(b"x" * size)
+
+    def log_message(self, *_):
+        pass
+
+
+class ApiTest(SecureTest):
+    shape = {"masters": 2}
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        [cls.standby] = {
+            cls.cluster.http[name] for name in cls.cluster.masters
+        } - {cls.master}
+        cls.cluster.start_services()
+        cls.tenant = cls.create_token("--role", "team")
+        cls.viewer = cls.create_token("--level", "viewer")
+        for token in cls.tenant, cls.viewer:
+            eventually(lambda: cls.ask("/agora/status", token).status == 200)
+        cls.services = "/agora/services/" + cls.framework("services")["id"]
+        for name in "first", "second":
+            app = {"id": name, "cpus": 0.1, "mem": 32,
+                   "cmd": f"echo {name} output; exec sleep 600"}
+            created = cls.ask(cls.services + "/v2/apps", body=json.dumps(app))
+            assert created.status == 201, created.data
+            eventually(lambda: cls.get(f"/agora/tasks?search={name}")["total"])
+
+    @classmethod
+    def ask(cls, path, token=None, **options):
+        return request(cls.standby, path, headers=token and bearer(token),
+                       **options)
+
+    @classmethod
+    def get(cls, path, token=None, **options):
+        response = cls.ask(path, token, **options)
+        assert response.status == 200, (path, response.status, response.data)
+        return json.loads(response.data)
+
+    @classmethod
+    def framework(cls, name):
+        listed = cls.get("/agora/frameworks")["frameworks"]
+        return next((one for one in listed if one["name"] == name), None)
+
+    def start_recorder(self, secure=True):
+        server = http.server.HTTPServer(("127.0.0.1", 0), Recorder)
+        server.seen = []
+        if secure:
+            keys = self.cluster.directory / "agent1/security"
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(keys / "node.pem", keys / "node.key")
+            server.socket = context.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever, args=[0.02]).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        return server.seen, f"127.0.0.1:{server.server_port}"
+
+    def declare_tenant(self, name):
+        """Returns its route, and a function that subscribes it with a URL."""
+        parent = self.scheduler(self.tenant, "team")
+        parent.call("SET_CHILD",
+                    {"child": {"name": name, "role": name, "tenancy": {}}})
+        self.addCleanup(self.tool, "teardown", "--recursive",
+                        parent.id["value"])
+        child = eventually(lambda: self.framework(name))["id"]
+
+        def subscribe(url):
+            self.enterContext(contextlib.closing(Scheduler(
+                self.master, bearer(self.tenant), id={"value": child},
+                roles=[name], capabilities=[{"type": "MULTI_ROLE"}],
+                webui_url=url)))
+        return f"/agora/services/{child}", subscribe
+
+    def test_the_page_needs_no_token_and_has_a_strict_policy(self):
+        def fetch(path, **headers):
+            return request(self.standby, path, None, bearer(None) | headers)
+
+        self.assertEqual(
+            fetch("/", Accept="text/html").getheader("Location"), "/ui/")
+        self.assertIn(b"/agora/tasks", self.ask("/").data)
+        page = fetch("/ui/")
+        policy = page.getheader("Content-Security-Policy")
+        self.assertIn("default-src 'none'; script-src 'self';", policy)
+        self.assertNotIn("unsafe", policy)
+        self.assertEqual(
+            [fetch(path).getheader("Content-Type").split(";")[0] for path
+             in re.findall(r'(?:src|href)="(.*?)"', page.data.decode())],
+            ["image/svg+xml", "text/css", "text/javascript"])
+        self.assertEqual(fetch("/ui/../state").status, 404)
+
+    def test_tasks_are_searched_counted_and_hidden_from_others(self):
+        newest = self.get("/agora/tasks?limit=1&state=active")
+        self.assertEqual((newest["total"], newest["tasks"][0]["name"]),
+                         (2, "second"))
+        agent = newest["tasks"][0]["agent_id"]
+        for query in "search=FIRST", f"search=first&agent_id={agent}":
+            [task] = self.get(f"/agora/tasks?{query}")["tasks"]
+            self.assertEqual((task["name"], task["resources"]),
+                             ("first", {"cpus": 0.1, "mem": 32}))
+            self.assertEqual(
+                self.get(f"/agora/tasks?{query}", self.tenant)["total"], 0)
+        self.assertEqual(self.get("/agora/tasks?state=failed")["total"], 0)
+        self.assertRefused(self.ask("/agora/tasks?state=x"), 400, "state must")
+        self.assertEqual(
+            self.get("/agora/usage")["samples"][-1]["total"]["cpus"], 4)
+
+    def test_a_dry_run_of_a_drain_changes_nothing(self):
+        [agent] = self.get("/agora/agents")["agents"]
+        drain = f"/agora/maintenance?agent_id={agent['id']}&mode=draining"
+        [moved] = self.get(drain + "&dry_run=true", body="")["frameworks"]
+        self.assertEqual(len(moved["tasks"]), 2)
+        self.assertEqual(self.ask(drain).status, 405)
+        self.assertEqual(self.ask(drain + "&dryRun=true", body="").status, 400)
+        self.assertEqual(self.ask(drain, self.viewer, body="").status, 403)
+        self.assertEqual(
+            self.get("/agora/agents")["agents"][0]["maintenance"], "")
+
+    def test_services_keep_their_access_rules(self):
+        app = self.services + "/v2/apps/first"
+        self.assertEqual(self.get(app, self.viewer)["app"]["id"], "/first")
+        self.assertEqual(
+            self.ask(app, self.viewer, method="DELETE").status, 403)
+        self.assertRefused(self.ask(app, self.tenant), 404, "no service frame")
+        for path in "", "/metrics", "/v2/..%2Fmetrics":
+            self.assertRefused(self.ask(self.services + path), 404, "only")
+
+    def test_an_event_stream_passes_both_masters(self):
+        connection, headers = connect(self.standby)
+        self.addCleanup(connection.close)
+        connection.request("GET", self.services + "/v2/events", None, headers)
+        stream = connection.getresponse()
+        self.ask(self.services + "/v2/apps/first", method="PATCH", body="{}")
+        self.assertIn(b"event: api_post_event\r\n", iter(stream.readline, b""))
+
+    def test_an_agent_serves_sandboxes_to_their_owners_only(self):
+        [task] = self.get("/agora/tasks?search=first")["tasks"]
+        agent = f"/agora/agent/{task['agent_id']}"
+        read = (f"{agent}/files/read?offset=0&path=/frameworks/"
+                f"{task['framework_id']}/executors/{task['id']}/runs/latest/"
+                "stdout")
+        eventually(lambda: b"first output" in self.ask(read, self.viewer).data)
+        self.assertEqual(self.ask(read, self.tenant).status, 403)
+        self.assertRefused(self.ask(agent + "/flags"), 404, "only")
+        self.assertRefused(
+            self.ask(f"/agora/agent/{self.agent}/containers"), 404, "no agent")
+
+    def test_a_request_is_forwarded_once(self):
+        self.assertRefused(
+            request(self.standby, "/agora/status", None,
+                    {"Agora-Forwarded": "true"}), 503, "No leader")
+
+    def test_a_tenant_gets_a_ticket_and_cannot_serve_a_page(self):
+        seen, address = self.start_recorder()
+        route, subscribe = self.declare_tenant("team/one")
+        subscribe(f"https://{address}")
+        page = request(self.master, route + "/v2/200/3", None, {"Cookie": "c"})
+        self.assertEqual(
+            (page.data, page.getheader("Content-Type"),
+             page.getheader("Set-Cookie"), seen[0]["Cookie"]),
+            (b"xxx", "application/octet-stream", None, None))
+        self.assertIn("sandbox", page.getheader("Content-Security-Policy"))
+        [ticket] = seen[0].get_all("Authorization")
+        self.assertEqual(
+            self.get("/agora/whoami", ticket.split()[1]),
+            {"secure": True, "name": "admin", "level": "operator",
+             "role": "team/one"})
+        for path in "/v2/307/0", "/v2/401/0", f"/v2/200/{17 << 20}":
+            self.assertEqual(request(self.master, route + path).status, 502)
+        self.assertEqual(len(seen), 4)
+
+    def test_other_addresses_get_no_request(self):
+        seen, address = self.start_recorder()
+        seen_in_plaintext, plain_address = self.start_recorder(secure=False)
+        route, subscribe = self.declare_tenant("team/two")
+        route += "/v2/200/0"
+        self.assertRefused(self.ask(route), 503, "not subscribed")
+        for url in (f"http://{plain_address}", f"https://{address}/v2/200/0#",
+                    f"https://user@{address}", ""):
+            subscribe(url)
+            self.assertRefused(self.ask(route), 503, "not forwarded")
+        named = self.scheduler(
+            self.tenant, "team", name="services",
+            webui_url=f"https://{address}",
+            labels={"labels": [{"key": "agora/own-catalog"}]})
+        self.assertRefused(
+            self.ask(f"/agora/services/{named.id['value']}/v2/200/0"), 404,
+            "no service framework")
+        self.assertEqual(seen + seen_in_plaintext, [])
+
+    def test_a_silent_scheduler_gets_its_share_of_requests_only(self):
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        route, subscribe = self.declare_tenant("team/three")
+        subscribe(f"https://127.0.0.1:{silent.getsockname()[1]}")
+        route += "/v2/apps"
+        with concurrent.futures.ThreadPoolExecutor(33) as pool, silent:
+            answers = concurrent.futures.as_completed(
+                [pool.submit(request, self.master, route) for _ in range(33)])
+            self.assertRefused(next(answers).result(), 503, "Too many")
+            self.assertIn("apps", self.get(self.services + "/v2/apps"))
+        eventually(lambda: request(self.master, route).status == 502)

@@ -1,0 +1,51 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+// What the scenarios share. With SCREENSHOTS=DIRECTORY, each step leaves one.
+"use strict";
+const assert = require("assert");
+const {execFileSync} = require("child_process");
+const {chromium} = require("playwright-core");
+
+/** Runs `scenario`. A script error or a violation of the policy fails it. */
+async function inBrowser(scenario) {
+  const browser = await chromium.launch({
+    executablePath: process.env.CHROMIUM
+      || execFileSync("which", ["chromium"], {encoding: "utf8"}).trim(),
+    args: ["--disable-background-networking", "--disable-component-update",
+      "--disable-quic", "--disable-sync", "--no-first-run"],
+  });
+  // The cluster's CA is not in the browser.
+  const page = await browser.newPage(
+    {viewport: {width: 1280, height: 800}, ignoreHTTPSErrors: true});
+  page.setDefaultTimeout(60000);
+  const errors = [];
+  page.on("pageerror", (error) => errors.push(error.message));
+  page.on("console", (message) => /Content Security|Trusted/
+    .test(message.text()) && errors.push(message.text()));
+  const shoot = async (name) => process.env.SCREENSHOTS
+    && page.screenshot({path: `${process.env.SCREENSHOTS}/${name}.png`});
+  const role = (kind, name, within = page) =>
+    within.getByRole(kind, {name, exact: typeof name === "string"}).first();
+  try {
+    await scenario({
+      page,
+      role,
+      see: (text, within = page) => within.getByText(text).first().waitFor(),
+      follow: (name) => role("link", name).click(),
+      async step(name, run) {
+        await run();
+        await shoot(name.replace(/ /g, "-"));
+        assert.deepStrictEqual(errors, []);
+        console.log(`ok: ${name}`);
+      },
+    });
+  } catch (error) {
+    console.error(error, errors, await page.innerText("body"));
+    await shoot("failure");
+    process.exitCode = 1;
+  } finally {
+    await browser.close();
+  }
+}
+
+module.exports = {inBrowser, cluster: JSON.parse(process.env.CLUSTER || "{}")};

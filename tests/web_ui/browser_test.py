@@ -1,0 +1,74 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+"""Starts real clusters, and runs the Playwright scenarios against them."""
+
+import json
+import os
+import shutil
+import subprocess
+import unittest
+
+from client import Scheduler
+from cluster import BIN, Cluster, eventually
+from secure import TASK_USER, SecureTest
+
+MARKUP = "<img src=x onerror=alert(1)><b id=injected>bold</b>"
+
+
+def run_scenario(cluster, name, **facts):
+    """The scenario may ask for "kill NODE" on file descriptor CONTROL_FD."""
+    orders, control = os.pipe()
+    killed = []
+    with subprocess.Popen(
+        ["timeout", "600", "node", f"{name}.js"], pass_fds=[control],
+        cwd=os.path.dirname(__file__),
+        env={**os.environ, "CONTROL_FD": str(control),
+             "CLUSTER": json.dumps({"http": cluster.http, **facts})},
+    ) as scenario, open(orders) as lines:
+        os.close(control)
+        for line in lines:
+            killed.append(line.split()[1])
+            cluster.kill(killed[-1])
+    # Only a leader can end the tasks.
+    for node in killed:
+        cluster.start(node)
+    assert scenario.returncode == 0, f"{name}.js failed"
+
+
+def start_root(cluster, *tenants):
+    # The tenants' user may not reach the build directory.
+    program = shutil.copy(BIN / "agorad", cluster.directory)
+    cluster.start_services("--root", "--tenant-program", program)
+    for tenant in tenants:
+        cluster.agora("tenant", "create", tenant, "--limit", "cpus:2;mem:1024")
+
+
+class OperateTest(unittest.TestCase):
+    def test_operate(self):
+        with Cluster(masters=3, agents=3, resources="cpus:4;mem:4096;disk:4096",
+                     agent_flags=["--attributes", "rack:a1"]) as cluster:
+            start_root(cluster, "search", "search/ranking")
+            agent = cluster.get("/slaves")["slaves"][0]["id"]
+            cluster.agora("reserve", agent, "--role", "search", "disk:512")
+            cluster.agora("volume", "create", agent, "index", "--role",
+                          "search", "--size", "256")
+            eventually(lambda: not any(
+                one.get("learner")
+                for one in cluster.get("/masters")["masters"]))
+            leader = cluster.leader()
+            Scheduler(cluster.http[leader], name=MARKUP).close()
+            run_scenario(cluster, "operate", leader=leader, markup=MARKUP)
+
+
+class LoginTest(SecureTest):
+    def test_login(self):
+        start_root(self.cluster, "mine", "other")
+        for tenant in "mine", "other":
+            self.agora(
+                "--tenant", tenant, "app", "deploy", "-", "--wait",
+                stdin=json.dumps({
+                    "id": f"/{tenant}-app", "cpus": 0.1, "mem": 32,
+                    "cmd": "echo runs as $(id -un); exec sleep 600"}))
+        run_scenario(
+            self.cluster, "login", user=TASK_USER, admin=self.cluster.token,
+            viewer=self.create_token("--tenant", "mine", "--level", "viewer"))

@@ -1,0 +1,49 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+// An administrator and a tenant's viewer on a secure cluster.
+"use strict";
+const assert = require("assert");
+const {cluster, inBrowser} = require("./browser");
+
+inBrowser(async ({page, role, see, follow, step}) => {
+  const logIn = async (token) => {
+    await page.getByLabel("Token").fill(token);
+    await role("button", "Log in").click();
+  };
+
+  await step("a wrong token is refused", async () => {
+    await page.goto(`https://${cluster.http.master1}/ui/#/apps`);
+    await logIn("wrong");
+    await see("the token is wrong");
+  });
+  await step("an administrator sees all tenants", async () => {
+    await logIn(cluster.admin);
+    await see("mine-app");
+    await follow("Overview");
+    await see("Nothing is unhealthy or waiting");
+    await follow("Apps");
+    await follow("other-app");
+    await role("button", "Delete").waitFor();
+  });
+  await step("a link to another tenant shows nothing", async () => {
+    await role("button", "Log out").click();
+    await page.reload();
+    await logIn(cluster.viewer);
+    await see("no service framework has this id");
+  });
+  await step("a tenant sees only its own", async () => {
+    for (const name of ["Frameworks", "Tasks", "Apps"]) {
+      await follow(name);
+      await role("heading", new RegExp(name, "i")).waitFor();
+      await see("mine", page.locator("td"));
+      assert.doesNotMatch(await page.innerText("main"), /other/);
+    }
+  });
+  await step("a viewer reads logs and has no actions", async () => {
+    await follow("mine-app");
+    await see("1 of 1");
+    assert.strictEqual(await role("button", "Delete").count(), 0);
+    await follow(/^mine-app\./);
+    await see(`runs as ${cluster.user}`);
+  });
+});

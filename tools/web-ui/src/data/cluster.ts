@@ -1,0 +1,136 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+// The master's summaries; docs/web-ui.md describes them.
+import {createContext} from "preact";
+import {useContext} from "preact/hooks";
+import {get, type Query, slowTimeoutMs} from "./http";
+import {useLive} from "./live";
+
+/** By resource name; mem and disk are in MiB. */
+export type Amounts = Partial<Record<string, number>>;
+
+export interface Usage {
+  total: Amounts;
+  used: Amounts;
+}
+
+export interface Identity {
+  secure: boolean;
+  name?: string;
+  level?: string;
+  role?: string;
+}
+
+export interface Status extends Usage {
+  software: string;
+  leading_since: number;
+  agents_attached: number;
+  agents_detached: number;
+  agents_unreachable: number;
+  tasks_active: number;
+  masters: {
+    number: number, address: string, http_address: string, state: string,
+  }[];
+}
+
+export interface Agent extends Usage {
+  id: string;
+  hostname: string;
+  state: string;
+  since: number;
+  tasks: number;
+  software: string;
+  maintenance: string;
+  problem: string;
+  attributes: Record<string, string | number>;
+}
+
+export interface Framework {
+  id: string;
+  name: string;
+  parent_id: string;
+  role: string;
+  is_tenant: boolean;
+  serves_apps: boolean;
+  state: string;
+  since: number;
+  tasks: number;
+  restarts: number;
+  used?: Amounts;
+}
+
+export interface Task {
+  id: string;
+  name: string;
+  framework_id: string;
+  agent_id: string;
+  executor_id: string;
+  state: string;
+  ended: boolean;
+  launched: number;
+  updated: number;
+  message: string;
+  healthy?: boolean;
+  resources: Amounts;
+}
+
+export const IdentityContext = createContext<Identity>({secure: false});
+
+/** Only hides controls; the servers decide. */
+export function usePermissions() {
+  const {secure, level} = useContext(IdentityContext);
+  const administer = !secure || level === "admin";
+  return {administer, operate: administer || level === "operator"};
+}
+
+export async function loadFrameworks(query: Query = {}) {
+  return (await get<{frameworks: Framework[]}>("/agora/frameworks", query))
+    .frameworks;
+}
+
+export function useFrameworks() {
+  return useLive("frameworks", () => loadFrameworks(), 10_000);
+}
+
+/** Finds the name of a framework, or else gives its id. */
+export function useFrameworkName(): (id: string) => string {
+  const all = useFrameworks().data;
+  return (id) => all?.find((one) => one.id === id)?.name ?? id;
+}
+
+const agentsLimit = 100_000;
+
+export function useAgents() {
+  return useLive<Agent[]>("agents", async (show) => {
+    let all: Agent[] = [];
+    let after = "";
+    do {
+      const page = await get<{agents: Agent[], next: string}>("/agora/agents",
+        {after});
+      all = all.concat(page.agents);
+      after = page.next;
+      show(all);
+    } while (after && all.length < agentsLimit);
+    return all;
+  });
+}
+
+export function useTasks(query: Query) {
+  return useLive(JSON.stringify(query), () =>
+    get<{total: number, tasks: Task[]}>("/agora/tasks", query, slowTimeoutMs));
+}
+
+export function agentState(agent: Agent): string {
+  return agent.state !== "attached" ? agent.state
+    : agent.problem ? "unhealthy" : agent.maintenance || "active";
+}
+
+export function taskState(task: {state: string, healthy?: boolean}): string {
+  return task.state === "TASK_RUNNING" && task.healthy !== undefined
+    ? (task.healthy ? "healthy" : "unhealthy")
+    : task.state.replace("TASK_", "").replaceAll("_", " ").toLowerCase();
+}
+
+export function share({total, used}: Usage, name: string): number {
+  return (used[name] ?? 0) / (total[name] || Infinity);
+}

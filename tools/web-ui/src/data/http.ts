@@ -1,0 +1,84 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+// Requests to the master that served the page, and the token for them.
+
+const readTimeoutMs = 10_000;
+/** Longer than the master waits for a server that it forwards to. */
+export const slowTimeoutMs = 30_000;
+
+export class ApiError extends Error {
+  /** @param status 0 if the master did not answer. */
+  constructor(readonly status: number, message: string,
+    readonly details: string[] = []) {
+    super(message);
+  }
+}
+
+export function asApiError(thrown: unknown): ApiError {
+  return thrown instanceof ApiError ? thrown
+    : new ApiError(-1, thrown instanceof Error ? thrown.message : "Failed");
+}
+
+/** The token lasts as long as the tab. No cookie, so no forged requests. */
+export function setToken(token: string | null) {
+  if (token === null) {
+    sessionStorage.removeItem("token");
+  } else {
+    sessionStorage.setItem("token", token);
+  }
+}
+
+export type Query = Record<string, string | number | undefined>;
+
+export function withQuery(path: string, query: Query): string {
+  const text = Object.entries(query).filter(([, value]) => value)
+    .map(([name, value]) => `${name}=${encodePath(String(value))}`).join("&");
+  return text ? `${path}?${text}` : path;
+}
+
+export function encodePath(path: string): string {
+  return encodeURIComponent(path).replaceAll("%2F", "/");
+}
+
+/** The master refuses in text, and the services API in Marathon's JSON. */
+function refusal(status: number, text: string): ApiError {
+  try {
+    const {message, details = []} = JSON.parse(text) as {
+      message: string, details?: string | {path: string, errors: string[]}[],
+    };
+    return new ApiError(status, message, typeof details === "string" ? [details]
+      : details.map((one) => `${one.path}: ${one.errors.join("; ")}`));
+  } catch {
+    return new ApiError(status, text.trim() || `HTTP status ${status}`);
+  }
+}
+
+export async function send(method: string, path: string, body?: string,
+  signal = AbortSignal.timeout(slowTimeoutMs)): Promise<Response> {
+  const token = sessionStorage.getItem("token");
+  const headers = new Headers({"Content-Type": "application/json"});
+  if (token) {
+    headers.set("Authorization", `Bearer ${token}`);
+  }
+  // With credentials, the browser would answer a 401 with a dialog of its own.
+  const response = await fetch(path,
+    {method, body, headers, signal, credentials: "omit"}).catch(() => {
+    throw new ApiError(0, method === "GET" ? "The master does not answer"
+      : "The master did not answer; the change may or may not have been made");
+  });
+  if (response.ok) {
+    return response;
+  }
+  const error = refusal(response.status, await response.text());
+  if (response.status === 401) {
+    dispatchEvent(new CustomEvent("unauthenticated",
+      {detail: token ? error.message : ""}));
+  }
+  throw error;
+}
+
+export async function get<T>(path: string, query: Query = {},
+  timeoutMs = readTimeoutMs): Promise<T> {
+  return (await send("GET", withQuery(path, query), undefined,
+    AbortSignal.timeout(timeoutMs))).json();
+}

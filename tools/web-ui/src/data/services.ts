@@ -1,0 +1,206 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+// Apps and pods, in one form, from the services API behind the master.
+import {type Framework, loadFrameworks, taskState} from "./cluster";
+import {asApiError, encodePath, get} from "./http";
+import {useLive} from "./live";
+
+export interface ServiceKey {
+  /** The id of its service framework. */
+  framework: string;
+  kind: "app" | "pod";
+  id: string;
+}
+
+export interface Instance {
+  task: string;
+  number?: number;
+  agent: string;
+  address: string;
+  state: string;
+  version: string;
+  since: string;
+}
+
+export interface Service extends ServiceKey {
+  state: string;
+  wanted: number;
+  running: number;
+  cpus: number;
+  mem: number;
+  version: string;
+  command: string;
+  labels: Record<string, string>;
+  /** Empty in lists. */
+  instances: Instance[];
+}
+
+export type Definition = Record<string, unknown>;
+
+interface App {
+  id: string;
+  cmd?: string;
+  container?: {docker?: {image: string}};
+  instances: number;
+  matchingAgents?: number;
+  cpus: number;
+  mem: number;
+  version: string;
+  labels: Record<string, string>;
+  deployments: unknown[];
+  tasksRunning: number;
+  tasksHealthy: number;
+  tasksUnhealthy: number;
+  tasks?: {
+    id: string, number?: number, slaveId: string, host: string,
+    ports: number[], state: string, version: string, stagedAt: string,
+    healthCheckResults: {alive: boolean}[],
+  }[];
+}
+
+interface Pod {
+  id: string;
+  status: string;
+  spec: {
+    version: string, labels?: Record<string, string>,
+    scaling: {instances: number},
+    containers: {name: string, resources: {cpus: number, mem: number}}[],
+  };
+  instances: {
+    status: string, statusSince: string, agentId: string, agentHostname: string,
+    specReference: string, containers: {containerId: string, status: string}[],
+  }[];
+}
+
+export function servicesApi(framework: string): string {
+  return `/agora/services/${encodeURIComponent(framework)}`;
+}
+
+export function serviceUrl({framework, kind, id}: ServiceKey): string {
+  return `${servicesApi(framework)}/v2/${kind}s${encodePath(id)}`;
+}
+
+function fromApp(framework: string, app: App): Service {
+  const wanted = app.instances && (app.matchingAgents ?? app.instances);
+  return {
+    framework, kind: "app", id: String(app.id), wanted,
+    state: app.deployments.length ? "deploying"
+      : app.tasksUnhealthy ? "unhealthy"
+        : app.tasksRunning < wanted ? "waiting"
+          : !wanted ? "suspended"
+            : app.tasksHealthy >= wanted ? "healthy" : "running",
+    running: app.tasksRunning, cpus: Number(app.cpus), mem: Number(app.mem),
+    version: app.version, labels: app.labels ?? {},
+    command: app.cmd ?? app.container?.docker?.image ?? "",
+    instances: (app.tasks ?? []).map((task) => ({
+      task: task.id, number: task.number, agent: task.slaveId,
+      address: task.host + (task.ports.length ? `:${task.ports.join()}` : ""),
+      state: taskState({...task, healthy: task.healthCheckResults[0]?.alive}),
+      version: task.version, since: task.stagedAt,
+    })),
+  };
+}
+
+function fromPod(framework: string, pod: Pod): Service {
+  const {containers, scaling, version, labels = {}} = pod.spec;
+  const sum = (name: "cpus" | "mem") =>
+    containers.reduce((all, one) => all + Number(one.resources[name]), 0);
+  return {
+    framework, kind: "pod", id: String(pod.id), wanted: scaling.instances,
+    state: pod.status !== "STABLE" ? "degraded"
+      : scaling.instances ? "running" : "suspended",
+    running: pod.instances.filter((one) => one.status === "STABLE").length,
+    cpus: sum("cpus"), mem: sum("mem"), version, labels,
+    command: containers.map((one) => one.name).join(", "),
+    instances: pod.instances.flatMap((one) => one.containers.map((part) => ({
+      task: part.containerId, agent: one.agentId, address: one.agentHostname,
+      state: taskState({state: part.status}), since: one.statusSince,
+      version: one.specReference.split("::versions/")[1] ?? "",
+    }))),
+  };
+}
+
+export async function loadService(key: ServiceKey): Promise<Service> {
+  const url = serviceUrl(key);
+  return key.kind === "pod"
+    ? fromPod(key.framework, await get<Pod>(`${url}::status`))
+    : fromApp(key.framework,
+      (await get<{app: App}>(url, {embed: "agora"})).app);
+}
+
+function versionsUrl(key: ServiceKey): string {
+  return serviceUrl(key) + (key.kind === "pod" ? "::versions" : "/versions");
+}
+
+/** The newest first. */
+export async function loadVersions(key: ServiceKey): Promise<string[]> {
+  const found = await get<string[] | {versions: string[]}>(versionsUrl(key));
+  return Array.isArray(found) ? found : found.versions;
+}
+
+/** The last two repeat `portDefinitions` and `fetch`. */
+const derivedKeys = ["version", "versionInfo", "ports", "uris"];
+
+/** As a user would write it: without the keys that the API adds. */
+export async function loadDefinition(key: ServiceKey, version: string) {
+  const definition = await get<Definition>(
+    `${versionsUrl(key)}/${encodePath(version)}`, {embed: "agora"});
+  return Object.fromEntries(Object.entries(definition)
+    .filter(([name]) => !derivedKeys.includes(name)));
+}
+
+const schedulersLimit = 100;
+/** One scheduler that hangs must not hide the others for long. */
+export const schedulerTimeoutMs = 4000;
+
+export interface Gathered<T> {
+  frameworks: Framework[];
+  items: T[];
+  /** Why the items of some frameworks are missing. */
+  failures: string[];
+}
+
+/** Asks one service framework, or all if `only` is empty. */
+export function useGathered<T>(only: string,
+  load: (framework: string) => Promise<T[]>) {
+  return useLive<Gathered<T>>(only, async () => {
+    const frameworks = await loadFrameworks();
+    const asked = frameworks.filter((one) =>
+      one.serves_apps && (!only || one.id === only));
+    const failures = asked.splice(schedulersLimit).length
+      ? [`Only the first ${schedulersLimit} tenants are listed.`] : [];
+    const lists = await Promise.all(asked.map((one) =>
+      load(one.id).catch((thrown) => {
+        failures.push(`${one.name} is missing: ${asApiError(thrown).message}`);
+        return [];
+      })));
+    return {frameworks, items: lists.flat(), failures};
+  });
+}
+
+export function useServices(only = "") {
+  return useGathered(only, async (framework) => {
+    const api = `${servicesApi(framework)}/v2`;
+    const [{apps}, pods] = await Promise.all([
+      get<{apps: App[]}>(`${api}/apps`, {embed: "agora"}, schedulerTimeoutMs),
+      get<Pod[]>(`${api}/pods/::status`, {}, schedulerTimeoutMs)]);
+    return [...apps.map((app) => fromApp(framework, app)),
+      ...pods.map((pod) => fromPod(framework, pod))];
+  });
+}
+
+export function needsAttention({state}: Service): boolean {
+  return !["healthy", "running", "suspended"].includes(state);
+}
+
+export interface Explanation {
+  summary: string;
+  reasons: string[];
+  suspectTask?: string;
+  agents: {agentId: string, host: string, reasons: string[]}[];
+}
+
+export function useExplanation({framework, id}: ServiceKey) {
+  const url = `${servicesApi(framework)}/agora/explain${encodePath(id)}`;
+  return useLive(url, () => get<Explanation>(url));
+}

@@ -1,0 +1,133 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+import {useMemo} from "preact/hooks";
+import {type Agent, agentState, share, useAgents, usePermissions}
+  from "../data/cluster";
+import {ApiError, get, send, withQuery} from "../data/http";
+import {useLive} from "../data/live";
+import {ago, counted, matches, number} from "../format";
+import {Action, Ending} from "../parts/action";
+import {AgentMap} from "../parts/agent_map";
+import {type Column, Table} from "../parts/table";
+import {Badge, Card, Choice, Facts, Filter, Heading, Loaded, Meter, Pairs,
+  Warnings} from "../parts/widgets";
+import {link, parameter} from "../route";
+import {TaskList} from "./tasks";
+
+function attributesOf(agent: Agent): string {
+  return Object.entries(agent.attributes).map((it) => it.join("=")).join(" ");
+}
+
+export function findAgents(all: Agent[], search: string): Agent[] {
+  return !search ? all : all.filter((one) =>
+    matches(search, one.hostname, one.id, attributesOf(one)));
+}
+
+export function AgentTable({agents, empty}: {agents: Agent[], empty: string}) {
+  const meter = (title: string, name: string): Column<Agent> => ({
+    name: title, width: 19, order: (one) => share(one, name),
+    cell: (one) => <Meter of={one} name={name}/>});
+  return <Table rows={agents} empty={empty} columns={[
+    {name: "Host", width: 16, order: (one) => one.hostname, cell: (one) =>
+      <a href={link("agent", {id: one.id})}>{one.hostname}</a>},
+    {name: "State", width: 12, order: agentState,
+      cell: (one) => <Badge state={agentState(one)}/>},
+    {name: "Tasks", width: 8, order: (one) => one.tasks,
+      cell: (one) => number(one.tasks)},
+    meter("CPUs", "cpus"), meter("Memory", "mem"),
+    {name: "Id and attributes",
+      text: (one) => `${one.id} ${attributesOf(one)}`},
+  ]}/>;
+}
+
+export function Agents() {
+  const live = useAgents();
+  const [search, state] = [parameter("q"), parameter("state")];
+  const agents = useMemo(() => findAgents(live.data ?? [], search).filter(
+    (one) => state === "lost" ? one.state !== "attached" || one.problem
+      : state !== "maintenance" || one.maintenance),
+  [live.data, search, state]);
+  return <>
+    <Heading title="Agents"/>
+    <Card tools={<>
+      <Filter label="Filter by host, id or attribute"/>
+      <Choice name="state" label="State" options={[["", "Any state"],
+        ["lost", "Lost or unhealthy"], ["maintenance", "In maintenance"]]}/>
+      <span class="muted">{live.data && counted(agents.length, "agent")}</span>
+    </>}>
+      <Loaded live={live}>{(all) => <>
+        {agents.length > 0 && <AgentMap agents={agents}/>}
+        <AgentTable agents={agents} empty={all.length
+          ? "No agent matches the filters."
+          : "No agents yet. “agorad agent --master HOST:PORT” adds one."}/>
+      </>}</Loaded>
+    </Card>
+  </>;
+}
+
+function maintain(agent: Agent, mode: string, dryRun = "") {
+  return send("POST", withQuery("/agora/maintenance",
+    {agent_id: agent.id, mode, dry_run: dryRun}));
+}
+
+function DrainForecast({agent}: {agent: Agent}) {
+  const live = useLive(agent.id, async (): Promise<{
+    frameworks: {name: string, moves_tasks: boolean, tasks: string[]}[],
+    warnings: string[],
+  }> => (await maintain(agent, "draining", "true")).json());
+  return <Loaded live={live}>{({frameworks, warnings}) => <>
+    <p>It gets no new tasks. {frameworks.length ? "" : "None runs on it."}</p>
+    {frameworks.map(({name, moves_tasks: moves, tasks}) => <>
+      <p>{counted(tasks.length, "task")} of <strong>{name}</strong> will be {
+        moves ? "moved, or killed after ten minutes" : "killed at once"}:</p>
+      <Ending tasks={tasks}/>
+    </>)}
+    <Warnings of={warnings}/>
+  </>}</Loaded>;
+}
+
+export function useAgent(id: string) {
+  return useLive(id, async () => {
+    const [agent] = (await get<{agents: Agent[]}>("/agora/agents",
+      {agent_id: id, limit: 1})).agents;
+    if (agent?.id !== id) {
+      throw new ApiError(404, "No agent has this id.");
+    }
+    return agent;
+  });
+}
+
+export function AgentPage() {
+  const id = parameter("id");
+  const live = useAgent(id);
+  const agent = live.data;
+  const {administer} = usePermissions();
+  return <>
+    <Heading title={agent?.hostname ?? id} state={agent && agentState(agent)}
+      above={<a href={link("agents")}>Agents</a>}>
+      {administer && agent?.maintenance && <Action label="Reactivate"
+        title={`Reactivate ${agent.hostname}?`}
+        change={() => maintain(agent, "active")}>
+        <p>It gets new tasks again.</p>
+      </Action>}
+      {administer && agent && !agent.maintenance.startsWith("drain")
+        && <Action label="Drain" title={`Drain ${agent.hostname}?`} danger
+          change={() => maintain(agent, "draining")}>
+          <DrainForecast agent={agent}/>
+        </Action>}
+    </Heading>
+    <Loaded live={live}>{(found) => <>
+      <Warnings of={found.problem ? [found.problem] : []}/>
+      <Card><Facts of={{
+        "CPUs": <Meter of={found} name="cpus"/>,
+        "Memory": <Meter of={found} name="mem"/>,
+        "Disk": <Meter of={found} name="disk"/>,
+        "Connection": `${found.state} ${ago(found.since)}`,
+        "Attributes": <Pairs of={found.attributes}/>,
+        "Software": found.software,
+        "Id": <code>{id}</code>,
+      }}/></Card>
+      <TaskList title="Tasks" scope={{agent_id: id}}/>
+    </>}</Loaded>
+  </>;
+}

@@ -1,0 +1,191 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+import {useFrameworkName, usePermissions} from "../data/cluster";
+import {encodePath, get, send, withQuery} from "../data/http";
+import {useLive, useServiceEvents} from "../data/live";
+import {type Instance, loadDefinition, loadService, needsAttention,
+  type Service, servicesApi, serviceUrl, useExplanation}
+  from "../data/services";
+import {ago, amounts, counted, dateTime} from "../format";
+import {Action, Ending} from "../parts/action";
+import {Table} from "../parts/table";
+import {Badge, Bar, Card, currentTab, Facts, Heading, Lines, Loaded, Pairs,
+  Tabs} from "../parts/widgets";
+import {link, serviceInUrl, serviceLink} from "../route";
+import {Versions} from "./versions";
+
+async function scale(app: Service, force: string, instances: number) {
+  // Pods have no partial update.
+  const change = app.kind === "app" ? {instances} : {
+    ...await loadDefinition(app, app.version),
+    scaling: {kind: "fixed", instances}};
+  await send(app.kind === "app" ? "PATCH" : "PUT",
+    withQuery(serviceUrl(app), {force}), JSON.stringify(change));
+}
+
+function Actions({app}: {app: Service}) {
+  const tasks = app.instances.map((one) => one.task);
+  const restartUrl
+    = `${servicesApi(app.framework)}/agora/restart${encodePath(app.id)}`;
+  return <>
+    <a class="button primary" href={serviceLink(app, "edit")}>Edit</a>
+    <Action label="Scale" title={`Scale ${app.id}`} change={(force, fields) =>
+      scale(app, force, Number(fields.get("instances")))}>
+      <p>It has {counted(app.running, "running instance")}. With a lower
+        number, the instances beyond it are stopped.</p>
+      <label>Instances <input type="number" name="instances" min={0} required
+        defaultValue={String(app.wanted)}/></label>
+    </Action>
+    <Action label="Restart" title={`Restart ${app.id}?`} danger
+      change={(force) => send("POST", withQuery(restartUrl, {force}))}>
+      <p>This replaces {counted(tasks.length, "task")}, at the pace of the
+        upgrade strategy.</p>
+      <Ending tasks={tasks}/>
+    </Action>
+    <Action label="Delete" title={`Delete ${app.id}?`} danger
+      change={async (force) => {
+        await send("DELETE", withQuery(serviceUrl(app), {force}));
+        location.hash = link("apps");
+      }}>
+      <p>This ends {counted(tasks.length, "task")}, and deletes the definition
+        with its versions and persistent volumes.</p>
+      <Ending tasks={tasks}/>
+    </Action>
+  </>;
+}
+
+interface Progress {
+  id: string;
+  state: string;
+  currentStep: number;
+  totalSteps: number;
+  wanted: number;
+  available: number;
+  outdated: number;
+  affected: string[];
+}
+
+async function loadProgress(app: Service): Promise<Progress | null> {
+  const api = servicesApi(app.framework);
+  const all = await get<{
+    id: string, affectedApps: string[], affectedPods: string[],
+  }[]>(`${api}/v2/deployments`);
+  for (const {id, affectedApps, affectedPods} of all) {
+    const affected = [...affectedApps, ...affectedPods];
+    if (affected.includes(app.id)) {
+      return {...await get<Progress>(
+        `${api}/agora/deployments/${encodeURIComponent(id)}`), affected};
+    }
+  }
+  return null;
+}
+
+function Deployment({app}: {app: Service}) {
+  const progress = useLive(serviceUrl(app), () => loadProgress(app)).data;
+  const {operate} = usePermissions();
+  if (progress?.state !== "RUNNING") {
+    return null;
+  }
+  const {id, available, wanted, outdated, affected} = progress;
+  const url = `${servicesApi(app.framework)}/v2/deployments/${
+    encodeURIComponent(id)}`;
+  return <Card title="Deployment" tools={operate &&
+    <Action key={id} label="Roll back" title="Roll this deployment back?" danger
+      change={() => send("DELETE", url)}>
+      <p>These return to their definitions from before the deployment, and its
+        new instances end. An app that it created is deleted.</p>
+      <Ending tasks={affected}/>
+    </Action>}>
+    <div class="padded">
+      <Bar part={available / (wanted || Infinity)} tone="full"/>
+      Step {progress.currentStep} of {progress.totalSteps}: {available} of {
+        counted(wanted, "instance")} available, {outdated} outdated.
+    </div>
+  </Card>;
+}
+
+function Why({app}: {app: Service}) {
+  return <Card title="Explanation">
+    <Loaded live={useExplanation(app)}>{(why) => <>
+      <div class="padded">
+        <strong>{why.summary}</strong>
+        <Lines of={why.reasons}/>
+        {why.suspectTask && <a href={link("task",
+          {framework: app.framework, id: why.suspectTask, file: "stderr"})}>
+          Read the output of the failing task
+        </a>}
+      </div>
+      {why.agents.length > 0 && <Table rows={why.agents} empty="" columns={[
+        {name: "Agent", width: 25, cell: (one) =>
+          <a href={link("agent", {id: one.agentId})}>{one.host}</a>},
+        {name: "Why its offer did not fit",
+          text: (one) => one.reasons.join("; ")},
+      ]}/>}
+    </>}</Loaded>
+  </Card>;
+}
+
+function Instances({app}: {app: Service}) {
+  const order = (one: Instance) => one.number ?? Date.parse(one.since);
+  return <Card><Table
+    rows={[...app.instances].sort((a, b) => order(a) - order(b))}
+    empty={app.wanted ? "No instance has been launched yet."
+      : "It is scaled to 0 instances."}
+    columns={[
+      {name: "Task", width: 42, order, cell: (one) => <>
+        {one.number !== undefined && <strong>{one.number} </strong>}
+        <a href={link("task", {framework: app.framework, id: one.task})}>
+          {one.task}
+        </a>
+      </>},
+      {name: "State", order: (one) => one.state,
+        cell: (one) => <Badge state={one.state}/>},
+      {name: "Address", width: 16, order: (one) => one.address, cell: (one) =>
+        <a href={link("agent", {id: one.agent})}>{one.address}</a>},
+      {name: "Version", width: 18, text: (one) => dateTime(one.version)},
+      {name: "Launched", order: (one) => one.since,
+        cell: (one) => ago(one.since)},
+    ]}/></Card>;
+}
+
+function DefinitionText({app}: {app: Service}) {
+  const live = useLive(app.version, () => loadDefinition(app, app.version),
+    60_000);
+  return <Card><Loaded live={live}>{(definition) =>
+    <pre class="padded">{JSON.stringify(definition, null, 2)}</pre>
+  }</Loaded></Card>;
+}
+
+const tabs = ["instances", "versions", "definition"];
+
+export function AppPage() {
+  const key = serviceInUrl();
+  const live = useLive(serviceUrl(key), () => loadService(key));
+  const {operate} = usePermissions();
+  const tab = currentTab(tabs);
+  useServiceEvents(servicesApi(key.framework));
+  return <>
+    <Heading title={key.id} state={live.data?.state} above={
+      <a href={link("apps", {framework: key.framework})}>
+        Apps of {useFrameworkName()(key.framework)}
+      </a>}>
+      {operate && live.data && <Actions app={live.data}/>}
+    </Heading>
+    <Loaded live={live}>{(app) => <>
+      <Card><Facts of={{
+        "Running": `${app.running} of ${app.wanted}`,
+        "Each instance": amounts({cpus: app.cpus, mem: app.mem}),
+        "Version": dateTime(app.version),
+        "Labels": <Pairs of={app.labels}/>,
+        [app.kind === "pod" ? "Containers" : "Command"]:
+          <code class="clamped">{app.command}</code>,
+      }}/></Card>
+      <Deployment app={app}/>
+      {needsAttention(app) && <Why app={app}/>}
+      <Tabs names={tabs}/>
+      {tab === "instances" ? <Instances app={app}/>
+        : tab === "versions" ? <Versions app={app}/>
+          : <DefinitionText app={app}/>}
+    </>}</Loaded>
+  </>;
+}

@@ -1,0 +1,122 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+import {useEffect, useState} from "preact/hooks";
+import {useFrameworks} from "../data/cluster";
+import {asApiError, send, withQuery} from "../data/http";
+import {type Live, useSettled} from "../data/live";
+import {type Definition, loadDefinition, loadService, type ServiceKey,
+  serviceUrl} from "../data/services";
+import {ChangeForm} from "../parts/action";
+import {Diff} from "../parts/diff";
+import {Card, Choice, Empty, Heading, Lines, Loaded, Warnings}
+  from "../parts/widgets";
+import {link, serviceInUrl, serviceLink} from "../route";
+
+const example = {
+  id: "/hello", cmd: "while true; do date; sleep 1; done",
+  instances: 1, cpus: 0.1, mem: 32,
+};
+
+/** Loads once for each `key`: a reload would discard what was typed. */
+function useOnce<T>(key: string, load: () => Promise<T>): Live<T> {
+  const [state, setState] = useState<Live<T> & {key?: string}>({});
+  useEffect(() => {
+    let wanted = true;
+    load().then((data) => ({data}), (thrown) => ({error: asApiError(thrown)}))
+      .then((outcome) => wanted && setState({key, ...outcome}));
+    return () => {
+      wanted = false;
+    };
+  }, [key]);
+  return state.key === key ? state : {};
+}
+
+/** Creates a service if `key` has no id, or else replaces its definition. */
+function submit(key: ServiceKey, text: string, flags: Record<string, string>) {
+  const isPod = !key.id && "containers" in Object(JSON.parse(text));
+  const target: ServiceKey = isPod ? {...key, kind: "pod"} : key;
+  return send(key.id ? "PUT" : "POST",
+    withQuery(serviceUrl(target), {...flags, partialUpdate: "false"}), text)
+    .then((response) => ({response, target}));
+}
+
+async function dryRun(key: ServiceKey, text: string) {
+  const definition: unknown = JSON.parse(text);
+  const {response} = await submit(key, text, {dryRun: "true"});
+  const {steps} = await response.json() as {
+    steps: {actions: {action: string, app?: string, pod?: string}[]}[],
+  };
+  const warnings = response.headers.get("Agora-Warning");
+  return {
+    definition, warnings: warnings ? [warnings] : [],
+    steps: steps.flatMap((step) => step.actions).map((one) =>
+      `${one.action.replace(/Application|Pod/, "")} ${one.app ?? one.pod}`),
+  };
+}
+
+function Form({of, original}: {of: ServiceKey, original?: Definition}) {
+  const [text, setText] = useState(
+    JSON.stringify(original ?? example, null, 2));
+  const settled = useSettled(text);
+  const check = useOnce(of.framework + settled, () => dryRun(of, settled));
+  const deploy = async (force: string) => {
+    const {response, target} = await submit(of, text, {force});
+    const id = of.id || (await response.json() as {id: string}).id;
+    location.hash = serviceLink({...target, id});
+  };
+  return <ChangeForm label="Deploy" change={deploy}
+    disabled={text !== settled || !check.data} cancel={
+      <a class="button" href={of.id ? serviceLink(of) : link("apps")}>Cancel</a>
+    }>
+    <div class="columns wide">
+      <Card title="Definition">
+        <textarea aria-label="Definition in JSON" spellcheck={false}
+          value={text} onInput={(event) => setText(event.currentTarget.value)}/>
+      </Card>
+      <Card title="Dry run">
+        <Loaded live={check}>{({steps, warnings, definition}) => <>
+          <Warnings of={warnings}/>
+          <div class="padded">
+            <strong>The definition is valid.</strong> {steps.length
+              ? "Deploying it takes these steps:" : "It changes nothing."}
+            <Lines of={steps}/>
+          </div>
+          {original && steps.length > 0
+            && <Diff from={original} to={definition}/>}
+        </>}</Loaded>
+      </Card>
+    </div>
+  </ChangeForm>;
+}
+
+function Create() {
+  const key = serviceInUrl();
+  const live = useFrameworks();
+  // The root first: it has no parent.
+  const choices = (live.data ?? []).filter((one) => one.serves_apps)
+    .sort((a, b) => a.parent_id.length - b.parent_id.length);
+  const framework = key.framework || choices[0]?.id;
+  return <>
+    <Heading title="Create an app or a pod">
+      <Choice name="framework" label="Tenant"
+        options={choices.map((one) => [one.id, one.name])}/>
+    </Heading>
+    <Loaded live={live}>{() => framework ? <Form of={{...key, framework}}/>
+      : <Empty>No service framework runs.</Empty>}</Loaded>
+  </>;
+}
+
+function Edit({of}: {of: ServiceKey}) {
+  const live = useOnce(serviceUrl(of), async () =>
+    loadDefinition(of, (await loadService(of)).version));
+  return <>
+    <Heading title={`Edit ${of.id}`}/>
+    <Loaded live={live}>{(original) =>
+      <Form of={of} original={original}/>}</Loaded>
+  </>;
+}
+
+export function Editor() {
+  const key = serviceInUrl();
+  return key.id ? <Edit of={key}/> : <Create/>;
+}

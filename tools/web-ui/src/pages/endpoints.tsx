@@ -1,0 +1,65 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+import {get} from "../data/http";
+import {schedulerTimeoutMs, servicesApi, useGathered} from "../data/services";
+import {matches} from "../format";
+import {Table} from "../parts/table";
+import {Card, Filter, Heading, Loaded, Warnings} from "../parts/widgets";
+import {parameter} from "../route";
+import {TenantChoice} from "./apps";
+
+interface Service {
+  id: string;
+  ports: {
+    name: string, servicePort: number, protocol: string, balancers: string[],
+  }[];
+  instances: {host: string, ports: number[], state: string}[];
+  findings: string[];
+}
+
+/** One row for each port. */
+async function loadEndpoints(framework: string) {
+  const {services} = await get<{services: Service[]}>(
+    `${servicesApi(framework)}/agora/endpoints`, {}, schedulerTimeoutMs);
+  return services.flatMap(({id, ports, instances, findings}) => {
+    const ready = instances.filter((one) => one.state === "ready");
+    return ports.map((port, index) => ({
+      framework, id: String(id),
+      port: `${port.name} (${port.protocol})`,
+      servicePort: String(port.servicePort || "–"),
+      ready: `${ready.length} of ${instances.length}`,
+      addresses: ready.map((one) => `${one.host}:${one.ports[index]}`),
+      balancers: [...port.balancers, ...findings].join(", "),
+    }));
+  });
+}
+
+export function Endpoints() {
+  const live = useGathered(parameter("framework"), loadEndpoints);
+  return <>
+    <Heading title="Endpoints"/>
+    <Card tools={<>
+      <Filter label="Filter by id or address"/>
+      <TenantChoice frameworks={live.data?.frameworks}/>
+    </>}>
+      <Loaded live={live}>{({frameworks, items, failures}) => <>
+        <Warnings of={failures}/>
+        <Table rows={items.filter((one) =>
+          matches(parameter("q"), one.id, one.servicePort, ...one.addresses))}
+        empty={items.length ? "No endpoint matches the filter."
+          : "No endpoints. Each port of an app or a pod is one."}
+        columns={[
+          {name: "Service", width: 18, text: (one) => one.id},
+          {name: "Tenant", width: 12, text: (one) =>
+            frameworks.find((it) => it.id === one.framework)?.name ?? ""},
+          {name: "Port", width: 12, text: (one) => one.port},
+          {name: "Service port", width: 11, text: (one) => one.servicePort},
+          {name: "Ready", width: 9, text: (one) => one.ready},
+          {name: "Ready instances", text: (one) => one.addresses.join(", ")},
+          {name: "Balancers", width: 16,
+            text: (one) => one.balancers || "none"},
+        ]}/>
+      </>}</Loaded>
+    </Card>
+  </>;
+}

@@ -1,0 +1,111 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+import {type Framework, type Status, type Usage} from "../data/cluster";
+import {get} from "../data/http";
+import {type Live, useLive} from "../data/live";
+import {needsAttention, type Service, useExplanation, useServices}
+  from "../data/services";
+import {ago, amount, counted, number} from "../format";
+import {Chart} from "../parts/chart";
+import {Table} from "../parts/table";
+import {Badge, Card, Empty, Heading, Lines, Loaded, Meter, Warnings}
+  from "../parts/widgets";
+import {link, serviceLink} from "../route";
+
+/** Each of them costs a request for its explanation. */
+const explainedLimit = 8;
+
+function AppProblem({app, tenant}: {app: Service, tenant?: Framework}) {
+  const why = useExplanation(app).data;
+  return <li>
+    <Badge state={app.state}/>
+    <div>
+      <a href={serviceLink(app)}>{app.id}</a>
+      {tenant?.is_tenant && ` of ${tenant.name}`} <span class="muted">
+        {why?.summary}
+      </span>
+      {why && <Lines of={[...why.reasons, ...why.agents.slice(0, 1)
+        .map((one) => `On ${one.host}: ${one.reasons.join("; ")}`)]}/>}
+    </div>
+  </li>;
+}
+
+function problemsOf(status: Status, frameworks: Framework[]) {
+  const lost = status.agents_detached + status.agents_unreachable;
+  const problem = (state: string, href: string, name: string, why: string) =>
+    <li><Badge state={state}/><div><a href={href}>{name}</a> {why}</div></li>;
+  return [
+    ...status.masters.filter((one) => one.state === "disconnected").map((one) =>
+      problem(one.state, link("overview"), `Master ${one.number}`,
+        "has no connection to the leader.")),
+    ...lost ? [problem("unreachable", link("agents", {state: "lost"}),
+      counted(lost, "agent"), "without a connection to the leader.")] : [],
+    ...frameworks.filter((one) => one.state === "disconnected").map((one) =>
+      problem(one.state, link("framework", {id: one.id}), one.name,
+        `has no scheduler, and ${counted(one.tasks, "task")}.`)),
+  ];
+}
+
+export function Overview({status: live}: {status: Live<Status>}) {
+  const services = useServices();
+  const usage = useLive("usage", () =>
+    get<{samples: (Usage & {time: number})[]}>("/agora/usage"), 5000);
+  const tile = (page: string, label: string, value?: number) =>
+    <a class="card tile" href={link(page)}>
+      <strong>{value === undefined ? "…" : number(value)}</strong>{label}
+    </a>;
+  const chart = (status: Status, title: string, name: string) =>
+    <Card title={title} tools={<Meter of={status} name={name}/>}>
+      <Chart labels={["Allocated", "Total"]}
+        format={(value) => amount(name, value)}
+        points={(usage.data?.samples ?? []).map((one) =>
+          [one.time, one.used[name] ?? 0, one.total[name] ?? 0])}/>
+    </Card>;
+  return <>
+    <Heading title="Overview"/>
+    <Loaded live={live}>{(status) => <>
+      <div class="columns">
+        {tile("agents", "Agents", status.agents_attached)}
+        {tile("tasks", "Active tasks", status.tasks_active)}
+        {tile("apps", "Apps", services.data?.items.length)}
+        {tile("frameworks", "Frameworks", services.data?.frameworks.length)}
+      </div>
+      <div class="columns wide">
+        {chart(status, "CPUs", "cpus")}{chart(status, "Memory", "mem")}
+      </div>
+      <Card title="Needs attention">
+        <Loaded live={services}>{({frameworks, items, failures}) => {
+          const others = problemsOf(status, frameworks);
+          const apps = items.filter(needsAttention);
+          return <>
+            <Warnings of={failures}/>
+            <ul class="problems">
+              {others}
+              {apps.slice(0, explainedLimit).map((app) =>
+                <AppProblem key={serviceLink(app)} app={app}
+                  tenant={frameworks.find((one) => one.id === app.framework)}/>,
+              )}
+              {apps.length > explainedLimit && <li>
+                <a href={link("apps", {state: "attention"})}>
+                  {counted(apps.length - explainedLimit, "more app")}
+                </a>
+              </li>}
+            </ul>
+            {others.length + apps.length + failures.length === 0
+              && <Empty>Nothing is unhealthy or waiting.</Empty>}
+          </>;
+        }}</Loaded>
+      </Card>
+      <Card title="Masters" tools={<span class="muted">
+        {status.software}, elected {ago(status.leading_since)}
+      </span>}>
+        <Table rows={status.masters} empty="" columns={[
+          {name: "Master", text: (one) => `Master ${one.number}`},
+          {name: "State", cell: (one) => <Badge state={one.state}/>},
+          {name: "Address", text: (one) => one.address},
+          {name: "HTTP address", text: (one) => one.http_address || "–"},
+        ]}/>
+      </Card>
+    </>}</Loaded>
+  </>;
+}

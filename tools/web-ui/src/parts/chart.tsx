@@ -1,0 +1,61 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+import {useEffect, useRef} from "preact/hooks";
+import uPlot from "uplot";
+import "uplot/dist/uPlot.min.css";
+
+// A canvas cannot use the theme's variables; these suit light and dark.
+const axis = {stroke: "#7d8799", grid: {stroke: "#7d879926", width: 1},
+  ticks: {show: false}, font: "11px system-ui"};
+const height = 170;
+const shortestSpanSeconds = 60;
+/** Between ticks: powers of two, which are round in MiB and GiB. */
+const steps = Array.from({length: 52}, (_, power) => 2 ** (power - 2));
+
+function clock(seconds: number): string {
+  return new Date(seconds * 1000).toLocaleTimeString("sv");
+}
+
+/** Seconds since the Unix epoch, a value, and its ceiling. */
+export type Point = [number, number, number];
+
+export function Chart({points, labels, format}: {
+  points: Point[], labels: [string, string], format: (value: number) => string,
+}) {
+  const box = useRef<HTMLDivElement>(null);
+  const plot = useRef<uPlot>();
+  useEffect(() => {
+    const target = box.current as HTMLDivElement;
+    const value = (self: uPlot, pointed: number | null, series: number) =>
+      format(pointed ?? self.data[series]?.at(-1) ?? 0);
+    const made = plot.current = new uPlot({
+      width: target.clientWidth, height,
+      cursor: {y: false, drag: {x: false}},
+      scales: {
+        x: {range: (_, min, max) =>
+          [Math.min(min, max - shortestSpanSeconds), max]},
+        y: {range: (_, _min, max) => [0, Math.max(max * 1.1, 0.3)]},
+      },
+      axes: [
+        {...axis, size: 26, space: 90, values: (_, ticks) => ticks.map(clock)},
+        {...axis, size: 70, incrs: steps,
+          values: (_, ticks) => ticks.map(format)}],
+      series: [
+        {label: "Time", value: (_, at) => at ? clock(at) : "now"},
+        {label: labels[0], value, stroke: "#3b82f6", fill: "#3b82f630",
+          width: 2, points: {show: points.length < 2}},
+        {label: labels[1], value, stroke: "#7d8799", dash: [4, 4],
+          points: {show: false}}],
+    }, [[], [], []], target);
+    const observer = new ResizeObserver(() =>
+      made.setSize({width: target.clientWidth, height}));
+    observer.observe(target);
+    return () => {
+      observer.disconnect();
+      made.destroy();
+    };
+  }, [points.length < 2]);
+  useEffect(() => plot.current?.setData([points.map((one) => one[0]),
+    points.map((one) => one[1]), points.map((one) => one[2])]), [points]);
+  return <div class="chart" ref={box}/>;
+}

@@ -1,0 +1,131 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+// The small parts that all pages are made of.
+import type {ComponentChildren as Children} from "preact";
+import {useEffect} from "preact/hooks";
+import {share, type Usage} from "../data/cluster";
+import type {ApiError} from "../data/http";
+import type {Live} from "../data/live";
+import {amount} from "../format";
+import {linkWith, parameter, setParameters} from "../route";
+
+export function Heading({title, above, state, children}: {
+  title: string, above?: Children, state?: string, children?: Children,
+}) {
+  useEffect(() => {
+    document.title = `${title} · Agora`;
+  }, [title]);
+  return <header class="heading">
+    <div>
+      {above && <div class="muted">{above}</div>}
+      <div class="row"><h1>{title}</h1>{state && <Badge state={state}/>}</div>
+    </div>
+    <div class="row">{children}</div>
+  </header>;
+}
+
+export function Card({title, tools, children}: {
+  title?: string, tools?: Children, children: Children,
+}) {
+  return <section class="card" aria-label={title}>
+    {(title || tools) && <header>
+      {title && <h2>{title}</h2>}<div class="row">{tools}</div>
+    </header>}
+    {children}
+  </section>;
+}
+
+const tones: [string, RegExp][] = [
+  ["good", /^(healthy|running|active|connected|leader|ready)$/],
+  ["busy", /^(deploying|staging|starting|killing|draining|stopping|learner)$/],
+  ["warn", /^(waiting|degraded|detached|awaited|deactivated|drained)$/],
+  ["bad", /^(unhealthy|failed|error|lost|dropped|gone|unreachable|disconn)/],
+];
+
+export function Badge({state}: {state: string}) {
+  const tone = tones.find(([, states]) => states.test(state))?.[0] ?? "";
+  return <span class={`badge ${tone}`}>{state}</span>;
+}
+
+export function Bar({part, tone = ""}: {part: number, tone?: string}) {
+  return <span class={`bar ${tone}`}>
+    <span style={{width: `${Math.min(part, 1) * 100}%`}}/>
+  </span>;
+}
+
+export function Meter({of, name}: {of: Usage, name: string}) {
+  const part = share(of, name);
+  return <span class="meter">
+    <Bar part={part} tone={part >= 0.9 ? "warn" : ""}/>
+    {amount(name, of.used[name])} / {amount(name, of.total[name])}
+  </span>;
+}
+
+export function Facts({of}: {of: Record<string, Children>}) {
+  return <dl class="facts">
+    {Object.entries(of).filter(([, value]) => value).map(([name, value]) =>
+      <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}
+  </dl>;
+}
+
+export function Pairs({of}: {of: Record<string, string | number>}) {
+  const pairs = Object.entries(of);
+  return pairs.length ? <>{pairs.map(([name, value]) =>
+    <code class="pair" key={name}>{name}={value}</code>)}</> : <>–</>;
+}
+
+export function Lines({of}: {of: string[]}) {
+  return of.length
+    ? <ul class="lines">{of.map((line) => <li>{line}</li>)}</ul> : null;
+}
+
+export function Empty({children}: {children: Children}) {
+  return <p class="empty">{children}</p>;
+}
+
+export function Warnings({of}: {of: string[]}) {
+  return <>{of.map((text) => <p class="notice warn">{text}</p>)}</>;
+}
+
+export function Failure({error}: {error: ApiError}) {
+  return <div class="notice bad" role="alert">
+    {error.message}<Lines of={error.details}/>
+  </div>;
+}
+
+export function Loaded<T>({live, children}: {
+  live: Live<T>, children: (data: T) => Children,
+}) {
+  return live.data !== undefined ? <>{children(live.data)}</>
+    : live.error ? <Failure error={live.error}/> : <Empty>Loading…</Empty>;
+}
+
+/** The chosen one of `names`; the first by default. */
+export function currentTab(names: string[]): string {
+  return names.find((name) => name === parameter("tab")) ?? names[0] ?? "";
+}
+
+export function Tabs({names}: {names: string[]}) {
+  return <nav class="tabs">{names.map((name) =>
+    <a href={linkWith({tab: name, path: "", file: ""})}
+      aria-current={name === currentTab(names)}>{name}</a>)}
+  </nav>;
+}
+
+/** Edits the parameter `q`. */
+export function Filter({label}: {label: string}) {
+  return <input type="search" placeholder={label} aria-label={label}
+    value={parameter("q")}
+    onInput={(event) => setParameters({q: event.currentTarget.value})}/>;
+}
+
+/** Edits the parameter `name`. The options are values with their texts. */
+export function Choice({name, label, options}: {
+  name: string, label: string, options: [string, string][],
+}) {
+  return <select aria-label={label}
+    value={parameter(name) || options[0]?.[0]}
+    onChange={(event) => setParameters({[name]: event.currentTarget.value})}>
+    {options.map(([value, text]) => <option value={value}>{text}</option>)}
+  </select>;
+}

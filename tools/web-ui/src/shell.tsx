@@ -1,0 +1,112 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+// What surrounds every page: navigation, search, and the state of the data.
+import type {ComponentChildren as Children, FunctionComponent} from "preact";
+import {useContext, useEffect, useErrorBoundary, useState} from "preact/hooks";
+import {IdentityContext, type Status} from "./data/cluster";
+import {asApiError, get} from "./data/http";
+import {type Live, refresh, staleData, useEvent, useLive} from "./data/live";
+import {ago} from "./format";
+import {Keyboard, sections} from "./keyboard";
+import {AgentPage, Agents} from "./pages/agents";
+import {AppPage} from "./pages/app";
+import {Apps} from "./pages/apps";
+import {Editor} from "./pages/editor";
+import {Endpoints} from "./pages/endpoints";
+import {FrameworkPage, Frameworks} from "./pages/frameworks";
+import {Overview} from "./pages/overview";
+import {Reservations} from "./pages/reservations";
+import {Search} from "./pages/search";
+import {TaskPage} from "./pages/task";
+import {Tasks} from "./pages/tasks";
+import {Empty, Failure} from "./parts/widgets";
+import {currentPage, link, parameter, setParameters} from "./route";
+
+const pages = new Map<string, FunctionComponent<{status: Live<Status>}>>(
+  Object.entries({
+    overview: Overview, apps: Apps, app: AppPage, edit: Editor, tasks: Tasks,
+    task: TaskPage, agents: Agents, agent: AgentPage, frameworks: Frameworks,
+    framework: FrameworkPage, reservations: Reservations, endpoints: Endpoints,
+    search: Search}));
+
+function Staleness({status}: {status: Live<Status>}) {
+  const [, redraw] = useState({});
+  useEvent("staleness", () => redraw({}));
+  const [oldest] = [...staleData.values()].sort((a, b) => a.loaded - b.loaded);
+  // A page may ask only its own master, so it cannot tell which others are up.
+  const others = status.error?.status !== 0 ? [] : status.data?.masters
+    .filter((one) => one.http_address && one.http_address !== location.host);
+  return !oldest ? null : <p class="notice warn stale" role="status">
+    <strong>This data is stale</strong>, last updated {
+      ago(oldest.loaded / 1000)}. {oldest.error.message}. Retrying.
+    {others?.map((one) => <> <a
+      href={`//${one.http_address}/ui/${location.hash}`}>
+      Continue on master {one.number}
+    </a></>)}
+  </p>;
+}
+
+function Theme() {
+  const [theme, setTheme] = useState(localStorage.getItem("theme") ?? "");
+  useEffect(() => {
+    localStorage.setItem("theme", theme);
+    document.documentElement.style.colorScheme = theme;
+  }, [theme]);
+  return <select aria-label="Theme" value={theme}
+    onChange={(event) => setTheme(event.currentTarget.value)}>
+    <option value="">System theme</option>
+    <option value="light">Light</option>
+    <option value="dark">Dark</option>
+  </select>;
+}
+
+/** Keeps an answer that cannot be shown from breaking the other pages. */
+function Contained({children}: {children: Children}) {
+  const [thrown] = useErrorBoundary();
+  return thrown ? <Failure error={asApiError(thrown)}/> : <>{children}</>;
+}
+
+export function Shell({onLogout}: {onLogout: () => void}) {
+  const [, redraw] = useState({});
+  useEvent("hashchange", () => redraw({}));
+  useEvent("visibilitychange", refresh);
+  const who = useContext(IdentityContext);
+  const status = useLive("status", () => get<Status>("/agora/status"), 2000);
+  const leader = status.data?.masters.find((one) => one.state === "leader");
+  const page = currentPage();
+  const Page = pages.get(page);
+  const search = (q: string) => page === "search" ? setParameters({q})
+    : location.hash = link("search", {q});
+  return <>
+    <aside>
+      <a class="brand" href="#/"><img src="/ui/icon.svg" alt=""/>Agora</a>
+      <input id="search" type="search" placeholder="Search  /"
+        aria-label="Search" value={page === "search" ? parameter("q") : ""}
+        onInput={(event) => search(event.currentTarget.value)}/>
+      <nav>{sections.map(([name, text]) => <a href={link(name)}
+        aria-current={name.startsWith(page === "edit" ? "app" : page)}>
+        {text}
+      </a>)}</nav>
+      <footer>
+        <span class="muted" aria-live="polite">
+          {leader && !status.error ? `Master ${leader.number} leads`
+            : "Leader unknown"}
+        </span>
+        {who.secure && <>
+          <span class="muted">
+            {who.name}: {who.level}{who.role && ` of ${who.role}`}
+          </span>
+          <button onClick={onLogout}>Log out</button>
+        </>}
+        <Theme/><Keyboard/>
+      </footer>
+    </aside>
+    <main>
+      <Staleness status={status}/>
+      <Contained key={Page === Editor ? page
+        : [page, parameter("framework"), parameter("id")].join()}>
+        {Page ? <Page status={status}/> : <Empty>There is no such page.</Empty>}
+      </Contained>
+    </main>
+  </>;
+}
