@@ -11,7 +11,7 @@ import socket
 import ssl
 import threading
 
-from client import Scheduler
+from client import Scheduler, post, subscription
 from cluster import connect, eventually, request
 from secure import SecureTest, bearer
 
@@ -20,16 +20,27 @@ class Recorder(http.server.BaseHTTPRequestHandler):
     """A tenant's scheduler. /v2/STATUS/BYTES answers with such a web page."""
 
     def do_GET(self):
+        if self.path == "/v2/info":
+            info = {"frameworkId": self.server.framework}
+            return self.answer(200, json.dumps(info).encode())
         self.server.seen.append(self.headers)
+        if self.path == "/v2/events":
+            return self.answer(200, b"<script>alert(1)</script>")
         status, size = map(int, self.path.split("/")[2:])
+        self.answer(status, b"x" * size)
+
+    do_DELETE = do_GET
+
+    def answer(self, status, body):
         self.send_response(status)
         self.send_header("Content-Type", "text/html")
-        self.send_header("Content-Length", size)
+        self.send_header("Content-Length", len(body))
         self.send_header("Set-Cookie", "a=b")
+        self.send_header("Agora-Warning", "w\rSet-Cookie: c=d" + "w" * 50_000)
         self.send_header("Location", "/v2/200/0")
         self.end_headers()
         with contextlib.suppress(OSError):
-            self.wfile.write(b"x" * size)
+            self.wfile.write(body)
 
     def log_message(self, *_):
         pass
@@ -73,9 +84,11 @@ class ApiTest(SecureTest):
         listed = cls.get("/agora/frameworks")["frameworks"]
         return next((one for one in listed if one["name"] == name), None)
 
-    def start_recorder(self, secure=True):
+    def start_recorder(self, route, secure=True):
+        """Returns the headers of its requests but /v2/info, and its address."""
         server = http.server.HTTPServer(("127.0.0.1", 0), Recorder)
         server.seen = []
+        server.framework = route.split("/")[-1]
         if secure:
             keys = self.cluster.directory / "agent1/security"
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -181,8 +194,8 @@ class ApiTest(SecureTest):
                     {"Agora-Forwarded": "true"}), 503, "No leader")
 
     def test_a_tenant_gets_a_ticket_and_cannot_serve_a_page(self):
-        seen, address = self.start_recorder()
         route, subscribe = self.declare_tenant("team/one")
+        seen, address = self.start_recorder(route)
         subscribe(f"https://{address}")
         page = request(self.master, route + "/v2/200/3", None, {"Cookie": "c"})
         self.assertEqual(
@@ -198,11 +211,17 @@ class ApiTest(SecureTest):
         for path in "/v2/307/0", "/v2/401/0", f"/v2/200/{17 << 20}":
             self.assertEqual(request(self.master, route + path).status, 502)
         self.assertEqual(len(seen), 4)
+        for path, kind in (("/v2/events", "text/event-stream"),
+                           ("/v2/500/3", "application/octet-stream")):
+            page = self.ask(route + path)
+            self.assertEqual(page.getheader("Content-Type"), kind)
+            self.assertIn("sandbox", page.getheader("Content-Security-Policy"))
+        self.assertNotIn(self.cluster.token, "".join(map(str, seen)))
 
     def test_other_addresses_get_no_request(self):
-        seen, address = self.start_recorder()
-        seen_in_plaintext, plain_address = self.start_recorder(secure=False)
         route, subscribe = self.declare_tenant("team/two")
+        seen, address = self.start_recorder(route)
+        seen_in_plaintext, plain_address = self.start_recorder(route, False)
         route += "/v2/200/0"
         self.assertRefused(self.ask(route), 503, "not subscribed")
         for url in (f"http://{plain_address}", f"https://{address}/v2/200/0#",
@@ -218,14 +237,42 @@ class ApiTest(SecureTest):
             "no service framework")
         self.assertEqual(seen + seen_in_plaintext, [])
 
-    def test_a_silent_scheduler_gets_its_share_of_requests_only(self):
-        silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+    def test_a_tenant_cannot_reach_other_servers_through_the_master(self):
         route, subscribe = self.declare_tenant("team/three")
-        subscribe(f"https://127.0.0.1:{silent.getsockname()[1]}")
-        route += "/v2/apps"
-        with concurrent.futures.ThreadPoolExecutor(33) as pool, silent:
+        seen, other = self.start_recorder("another-framework")
+        plain = self.start_recorder(route, secure=False)[1]
+        refusals = set()
+        for address in other, plain, self.master, self.cluster.reserve():
+            subscribe(f"https://{address}")
+            for path in "/v2/200/0", "/agora/whoami":
+                refused = self.ask(route + path, self.tenant, method="DELETE")
+                refusals.add((refused.status,
+                              refused.data.decode().replace(address, "")))
+        self.assertEqual(seen, [])
+        self.assertEqual([status for status, _ in refusals], [502])
+        self.assertRefused(self.ask(route + "/v2/apps"), 502, "connect")
+
+    def test_a_tenant_cannot_get_a_ticket_for_the_cluster(self):
+        for roles in [], ["*"], ["team", "other"]:
+            call = subscription(roles=roles,
+                                capabilities=[{"type": "MULTI_ROLE"}])
+            refused = post(self.master, Scheduler.PATH, call,
+                           bearer(self.tenant))
+            self.assertIn(b"lacks the permission", refused.data)
+        self.assertFails("role", "token", "create", "--role", "*")
+
+    def test_silent_schedulers_get_their_tenants_share_of_requests_only(self):
+        with (concurrent.futures.ThreadPoolExecutor(17) as pool,
+              contextlib.ExitStack() as sockets):
+            routes = []
+            for name in "team/four", "team/five":
+                silent = sockets.enter_context(
+                    socket.create_server(("127.0.0.1", 0)))
+                route, subscribe = self.declare_tenant(name)
+                subscribe(f"https://127.0.0.1:{silent.getsockname()[1]}")
+                routes.append(route + "/v2/apps")
             answers = concurrent.futures.as_completed(
-                [pool.submit(request, self.master, route) for _ in range(33)])
+                [pool.submit(self.ask, routes[i % 2]) for i in range(17)])
             self.assertRefused(next(answers).result(), 503, "Too many")
             self.assertIn("apps", self.get(self.services + "/v2/apps"))
-        eventually(lambda: request(self.master, route).status == 502)
+        eventually(lambda: self.ask(routes[0]).status == 502)

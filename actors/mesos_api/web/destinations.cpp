@@ -34,8 +34,7 @@ std::string scheme_for(const exchange& asked) {
 
 result<std::string> ticket_for(master_reader& reader,
                                const session::FrameworkSummary& framework) {
-  auto role = framework.has_lineage() ? framework.lineage().declaration().role()
-                                      : scope_of(framework.info());
+  auto role = role_of(framework);
   session::ToolRequest request;
   // No operator's token is limited to "*", so that stands for the cluster.
   request.mutable_check_token()->set_ticket_role(
@@ -47,6 +46,11 @@ result<std::string> ticket_for(master_reader& reader,
 }
 
 } // namespace
+
+std::string role_of(const session::FrameworkSummary& framework) {
+  return framework.has_lineage() ? framework.lineage().declaration().role()
+                                 : scope_of(framework.info());
+}
 
 bool serves_apps(const session::FrameworkSummary& framework) {
   return framework.has_lineage()
@@ -77,7 +81,12 @@ result<destination> services_destination(master_reader& reader,
                     : result<std::string>{std::string{}};
     if (!ticket)
       return ticket.error();
-    return make_destination(asked, one.info().webui_url(), *ticket);
+    auto to = make_destination(asked, one.info().webui_url(), *ticket);
+    // By the top role: a tenant can add addresses and tenants below it.
+    auto role = role_of(one);
+    to.owner = "role " + role.substr(0, role.find('/'));
+    to.framework_id = one.info().id().value();
+    return to;
   }
   return fail(errc::not_found, "no service framework has this id");
 }
@@ -105,8 +114,10 @@ result<destination> agent_destination(master_reader& reader,
                 "the agent is not attached, or has no HTTP API");
   const node_address address{agent.info().hostname(),
                              static_cast<uint16_t>(agent.http_port())};
-  return make_destination(asked, scheme_for(asked) + to_string(address),
-                          agent.ticket());
+  auto to = make_destination(asked, scheme_for(asked) + to_string(address),
+                             agent.ticket());
+  to.owner = "agent " + agent.info().id().value();
+  return to;
 }
 
 result<destination> leader_destination(const master_handles& node,

@@ -10,6 +10,9 @@
 
 namespace agora::mesos {
 
+/// The role that access to the framework goes by; empty for the cluster.
+std::string role_of(const session::FrameworkSummary& framework);
+
 /// A tenant, or a framework with the key of `agorad services`. Names and labels
 /// prove nothing.
 bool serves_apps(const session::FrameworkSummary& framework);

@@ -5,6 +5,7 @@
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/http/cluster_request.hpp"
+#include "runtime/json/json_value.hpp"
 
 namespace agora::mesos {
 
@@ -12,8 +13,11 @@ namespace {
 
 /// Of one answer, and of one stream.
 constexpr size_t forwarded_bytes = size_t{16} << 20;
-/// For an answer, or a stream's silence. Less than the server's own timeout.
-constexpr std::chrono::seconds forward_timeout{25};
+constexpr size_t probe_bytes = size_t{1} << 20;
+constexpr std::chrono::seconds probe_timeout{5};
+/// For an answer, or a stream's silence. Together with the probe's, it is less
+/// than the server's own timeout.
+constexpr std::chrono::seconds forward_timeout{20};
 constexpr std::chrono::minutes stream_lifetime{10};
 
 /// With a user, a path or a query in it, its owner could choose the route.
@@ -23,6 +27,32 @@ bool is_plain_origin(std::string_view origin, bool needs_tls) {
   return (has_tls || (!needs_tls && origin.starts_with("http://")))
          && is_token(origin.substr(origin.find("//") + 2), ".-_:[]",
                      authority_bytes);
+}
+
+http_request forwarded_request(const exchange& asked, const destination& to) {
+  http_request request;
+  request.method = asked.request.method;
+  request.target = to.origin + to.target;
+  request.body = asked.request.body;
+  request.headers.emplace_back(forwarded_header, "true");
+  for (const auto* name : {"Accept", "Content-Type", "Last-Event-ID"})
+    if (auto value = field_value(asked.request.headers, name); !value.empty())
+      request.headers.emplace_back(name, value);
+  return request;
+}
+
+/// @param info The answer to GET /v2/info.
+status check_identity(const result<http_response>& info,
+                      const std::string& framework_id) {
+  if (!info)
+    return info.error();
+  if (info->status != 200)
+    return fail(errc::unreachable,
+                "/v2/info has the status " + std::to_string(info->status));
+  auto parsed = parse_json(info->body);
+  if (!parsed || (*parsed)["frameworkId"].text() != framework_id)
+    return fail(errc::unreachable, "/v2/info does not name this framework");
+  return {};
 }
 
 http_fields inert_headers(const std::string& type) {
@@ -71,47 +101,68 @@ struct stream_relay {
 } // namespace
 
 std::shared_ptr<void> forwarder::take_slot(slots& from,
-                                           const std::string& origin) {
+                                           const std::string& owner) {
   const std::lock_guard guard{mutex_};
   if (from.taken.size() >= from.limit
-      || from.taken.count(origin) >= from.origin_limit)
+      || (!owner.empty() && from.taken.count(owner) >= from.owner_limit))
     return nullptr;
-  return {&from, [this, at = from.taken.insert(origin)](slots* owner) {
+  return {&from, [this, at = from.taken.insert(owner)](slots* all) {
             const std::lock_guard again{mutex_};
-            owner->taken.erase(at);
+            all->taken.erase(at);
           }};
 }
 
 answer forwarder::forward(const exchange& asked, const destination& to) {
-  if (!is_plain_origin(to.origin, is_authenticated(asked.who()))
+  const auto& who = asked.who();
+  if (!is_plain_origin(to.origin, is_authenticated(who))
       || !to.target.starts_with('/'))
     return fail(errc::unreachable,
                 "not forwarded: the address must be SCHEME://HOST:PORT, with "
                 "https on a secure cluster");
-  auto slot = take_slot(to.is_stream ? streams_ : requests_, to.origin);
+  auto slot = take_slot(to.is_stream ? streams_ : requests_, to.owner);
   if (!slot)
     return fail(errc::limit_reached, "Too many requests are being forwarded");
-  http_request request;
-  request.method = asked.request.method;
-  request.target = to.origin + to.target;
-  request.body = asked.request.body;
-  request.headers.emplace_back(forwarded_header, "true");
-  for (const auto* name : {"Accept", "Content-Type", "Last-Event-ID"})
-    if (auto value = field_value(asked.request.headers, name); !value.empty())
-      request.headers.emplace_back(name, value);
+  if (to.framework_id.empty()) {
+    relay(forwarded_request(asked, to), to, asked.reply, slot);
+    return answered();
+  }
+  http_request probe;
+  probe.method = "GET";
+  probe.target = to.origin + "/v2/info";
+  auto options = with_credentials({}, to.token);
+  options.timeout = probe_timeout;
+  options.body_bytes = probe_bytes;
+  // The reason would tell a tenant which ports the master can reach.
+  auto explains = !is_authenticated(who) || who->role().empty();
+  client_.send(
+    std::move(probe), std::move(options),
+    [this, request = forwarded_request(asked, to), to, reply = asked.reply,
+     slot, explains](const result<http_response>& info) mutable {
+      if (auto bad = check_identity(info, to.framework_id))
+        reply->send(text_response(
+          502, "The framework's scheduler does not answer at " + to.origin
+                 + (explains ? ": " + text_of(bad) : "")));
+      else
+        relay(std::move(request), to, reply, slot);
+    });
+  return answered();
+}
+
+void forwarder::relay(http_request request, const destination& to,
+                      const http_reply_ptr& reply,
+                      const std::shared_ptr<void>& slot) {
   auto options = with_credentials({}, to.token);
   options.timeout = forward_timeout;
   options.body_bytes = forwarded_bytes;
-  auto relay = std::make_shared<stream_relay>(stream_relay{asked.reply});
+  auto stream = std::make_shared<stream_relay>(stream_relay{reply});
   if (to.is_stream)
-    options.on_data = std::bind_front(&stream_relay::pass, relay);
+    options.on_data = std::bind_front(&stream_relay::pass, stream);
   client_.send(std::move(request), std::move(options),
-               [relay, slot, origin = to.origin](result<http_response> got) {
+               [stream, slot, origin = to.origin](result<http_response> got) {
                  // A stream that has begun ends when its reply is dropped.
-                 if (relay->bytes == 0)
-                   relay->reply->send(sanitized(std::move(got), origin));
+                 if (stream->bytes == 0)
+                   stream->reply->send(sanitized(std::move(got), origin));
                });
-  return answered();
 }
 
 } // namespace agora::mesos

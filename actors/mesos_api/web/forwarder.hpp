@@ -23,6 +23,12 @@ struct destination {
   std::string token = {};
   /// Whether the answer is an event stream.
   bool is_stream = false;
+  /// Destinations of one owner share a part of the slots. The leader has no
+  /// owner: it stands for all others, and applies their limits itself.
+  std::string owner = {};
+  /// If set, the server gets the request only after its /v2/info has named this
+  /// framework, so that a tenant cannot direct requests to other servers.
+  std::string framework_id = {};
 };
 
 /// Passes requests on to other servers of the cluster, on one thread. It does
@@ -39,15 +45,19 @@ private:
   /// Exchanges in flight.
   struct slots {
     size_t limit;
-    size_t origin_limit;
+    size_t owner_limit;
     std::multiset<std::string> taken = {};
   };
 
   /// Null if none is free. Dropping the result frees the slot.
-  std::shared_ptr<void> take_slot(slots& from, const std::string& origin);
+  std::shared_ptr<void> take_slot(slots& from, const std::string& owner);
+
+  /// Sends the request, and answers the client. Holds `slot` until then.
+  void relay(http_request request, const destination& to,
+             const http_reply_ptr& reply, const std::shared_ptr<void>& slot);
 
   std::mutex mutex_;
-  slots requests_{64, 32};
+  slots requests_{64, 16};
   slots streams_{256, 64};
   /// Last: its callbacks hold slots.
   http_client client_;

@@ -4,7 +4,6 @@
 
 #include "actors/mesos_api/protocol/legacy_json.hpp"
 #include "actors/mesos_api/web/destinations.hpp"
-#include "runtime/validation/framework_roles.hpp"
 
 namespace agora::mesos {
 
@@ -49,8 +48,7 @@ void write_framework_row(json_stream& out,
   out.object().key("id").text(one.info().id().value());
   out.key("name").text(one.has_lineage() ? lineage.path() : one.info().name());
   out.key("parent_id").text(lineage.parent_id().value());
-  out.key("role").text(one.has_lineage() ? lineage.declaration().role()
-                                         : scope_of(one.info()));
+  out.key("role").text(role_of(one));
   out.key("is_tenant").boolean(lineage.declaration().has_tenancy());
   out.key("serves_apps").boolean(serves_apps(one));
   out.key("state").text(one.state()).key("tasks").integer(one.tasks());
