@@ -15,9 +15,10 @@ async function inBrowser(scenario) {
       "--disable-quic", "--disable-sync", "--no-first-run"],
   });
   // The cluster's CA is not in the browser.
-  const page = await browser.newPage(
+  const context = await browser.newContext(
     {viewport: {width: 1280, height: 800}, ignoreHTTPSErrors: true});
-  page.setDefaultTimeout(60000);
+  context.setDefaultTimeout(60000);
+  const page = await context.newPage();
   const errors = [];
   page.on("pageerror", (error) => errors.push(error.message));
   page.on("console", (message) => /Content Security|Trusted/

@@ -60,6 +60,12 @@ class OperateTest(unittest.TestCase):
             run_scenario(cluster, "operate", leader=leader, markup=MARKUP)
 
 
+class PitfallsTest(unittest.TestCase):
+    def test_pitfalls(self):
+        with Cluster() as cluster:
+            run_scenario(cluster, "pitfalls", services=cluster.start_services())
+
+
 class LoginTest(SecureTest):
     def test_login(self):
         start_root(self.cluster, "mine", "other")
@@ -71,4 +77,6 @@ class LoginTest(SecureTest):
                     "cmd": "echo runs as $(id -un); exec sleep 600"}))
         run_scenario(
             self.cluster, "login", user=TASK_USER, admin=self.cluster.token,
-            viewer=self.create_token("--tenant", "mine", "--level", "viewer"))
+            viewer=self.create_token("--tenant", "mine", "--level", "viewer"),
+            agora=[str(BIN / "agora"), "--master", self.cluster.master_list],
+            environment=self.cluster.environment)

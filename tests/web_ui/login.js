@@ -3,6 +3,7 @@
 // An administrator and a tenant's viewer on a secure cluster.
 "use strict";
 const assert = require("assert");
+const {execFileSync} = require("child_process");
 const {cluster, inBrowser} = require("./browser");
 
 inBrowser(async ({page, role, see, follow, step}) => {
@@ -44,6 +45,14 @@ inBrowser(async ({page, role, see, follow, step}) => {
     await see("1 of 1");
     assert.strictEqual(await role("button", "Delete").count(), 0);
     await follow(/^mine-app\./);
+    await see(`runs as ${cluster.user}`);
+  });
+  await step("a revoked token leads to the login", async () => {
+    const [program, ...flags] = cluster.agora;
+    execFileSync(program, ["token", "revoke", cluster.viewer, ...flags],
+      {env: cluster.environment});
+    await see("was revoked");
+    await logIn(cluster.admin);
     await see(`runs as ${cluster.user}`);
   });
 });

@@ -119,22 +119,28 @@ export function useServiceEvents(api: string) {
   useEffect(() => {
     const stop = new AbortController();
     const query = eventTypes.map((type) => `event_type=${type}`).join("&");
+    const read = async () => {
+      const reader = (await send("GET", `${api}/v2/events?${query}`,
+        undefined, stop.signal)).body?.getReader();
+      for (let part; (part = (await reader?.read())?.value);) {
+        // A blank line only keeps the stream alive.
+        if (part.length > 2) {
+          refresh();
+        }
+      }
+    };
     const follow = async () => {
       try {
-        const reader = (await send("GET", `${api}/v2/events?${query}`,
-          undefined, stop.signal)).body?.getReader();
-        for (let part; (part = (await reader?.read())?.value);) {
-          // A blank line only keeps the stream alive.
-          if (part.length > 2) {
-            refresh();
-          }
-        }
+        // A browser has six connections to the master for all of its windows,
+        // so one of them streams. Only HTTPS and loopback have locks.
+        await (isSecureContext
+          ? navigator.locks.request("events", {signal: stop.signal}, read)
+          : read());
       } catch {
         // Polling goes on, and reports what is wrong.
       }
       setTimeout(() => stop.signal.aborted || follow(), reconnectMs);
     };
-    // A browser has six connections to the master for all of its tabs.
     if (!hidden) {
       follow();
     }

@@ -3,7 +3,7 @@
 import {useEffect, useState} from "preact/hooks";
 import {useFrameworks} from "../data/cluster";
 import {asApiError, send, withQuery} from "../data/http";
-import {type Live, useSettled} from "../data/live";
+import {type Live, useLive, useSettled} from "../data/live";
 import {type Definition, loadDefinition, loadService, type ServiceKey,
   serviceUrl} from "../data/services";
 import {ChangeForm} from "../parts/action";
@@ -17,7 +17,7 @@ const example = {
   instances: 1, cpus: 0.1, mem: 32,
 };
 
-/** Loads once for each `key`: a reload would discard what was typed. */
+/** Loads once for each `key`. */
 function useOnce<T>(key: string, load: () => Promise<T>): Live<T> {
   const [state, setState] = useState<Live<T> & {key?: string}>({});
   useEffect(() => {
@@ -54,11 +54,14 @@ async function dryRun(key: ServiceKey, text: string) {
   };
 }
 
-function Form({of, original}: {of: ServiceKey, original?: Definition}) {
-  const [text, setText] = useState(
-    JSON.stringify(original ?? example, null, 2));
+/** @param current What a deployment would replace; others may change it. */
+function Form({of, current}: {of: ServiceKey, current?: Definition}) {
+  const currentText = JSON.stringify(current ?? example, null, 2);
+  const [original] = useState(currentText);
+  const [text, setText] = useState(original);
   const settled = useSettled(text);
-  const check = useOnce(of.framework + settled, () => dryRun(of, settled));
+  const check = useOnce(of.framework + currentText + settled,
+    () => dryRun(of, settled));
   const deploy = async (force: string) => {
     const {response, target} = await submit(of, text, {force});
     const id = of.id || (await response.json() as {id: string}).id;
@@ -74,6 +77,8 @@ function Form({of, original}: {of: ServiceKey, original?: Definition}) {
           value={text} onInput={(event) => setText(event.currentTarget.value)}/>
       </Card>
       <Card title="Dry run">
+        <Warnings of={currentText === original ? [] : [`${of.id} has changed `
+          + "since you opened this page. Deploying replaces all of it."]}/>
         <Loaded live={check}>{({steps, warnings, definition}) => <>
           <Warnings of={warnings}/>
           <div class="padded">
@@ -81,8 +86,8 @@ function Form({of, original}: {of: ServiceKey, original?: Definition}) {
               ? "Deploying it takes these steps:" : "It changes nothing."}
             <Lines of={steps}/>
           </div>
-          {original && steps.length > 0
-            && <Diff from={original} to={definition}/>}
+          {current && steps.length > 0
+            && <Diff from={current} to={definition}/>}
         </>}</Loaded>
       </Card>
     </div>
@@ -107,12 +112,12 @@ function Create() {
 }
 
 function Edit({of}: {of: ServiceKey}) {
-  const live = useOnce(serviceUrl(of), async () =>
+  const live = useLive(serviceUrl(of), async () =>
     loadDefinition(of, (await loadService(of)).version));
   return <>
     <Heading title={`Edit ${of.id}`}/>
-    <Loaded live={live}>{(original) =>
-      <Form of={of} original={original}/>}</Loaded>
+    <Loaded live={live}>{(current) =>
+      <Form of={of} current={current}/>}</Loaded>
   </>;
 }
 

@@ -14,6 +14,10 @@ import {linkWith, parameter} from "../route";
 /** How much of a file's end is shown. */
 const tailBytes = 256 * 1024;
 
+/** A terminal's colors and cursor movements. */
+// eslint-disable-next-line no-control-regex
+const escapes = /\x1b\[[0-?]*[ -/]*[@-~]/g;
+
 export function agentApi(task: Task): string {
   return `/agora/agent/${encodeURIComponent(task.agent_id)}`;
 }
@@ -43,8 +47,13 @@ function Tail({task, file}: {task: Task, file: string}) {
     const {end, text} = kept.current;
     const start = Math.max(size < end ? 0 : end, size - tailBytes);
     const added = start < size ? (await read(start, size - start)).data : "";
-    return kept.current = {end: size,
+    const whole = {end: size,
       text: ((start > end ? "" : text) + added).slice(-tailBytes)};
+    // The rest of its last character may follow, so this part is read again.
+    if (!added.endsWith("\ufffd")) {
+      kept.current = whole;
+    }
+    return {end: size, text: whole.text.replace(escapes, "")};
   }, 1000);
   useLayoutEffect(() => {
     if (follows.current) {

@@ -1,0 +1,102 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+// What users have reported of the UIs of Mesos, Marathon and Nomad.
+"use strict";
+const assert = require("assert");
+const {cluster, inBrowser} = require("./browser");
+
+const ui = `http://${cluster.http.master1}/ui/`;
+const oddName = "a b+c@d#e?f%41&é.txt";
+
+inBrowser(async ({page, role, see, follow, step}) => {
+  const api = async (method, path, data) => {
+    const response = await page.request.fetch(
+      `http://${cluster.services}/v2/${path}`, {method, data});
+    assert(response.ok(), await response.text());
+    return response.json();
+  };
+  const deploy = async (id, fields) => {
+    await api("POST", "apps",
+      {id, cpus: 0.1, mem: 32, cmd: "exec sleep 600", ...fields});
+    await follow("Apps");
+    await follow(id);
+  };
+  const log = page.getByRole("log");
+  const editor = role("textbox", "Definition in JSON");
+
+  for (const [name, text] of [["Apps", "No apps yet"], ["Tasks", "No tasks yet"],
+    ["Reservations", "Nothing is reserved"], ["Endpoints", "No endpoints"]]) {
+    await step(`empty ${name}`, async () => {
+      await page.goto(ui);
+      await follow(name);
+      await see(text);
+    });
+  }
+  // Nomad 7105, 14467 and 5603.
+  await step("logs keep their characters and lose their colors", async () => {
+    await deploy("text", {cmd: `echo odd >'${oddName}'; `
+      + String.raw`printf 'Привет a&region=us \033[1;31mred\033[0m\n'; `
+      + "exec sleep 600"});
+    await follow(/^text\./);
+    await see("Привет", log);
+    assert.strictEqual(await log.innerText(), "Привет a&region=us red\n");
+  });
+  // Nomad 12986 and 13921.
+  await step("a link with special characters survives a reload", async () => {
+    await follow(/^files$/i);
+    await follow(oddName);
+    await page.reload();
+    await see("odd", log);
+  });
+  await step("a character that arrives in two parts is whole", async () => {
+    await deploy("split", {cmd: String.raw`printf 'price \342\202'; `
+      + String.raw`sleep 8; printf '\254 paid\n'; exec sleep 600`});
+    await follow(/^split\./);
+    await see("paid", log);
+    assert.strictEqual(await log.innerText(), "price € paid\n");
+  });
+  // Marathon 2627.
+  await step("one failing check of two makes a task unhealthy", async () => {
+    await deploy("checked", {healthChecks: ["true", "false"].map((value) => ({
+      protocol: "COMMAND", command: {value}, intervalSeconds: 1,
+      gracePeriodSeconds: 0, maxConsecutiveFailures: 0}))});
+    await see("unhealthy", page.locator("td"));
+  });
+  // Marathon 2812 and 4340, and the comments of 2049.
+  await step("an edit changes nothing else", async () => {
+    await deploy("rich", {
+      env: {A: "1"}, labels: {b: "2"}, ports: [0, 0], args: null,
+      constraints: [["hostname", "GROUP_BY"]], acceptedResourceRoles: ["*"],
+      upgradeStrategy: {minimumHealthCapacity: 0.5}, backoffSeconds: 7});
+    await see("running", page.locator(".heading .badge"));
+    await follow("Edit");
+    await see("It changes nothing");
+  });
+  await step("an edit shows what it would undo", async () => {
+    await api("PATCH", "apps/rich", {instances: 2});
+    await see("has changed since you opened");
+    await see("− instances: 2");
+    await editor.fill((await editor.inputValue())
+      .replace("\"instances\": 1", "\"instances\": 2"));
+    await see("It changes nothing");
+  });
+  // Nomad 23228 and 28577.
+  await step("a list outlasts a lost connection", async () => {
+    await follow("Apps");
+    await role("link", "rich").waitFor();
+    await page.context().setOffline(true);
+    await see("This data is stale");
+    await role("link", "rich").waitFor();
+    await page.context().setOffline(false);
+    await page.locator(".stale").waitFor({state: "detached"});
+  });
+  // Nomad 28453 and 8224.
+  await step("more windows than a browser has connections", async () => {
+    await follow("rich");
+    for (let count = 0; count < 7; ++count) {
+      const other = await page.context().newPage();
+      await other.goto(page.url());
+      await see("2 of 2", other);
+    }
+  });
+});
