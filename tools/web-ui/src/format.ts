@@ -25,7 +25,7 @@ export function amount(name: string, value = 0): string {
 }
 
 export function amounts(all: Amounts = {}): string {
-  return Object.entries(all).filter(([, value]) => value)
+  return Object.entries(all).filter(([, value]) => value).sort()
     .map(([name, value]) => `${amount(name, value)} ${name}`).join(", ") || "–";
 }
 

@@ -111,8 +111,8 @@ export function AgentPage() {
         <p>It gets new tasks again.</p>
       </Action>}
       {administer && agent && !agent.maintenance.startsWith("drain")
-        && <Action label="Drain" title={`Drain ${agent.hostname}?`} danger
-          change={() => maintain(agent, "draining")}>
+        && <Action label="Drain" title={`Drain ${agent.hostname} (${id})?`}
+          danger change={() => maintain(agent, "draining")}>
           <DrainForecast agent={agent}/>
         </Action>}
     </Heading>

@@ -65,9 +65,13 @@ export function useFrameworkUsage() {
   return useLive("usage", () => loadFrameworks({usage: "true"}));
 }
 
-export function Frameworks() {
-  const roles = useLive("roles", async () =>
+export function useRoles() {
+  return useLive("roles", async () =>
     (await get<{roles: Role[]}>("/agora/roles")).roles);
+}
+
+export function Frameworks() {
+  const roles = useRoles();
   return <>
     <Heading title="Tenants and frameworks"/>
     <Card><Loaded live={useFrameworkUsage()}>{(all) =>

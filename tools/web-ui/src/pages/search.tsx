@@ -7,18 +7,20 @@ import {Card, Heading, Loaded} from "../parts/widgets";
 import {parameter} from "../route";
 import {AgentTable, findAgents} from "./agents";
 import {AppTable} from "./apps";
-import {FrameworkTable, useFrameworkUsage} from "./frameworks";
+import {FrameworkTable, useFrameworkUsage, useRoles} from "./frameworks";
 import {TaskTable} from "./tasks";
 
 export function Search() {
   const search = useSettled(parameter("q"));
+  const roles = useRoles().data;
   const empty = "No match.";
   return <>
     <Heading title={`Search for “${search}”`}/>
     <Card title="Apps"><Loaded live={useServices()}>{(all) =>
       <AppTable all={all} search={search} empty={empty}/>}</Loaded></Card>
     <Card title="Frameworks"><Loaded live={useFrameworkUsage()}>{(all) =>
-      <FrameworkTable all={all} search={search} empty={empty}/>}</Loaded></Card>
+      <FrameworkTable all={all} roles={roles} search={search} empty={empty}/>
+    }</Loaded></Card>
     <Card title="Agents"><Loaded live={useAgents()}>{(all) =>
       <AgentTable agents={findAgents(all, search)} empty={empty}/>
     }</Loaded></Card>

@@ -43,8 +43,8 @@ export function TaskList({title, scope}: {title?: string, scope?: Query}) {
     </span>}
   </>}>
     <Loaded live={live}>{() => <TaskTable tasks={tasks} empty={search || state
-      ? "No task matches the filters."
-      : "No tasks yet. Deploy an app, or try “agora run -- echo hello”."}/>
+      ? "No task matches the filters." : scope ? "It has no tasks."
+        : "No tasks yet. Deploy an app, or try “agora run -- echo hello”."}/>
     }</Loaded>
   </Card>;
 }

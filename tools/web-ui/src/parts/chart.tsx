@@ -16,6 +16,12 @@ function clock(seconds: number): string {
   return new Date(seconds * 1000).toLocaleTimeString("sv");
 }
 
+/** uPlot's own range is of 1970 without points, and a day long with one. */
+function timeRange({data: [times]}: uPlot): [number, number] {
+  const last = times[times.length - 1] ?? Date.now() / 1000;
+  return [Math.min(times[0] ?? last, last - shortestSpanSeconds), last];
+}
+
 /** Seconds since the Unix epoch, a value, and its ceiling. */
 export type Point = [number, number, number];
 
@@ -32,8 +38,7 @@ export function Chart({points, labels, format}: {
       width: target.clientWidth, height,
       cursor: {y: false, drag: {x: false}},
       scales: {
-        x: {range: (_, min, max) =>
-          [Math.min(min, max - shortestSpanSeconds), max]},
+        x: {range: timeRange},
         y: {range: (_, _min, max) => [0, Math.max(max * 1.1, 0.3)]},
       },
       axes: [
