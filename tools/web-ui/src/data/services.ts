@@ -40,6 +40,7 @@ export type Definition = Record<string, unknown>;
 interface App {
   id: string;
   cmd?: string;
+  args?: string[];
   container?: {docker?: {image: string}};
   instances: number;
   matchingAgents?: number;
@@ -91,7 +92,8 @@ function fromApp(framework: string, app: App): Service {
             : app.tasksHealthy >= wanted ? "healthy" : "running",
     running: app.tasksRunning, cpus: Number(app.cpus), mem: Number(app.mem),
     version: app.version, labels: app.labels ?? {},
-    command: app.cmd ?? app.container?.docker?.image ?? "",
+    command: app.cmd || app.args?.join(" ")
+      || (app.container?.docker?.image ?? ""),
     instances: (app.tasks ?? []).map((task) => ({
       task: task.id, number: task.number, agent: task.slaveId,
       address: task.host + (task.ports.length ? `:${task.ports.join()}` : ""),

@@ -33,7 +33,8 @@ export function Chart({points, labels, format}: {
   useEffect(() => {
     const target = box.current as HTMLDivElement;
     const value = (self: uPlot, pointed: number | null, series: number) =>
-      format(pointed ?? self.data[series]?.at(-1) ?? 0);
+      self.data[0].length ? format(pointed ?? self.data[series]?.at(-1) ?? 0)
+        : "–";
     const made = plot.current = new uPlot({
       width: target.clientWidth, height,
       cursor: {y: false, drag: {x: false}},
