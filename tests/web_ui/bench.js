@@ -6,6 +6,13 @@ const {cluster, inBrowser} = require("./browser");
 
 const rounds = 5;
 
+/* global document, performance */
+
+/** Runs in the page: the milliseconds since its navigation began. */
+function timeIfShown(selector) {
+  return document.querySelector(selector) && performance.now();
+}
+
 /** Runs in the page: 120 frames of 10 rows each. Returns their durations. */
 async function scroll(table) {
   const frame = () => new Promise((done) =>
@@ -28,10 +35,10 @@ inBrowser(async ({page, see, step}) => {
       const times = [];
       while (times.length < rounds) {
         await page.goto("about:blank");
-        const began = Date.now();
         await page.goto(`http://${cluster.http.master1}/ui/#/${route}`);
-        await page.locator(selector).first().waitFor();
-        times.push(Date.now() - began);
+        // Each frame, by the page's clock: a locator polls only every 500 ms.
+        const shown = await page.waitForFunction(timeIfShown, selector);
+        times.push(Math.round(await shown.jsonValue()));
       }
       console.log(`${route}: first view after ${times.join(", ")} ms`);
       if (complete) {
