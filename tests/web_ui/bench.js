@@ -6,7 +6,7 @@ const {cluster, inBrowser} = require("./browser");
 
 const rounds = 5;
 
-/* global document, performance */
+/* global document */
 
 /** Runs in the page: the milliseconds since its navigation began. */
 function timeIfShown(selector) {

@@ -41,9 +41,10 @@ async function inBrowser(scenario) {
       },
     });
   } catch (error) {
+    // eslint-disable-next-line require-atomic-updates
+    process.exitCode = 1;
     console.error(error, errors, await page.innerText("body"));
     await shoot("failure");
-    process.exitCode = 1;
   } finally {
     await browser.close();
   }

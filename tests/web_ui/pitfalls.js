@@ -24,8 +24,9 @@ inBrowser(async ({page, role, see, follow, step}) => {
   const log = page.getByRole("log");
   const editor = role("textbox", "Definition in JSON");
 
-  for (const [name, text] of [["Apps", "No apps yet"], ["Tasks", "No tasks yet"],
-    ["Reservations", "Nothing is reserved"], ["Endpoints", "No endpoints"]]) {
+  for (const [name, text] of [["Apps", "No apps yet"],
+    ["Tasks", "No tasks yet"], ["Reservations", "Nothing is reserved"],
+    ["Endpoints", "No endpoints"]]) {
     await step(`empty ${name}`, async () => {
       await page.goto(ui);
       await follow(name);
