@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 // Data that keeps itself current, and knows when it is not.
-import {useEffect, useState} from "preact/hooks";
+import {useEffect, useLayoutEffect, useState} from "preact/hooks";
 import {type ApiError, asApiError, send} from "./http";
 
 export interface Live<T> {
@@ -38,7 +38,8 @@ const longestPauseMs = 30_000;
 export function useLive<T>(key: string,
   load: (show: (part: T) => void) => Promise<T>, intervalMs = 3000): Live<T> {
   const [state, setState] = useState<Live<T> & {key?: string}>({});
-  useEffect(() => {
+  // useEffect would hold the first request back until the page is painted.
+  useLayoutEffect(() => {
     const self = {};
     let data: T | undefined;
     let loaded = 0;
