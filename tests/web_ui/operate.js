@@ -65,6 +65,12 @@ inBrowser(async ({page, role, see, follow, step}) => {
     await see("/cpus:");
     assert(await role("button", "Deploy").isDisabled());
   });
+  await step("an id cannot lead to another route", async () => {
+    const {href, origin} = new URL(page.url());
+    await page.goto(`${origin}/ui/#/app?framework=x&id=/../../../../status`);
+    await see("An id may not have");
+    await page.goto(href);
+  });
   await step("deploy", async () => {
     await create(web);
     await state("healthy");

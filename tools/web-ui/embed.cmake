@@ -23,6 +23,10 @@ else()
             --format=esm --target=es2022 --log-level=warning
             --outdir=${here}/files
     WORKING_DIRECTORY ${here}/stage COMMAND_ERROR_IS_FATAL ANY)
+  foreach(library preact uplot)
+    file(READ ${here}/stage/node_modules/${library}/LICENSE license)
+    file(APPEND ${here}/files/app.js "/*! ${library}\n${license}*/\n")
+  endforeach()
   file(COPY ${here}/stage/static/ DESTINATION ${here}/files)
 endif()
 

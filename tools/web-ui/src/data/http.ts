@@ -55,6 +55,11 @@ function refusal(status: number, text: string): ApiError {
 
 export async function send(method: string, path: string, body?: string,
   signal = AbortSignal.timeout(slowTimeoutMs)): Promise<Response> {
+  // Ids come from links and from tenants' schedulers. The browser would resolve
+  // "..", and send the request to another tenant.
+  if (/^[^?]*\/\.\.?(\/|\?|$)/.test(path)) {
+    throw new ApiError(400, "An id may not have “.” or “..” as a part");
+  }
   const token = sessionStorage.getItem("token");
   const headers = new Headers({"Content-Type": "application/json"});
   if (token) {

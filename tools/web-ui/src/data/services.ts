@@ -165,18 +165,29 @@ export interface Gathered<T> {
 /** Asks one service framework, or all if `only` is empty. */
 export function useGathered<T>(only: string,
   load: (framework: string) => Promise<T[]>) {
-  return useLive<Gathered<T>>(only, async () => {
+  return useLive<Gathered<T>>(only, async (show) => {
     const frameworks = await loadFrameworks();
     const asked = frameworks.filter((one) =>
       one.serves_apps && (!only || one.id === only));
     const failures = asked.splice(schedulersLimit).length
       ? [`Only the first ${schedulersLimit} tenants are listed.`] : [];
-    const lists = await Promise.all(asked.map((one) =>
-      load(one.id).catch((thrown) => {
-        failures.push(`${one.name} is missing: ${asApiError(thrown).message}`);
-        return [];
-      })));
-    return {frameworks, items: lists.flat(), failures};
+    const lists: T[][] = [];
+    const gathered = () => ({frameworks, items: lists.flat(), failures});
+    const queue = asked.entries();
+    const work = async () => {
+      for (const [index, one] of queue) {
+        lists[index] = await load(one.id).catch((thrown) => {
+          failures.push(`${one.name} is missing: ${asApiError(thrown).message}`);
+          return [];
+        });
+        if (lists[index].length) {
+          show(gathered());
+        }
+      }
+    };
+    // More would wait for the browser's six connections, and time out there.
+    await Promise.all([work(), work()]);
+    return gathered();
   });
 }
 

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-import {useMemo} from "preact/hooks";
+import {useEffect, useMemo, useState} from "preact/hooks";
 import {type Agent, agentState, share, useAgents, usePermissions}
   from "../data/cluster";
 import {ApiError, get, send, withQuery} from "../data/http";
@@ -70,11 +70,17 @@ function maintain(agent: Agent, mode: string, dryRun = "") {
     {agent_id: agent.id, mode, dry_run: dryRun}));
 }
 
-function DrainForecast({agent}: {agent: Agent}) {
+function DrainForecast({agent, onShown}: {
+  agent: Agent, onShown: (shown: boolean) => void,
+}) {
   const live = useLive(agent.id, async (): Promise<{
     frameworks: {name: string, moves_tasks: boolean, tasks: string[]}[],
     warnings: string[],
   }> => (await maintain(agent, "draining", "true")).json());
+  useEffect(() => {
+    onShown(!!live.data);
+    return () => onShown(false);
+  }, [!live.data]);
   return <Loaded live={live}>{({frameworks, warnings}) => <>
     <p>It gets no new tasks. {frameworks.length ? "" : "None runs on it."}</p>
     {frameworks.map(({name, moves_tasks: moves, tasks}) => <>
@@ -102,6 +108,7 @@ export function AgentPage() {
   const live = useAgent(id);
   const agent = live.data;
   const {administer} = usePermissions();
+  const [hasForecast, setHasForecast] = useState(false);
   return <>
     <Heading title={agent?.hostname ?? id} state={agent && agentState(agent)}
       above={<a href={link("agents")}>Agents</a>}>
@@ -112,8 +119,9 @@ export function AgentPage() {
       </Action>}
       {administer && agent && !agent.maintenance.startsWith("drain")
         && <Action label="Drain" title={`Drain ${agent.hostname} (${id})?`}
-          danger change={() => maintain(agent, "draining")}>
-          <DrainForecast agent={agent}/>
+          danger disabled={!hasForecast}
+          change={() => maintain(agent, "draining")}>
+          <DrainForecast agent={agent} onShown={setHasForecast}/>
         </Action>}
     </Heading>
     <Loaded live={live}>{(found) => <>

@@ -17,13 +17,25 @@ const example = {
   instances: 1, cpus: 0.1, mem: 32,
 };
 
-/** Loads once for each `key`. */
+const retryMs = 2000;
+
+/** Loads once for each `key`, and again while the cluster is unavailable. */
 function useOnce<T>(key: string, load: () => Promise<T>): Live<T> {
   const [state, setState] = useState<Live<T> & {key?: string}>({});
   useEffect(() => {
     let wanted = true;
-    load().then((data) => ({data}), (thrown) => ({error: asApiError(thrown)}))
-      .then((outcome) => wanted && setState({key, ...outcome}));
+    const attempt = () => wanted && load().then(
+      (data) => wanted && setState({key, data}),
+      (thrown) => {
+        const error = asApiError(thrown);
+        if (wanted) {
+          setState({key, error});
+        }
+        if (error.status === 0 || error.status >= 500) {
+          setTimeout(attempt, retryMs);
+        }
+      });
+    attempt();
     return () => {
       wanted = false;
     };

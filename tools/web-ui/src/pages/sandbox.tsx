@@ -47,8 +47,10 @@ function Tail({task, file}: {task: Task, file: string}) {
     const {end, text} = kept.current;
     const start = Math.max(size < end ? 0 : end, size - tailBytes);
     const added = start < size ? (await read(start, size - start)).data : "";
+    const gap = size < end
+      ? `\n[Rotated: lines may be missing here. See ${file}.old in Files.]\n` : "";
     const whole = {end: size,
-      text: ((start > end ? "" : text) + added).slice(-tailBytes)};
+      text: ((start > end ? "" : text + gap) + added).slice(-tailBytes)};
     // The rest of its last character may follow, so this part is read again.
     if (!added.endsWith("\ufffd")) {
       kept.current = whole;

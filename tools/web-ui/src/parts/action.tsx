@@ -53,9 +53,10 @@ export function ChangeForm({label, change, danger, disabled, cancel, children}:
 }
 
 /** A button that asks first. Its children say what will happen. */
-export function Action({label, title, change, danger, children}: {
+export function Action({label, title, change, danger, disabled, children}: {
   label: string, title: string, change: Change, danger?: boolean,
-  children: Children,
+  /** Whether it cannot be confirmed yet. */
+  disabled?: boolean, children: Children,
 }) {
   const [open, setOpen] = useState(false);
   const button = useRef<HTMLButtonElement>(null);
@@ -67,7 +68,7 @@ export function Action({label, title, change, danger, children}: {
   return <>
     <button ref={button} onClick={() => setOpen(true)}>{label}</button>
     {open && <Dialog title={title} onClose={close}>
-      <ChangeForm label={label} danger={danger}
+      <ChangeForm label={label} danger={danger} disabled={disabled}
         change={(force, fields) => change(force, fields).then(close)}
         cancel={<button type="button" onClick={close}>Cancel</button>}>
         {children}
