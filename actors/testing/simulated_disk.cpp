@@ -37,10 +37,12 @@ void simulated_disk::wipe() {
 
 void simulated_disk::used_by(process_number process) {
   user_ = process;
+  armed_ = false;
 }
 
 void simulated_disk::crash() {
   user_ = no_process;
+  armed_ = false;
   where_->crash(random_.below(where_->queued() + 1));
   if (on_durable_)
     on_durable_();

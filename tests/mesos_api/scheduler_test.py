@@ -172,6 +172,8 @@ class SchedulerTest(ApiTest):
                          "REASON_RECONCILIATION")
         self.cluster.kill("agent1")
         eventually(lambda: self.cluster.metric("master/slaves_disconnected"))
+        # The answer needs the loss in the log, as it is after any later write.
+        self.cluster.agora("weight", "set", "barrier", "2")
         scheduler.call("RECONCILE", {})
         scheduler.status("a", "TASK_RUNNING")
         self.operate("MARK_AGENT_GONE", {"agent_id": agent})
