@@ -184,10 +184,10 @@ private:
     auto done = db_->Delete(unlogged(), {"\0flush", 6});
     if (done.ok())
       done = db_->Flush({});
-    // Waits until the flush has deleted the old logs.
+    // Enabling deletions scans for obsolete files, and deletes them at once.
     if (done.ok())
-      done = db_->PauseBackgroundWork();
-    return written(done.ok() ? db_->ContinueBackgroundWork() : done);
+      done = db_->DisableFileDeletions();
+    return written(done.ok() ? db_->EnableFileDeletions(true) : done);
   }
 
   /// Migrates format 2, with a flush afterwards. The database's journal

@@ -42,8 +42,8 @@ class Production(unittest.TestCase):
             "curl -si --cacert /etc/agora/ca.pem https://10.0.0.2:8080/v2/apps"
         ))
         self.assertEqual(first.shell(
-            "runuser -u agora-discovery -- find /etc/agora /var/lib/agora/master"
-            " -type f -readable 2>/dev/null | sort").split(),
+            "runuser -u agora-discovery -- find /etc/agora "
+            "/var/lib/agora/master -type f -readable 2>/dev/null | sort").split(),
             [f"/etc/agora/{name}"
              for name in ("ca.pem", "discovery.conf", "discovery.token")])
         tasks = first.shell(TASKS)

@@ -177,7 +177,8 @@ export function useGathered<T>(only: string,
     const work = async () => {
       for (const [index, one] of queue) {
         lists[index] = await load(one.id).catch((thrown) => {
-          failures.push(`${one.name} is missing: ${asApiError(thrown).message}`);
+          const {message} = asApiError(thrown);
+          failures.push(`${one.name} is missing: ${message}`);
           return [];
         });
         if (lists[index].length) {

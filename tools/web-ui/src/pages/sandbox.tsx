@@ -48,7 +48,7 @@ function Tail({task, file}: {task: Task, file: string}) {
     const start = Math.max(size < end ? 0 : end, size - tailBytes);
     const added = start < size ? (await read(start, size - start)).data : "";
     const gap = size < end
-      ? `\n[Rotated: lines may be missing here. See ${file}.old in Files.]\n` : "";
+      ? `\n[Rotated: lines may be missing here. See ${file}.old]\n` : "";
     const whole = {end: size,
       text: ((start > end ? "" : text + gap) + added).slice(-tailBytes)};
     // The rest of its last character may follow, so this part is read again.
