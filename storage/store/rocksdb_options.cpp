@@ -44,6 +44,8 @@ void never_lose_anything(rocksdb::Options& options) {
   options.paranoid_checks = true;
   // After a failed write the process ends, whatever RocksDB thinks of it.
   options.max_bgerror_resume_count = 0;
+  // The log has it all. After a failed write, a flush would begin another log.
+  options.avoid_flush_during_shutdown = true;
   // wal_verifier knows plain records only.
   options.recycle_log_file_num = 0;
   options.wal_compression = rocksdb::kNoCompression;

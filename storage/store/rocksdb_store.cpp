@@ -178,7 +178,7 @@ private:
     return logs && logs->size() > 1;
   }
 
-  /// Makes unlogged writes durable, and ends all logs but a new one.
+  /// Makes unlogged writes durable, and deletes all logs but the current one.
   status flush() {
     // Without a write, RocksDB skips the flush. Nobody uses this key.
     auto done = db_->Delete(unlogged(), {"\0flush", 6});

@@ -71,15 +71,15 @@ std::optional<broken_write> find_broken_write(std::string_view log,
   return std::nullopt;
 }
 
-/// Whether data follows the end that the record at `at` declares. Its header
-/// counts only if it lies in one sector.
-bool ends_before(std::string_view log, size_t at, size_t newest) {
+/// Whether the file goes on after the end that the record at `at` declares. Its
+/// header counts only if it lies in one sector.
+bool ends_before(std::string_view log, size_t at) {
   using namespace wal_format;
   auto block = rest_of_block(log, at);
   auto type = type_at(block, 0);
   return (type == whole_type || type == last_type)
          && at % sector_bytes + header_bytes <= sector_bytes
-         && at + header_bytes + length_at(block, 0) <= newest;
+         && at + header_bytes + length_at(block, 0) < log.size();
 }
 
 /// Whether a write begins at `record`, and not a value that looks like one.
@@ -102,7 +102,7 @@ bool has_write_behind(std::string_view log, const broken_write& broken,
                       size_t newest) {
   if (broken.at > newest)
     return false;
-  if (ends_before(log, broken.at, newest))
+  if (ends_before(log, broken.at))
     return true;
   for (auto at = broken.at + 1; at <= newest; ++at)
     if (is_later_write(rest_of_block(log, at), broken, log.size()))

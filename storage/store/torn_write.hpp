@@ -14,7 +14,7 @@ namespace agora {
 ///
 /// A broken write with others after it is corruption, and is not reported here.
 /// Corruption looks like a tear only at the very end: if it zeroed sectors
-/// there, or if the last write holds a sector of zeros.
+/// there, or if the last write's part of some sector was all zeros anyway.
 /// @param log The whole file.
 std::optional<size_t> find_torn_write(std::string_view log);
 

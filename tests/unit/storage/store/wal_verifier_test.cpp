@@ -131,16 +131,19 @@ TEST(TornWrite, BeginsWithItsFirstPart) {
   auto part = wal_verifier::block_bytes - before.size() - header_bytes;
   auto whole = before + record(std::string(part, 'x'), 2)
                + record(std::string(9'000, 'y'), 4);
-  for (size_t lost = 512; lost < whole.size(); lost += 512) {
-    auto found = find_torn_write(zeroed(whole, lost));
-    if (lost >= before.size())
-      ASSERT_EQ(found, before.size()) << lost;
-    else
-      ASSERT_TRUE(found && *found < lost) << lost;
-  }
+  for (auto lost = (before.size() / 512 + 1) * 512; lost < whole.size();
+       lost += 512)
+    ASSERT_EQ(find_torn_write(zeroed(whole, lost)), before.size()) << lost;
 }
 
-// The file was so long before: its sectors reach the disk in any order.
+TEST(TornWrite, IsNotSeveralZeroedWrites) {
+  auto several = record(numbered(1, std::string(600, 'x')))
+                 + record(numbered(2, std::string(600, 'y')));
+  EXPECT_EQ(find_torn_write(zeroed(several, 512)), std::nullopt);
+  EXPECT_TRUE(check(zeroed(several, 512)));
+}
+
+// The file has its new length, and its sectors reach the disk in any order.
 TEST(TornWrite, MayLackAnySectors) {
   constexpr auto block = wal_verifier::block_bytes;
   auto before = records(60);
@@ -148,8 +151,7 @@ TEST(TornWrite, MayLackAnySectors) {
   auto write = record(numbered(61, std::string(part - 8, 'x')), 2)
                + record(std::string(block - header_bytes, 'y'), 3)
                + record(std::string(9'000, 'z'), 4);
-  auto behind = std::string(20'000, '\0');
-  EXPECT_EQ(find_torn_write(before + write + behind), std::nullopt);
+  EXPECT_EQ(find_torn_write(before + write), std::nullopt);
   std::mt19937 chance{1};
   auto size = before.size() + write.size();
   for (int round = 0; round < 300; ++round) {
@@ -165,13 +167,13 @@ TEST(TornWrite, MayLackAnySectors) {
     }
     if (!lost)
       continue;
-    auto found = find_torn_write(torn + behind);
+    auto found = find_torn_write(torn);
     // If all of it is lost, there is nothing to cut off.
     auto all = torn.find_first_not_of('\0', before.size()) == std::string::npos;
     ASSERT_EQ(found, all ? std::nullopt : std::optional{before.size()})
       << "round " << round;
     // It was whole once if another write follows.
-    ASSERT_EQ(find_torn_write(torn + record(numbered(62, "next")) + behind),
+    ASSERT_EQ(find_torn_write(torn + record(numbered(62, "next"))),
               std::nullopt)
       << "round " << round;
   }
@@ -191,7 +193,7 @@ TEST(TornWrite, MayHoldWhatLooksLikeAWrite) {
   auto value = std::string(2'000, 'x') + records(1) + std::string(2'000, 'y');
   auto torn = before + record(numbered(61, value));
   torn.replace((before.size() / 512 + 1) * 512, 512, 512, '\0');
-  EXPECT_EQ(find_torn_write(torn + std::string(9'000, '\0')), before.size());
+  EXPECT_EQ(find_torn_write(torn), before.size());
 }
 
 TEST(TornWrite, IsNotWhatIsWholeOrDamagedElsewhere) {
