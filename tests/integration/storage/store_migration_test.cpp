@@ -16,7 +16,7 @@ namespace {
 
 using testing::HasSubstr;
 
-class StoreMigration : public testing::Test {
+class StoreMigrationTest : public testing::Test {
 protected:
   using content = std::map<std::string, std::string>;
 
@@ -72,7 +72,7 @@ protected:
   std::string path_ = scratch_.file("data");
 };
 
-TEST_F(StoreMigration, TheFirstFormatOpens) {
+TEST_F(StoreMigrationTest, TheFirstFormatOpens) {
   unpack("first_format.tar");
   EXPECT_EQ(read().size(), 5U);
   put("new", "value");
@@ -80,20 +80,20 @@ TEST_F(StoreMigration, TheFirstFormatOpens) {
   expect_migrated();
 }
 
-TEST_F(StoreMigration, AJournalIsReadWithoutAChange) {
+TEST_F(StoreMigrationTest, AJournalIsReadWithoutAChange) {
   unpack();
   EXPECT_TRUE(read(open_rocksdb_store_to_read) == second_format());
   shell("diff -r old data");
 }
 
-TEST_F(StoreMigration, AJournalIsReplayedAndRemoved) {
+TEST_F(StoreMigrationTest, AJournalIsReplayedAndRemoved) {
   unpack();
   EXPECT_TRUE(read() == second_format());
   expect_migrated();
   EXPECT_TRUE(read() == second_format());
 }
 
-TEST_F(StoreMigration, ContinuesIfInterruptedBeforeTheFormatChanged) {
+TEST_F(StoreMigrationTest, ContinuesIfInterruptedBeforeTheFormatChanged) {
   unpack();
   read();
   shell("cp -r old/AGORA old/journal data");
@@ -101,7 +101,7 @@ TEST_F(StoreMigration, ContinuesIfInterruptedBeforeTheFormatChanged) {
   expect_migrated();
 }
 
-TEST_F(StoreMigration, ALeftoverJournalUndoesNothing) {
+TEST_F(StoreMigrationTest, ALeftoverJournalUndoesNothing) {
   unpack();
   put("key000001", "newer");
   shell("cp -r old/journal data");
@@ -110,7 +110,7 @@ TEST_F(StoreMigration, ALeftoverJournalUndoesNothing) {
   expect_migrated();
 }
 
-TEST_F(StoreMigration, SurvivesAKillAtAnyMoment) {
+TEST_F(StoreMigrationTest, SurvivesAKillAtAnyMoment) {
   for (auto milliseconds = 10; milliseconds < 100; milliseconds += 6) {
     unpack();
     run_shell("timeout -s KILL 0.0" + std::to_string(milliseconds)
@@ -120,7 +120,7 @@ TEST_F(StoreMigration, SurvivesAKillAtAnyMoment) {
   }
 }
 
-TEST_F(StoreMigration, ADamagedOrMissingJournalIsRefusedWithoutAChange) {
+TEST_F(StoreMigrationTest, ADamagedOrMissingJournalIsRefusedWithoutAChange) {
   for (const std::string damage :
        {"rm journal/*",
         "printf x | dd of=$(ls journal/* | tail -n 1) bs=1 seek=25 "
