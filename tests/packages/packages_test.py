@@ -43,7 +43,8 @@ class Production(unittest.TestCase):
         ))
         self.assertEqual(first.shell(
             "runuser -u agora-discovery -- find /etc/agora "
-            "/var/lib/agora/master -type f -readable 2>/dev/null | sort").split(),
+            "/var/lib/agora/master -type f -readable 2>/dev/null "
+            "| sort").split(),
             [f"/etc/agora/{name}"
              for name in ("ca.pem", "discovery.conf", "discovery.token")])
         tasks = first.shell(TASKS)
