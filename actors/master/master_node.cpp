@@ -7,7 +7,7 @@
 #include "actors/master/access/cluster_authority.hpp"
 #include "actors/master/master_actor.hpp"
 #include "actors/replication/log_replica_actor.hpp"
-#include "storage/cluster/stored_state.hpp"
+#include "storage/cluster/format/stored_state.hpp"
 #include "storage/log/replicated_log.hpp"
 
 #include <memory>

@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "storage/cluster/cluster_rules.hpp"
 #include "storage/cluster/cluster_state.hpp"
 #include "storage/cluster/record_links.hpp"
+#include "storage/cluster/rules/cluster_rules.hpp"
 
 #include <algorithm>
 #include <set>

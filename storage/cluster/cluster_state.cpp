@@ -2,9 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "storage/cluster/cluster_state.hpp"
 
-#include "storage/cluster/cluster_applier.hpp"
-#include "storage/cluster/record_codec.hpp"
-#include "storage/cluster/state_keys.hpp"
+#include "storage/cluster/apply/cluster_applier.hpp"
+#include "storage/cluster/format/record_codec.hpp"
+#include "storage/cluster/format/state_keys.hpp"
 
 #include <algorithm>
 #include <iterator>

@@ -4,9 +4,9 @@
 
 #include "runtime/base/generation.hpp"
 #include "storage/cluster/cluster_state.hpp"
-#include "storage/cluster/record_codec.hpp"
-#include "storage/cluster/state_keys.hpp"
-#include "storage/cluster/stored_state.hpp"
+#include "storage/cluster/format/record_codec.hpp"
+#include "storage/cluster/format/state_keys.hpp"
+#include "storage/cluster/format/stored_state.hpp"
 #include "storage/inspection/stored_log.hpp"
 #include "storage/journal/durable_directory.hpp"
 #include "storage/journal/errno_failure.hpp"

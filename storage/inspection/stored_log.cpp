@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "storage/inspection/stored_log.hpp"
 
-#include "storage/cluster/stored_state.hpp"
+#include "storage/cluster/format/stored_state.hpp"
 #include "storage/log/replicated_log.hpp"
 #include "storage/store/damage_advice.hpp"
 #include "storage/store/rocksdb_store.hpp"

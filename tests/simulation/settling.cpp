@@ -4,7 +4,7 @@
 
 #include "actors/agent/checkpoint/checkpoint_keys.hpp"
 #include "runtime/resources/resources_text.hpp"
-#include "storage/cluster/stored_state.hpp"
+#include "storage/cluster/format/stored_state.hpp"
 #include "storage/log/log_storage.hpp"
 
 #include <algorithm>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "storage/cluster/applied_entry.hpp"
-#include "storage/cluster/role_rules.hpp"
+#include "storage/cluster/rules/role_rules.hpp"
 
 #include <map>
 #include <set>

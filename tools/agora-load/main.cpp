@@ -1,13 +1,13 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/node/command_line.hpp"
-#include "tools/agora-load/discovery_run.hpp"
-#include "tools/agora-load/emulate.hpp"
+#include "tools/agora-load/emulation/emulate.hpp"
 #include "tools/agora-load/log/log_member.hpp"
 #include "tools/agora-load/log/log_run.hpp"
-#include "tools/agora-load/runs.hpp"
-#include "tools/agora-load/services_run.hpp"
-#include "tools/agora-load/tenants_run.hpp"
+#include "tools/agora-load/runs/discovery_run.hpp"
+#include "tools/agora-load/runs/runs.hpp"
+#include "tools/agora-load/runs/services_run.hpp"
+#include "tools/agora-load/runs/tenants_run.hpp"
 
 namespace {
 

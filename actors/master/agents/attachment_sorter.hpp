@@ -4,7 +4,7 @@
 
 #include "actors/master/core/master_context.hpp"
 #include "actors/master/offers/offer_desk.hpp"
-#include "storage/cluster/cluster_rules.hpp"
+#include "storage/cluster/rules/cluster_rules.hpp"
 
 #include <set>
 #include <vector>

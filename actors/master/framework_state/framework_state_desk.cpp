@@ -4,7 +4,7 @@
 
 #include "actors/master/framework_state/state_listing.hpp"
 #include "runtime/base/check.hpp"
-#include "storage/cluster/cluster_rules.hpp"
+#include "storage/cluster/rules/cluster_rules.hpp"
 
 #include <algorithm>
 

@@ -4,7 +4,7 @@
 
 #include "actors/master/core/master_context.hpp"
 #include "actors/master/framework_state/pending_writes.hpp"
-#include "storage/cluster/cluster_rules.hpp"
+#include "storage/cluster/rules/cluster_rules.hpp"
 
 #include "agora/session/scheduler.pb.h"
 

@@ -7,7 +7,7 @@
 #include "actors/master/frameworks/mesos_subscription.hpp"
 #include "actors/master/offers/task_validator.hpp"
 #include "runtime/validation/mesos_rules.hpp"
-#include "storage/cluster/nesting_rules.hpp"
+#include "storage/cluster/rules/nesting_rules.hpp"
 
 #include <algorithm>
 

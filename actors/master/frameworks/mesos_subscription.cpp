@@ -4,7 +4,7 @@
 
 #include "runtime/validation/framework_roles.hpp"
 #include "runtime/validation/mesos_rules.hpp"
-#include "storage/cluster/cluster_rules.hpp"
+#include "storage/cluster/rules/cluster_rules.hpp"
 
 #include <algorithm>
 

@@ -7,7 +7,7 @@
 #include "actors/master/leadership/master_turn.hpp"
 #include "runtime/base/check.hpp"
 #include "runtime/base/generation.hpp"
-#include "storage/cluster/stored_state.hpp"
+#include "storage/cluster/format/stored_state.hpp"
 
 #include <spdlog/spdlog.h>
 

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/nesting/child_handler.hpp"
 
-#include "storage/cluster/nesting_rules.hpp"
+#include "storage/cluster/rules/nesting_rules.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 

@@ -10,8 +10,8 @@
 #include "runtime/resources/tag_codec.hpp"
 #include "runtime/validation/container_options.hpp"
 #include "runtime/validation/mesos_rules.hpp"
-#include "storage/cluster/operation_rules.hpp"
 #include "storage/cluster/record_links.hpp"
+#include "storage/cluster/rules/operation_rules.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 

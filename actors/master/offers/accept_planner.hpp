@@ -4,7 +4,7 @@
 
 #include "actors/master/core/master_outbox.hpp"
 #include "runtime/base/ids.hpp"
-#include "storage/cluster/cluster_rules.hpp"
+#include "storage/cluster/rules/cluster_rules.hpp"
 
 #include "agora/cluster/entries.pb.h"
 #include "agora/v1/offers.pb.h"

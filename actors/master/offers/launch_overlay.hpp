@@ -3,7 +3,7 @@
 #pragma once
 
 #include "runtime/base/ids.hpp"
-#include "storage/cluster/cluster_rules.hpp"
+#include "storage/cluster/rules/cluster_rules.hpp"
 
 #include "agora/cluster/entries.pb.h"
 

@@ -6,8 +6,8 @@
 #include "actors/master/agents/agent_announcements.hpp"
 #include "actors/master/tasks/task_statuses.hpp"
 #include "runtime/resources/resources_codec.hpp"
-#include "storage/cluster/nesting_rules.hpp"
 #include "storage/cluster/record_links.hpp"
+#include "storage/cluster/rules/nesting_rules.hpp"
 
 #include <algorithm>
 #include <cmath>

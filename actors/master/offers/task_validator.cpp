@@ -8,7 +8,7 @@
 #include "runtime/resources/tag_codec.hpp"
 #include "runtime/validation/container_options.hpp"
 #include "runtime/validation/required_fields.hpp"
-#include "storage/cluster/cluster_rules.hpp"
+#include "storage/cluster/rules/cluster_rules.hpp"
 
 #include <cmath>
 #include <set>

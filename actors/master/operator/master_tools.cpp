@@ -7,7 +7,7 @@
 #include "actors/master/leadership/master_turn.hpp"
 #include "actors/master/operator/operator_table.hpp"
 #include "actors/master/operator/own_view.hpp"
-#include "storage/cluster/stored_state.hpp"
+#include "storage/cluster/format/stored_state.hpp"
 
 #include <algorithm>
 #include <string>

@@ -8,7 +8,7 @@
 #include "runtime/resources/role_name.hpp"
 #include "runtime/resources/tag_codec.hpp"
 #include "storage/cluster/record_links.hpp"
-#include "storage/cluster/role_rules.hpp"
+#include "storage/cluster/rules/role_rules.hpp"
 
 #include <map>
 

@@ -5,8 +5,8 @@
 #include "actors/master/operator/tool_desk.hpp"
 #include "actors/master/roles/role_forecast.hpp"
 #include "runtime/resources/reservations.hpp"
-#include "storage/cluster/operation_rules.hpp"
-#include "storage/cluster/role_rules.hpp"
+#include "storage/cluster/rules/operation_rules.hpp"
+#include "storage/cluster/rules/role_rules.hpp"
 
 namespace agora {
 

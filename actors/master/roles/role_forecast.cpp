@@ -4,7 +4,7 @@
 
 #include "actors/master/offers/task_validator.hpp"
 #include "runtime/resources/role_name.hpp"
-#include "storage/cluster/role_rules.hpp"
+#include "storage/cluster/rules/role_rules.hpp"
 
 #include <algorithm>
 #include <cmath>

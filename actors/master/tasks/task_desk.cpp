@@ -5,7 +5,7 @@
 #include "actors/master/agents/drain_handler.hpp"
 #include "actors/master/tasks/task_statuses.hpp"
 #include "runtime/validation/framework_roles.hpp"
-#include "storage/cluster/cluster_rules.hpp"
+#include "storage/cluster/rules/cluster_rules.hpp"
 
 namespace agora {
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/master/core/master_context.hpp"
-#include "storage/cluster/cluster_rules.hpp"
+#include "storage/cluster/rules/cluster_rules.hpp"
 
 #include <map>
 #include <string>

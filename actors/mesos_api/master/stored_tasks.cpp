@@ -3,7 +3,7 @@
 #include "actors/mesos_api/master/stored_tasks.hpp"
 
 #include "actors/mesos_api/protocol/v1_views.hpp"
-#include "storage/cluster/state_keys.hpp"
+#include "storage/cluster/format/state_keys.hpp"
 
 #include <cmath>
 #include <vector>

@@ -4,7 +4,7 @@
 
 #include "runtime/base/words.hpp"
 #include "runtime/resources/role_name.hpp"
-#include "storage/cluster/record_codec.hpp"
+#include "storage/cluster/format/record_codec.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/master_node.hpp"
-#include "storage/cluster/stored_state.hpp"
+#include "storage/cluster/format/stored_state.hpp"
 #include "storage/log/replicated_log.hpp"
 #include "storage/store/memory_store.hpp"
 #include "tests/support/deterministic_actors.hpp"

@@ -3,7 +3,7 @@
 #include "tests/simulation/services/tenant_tree.hpp"
 
 #include "runtime/resources/role_name.hpp"
-#include "storage/cluster/role_rules.hpp"
+#include "storage/cluster/rules/role_rules.hpp"
 
 #include <array>
 

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora-load/log/log_cluster.hpp"
 
-#include "tools/agora-load/own_masters.hpp"
+#include "tools/agora-load/cluster/own_masters.hpp"
 #include "tools/agora/client/cluster_client.hpp"
 
 #include <sys/signalfd.h>

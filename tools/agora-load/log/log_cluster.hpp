@@ -4,12 +4,12 @@
 
 #include "runtime/base/result.hpp"
 #include "runtime/process/unique_fd.hpp"
-#include "tools/agora-load/child_program.hpp"
+#include "tools/agora-load/cluster/child_program.hpp"
+#include "tools/agora-load/cluster/own_masters.hpp"
+#include "tools/agora-load/cluster/process_usage.hpp"
+#include "tools/agora-load/cluster/progress_line.hpp"
 #include "tools/agora-load/log/log_clients.hpp"
 #include "tools/agora-load/log/log_run.hpp"
-#include "tools/agora-load/own_masters.hpp"
-#include "tools/agora-load/process_usage.hpp"
-#include "tools/agora-load/progress_line.hpp"
 
 #include "agora/session/tool.pb.h"
 

@@ -3,7 +3,7 @@
 #include "runtime/node/command_line.hpp"
 #include "runtime/node/node_program.hpp"
 #include "tools/agora-load/log/log_cluster.hpp"
-#include "tools/agora-load/runs.hpp"
+#include "tools/agora-load/runs/runs.hpp"
 
 #include <algorithm>
 

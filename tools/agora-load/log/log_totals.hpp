@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "tools/agora-load/latency_histogram.hpp"
+#include "tools/agora-load/emulation/latency_histogram.hpp"
 
 #include <chrono>
 #include <cstddef>

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/mesos_api/master/stored_tasks.hpp"
-#include "storage/cluster/state_keys.hpp"
+#include "storage/cluster/format/state_keys.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "storage/cluster/digest_chain.hpp"
+#include "storage/cluster/format/digest_chain.hpp"
 #include "tests/unit/storage/cluster/cluster_fixture.hpp"
 
 namespace agora {

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "storage/cluster/cluster_rules.hpp"
+#include "storage/cluster/rules/cluster_rules.hpp"
 #include "tests/unit/storage/cluster/cluster_fixture.hpp"
 
 namespace agora {

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "storage/cluster/stored_state.hpp"
+#include "storage/cluster/format/stored_state.hpp"
 #include "storage/inspection/stored_log.hpp"
 #include "storage/log/log_storage.hpp"
 #include "storage/store/memory_store.hpp"

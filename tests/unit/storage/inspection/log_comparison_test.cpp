@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "storage/cluster/state_keys.hpp"
+#include "storage/cluster/format/state_keys.hpp"
 #include "storage/inspection/log_comparison.hpp"
 #include "storage/store/store_keys.hpp"
 #include "tests/unit/storage/inspection/copied_log.hpp"

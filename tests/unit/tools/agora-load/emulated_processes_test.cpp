@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "tools/agora-load/emulated_processes.hpp"
+#include "tools/agora-load/emulation/emulated_processes.hpp"
 
 #include <gtest/gtest.h>
 

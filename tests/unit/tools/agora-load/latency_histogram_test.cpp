@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "tools/agora-load/latency_histogram.hpp"
+#include "tools/agora-load/emulation/latency_histogram.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "tools/agora-load/load_book.hpp"
+#include "tools/agora-load/emulation/load_book.hpp"
 
 #include <gtest/gtest.h>
 

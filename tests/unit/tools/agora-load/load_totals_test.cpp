@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "tools/agora-load/load_totals.hpp"
+#include "tools/agora-load/emulation/load_totals.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,0 +1,138 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/resources/resources_codec.hpp"
+#include "storage/cluster/apply/cluster_applier.hpp"
+#include "storage/cluster/format/record_codec.hpp"
+#include "storage/cluster/format/state_keys.hpp"
+
+#include <map>
+#include <set>
+
+namespace agora {
+
+namespace {
+
+/// 16 bytes that no other operation of the cluster has.
+std::string operation_uuid(uint64_t generation, uint64_t index, size_t place) {
+  std::string bytes;
+  for (auto number : {index, generation << 16U | place})
+    for (unsigned shift = 0; shift < 64; shift += 8)
+      bytes += static_cast<char>(number >> shift & 0xffU);
+  return bytes;
+}
+
+} // namespace
+
+void cluster_applier::convert(agent_record& place,
+                              const agent_conversion& done) {
+  place.total = done.total();
+  for (const auto& tag : done.destroyed()) {
+    auto& volume = out_.destroyed.emplace_back();
+    volume.set_role(std::string{tag.role()});
+    volume.set_id(tag.volume()->id);
+    volume.set_index(out_.index);
+    place.destroyed.push_back(volume);
+  }
+  store(place);
+}
+
+status cluster_applier::on(const session::ChangeResources& what) {
+  auto done = plan_resource_change(state_, what);
+  if (!done)
+    return std::move(done.error());
+  convert(agent(what.agent_id()), *done);
+  return {};
+}
+
+status cluster_applier::apply_operations(const cluster::TasksAccepted& what) {
+  if (what.operations().empty())
+    return {};
+  if (state_.version_ < sharing_since_version
+      || what.operations_size() > operations_per_entry)
+    return fail(errc::invalid_argument,
+                "the entry cannot have these operations");
+  auto& owner = framework(what.framework_id());
+  auto& place = agent(what.agent_id());
+  agent_conversion done{place, state_.limits_};
+  std::vector<v1::OperationStatus> finished;
+  std::set<std::string> ids;
+  for (const auto& operation : what.operations()) {
+    auto step = conversion_of(operation);
+    if (auto err = step ? done.apply(*step) : std::move(step.error()))
+      return err;
+    if (!operation.has_id())
+      continue;
+    if (auto err
+        = check_operation_id(state_, owner, operation.id().value(), ids.size()))
+      return err;
+    if (!ids.insert(operation.id().value()).second)
+      return fail(errc::already_exists, "two operations have one id");
+    auto& update = finished.emplace_back();
+    update.mutable_operation_id()->set_value(operation.id().value());
+    update.set_state(v1::OPERATION_FINISHED);
+    update.mutable_agent_id()->set_value(place.id.text());
+    update.mutable_uuid()->set_value(
+      operation_uuid(state_.epoch_.generation, out_.index, ids.size()));
+    *update.mutable_converted_resources()
+      = resources_to_wire(step->converted, {.allocation_role = what.role()});
+  }
+  convert(place, done);
+  for (const auto& update : finished) {
+    const auto& id = update.operation_id().value();
+    changes_.put(state_keys::of_operation(owner.id, id),
+                 stable_bytes(to_stored(owner.id, update)));
+    owner.operations[id] = update;
+  }
+  out_.operations = std::move(finished);
+  return {};
+}
+
+status cluster_applier::on(const cluster::OperationAcknowledged& what) {
+  const auto& id = what.operation_id().value();
+  auto owner
+    = state_.frameworks_.find(id_of<framework_id>(what.framework_id()));
+  if (owner != state_.frameworks_.end()) {
+    auto& operations = owner->second.operations;
+    if (auto found = operations.find(id);
+        found != operations.end()
+        && found->second.uuid().value() == what.uuid()) {
+      changes_.erase(state_keys::of_operation(owner->first, id));
+      operations.erase(found);
+      return {};
+    }
+  }
+  return fail(errc::not_found,
+              "no such operation waits for its acknowledgement");
+}
+
+status cluster_applier::on(const cluster::VolumeRemoved& what) {
+  if (auto known = find_present_agent(state_, what.agent_id()); !known)
+    return std::move(known.error());
+  auto& place = agent(what.agent_id());
+  const auto& removed = what.volume();
+  if (std::erase_if(place.destroyed,
+                    [&](const session::DestroyedVolume& one) {
+                      return one.index() == removed.index()
+                             && one.role() == removed.role()
+                             && one.id() == removed.id();
+                    })
+      == 0)
+    return fail(errc::not_found, "no such volume waits for its removal");
+  store(place);
+  return {};
+}
+
+status cluster_applier::on(const session::ChangeMachines& what) {
+  auto after = state_.schedule_.after(what);
+  if (!after)
+    return std::move(after.error());
+  state_.schedule_ = std::move(*after);
+  const std::string key{state_keys::machines};
+  if (state_.schedule_.empty())
+    changes_.erase(key);
+  else
+    changes_.put(key, stable_bytes(state_.schedule_.list()));
+  return {};
+}
+
+} // namespace agora
