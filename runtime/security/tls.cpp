@@ -187,6 +187,20 @@ result<std::string> use_certificate(SSL_CTX* context,
                                    : chain[0].get());
 }
 
+/// A server has the root already, and would keep a copy of 5 KB for each
+/// connection.
+void omit_root(SSL* client) {
+  STACK_OF(X509)* chain = nullptr;
+  SSL_get0_chain_certs(client, &chain);
+  auto length = sk_X509_num(chain);
+  if (length <= 0 || X509_self_signed(sk_X509_value(chain, length - 1), 0) != 1)
+    return;
+  auto* shorter = sk_X509_dup(chain);
+  sk_X509_pop(shorter);
+  SSL_set1_chain(client, shorter);
+  sk_X509_free(shorter);
+}
+
 } // namespace
 
 tls_context::tls_context(std::string pin) : pin_(std::move(pin)) {
@@ -241,6 +255,7 @@ std::unique_ptr<tls_transport> tls_context::make_client() const {
   auto now = current();
   auto made = std::make_unique<openssl_transport>(now->context.get(), now);
   SSL_set_verify(made->handle(), SSL_VERIFY_PEER, nullptr);
+  omit_root(made->handle());
   SSL_set_connect_state(made->handle());
   return made;
 }

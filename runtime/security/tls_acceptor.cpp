@@ -12,6 +12,8 @@
 
 #include <array>
 #include <netdb.h>
+#include <poll.h>
+#include <set>
 #include <span>
 
 namespace agora {
@@ -44,7 +46,7 @@ void note_address(accepted_connection& connection) {
 
 bool watch_socket(int poll, int change, int socket, uint64_t number) {
   epoll_event event{};
-  event.events = EPOLLIN;
+  event.events = EPOLLIN | EPOLLONESHOT;
   event.data.u64 = number;
   return ::epoll_ctl(poll, change, socket, &event) == 0;
 }
@@ -95,6 +97,9 @@ result<bool> tls_acceptor::advance(accepted_connection& connection) const {
     return fail(errc::session_lost, "the peer has left");
   if (!connection.tls && buffer[0] != handshake_record)
     return true;
+  if (pollfd end{socket, POLLRDHUP, 0};
+      !connection.tls && ::poll(&end, 1, 0) > 0)
+    return fail(errc::session_lost, "the peer has left");
   if (!connection.tls)
     connection.tls = context_->make_server(asks_for_certificate_);
   std::string_view rest{buffer.data(), static_cast<size_t>(size)};
@@ -108,40 +113,62 @@ result<bool> tls_acceptor::advance(accepted_connection& connection) const {
   return outcome;
 }
 
+bool tls_acceptor::is_new(uint64_t number) {
+  const std::lock_guard guard{mutex_};
+  auto found = pending_.find(number);
+  return found != pending_.end() && !found->second.connection.tls;
+}
+
+void tls_acceptor::serve(uint64_t number) {
+  std::unique_lock lock{mutex_};
+  auto taken = pending_.extract(number);
+  lock.unlock();
+  if (!taken)
+    return;
+  auto& connection = taken.mapped().connection;
+  auto is_ready = advance(connection);
+  if (is_ready && !*is_ready) {
+    watch_socket(poll_.get(), EPOLL_CTL_MOD, connection.socket.get(), number);
+    lock.lock();
+    pending_.insert(std::move(taken));
+    return;
+  }
+  watch_socket(poll_.get(), EPOLL_CTL_DEL, connection.socket.get(), number);
+  note_address(connection);
+  if (is_ready)
+    done_(std::move(connection));
+  else
+    spdlog::debug("tls handshake failed peer={} reason=\"{}\"",
+                  connection.address, text_of(is_ready.error()));
+}
+
 void tls_acceptor::run() {
-  std::array<epoll_event, 64> events{};
+  std::array<epoll_event, 256> events{};
   auto pause = std::min(limits_.timeout, std::chrono::milliseconds{1000});
+  // New connections that are readable.
+  std::set<uint64_t> waiting;
   for (;;) {
-    auto count = ::epoll_wait(poll_.get(), events.data(), events.size(),
-                              static_cast<int>(pause.count()));
+    auto count
+      = ::epoll_wait(poll_.get(), events.data(), events.size(),
+                     waiting.empty() ? static_cast<int>(pause.count()) : 0);
     for (const auto& event : std::span{events}.first(std::max(count, 0))) {
       const uint64_t number = event.data.u64;
       if (number == 0)
         return;
-      std::unique_lock lock{mutex_};
-      auto taken = pending_.extract(number);
-      lock.unlock();
-      if (!taken)
-        continue;
-      auto& connection = taken.mapped().connection;
-      auto is_ready = advance(connection);
-      if (is_ready && !*is_ready) {
-        lock.lock();
-        pending_.insert(std::move(taken));
-        continue;
-      }
-      watch_socket(poll_.get(), EPOLL_CTL_DEL, connection.socket.get(), number);
-      note_address(connection);
-      if (is_ready)
-        done_(std::move(connection));
+      if (is_new(number))
+        waiting.insert(number);
       else
-        spdlog::debug("tls handshake failed peer={} reason=\"{}\"",
-                      connection.address, text_of(is_ready.error()));
+        serve(number);
     }
+    if (!waiting.empty())
+      serve(waiting.extract(std::prev(waiting.end())).value());
     const std::lock_guard guard{mutex_};
     auto now = std::chrono::steady_clock::now();
     while (!pending_.empty() && pending_.begin()->second.deadline <= now)
       pending_.erase(pending_.begin());
+    waiting.erase(waiting.begin(), pending_.empty() ? waiting.end()
+                                                    : waiting.lower_bound(
+                                                      pending_.begin()->first));
   }
 }
 

@@ -33,6 +33,9 @@ struct handshake_limits {
 
 /// Runs the server's side of TLS handshakes on a thread of its own. A
 /// connection that says nothing costs a descriptor until its deadline.
+///
+/// Handshakes that have begun come first, then the newest connection. In order
+/// of arrival, an overloaded node would work only for peers about to give up.
 class tls_acceptor {
 public:
   /// Runs on the acceptor's thread.
@@ -55,6 +58,12 @@ private:
   };
 
   void run();
+
+  /// Whether the connection is pending, and nothing of it was read yet.
+  bool is_new(uint64_t number);
+
+  /// Goes on with a connection that is readable.
+  void serve(uint64_t number);
 
   /// @returns whether the connection is ready; an error to close it.
   result<bool> advance(accepted_connection& connection) const;

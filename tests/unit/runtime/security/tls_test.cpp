@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 
 #include <array>
+#include <future>
 #include <random>
 
 namespace agora {
@@ -117,6 +118,38 @@ bool closes_silent_peer(const std::shared_ptr<tls_context>& context,
   }
   char byte = 0;
   return ::recv(peers[0].get(), &byte, 1, 0) == 0;
+}
+
+TEST_F(TlsTest, AnOverloadedAcceptorServesTheNewestConnectionFirst) {
+  constexpr int count = 4;
+  std::promise<void> busy;
+  std::promise<void> all_sent;
+  std::promise<void> all_served;
+  std::string order;
+  tls_acceptor acceptor{node(master_unit), true, [&](accepted_connection done) {
+                          ::recv(done.socket.get(), &order.append(" ").back(),
+                                 1, 0);
+                          if (order.size() == 1) {
+                            busy.set_value();
+                            all_sent.get_future().wait();
+                          } else if (order.size() == count) {
+                            all_served.set_value();
+                          }
+                        }};
+  std::array<unique_fd, count> peers;
+  char name = 'a';
+  for (auto& peer : peers) {
+    std::array<int, 2> ends{};
+    ::socketpair(AF_UNIX, SOCK_STREAM, 0, ends.data());
+    peer.reset(ends[0]);
+    ::send(peer.get(), &name, 1, 0);
+    acceptor.add(unique_fd{ends[1]});
+    if (name++ == 'a')
+      busy.get_future().wait();
+  }
+  all_sent.set_value();
+  all_served.get_future().wait();
+  EXPECT_EQ(order, "adcb");
 }
 
 TEST_F(TlsTest, HandshakesHaveADeadlineAndALimit) {
