@@ -16,6 +16,7 @@
 
 #include <rocksdb/db.h>
 #include <rocksdb/perf_level.h>
+#include <spdlog/spdlog.h>
 
 #include <filesystem>
 #include <span>
@@ -108,8 +109,11 @@ public:
       if (auto bad = directory_.mark_ready())
         return bad;
     // At every start, because a migration may have been interrupted here.
-    std::error_code ignored;
-    std::filesystem::remove_all(directory_.journal_path(), ignored);
+    std::error_code error;
+    std::filesystem::remove_all(directory_.journal_path(), error);
+    if (error)
+      spdlog::warn("migrated journal not removed reason=\"{}\"",
+                   error.message());
     reader_ = std::make_unique<rocksdb_reader>(*db_, path(), nullptr);
     return {};
   }
@@ -175,7 +179,7 @@ private:
   /// the current one from verify_logs.
   bool has_several_logs() const {
     auto logs = list_logs(directory_.database_path());
-    return logs && logs->size() > 1;
+    return !logs || logs->size() > 1;
   }
 
   /// Makes unlogged writes durable, and deletes all logs but the current one.
