@@ -79,6 +79,8 @@ int main(int argc, char** argv) {
     "hold", "Holds agents and running tasks; measures the master's memory.");
   add_scale_options(hold_command, hold);
   add_address(hold_command, hold);
+  hold_command.option("--idle", hold.idle,
+                      "measure the CPU of the idle master for so long");
   hold_command.on_run([&] {
     return run_hold(hold);
   });

@@ -478,11 +478,13 @@ std::chrono::microseconds load_cluster::frameworks_cpu() const {
 }
 
 uint32_t load_cluster::connections() const {
-  return (settings_.connection_per_agent && !settings_.real
-            ? settings_.agents
-            : settings_.connections * static_cast<uint32_t>(agents_.size()))
-         + static_cast<uint32_t>(real_agents_.size())
-         + std::min(settings_.frameworks, 2u);
+  uint32_t sockets = 0;
+  for (const auto* group : {&agents_, &frameworks_})
+    for (const auto& worker : *group)
+      sockets += count_sockets(worker.pid());
+  // The load has the same connections to each master.
+  return static_cast<uint32_t>((sockets + masters_.size() - 1) / masters_.size()
+                               + real_agents_.size());
 }
 
 } // namespace agora::load

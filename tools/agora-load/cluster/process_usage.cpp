@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <spawn.h>
@@ -37,6 +38,15 @@ std::chrono::microseconds from_ticks(int64_t ticks) {
 }
 
 } // namespace
+
+uint32_t count_sockets(pid_t pid) {
+  uint32_t count = 0;
+  std::error_code gone;
+  for (const auto& file : std::filesystem::directory_iterator{
+         "/proc/" + std::to_string(pid) + "/fd", gone})
+    count += file.is_socket(gone) ? 1 : 0;
+  return count;
+}
 
 result<process_usage> read_usage(pid_t pid) {
   auto folder = "/proc/" + std::to_string(pid);

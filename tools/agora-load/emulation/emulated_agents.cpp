@@ -25,11 +25,12 @@ namespace {
 
 /// One connection and its agents.
 struct agent_island {
-  explicit agent_island(store& disk)
+  agent_island(store& disk, bool connection_per_agent)
     : config(1),
       system(config),
-      link(
-        system.spawn(shared_link, system.spawn(tcp_link, tcp_link_options{}))),
+      link(system.spawn(
+        connection_per_agent ? separate_link : shared_link,
+        system.spawn(tcp_link, tcp_link_options{.dials_limit = SIZE_MAX}))),
       writer(spawn_checkpoint_writer(system, disk, [](const status& why) {
         spdlog::error("disk failed reason=\"{}\"", describe(why));
         std::_Exit(1);
@@ -62,7 +63,8 @@ public:
       shared_(*disk_),
       model_(std::move(model)) {
     for (uint32_t i = 0; i < options_.connections; ++i)
-      islands_.push_back(std::make_unique<agent_island>(shared_.add_share()));
+      islands_.push_back(std::make_unique<agent_island>(
+        shared_.add_share(), options_.connection_per_agent));
   }
 
   status start(uint32_t first, uint32_t count,
@@ -121,10 +123,7 @@ private:
     options.info.set_hostname(options_.on_loopback ? "127.0.0.1" : name);
     options.software = "agora-load";
     options.key_prefix = name + "/";
-    auto link = options_.connection_per_agent
-                  ? link_actor{home.system.spawn(tcp_link, tcp_link_options{})}
-                  : home.link;
-    auto seams = make_agent_seams(home.system, options, link);
+    auto seams = make_agent_seams(home.system, options, home.link);
     if (!seams)
       return seams.error();
     seams->checkpoints = disk_.get();

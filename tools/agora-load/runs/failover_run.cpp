@@ -115,6 +115,9 @@ status measure(load_cluster& cluster, uint32_t rounds,
                FailoverFigures& figures) {
   if (auto err = hold_everything(cluster))
     return err;
+  if (auto err = cluster.await_standbys())
+    return err;
+  figures.set_connections(cluster.connections());
   round_figures all;
   for (uint32_t i = 0; i < rounds; ++i)
     if (auto err = play_round(cluster, all))
@@ -164,7 +167,6 @@ int run_failover(const load_settings& settings, uint32_t rounds) {
   figures.set_agents(settings.agents);
   figures.set_tasks(settings.tasks);
   figures.set_rounds(rounds);
-  figures.set_connections((*cluster)->connections());
   if (auto err = measure(**cluster, rounds, figures))
     return report_failure(err);
   return report_figures(figures);

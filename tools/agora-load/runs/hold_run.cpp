@@ -77,6 +77,28 @@ status hold_agents(load_cluster& cluster, HoldFigures& figures) {
   return {};
 }
 
+status measure_idle(load_cluster& cluster, HoldFigures& figures) {
+  auto idle = cluster.settings().idle;
+  if (idle.count() == 0 || !cluster.has_own_master())
+    return {};
+  auto before = cluster.master_usage();
+  auto begin = clock::now();
+  if (auto err = cluster.wait([&]() -> std::optional<std::string> {
+        auto left = std::chrono::ceil<std::chrono::seconds>(begin + idle
+                                                            - clock::now());
+        if (left.count() <= 0)
+          return std::nullopt;
+        return "idle for " + std::to_string(left.count()) + " s more";
+      }))
+    return err;
+  auto after = cluster.master_usage();
+  if (!before || !after)
+    return before ? after.error() : before.error();
+  std::chrono::duration<double> used = after->cpu - before->cpu;
+  figures.set_idle_master_cpu(rounded(used.count() / seconds_since(begin)));
+  return {};
+}
+
 status hold_tasks(load_cluster& cluster, HoldFigures& figures) {
   auto all = cluster.settings().tasks;
   auto half = all / 2;
@@ -109,6 +131,8 @@ status hold_tasks(load_cluster& cluster, HoldFigures& figures) {
     rounded(held_latency->quantile_ms(0.5)));
   figures.set_held_accept_to_running_p99_ms(
     rounded(held_latency->quantile_ms(0.99)));
+  if (auto err = measure_idle(cluster, figures))
+    return err;
   if (auto err = cluster.finish_tasks())
     return err;
   if (auto err = cluster.settle())
@@ -131,11 +155,11 @@ int run_hold(const load_settings& settings) {
   HoldFigures figures;
   figures.set_agents(settings.agents);
   figures.set_tasks(settings.tasks);
-  figures.set_connections((*cluster)->connections());
   if (auto err = hold_agents(**cluster, figures))
     return report_failure(err);
   if (auto err = hold_tasks(**cluster, figures))
     return report_failure(err);
+  figures.set_connections((*cluster)->connections());
   return report_figures(figures);
 }
 

@@ -100,9 +100,9 @@ int run_restart(const load_settings& settings) {
   RestartFigures figures;
   figures.set_agents(settings.agents);
   figures.set_tasks(settings.tasks);
-  figures.set_connections((*cluster)->connections());
   if (auto err = measure(**cluster, figures))
     return report_failure(err);
+  figures.set_connections((*cluster)->connections());
   return report_figures(figures);
 }
 
