@@ -36,6 +36,8 @@ using session_actor = session_endpoint::extend<
   // From the owner: a body for the peer. Overflow of the queue ends the
   // session.
   caf::reacts_to<session_body>,
+  // From the owner. Replies once the earlier bodies are sent, or at the end.
+  caf::reacts_to<session_drain>,
   // From the owner: end the session.
   caf::reacts_to<session_close>,
   // INTERNAL, on the dialing side: the peer's gateway has answered.
@@ -46,6 +48,7 @@ using session_actor = session_endpoint::extend<
 /// PEER: all that a master or an agent can do with a connection to it. A
 /// session is one, and so is a client of the HTTP API. See session/peer.hpp.
 using peer_actor = caf::typed_actor<caf::reacts_to<session_body>,
+                                    caf::reacts_to<session_drain>,
                                     caf::reacts_to<session_close>>;
 
 /// What an owner of sessions that carry `Body` towards it understands.
@@ -223,9 +226,7 @@ using containerizer_actor = caf::typed_actor<
   // From the launcher's thread.
   caf::reacts_to<process_event>,
   // INTERNAL: look for old sandboxes.
-  caf::reacts_to<caf::tick_atom>,
-  // INTERNAL: send what has gathered while messages were handled.
-  caf::reacts_to<caf::flush_atom>>;
+  caf::reacts_to<caf::tick_atom>>;
 
 /// SANDBOX KEEPER: the containerizer's slow work on files, on a thread of its
 /// own.

@@ -84,6 +84,10 @@ struct session_body {
   std::string bytes;
 };
 
+/// From an owner to its session: reply when all earlier bodies have left the
+/// queue. See session/send_backlog.hpp.
+struct session_drain {};
+
 /// From an owner to its session: end it. The peer learns of a lost session.
 struct session_close {
   status reason;
@@ -228,6 +232,12 @@ struct framework_inactive {
   framework_id framework;
 };
 
+/// The framework gets no offers while its session is full.
+struct framework_paused {
+  framework_id framework;
+  bool paused = true;
+};
+
 struct framework_removed {
   framework_id framework;
 };
@@ -301,12 +311,11 @@ struct quota_barrier {
   uint64_t number = 0;
 };
 
-using allocation_change
-  = std::variant<agent_offerable, agent_withdrawn, agent_removed,
-                 framework_active, framework_inactive, framework_removed,
-                 offered_used, offered_returned, used_released, used_added,
-                 roles_revived, roles_suppressed, agent_impaired,
-                 offered_converted, roles_configured, quota_barrier>;
+using allocation_change = std::variant<
+  agent_offerable, agent_withdrawn, agent_removed, framework_active,
+  framework_inactive, framework_removed, offered_used, offered_returned,
+  used_released, used_added, roles_revived, roles_suppressed, agent_impaired,
+  offered_converted, roles_configured, quota_barrier, framework_paused>;
 
 /// Everything that changed for the allocator in one turn of the master, in
 /// order.
@@ -364,6 +373,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::session_down)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::dial_failed)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::new_introduction)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::session_body)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::session_drain)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::session_close)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::log_proposal)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::node_standing)

@@ -265,9 +265,19 @@ void flush_agent(agent_ptr self) {
     if (found != state.peers.end())
       send_events(self, found->second, std::move(body));
   }
-  if (state.attached && state.master_session)
-    for (auto& body : state.outbox.take())
-      send_body(self, state.master_session, body);
+  if (!state.attached || !state.master_session)
+    return;
+  for (auto& body : state.outbox.take())
+    send_body(self, state.master_session, body);
+  if (state.outbox.take_probe())
+    await_drain(self, state.master_session,
+                [self, number = state.master, since = state.master_epoch] {
+                  if (self->state.master != number
+                      || self->state.master_epoch > since)
+                    return;
+                  self->state.outbox.drained();
+                  need_flush(self);
+                });
 }
 
 void schedule_agent_tick(agent_ptr self) {

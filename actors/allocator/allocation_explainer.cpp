@@ -116,6 +116,8 @@ private:
       reasons.emplace_back("it is not subscribed: only its tasks are left");
     else if (!framework_.connected)
       reasons.emplace_back("it is not connected to the master");
+    else if (framework_.paused)
+      reasons.emplace_back("its scheduler has not read its earlier events");
     else if (subscribed == 0)
       reasons.emplace_back("it is subscribed in no role");
     if (!suppressed.empty())

@@ -279,6 +279,15 @@ void allocation_planner::on(const framework_inactive& change, time_point) {
     update_competing(client);
 }
 
+void allocation_planner::on(const framework_paused& change, time_point) {
+  auto framework = state_.find(change.framework);
+  if (framework == nullptr)
+    return;
+  framework->paused = change.paused;
+  for (auto client : clients_in(change.framework, {}))
+    update_competing(client);
+}
+
 void allocation_planner::on(const framework_removed& change, time_point) {
   auto framework = state_.find(change.framework);
   if (framework == nullptr)
@@ -352,8 +361,9 @@ allocation_planner::clients_in(const framework_id& framework,
 
 void allocation_planner::update_competing(client_number number) {
   auto& client = state_.clients.at(number);
+  const auto* framework = state_.find(client.framework);
   auto competing = client.subscribed && !client.suppressed
-                   && state_.find(client.framework)->connected;
+                   && framework->connected && !framework->paused;
   if (competing == state_.sorter.is_competing(number))
     return;
   state_.sorter.set_competing(number, competing);

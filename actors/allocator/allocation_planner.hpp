@@ -53,6 +53,7 @@ private:
   void on(const agent_removed& change, time_point now);
   void on(const framework_active& change, time_point now);
   void on(const framework_inactive& change, time_point now);
+  void on(const framework_paused& change, time_point now);
   void on(const framework_removed& change, time_point now);
   void on(const offered_used& change, time_point now);
   void on(const offered_returned& change, time_point now);

@@ -77,6 +77,7 @@ struct allocator_framework {
   /// Told of, and not removed.
   bool known = false;
   bool connected = false;
+  bool paused = false;
   std::map<std::string, client_number> clients; // by role
   std::shared_ptr<const offer_preferences> preferences;
 };

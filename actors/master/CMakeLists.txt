@@ -28,6 +28,8 @@ agora_library(actors/master_decisions
           roles/role_forecast.cpp roles/role_handler.cpp tasks/task_desk.cpp
           tasks/task_statuses.cpp core/master_deadlines.cpp
           agents/agent_listing.cpp tasks/file_relay.cpp
+          core/master_backpressure.cpp frameworks/teardown_handler.cpp
+          tasks/launch_sender.cpp
   DEPENDS agora::actors_allocator agora::proto
           agora::runtime_base agora::runtime_messaging
           agora::runtime_resources agora::runtime_validation

@@ -49,6 +49,7 @@ void follow_leader(framework_driver_ptr self) {
   if (!stays) {
     state.session = nullptr;
     state.number = 0;
+    state.backlog = {};
     state.machine->session_down(now);
     if (leader) {
       spdlog::info("leader found epoch={}", to_string(leader->leads_with));

@@ -3,6 +3,7 @@
 #include "actors/scheduler/framework_driver_actor.hpp"
 
 #include "actors/scheduler/driver_masters.hpp"
+#include "actors/session/peer.hpp"
 
 #include <spdlog/spdlog.h>
 
@@ -30,13 +31,32 @@ void schedule_flush(self_ptr self) {
   self->send(self, caf::tick_atom::value);
 }
 
+void proceed(self_ptr self);
+
+void probe_session(self_ptr self) {
+  auto& state = self->state;
+  if (!state.session || !state.backlog.take_probe())
+    return;
+  await_drain(self, state.session,
+              [self, number = state.number, since = state.leads_with] {
+                if (self->state.number != number
+                    || self->state.leads_with > since)
+                  return;
+                self->state.backlog.drained();
+                probe_session(self);
+                proceed(self);
+              });
+}
+
 void flush(self_ptr self) {
   auto& state = self->state;
   state.flush_scheduled = false;
   if (!state.session)
     return;
   auto send = [self](session::SchedulerToMaster& body) {
-    self->send(self->state.session, session_body{body.SerializeAsString()});
+    auto wire = body.SerializeAsString();
+    self->state.backlog.add(wire.size() + send_backlog::body_weight);
+    self->send(self->state.session, session_body{std::move(wire)});
     body.Clear();
   };
   session::SchedulerToMaster body;
@@ -84,7 +104,6 @@ void schedule_tick(self_ptr self) {
   self->scheduled_send(self, due, caf::tick_atom::value);
 }
 
-void proceed(self_ptr self);
 void quit(self_ptr self);
 
 void event_handled(const std::shared_ptr<open_body>& body) {
@@ -143,6 +162,8 @@ void take_events(self_ptr self, const std::shared_ptr<open_body>& body) {
 
 void hand_over_waiting(self_ptr self) {
   auto& state = self->state;
+  if (state.backlog.is_full() && !state.machine->ended())
+    return;
   while (!state.waiting.empty()) {
     if (state.scheduler && state.handed >= state.limits.handed_events)
       return;
@@ -354,6 +375,7 @@ void tick(self_ptr self) {
   state.machine->tick(now);
   state.desk->tick(now);
   flush(self);
+  probe_session(self);
   proceed(self);
 }
 

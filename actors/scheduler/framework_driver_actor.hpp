@@ -7,6 +7,7 @@
 #include "actors/scheduler/state_desk.hpp"
 #include "actors/session/known_masters.hpp"
 #include "actors/session/leader_choice.hpp"
+#include "actors/session/send_backlog.hpp"
 #include "runtime/base/compact_queue.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
@@ -76,6 +77,8 @@ struct framework_driver_state {
   session_actor session;
   session_number number = 0;
   epoch leads_with;
+  /// While that session is full, the scheduler gets no events.
+  send_backlog backlog;
   struct waiting_event {
     v1::scheduler::Event event;
     /// The body that it came in, if any.

@@ -35,6 +35,11 @@ connect_function connect_to(std::vector<node_address> masters,
     connector_options options;
     options.addresses = named.empty() ? masters : std::move(named);
     options.session.kind = session::SCHEDULER;
+    // Backpressure stops new events only. Each of those that the scheduler has
+    // already may cause one call of the largest size.
+    const driver_limits limits;
+    options.session.limits.queue_bytes
+      += limits.handed_events * limits.call_bytes;
     options.backoff = backoff_of_few;
     options.introduction.set_protocol_version(session_protocol_version);
     options.introduction.set_kind(session::SCHEDULER);

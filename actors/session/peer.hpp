@@ -21,6 +21,14 @@ inline constexpr auto receiver_of<session::AgentToExecutor> = session::EXECUTOR;
 template <>
 inline constexpr auto receiver_of<session::ToolResponses> = session::TOOL;
 
+/// Sends a session_drain request. A session that has ended calls nothing, or
+/// calls `then` after its session_down.
+template <class Self, class Session, class Then>
+void await_drain(Self* self, const Session& session, Then then) {
+  self->request(session, caf::infinite, session_drain{})
+    .then(std::move(then), [](const caf::error&) {});
+}
+
 /// An agent, scheduler, executor or tool that is connected to this node, by a
 /// session or by HTTP.
 class peer {
@@ -46,6 +54,12 @@ public:
     static_assert(receiver_of<Body> != session::PEER_KIND_UNKNOWN);
     if (receiver_of<Body> == kind_)
       self->send(actor_, session_body{body.SerializeAsString()});
+  }
+
+  /// Calls `then` once all that was sent has left this node's queue.
+  template <class Self, class Then>
+  void await_drain(Self* self, Then then) const {
+    agora::await_drain(self, actor_, std::move(then));
   }
 
   /// Ends the connection after what was sent.

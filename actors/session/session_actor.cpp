@@ -17,6 +17,11 @@ session_machine::time_point now_of(session_ptr self) {
   return self->clock().now();
 }
 
+void answer_drain(session_ptr self) {
+  if (self->state.drain.pending())
+    std::exchange(self->state.drain, {}).deliver(caf::unit);
+}
+
 /// Hands the machine's frames to the peer.
 void transmit(session_ptr self) {
   auto& state = self->state;
@@ -24,6 +29,8 @@ void transmit(session_ptr self) {
     totals_of_sessions().frames_sent.fetch_add(1, std::memory_order_relaxed);
     self->send(state.peer, std::move(frame));
   }
+  if (state.machine->sent() >= state.drain_after)
+    answer_drain(self);
 }
 
 /// Whether end_session was called: what is still to be handled comes too late.
@@ -100,6 +107,16 @@ void handle_body(session_ptr self, session_body& body) {
   transmit(self);
   if (bad)
     end_session(self, std::move(bad));
+}
+
+caf::result<void> handle_drain(session_ptr self) {
+  auto& state = self->state;
+  if (!state.machine || state.machine->sent() == state.machine->accepted())
+    return caf::unit;
+  answer_drain(self);
+  state.drain_after = state.machine->accepted();
+  state.drain = self->make_response_promise<caf::response_promise>();
+  return state.drain;
 }
 
 void handle_opened(session_ptr self, const session::SessionOpened& opened,
@@ -183,6 +200,9 @@ session_actor::behavior_type behavior(session_ptr self) {
     [self](session_body& body) {
       handle_body(self, body);
     },
+    [self](session_drain) {
+      return handle_drain(self);
+    },
     [self](session_close& close) {
       end_session(self, std::move(close.reason));
     },
@@ -262,6 +282,7 @@ void end_session(session_ptr self, status reason) {
       self, session_down{state.number, reason,
                          now_of(self) - state.machine->last_heard()});
   state.binding = nullptr;
+  answer_drain(self);
   // The peer, who monitors this actor, learns the reason.
   self->quit(std::move(reason));
 }

@@ -71,6 +71,9 @@ struct session_state {
   /// one window of them.
   std::vector<session_frame> early_frames;
   size_t early_bytes = 0;
+  /// The open session_drain request, and the body that it waits for.
+  caf::response_promise drain;
+  uint64_t drain_after = 0;
 };
 
 /// SESSION, on the side that was dialed: open from the start.

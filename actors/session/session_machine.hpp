@@ -94,6 +94,16 @@ public:
     return last_heard_;
   }
 
+  /// The number of the last body that has left the queue.
+  uint64_t sent() const {
+    return sent_;
+  }
+
+  /// The number of the last body that send() has taken.
+  uint64_t accepted() const {
+    return sent_ + queue_.size();
+  }
+
   /// The number of the last body received.
   uint64_t received() const {
     return received_;

@@ -26,6 +26,12 @@ http_response server_error(int status, const std::string& message) {
           R"({"message":")" + message + "\"}"};
 }
 
+std::shared_ptr<void> call_when_dropped(const std::function<void()>& callback) {
+  return {nullptr, [callback](void*) {
+            callback();
+          }};
+}
+
 class posted_reply : public http_reply {
 public:
   posted_reply(std::weak_ptr<http_connection> target, uint64_t number,
@@ -72,6 +78,12 @@ public:
     dropped.wait();
   }
 
+  void on_room(const std::function<void()>& callback) override {
+    post([guard = call_when_dropped(callback)](http_connection& to) {
+      to.hold_until_room(guard);
+    });
+  }
+
   std::optional<std::string> read_body() override {
     auto promise = std::make_shared<std::promise<std::string>>();
     auto part = promise->get_future();
@@ -99,10 +111,7 @@ public:
   }
 
   void on_end(const std::function<void()>& callback) override {
-    std::shared_ptr<void> guard{nullptr, [callback](void*) {
-                                  callback();
-                                }};
-    post([guard = std::move(guard)](http_connection& to) {
+    post([guard = call_when_dropped(callback)](http_connection& to) {
       to.hold_until_closed(guard);
     });
   }

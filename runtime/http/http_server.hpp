@@ -36,6 +36,11 @@ public:
     // nop
   }
 
+  /// Has `callback` called once, on any thread, when await_room would return.
+  virtual void on_room(const std::function<void()>& callback) {
+    callback();
+  }
+
   /// Replaces `write_timeout` for this stream.
   virtual void set_write_timeout(std::chrono::milliseconds /*timeout*/) {
     // nop

@@ -178,6 +178,8 @@ struct applied_entry {
   std::optional<framework_id> disconnected;
   /// FrameworkEnded.
   std::optional<framework_end> ended;
+  /// FrameworkEnded, if another one must follow: the agents of this part.
+  std::optional<framework_end> ending;
   /// ChildSet.
   std::optional<framework_id> child;
   /// TasksAccepted, TaskAdopted; in the order of the entry.

@@ -18,11 +18,12 @@ namespace agora {
 /// 7: managed frameworks.
 /// 8: the maintenance schedule; the ids that Mesos allows.
 /// 9: tokens, secrets, task policies and the audit log.
+/// 10: a large framework ends in several entries.
 ///
 /// What a version has brought is written only once the cluster's own version
 /// (cluster_state::version) has been raised to it by an entry: until then a
 /// member that is older must be able to follow.
-inline constexpr uint32_t cluster_version = 9;
+inline constexpr uint32_t cluster_version = 10;
 
 /// The oldest format that is still understood: data of an older one is refused.
 inline constexpr uint32_t oldest_cluster_version = 2;
@@ -50,6 +51,9 @@ inline constexpr uint32_t mesos_since_version = 8;
 /// From this version on there are access records, and a framework may set its
 /// empty principal.
 inline constexpr uint32_t security_since_version = 9;
+
+/// From this version on a FrameworkEnded ends at most `ended_per_entry` tasks.
+inline constexpr uint32_t gradual_end_since_version = 10;
 
 /// Levels of managed frameworks below one that has no parent.
 inline constexpr uint32_t nesting_depth_limit = 8;
@@ -118,6 +122,9 @@ struct cluster_limits {
 
   /// Finished operations that one framework has not acknowledged.
   size_t operations = 2'000;
+
+  /// Tasks and executors that one FrameworkEnded ends.
+  size_t ended_per_entry = 1'000;
 };
 
 /// Operations of one transaction, and the bytes of their keys and values.

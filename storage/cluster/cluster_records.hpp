@@ -219,6 +219,7 @@ struct framework_record {
   cluster::FrameworkState state = cluster::FRAMEWORK_STATE_UNKNOWN;
   int64_t state_since_ns = 0;
   int64_t subscribed_ns = 0;
+  /// Set from the first FrameworkEnded on.
   std::string end_reason;
   /// Orders the ended; 0 until then.
   uint64_t end_number = 0;
@@ -251,6 +252,11 @@ struct framework_record {
 
   bool has_ended() const {
     return state == cluster::FRAMEWORK_ENDED;
+  }
+
+  /// Its end has begun and cannot be undone, but tasks or children are left.
+  bool is_ending() const {
+    return !has_ended() && !end_reason.empty();
   }
 
   bool connected() const {

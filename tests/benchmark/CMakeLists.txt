@@ -15,4 +15,7 @@ agora_benchmark(resources_benchmark
 agora_benchmark(session_benchmark ACTORS
   SOURCES session_benchmark.cpp
   DEPENDS agora::actors_session)
+agora_benchmark(teardown_benchmark
+  SOURCES teardown_benchmark.cpp
+  DEPENDS agora::actors_master_decisions agora_allocator)
 add_subdirectory(etcd)

@@ -96,8 +96,9 @@ protected:
   }
 
   static bool has_cluster_version(int least) {
-    return GetParam() != "discovery-1.tar.xz"
-           && GetParam() >= "cluster-" + std::to_string(least);
+    if (GetParam().starts_with("cluster-"))
+      return std::stoi(GetParam().substr(GetParam().find('-') + 1)) >= least;
+    return GetParam() != "discovery-1.tar.xz";
   }
 
   static std::string fetch(const std::string& url) {

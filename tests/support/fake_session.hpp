@@ -28,6 +28,7 @@ fake_session(session_actor::pointer,
     [record](const session_body& body) {
       record->bodies.emplace_back().ParseFromString(body.bytes);
     },
+    [](session_drain) {},
     [record](const session_close& close) {
       record->closed = close.reason;
     },

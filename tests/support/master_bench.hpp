@@ -6,6 +6,7 @@
 #include "actors/master/core/master_machine.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/resources_text.hpp"
+#include "tests/support/master_presence.hpp"
 
 #include <gtest/gtest.h>
 
@@ -62,6 +63,16 @@ public:
 
   /// Whether questions about frameworks' state wait for pass_barrier().
   bool hold_barrier = false;
+
+  /// Whether peers stop reading; see drain().
+  bool hold_sessions = false;
+
+  /// Peers read what was sent to them so far.
+  void drain() {
+    for (auto number : std::exchange(drains_, {}))
+      machine_->session_drained(number);
+    settle();
+  }
 
   /// The log proves, or fails to, that this master still leads.
   void pass_barrier(const status& failed = {}) {
@@ -192,9 +203,13 @@ public:
     *body.add_requests() = std::move(request);
     machine_->from_tool(tool_session, body);
     settle();
-    auto& got = tools_[tool_session];
-    for (auto& response : got)
-      if (response.id() == last_request_)
+    return response_to(last_request_);
+  }
+
+  /// Requests count from 1. Empty if it is not answered yet.
+  session::ToolResponse response_to(uint64_t request) {
+    for (auto& response : tools_[tool_session])
+      if (response.id() == request)
         return response;
     return {};
   }
@@ -258,7 +273,7 @@ public:
     if (unheard_.empty())
       check_allocator();
     if (log_.empty())
-      check_presence();
+      check_presence(context());
   }
 
 private:
@@ -314,31 +329,6 @@ private:
       EXPECT_EQ(to_string(sum), to_string(record->total)) << agent.id.text();
     }
     EXPECT_EQ(attached, context().agents.attached_count());
-  }
-
-  /// With nothing under way, the log and the leader agree on who is there, and
-  /// who is not is waited for.
-  void check_presence() const {
-    state().for_each_agent([&](const agent_record& agent) {
-      auto there = context().agents.attached(agent.id);
-      if (there) {
-        EXPECT_TRUE(agent.attached()) << agent.id.text();
-      } else if (agent.counted()) {
-        EXPECT_TRUE(context().agents.awaited.contains(agent.id))
-          << agent.id.text();
-      }
-      return true;
-    });
-    state().for_each_framework([&](const framework_record& framework) {
-      auto there = context().frameworks.connected(framework.id);
-      if (there) {
-        EXPECT_TRUE(framework.connected()) << framework.id.text();
-      } else if (!framework.has_ended() && !framework.lineage) {
-        EXPECT_TRUE(context().frameworks.awaited.contains(framework.id))
-          << framework.id.text();
-      }
-      return true;
-    });
   }
 
   void start() {
@@ -411,6 +401,11 @@ private:
       else
         machine_->shares_known(query.session, query.request, planner_.shares());
     }
+    for (auto number : out.drains)
+      if (hold_sessions)
+        drains_.push_back(number);
+      else
+        machine_->session_drained(number);
     for (auto& [number, reason] : out.closes)
       if (sessions_.erase(number) != 0)
         machine_->session_lost({number, reason, {}});
@@ -471,6 +466,7 @@ private:
   std::vector<allocation_change> unheard_;
   std::vector<planned_offers> plans_;
   std::set<session_number> sessions_;
+  std::vector<session_number> drains_;
   std::map<session_number, std::vector<session::MasterMessage>> agents_;
   std::map<session_number, std::vector<v1::scheduler::Event>> events_;
   std::map<session_number, std::vector<session::CallRefused>> refused_;

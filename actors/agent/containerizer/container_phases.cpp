@@ -97,11 +97,8 @@ struct phase_performer {
     if (auto answer = std::exchange(which.on_launched, {}))
       answer(failed != nullptr ? fail(errc::launch_failed, failed->text)
                                : status{});
-    if (which.owner) {
-      state.news[which.owner].events.push_back(event);
-      if (!std::exchange(state.flush_sent, true))
-        self->send(self, caf::flush_atom::value);
-    }
+    if (auto owner = caf::actor_cast<container_owner_actor>(which.owner))
+      self->send(owner, container_events{{event}});
     if (failed == nullptr)
       return;
     if (!which.what.shares_sandbox)

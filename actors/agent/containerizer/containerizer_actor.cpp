@@ -86,15 +86,6 @@ void sweep(self_ptr self, const containers_known& wanted) {
         clean_up_stray(self, id);
 }
 
-void flush(self_ptr self) {
-  auto& state = self->state;
-  state.flush_sent = false;
-  auto news = std::exchange(state.news, {});
-  for (auto& [owner, events] : news)
-    if (auto to = caf::actor_cast<container_owner_actor>(owner))
-      self->send(to, std::move(events));
-}
-
 } // namespace
 
 containerizer_actor::behavior_type
@@ -158,9 +149,6 @@ containerizer(self_ptr self, containerizer_options options,
     [self](caf::tick_atom) {
       self->state.volumes.expire(self->clock().now());
       look_for_garbage(self);
-    },
-    [self](caf::flush_atom) {
-      flush(self);
     },
   };
 }

@@ -86,9 +86,6 @@ struct containerizer_state {
   std::unordered_map<std::string, bool> strays;
   /// Recovered containers that were still fetching: they have not run.
   std::set<container_id> interrupted_fetches;
-  /// By owner, for the next flush; the order within one owner counts.
-  std::map<caf::actor_addr, container_events> news;
-  bool flush_sent = false;
   bool listing = false;
   /// Names of sandboxes that the next collection keeps besides those of
   /// `containers`: recovered ones that may not be re-attached yet, and those

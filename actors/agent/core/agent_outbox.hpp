@@ -2,6 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/session/send_backlog.hpp"
+#include "runtime/base/coalescing_queue.hpp"
+#include "runtime/base/ids.hpp"
+
 #include "agora/session/agent.pb.h"
 
 #include <cstddef>
@@ -11,7 +15,8 @@
 namespace agora {
 
 /// What an agent has for its master, gathered into bodies that are as large as
-/// allowed and no larger.
+/// allowed and no larger. While the session is full, statuses wait here: one
+/// for each task.
 class agent_outbox {
 public:
   explicit agent_outbox(size_t body_bytes = size_t{4} << 20)
@@ -26,11 +31,17 @@ public:
       bytes_ = 0;
     }
     bytes_ += bytes;
+    backlog_.add(bytes);
     *bodies_.back().add_messages() = std::move(message);
   }
 
   /// Statuses that follow each other share one message.
   void add_status(session::TaskStatusEntry entry) {
+    if (backlog_.is_full()) {
+      task_key key{id_of<framework_id>(entry.framework_id()),
+                   id_of<task_id>(entry.status().task_id())};
+      return waiting_.push(key, std::move(entry));
+    }
     auto bytes = entry.ByteSizeLong();
     auto shared = !bodies_.empty() && bytes_ + bytes <= body_bytes_
                   && bodies_.back()
@@ -43,6 +54,7 @@ public:
       return;
     }
     bytes_ += bytes;
+    backlog_.add(bytes);
     auto& body = bodies_.back();
     *body.mutable_messages(body.messages_size() - 1)
        ->mutable_statuses()
@@ -51,8 +63,7 @@ public:
   }
 
   void clear() {
-    bodies_.clear();
-    bytes_ = 0;
+    *this = agent_outbox{body_bytes_};
   }
 
   bool empty() const {
@@ -62,7 +73,19 @@ public:
   /// In order; takes them out.
   std::vector<session::AgentToMaster> take() {
     bytes_ = 0;
+    backlog_.add(bodies_.size() * send_backlog::body_weight);
     return std::exchange(bodies_, {});
+  }
+
+  /// See send_backlog.
+  bool take_probe() {
+    return backlog_.take_probe();
+  }
+
+  void drained() {
+    backlog_.drained();
+    while (!waiting_.empty() && !backlog_.is_full())
+      add_status(waiting_.pop());
   }
 
 private:
@@ -70,6 +93,8 @@ private:
   std::vector<session::AgentToMaster> bodies_;
   /// Of the last body.
   size_t bytes_ = 0;
+  send_backlog backlog_;
+  coalescing_queue<task_key, session::TaskStatusEntry> waiting_;
 };
 
 } // namespace agora

@@ -186,7 +186,7 @@ void attachment_sorter::sort_out_missing() {
     launches.push_back({{std::move(info)}, std::nullopt, task->launch});
   }
   for (auto& [framework, launches] : again)
-    offers_.run_tasks(agent_.id, framework, std::move(launches));
+    offers_.launches().send(agent_.id, framework, std::move(launches));
   // After what it is to end: the agent may have got neither.
   for (auto* task : agent_.tasks) {
     if (task->terminal() || held_.contains(task->key()) || task->confirmed
@@ -208,8 +208,9 @@ void attachment_sorter::sort_out_executors() {
     auto* framework = context_.state.find_framework(key.framework);
     // One that is not known has ended long ago, unless its tasks are orphans:
     // then the log has lost it.
-    auto has_ended = framework == nullptr ? !orphaned_.contains(key.framework)
-                                          : framework->has_ended();
+    auto has_ended = framework == nullptr
+                       ? !orphaned_.contains(key.framework)
+                       : framework->has_ended() || framework->is_ending();
     if (has_ended) {
       auto& down
         = *context_.out.to_agent(session_).mutable_shutdown_framework();

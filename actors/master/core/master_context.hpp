@@ -9,6 +9,7 @@
 #include "actors/master/master_settings.hpp"
 #include "actors/master/offers/launch_overlay.hpp"
 #include "actors/master/offers/offer_book.hpp"
+#include "actors/session/send_backlog.hpp"
 #include "runtime/base/wall_clock.hpp"
 #include "storage/cluster/cluster_state.hpp"
 
@@ -64,6 +65,15 @@ struct master_context {
 
   /// Of the open sessions of a secure master.
   std::map<session_number, principal_ptr> principals = {};
+
+  /// Of the open sessions of agents and schedulers. Offers, launches and
+  /// updates are counted, and wait while their session is full.
+  std::map<session_number, send_backlog> sending = {};
+
+  bool is_full(session_number session) const {
+    auto found = sending.find(session);
+    return found != sending.end() && found->second.is_full();
+  }
 
   principal_ptr principal_of(session_number session) const {
     if (!settings.authority)

@@ -4,6 +4,15 @@
 
 namespace agora {
 
+void master_machine::await_overtaken() {
+  if (!std::exchange(overtaken_, false))
+    return;
+  context_.agents.awaited = {};
+  context_.frameworks.awaited = {};
+  agents_.begin();
+  frameworks_.begin();
+}
+
 void master_machine::tick() {
   offers_.rescind_expired();
   agents_.give_up_overdue();

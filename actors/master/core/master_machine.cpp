@@ -83,6 +83,8 @@ void master_machine::session_lost(const session_down& down) {
   context_.open_sessions.erase(down.number);
   calls_of_.erase(down.number);
   context_.watchers.erase(down.number);
+  context_.sending.erase(down.number);
+  tasks_.session_lost(down.number);
   agents_.session_lost(down.number, down.reason, down.silent_for);
   frameworks_.session_lost(down.number, down.reason);
   states_.session_lost(down.number);
@@ -207,8 +209,8 @@ void master_machine::handle_subscribed(const framework_id& framework,
   using wire = v1::scheduler::Call;
   switch (call.type()) {
     case wire::TEARDOWN:
-      if (auto bad
-          = frameworks_.teardown(framework, "torn down by its scheduler"))
+      if (auto bad = frameworks_.teardowns().begin(
+            framework, "torn down by its scheduler"))
         context_.out.refuse_call(from, call.type(), bad);
       return;
     case wire::WATCH_FRAMEWORKS:
@@ -355,6 +357,9 @@ status master_machine::apply(const log_entry& entry, write_batch& changes) {
       auto [why, bytes] = std::move(contexts_.front());
       contexts_.pop_front();
       in_flight_bytes_ -= bytes;
+      if (applied.ending)
+        frameworks_.teardowns().part_applied(*applied.ending,
+                                             std::exchange(why, {}));
       const auto* asking = std::get_if<proposed_for_parent>(&why);
       auto parent = asking != nullptr ? std::optional{*asking} : std::nullopt;
       spread(applied, parsed, std::move(why));
@@ -364,16 +369,17 @@ status master_machine::apply(const log_entry& entry, write_batch& changes) {
       machine_handler{context_}.applied(applied, offers_);
       if (parent)
         children_.applied(*parent, applied.rejected);
+      if (applied.ended)
+        finish_teardown(applied);
     });
 }
 
-void master_machine::await_overtaken() {
-  if (!std::exchange(overtaken_, false))
-    return;
-  context_.agents.awaited = {};
-  context_.frameworks.awaited = {};
-  agents_.begin();
-  frameworks_.begin();
+void master_machine::finish_teardown(const applied_entry& applied) {
+  for (auto& why : frameworks_.teardowns().end_applied(*applied.ended))
+    if (auto* tool = std::get_if<proposed_for_tool>(&why))
+      tools_.request_applied(applied, *tool);
+    else if (auto* parent = std::get_if<proposed_for_parent>(&why))
+      children_.applied(*parent, {});
 }
 
 void master_machine::skip(const log_entry& entry) {
@@ -415,9 +421,9 @@ void master_machine::spread(const applied_entry& applied,
     return;
   if (entry.has_term_started() || entry.has_cluster_version_raised())
     tools_.begin_security();
-  tasks_.transitions_applied(applied,
-                             applied.what == cluster::Entry::kTaskStatus
-                               && entry.task_status().has_agent_incarnation());
+  tasks_.transitions_applied(
+    applied, entry.task_status().has_agent_incarnation()
+               && !std::holds_alternative<proposed_late_update>(why));
   if (applied.acknowledged) {
     tasks_.acknowledgement_applied(*applied.acknowledged);
     frameworks_.acknowledged(applied.acknowledged->key);
@@ -431,6 +437,8 @@ void master_machine::spread(const applied_entry& applied,
   }
   if (applied.disconnected)
     frameworks_.disconnection_applied(*applied.disconnected);
+  if (applied.ending)
+    frameworks_.dismiss(*applied.ending);
   if (applied.ended)
     frameworks_.end_applied(*applied.ended);
   if (applied.state_changed)
@@ -447,6 +455,7 @@ void master_machine::spread_sharing(const applied_entry& applied,
     if (!context_.state.roles().empty())
       roles_.configure();
     drains_.begin();
+    frameworks_.teardowns().resume();
   }
   if (entry.has_resources_changed() || entry.has_maintenance_set()) {
     auto agent = id_of<agent_id>(entry.has_maintenance_set()
@@ -481,11 +490,6 @@ void master_machine::spread_sharing(const applied_entry& applied,
     drains_.advance(change.agent);
   for (const auto& ended : applied.executors_ended)
     drains_.advance(ended.agent);
-}
-
-master_outbox master_machine::take_outbox() {
-  roles_.review_lost_launches();
-  return std::exchange(context_.out, {});
 }
 
 } // namespace agora

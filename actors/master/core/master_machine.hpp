@@ -59,6 +59,8 @@ public:
 
   void session_opened(session_number session, principal_ptr who = {});
   void session_lost(const session_down& down);
+  /// The session has answered a request of master_outbox::drains.
+  void session_drained(session_number session);
   void from_agent(session_number session, session::AgentToMaster& body);
   void from_scheduler(session_number session, session::SchedulerToMaster& body);
   void from_tool(session_number session, session::ToolRequests& body);
@@ -160,6 +162,10 @@ private:
   /// and before its own first one, and so before anybody is attached or
   /// connected: whom they let in is waited for as everybody else.
   void await_overtaken();
+
+  /// Tells the agents of a framework that has ended, and answers the requests
+  /// that have waited for that.
+  void finish_teardown(const applied_entry& applied);
 
   /// Tells the desks what an entry has done.
   void spread(const applied_entry& applied, const cluster::Entry& entry,

@@ -50,7 +50,7 @@ bool master_outbox::empty() const {
          && updated.empty() && state_changes.empty() && state_answers.empty()
          && tools.empty() && proposals.empty() && allocations.empty()
          && queries.empty() && state_reads.empty() && closes.empty()
-         && key_roles.empty();
+         && key_roles.empty() && drains.empty();
 }
 
 } // namespace agora

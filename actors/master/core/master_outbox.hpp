@@ -112,10 +112,18 @@ struct proposed_for_parent {
   uint64_t request = 0;
 };
 
+/// An update that its framework gets only once it is applied, because the
+/// session was full.
+struct proposed_late_update {};
+
+/// A further FrameworkEnded of a framework that is ending.
+struct proposed_end_step {};
+
 using proposal_context
   = std::variant<std::monostate, proposed_attach, proposed_subscription,
                  proposed_update, proposed_accept, proposed_for_tool,
-                 proposed_state_change, proposed_for_parent>;
+                 proposed_state_change, proposed_for_parent,
+                 proposed_late_update, proposed_end_step>;
 
 /// What a leader wants to have happen after one turn: gathered while messages
 /// are handled, sent together. Order is kept for each receiver.
@@ -176,6 +184,8 @@ public:
   std::vector<allocation_change> allocations;
   std::vector<allocator_query> queries;
   std::vector<state_read> state_reads;
+  /// Sessions that get a session_drain request, after their messages.
+  std::vector<session_number> drains;
   std::vector<std::pair<session_number, status>> closes;
   /// For the audit log.
   std::vector<session::AuditRecord> refusals;

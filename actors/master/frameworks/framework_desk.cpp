@@ -159,6 +159,14 @@ void framework_desk::subscribe(const call_origin& from,
     info.set_principal(resolved.principal());
     info.set_user(resolved.user());
   }
+  // The driver dials again: the key is free when the last part has ended.
+  if (const auto* keyed
+      = context_.state.find_framework(id_of<framework_id>(resolved.id()));
+      keyed != nullptr && keyed->is_ending() && !info.has_id()
+      && !from.key.empty())
+    return context_.out.close(
+      session,
+      fail(errc::conflict, "the key's last framework is still ending"));
   if (!bad)
     bad = validate_description(call, resolved, context_);
   if (!bad)
@@ -246,27 +254,6 @@ void framework_desk::update(const framework_id& framework,
     std::move(entry),
     proposed_update{from, strings_of(call.suppressed_roles()),
                     *preferences_in(call, context_.settings)});
-}
-
-status framework_desk::teardown(const framework_id& framework,
-                                const std::string& reason, proposal_context why,
-                                bool recursive) {
-  const auto* record = context_.state.find_framework(framework);
-  if (!recursive || record == nullptr || record->has_ended())
-    if (auto bad = can_end_framework(context_.state, framework, std::nullopt))
-      return bad;
-  for (const auto& one : subtree_of(*record)) {
-    cluster::Entry entry;
-    auto& end = *entry.mutable_framework_ended();
-    end.mutable_framework_id()->set_value(one.text());
-    end.set_reason(one == framework
-                     ? reason
-                     : "its ancestor " + framework.text() + " was " + reason);
-    context_.out.propose(std::move(entry), one == framework
-                                             ? std::exchange(why, {})
-                                             : proposal_context{});
-  }
-  return {};
 }
 
 void framework_desk::heartbeat(session_number session) {
@@ -461,11 +448,13 @@ void framework_desk::update_applied(const applied_entry& applied,
       });
 }
 
-void framework_desk::end_applied(const framework_end& end) {
+void framework_desk::dismiss(const framework_end& end) {
   turned_away_.erase(end.framework);
   silent_at_.erase(end.framework);
   context_.backlog.end(end.framework);
-  offers_.return_framework(end.framework);
+  // In parts, like its tasks: it may have an offer of every agent.
+  offers_.return_framework(end.framework,
+                           context_.state.limits().ended_per_entry);
   auto holder = context_.frameworks.session_of(end.framework);
   context_.frameworks.forget(end.framework);
   auto* record = context_.state.find_framework(end.framework);
@@ -479,13 +468,12 @@ void framework_desk::end_applied(const framework_end& end) {
              : "framework " + end.framework.text()
                  + " has ended: " + end.reason,
            errc::conflict);
+}
+
+void framework_desk::end_applied(const framework_end& end) {
+  dismiss(end);
+  offers_.return_framework(end.framework);
   context_.out.allocate(framework_removed{end.framework});
-  for (auto& agent : end.agents)
-    if (auto session = context_.agents.session_of(agent))
-      context_.out.to_agent(*session)
-        .mutable_shutdown_framework()
-        ->mutable_framework_id()
-        ->set_value(end.framework.text());
 }
 
 } // namespace agora

@@ -4,6 +4,7 @@
 
 #include "actors/master/core/master_context.hpp"
 #include "actors/master/frameworks/standby_handler.hpp"
+#include "actors/master/frameworks/teardown_handler.hpp"
 #include "actors/master/offers/offer_desk.hpp"
 
 #include <map>
@@ -29,11 +30,9 @@ public:
   void update(const framework_id& framework, const call_origin& from,
               v1::scheduler::Call::UpdateFramework& call);
 
-  /// TEARDOWN, by the framework, its parent or an operator.
-  /// @param recursive First ends the frameworks below it, one entry each.
-  /// @returns as can_end_framework; nothing is proposed then.
-  status teardown(const framework_id& framework, const std::string& reason,
-                  proposal_context why = {}, bool recursive = false);
+  teardown_handler& teardowns() {
+    return teardowns_;
+  }
 
   void revive(const framework_id& framework,
               const v1::scheduler::Call::Revive& call);
@@ -80,7 +79,11 @@ public:
   /// A framework has acknowledged the end of a task, and that was applied.
   void acknowledged(const task_key& task);
 
-  /// A FrameworkEnded was applied.
+  /// Its end has begun: takes back its offers, and ends its schedulers'
+  /// sessions.
+  void dismiss(const framework_end& end);
+
+  /// Its last FrameworkEnded was applied.
   void end_applied(const framework_end& end);
 
   /// Tells a scheduler why it is not served, and ends its session.
@@ -110,6 +113,7 @@ private:
   master_context& context_;
   offer_desk& offers_;
   standby_handler standbys_{context_};
+  teardown_handler teardowns_{context_};
   /// When each managed framework counts as disconnected, without a heartbeat.
   deadline_queue<framework_id> silent_at_;
   /// Sessions whose subscription is proposed and not yet applied, and whose

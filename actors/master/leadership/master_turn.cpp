@@ -115,6 +115,19 @@ void ask_allocator(master_ptr self, master_outbox::allocator_query query) {
       });
 }
 
+void request_drain(master_ptr self, session_number number) {
+  auto found = self->state.sessions.find(number);
+  if (found == self->state.sessions.end())
+    return;
+  found->second.remote.await_drain(
+    self, [self, number, since = self->state.leading->number] {
+      if (same_leadership(self, since) == nullptr)
+        return;
+      machine_at_now(self).session_drained(number);
+      schedule_flush(self);
+    });
+}
+
 void send_outbox(master_ptr self, master_outbox& out) {
   auto& state = self->state;
   send_all<session::MasterToAgent>(self, out.agents, [](auto& body) {
@@ -144,6 +157,8 @@ void send_outbox(master_ptr self, master_outbox& out) {
   send_all<session::ToolResponses>(self, out.tools, [](auto& body) {
     return body.mutable_responses();
   });
+  for (auto number : out.drains)
+    request_drain(self, number);
   for (auto& query : out.queries)
     ask_allocator(self, std::move(query));
   for (auto& [number, reason] : out.closes) {

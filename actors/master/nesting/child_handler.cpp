@@ -81,7 +81,7 @@ result<bool> child_handler::set(const framework_record& parent,
                 "managed frameworks need every master to be upgraded");
   // An entry would hold up the offers of all roles that share a limit with it.
   if (auto known = parent.children.find(why.name);
-      known != parent.children.end()
+      known != parent.children.end() && !known->second->is_ending()
       && google::protobuf::util::MessageDifferencer::Equals(
         known->second->lineage->declaration(), call.child()))
     return false;
@@ -104,7 +104,7 @@ result<bool> child_handler::remove(const framework_record& parent,
   auto child = parent.children.find(call.name());
   if (child == parent.children.end())
     return false;
-  if (auto bad = frameworks_.teardown(
+  if (auto bad = frameworks_.teardowns().begin(
         child->second->id, "removed by its parent", why, call.recursive()))
     return bad;
   return true;

@@ -4,6 +4,9 @@
 
 #include "runtime/base/check.hpp"
 
+#include <algorithm>
+#include <iterator>
+
 namespace agora {
 
 namespace {
@@ -82,8 +85,13 @@ std::vector<outstanding_offer> offer_book::take_agent(const agent_id& agent) {
 }
 
 std::vector<outstanding_offer>
-offer_book::take_framework(const framework_id& framework) {
-  return take_all(ids_of(by_framework_, framework));
+offer_book::take_framework(const framework_id& framework, size_t most) {
+  auto found = by_framework_.find(framework);
+  if (found == by_framework_.end())
+    return {};
+  const auto& ids = found->second;
+  return take_all(std::vector<offer_id>(
+    ids.begin(), std::ranges::next(ids.begin(), std::min(most, ids.size()))));
 }
 
 size_t offer_book::count(const framework_id& framework) const {

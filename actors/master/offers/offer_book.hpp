@@ -57,8 +57,9 @@ public:
   /// Removes every offer of the agent.
   std::vector<outstanding_offer> take_agent(const agent_id& agent);
 
-  /// Removes every offer of the framework.
-  std::vector<outstanding_offer> take_framework(const framework_id& framework);
+  /// Removes the framework's offers, up to `most`.
+  std::vector<outstanding_offer> take_framework(const framework_id& framework,
+                                                size_t most = SIZE_MAX);
 
   /// The earliest deadline, or nothing if no offer runs out.
   std::optional<time_point> next_deadline() const {

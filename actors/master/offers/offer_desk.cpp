@@ -2,12 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/offers/offer_desk.hpp"
 
-#include "actors/master/access/launch_access.hpp"
 #include "actors/master/agents/agent_announcements.hpp"
 #include "actors/master/tasks/task_statuses.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "storage/cluster/record_links.hpp"
-#include "storage/cluster/rules/nesting_rules.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -15,9 +13,6 @@
 namespace agora {
 
 namespace {
-
-/// Serialized tasks in one RunTasks: far below what a session takes.
-constexpr size_t run_tasks_bytes = size_t{1} << 20;
 
 constexpr int offers_per_event = 32;
 
@@ -118,7 +113,10 @@ void offer_desk::send_offers(planned_offers planned) {
       continue;
     auto session = context_.frameworks.session_of(plan.framework);
     auto* agent = context_.state.find_agent(plan.agent);
-    if (!session || agent == nullptr || is_withheld(context_, *agent)
+    auto is_full = session && context_.is_full(*session);
+    if (is_full && paused_.insert(plan.framework).second)
+      context_.out.allocate(framework_paused{plan.framework});
+    if (!session || is_full || agent == nullptr || is_withheld(context_, *agent)
         || plan.barrier != context_.barrier) {
       context_.out.allocate(offered_returned{
         plan.framework, plan.role, plan.agent, plan.amount, std::nullopt});
@@ -138,7 +136,13 @@ void offer_desk::send_offers(planned_offers planned) {
       = to_wire(offer, *agent, framework);
     if (is_mesos)
       add_mesos_fields(context_, *agent, wire);
+    context_.sending[*session].add(wire.ByteSizeLong());
   }
+}
+
+void offer_desk::resume(const framework_id& framework) {
+  if (paused_.erase(framework) != 0)
+    context_.out.allocate(framework_paused{framework, false});
 }
 
 offer_desk::taken_offers
@@ -343,6 +347,7 @@ void offer_desk::rescind_for_quota(
 }
 
 void offer_desk::void_agent(const agent_id& agent) {
+  launches_.forget(agent);
   for (auto& offer : context_.offers.take_agent(agent))
     tell_rescinded(offer);
 }
@@ -362,8 +367,9 @@ void offer_desk::tell_rescinded(const outstanding_offer& offer) {
       ->set_value(offer.id.text());
 }
 
-void offer_desk::return_framework(const framework_id& framework) {
-  for (auto& offer : context_.offers.take_framework(framework))
+void offer_desk::return_framework(const framework_id& framework, size_t most) {
+  resume(framework);
+  for (auto& offer : context_.offers.take_framework(framework, most))
     give_back(offer, std::nullopt);
 }
 
@@ -453,45 +459,7 @@ void offer_desk::launch_applied(const applied_entry& applied,
     if (!refused[i])
       launches.push_back(std::move(why.launches[i]));
   if (!launches.empty())
-    run_tasks(why.agent, why.framework, std::move(launches));
-}
-
-void offer_desk::run_tasks(const agent_id& agent, const framework_id& framework,
-                           std::vector<proposed_launch> launches) {
-  auto session = context_.agents.session_of(agent);
-  auto* record = context_.state.find_framework(framework);
-  // Without a session, they are sent when the agent attaches: they are not
-  // confirmed.
-  if (!session || record == nullptr)
-    return;
-  session::RunTasks* run = nullptr;
-  size_t bytes = 0;
-  for (auto& launch : launches) {
-    if (run == nullptr || bytes > run_tasks_bytes) {
-      run = context_.out.to_agent(*session).mutable_run_tasks();
-      *run->mutable_framework() = record->info;
-      if (belongs_to_tenant(context_.state, *record))
-        run->mutable_framework()->add_capabilities()->set_type(
-          v1::FrameworkInfo::Capability::ISOLATED);
-      bytes = 0;
-    }
-    auto& wire = *run->add_launches();
-    if (is_authenticated(context_.principal_of(*session))) {
-      auto secrets = secrets_for(context_.state, *context_.settings.authority,
-                                 framework, launch);
-      bytes += secrets.ByteSizeLong();
-      if (secrets.ByteSizeLong() > 0)
-        *wire.mutable_secrets() = std::move(secrets);
-    }
-    for (auto& task : launch.tasks) {
-      bytes += task.ByteSizeLong();
-      *wire.add_tasks() = std::move(task);
-    }
-    if (launch.group_executor)
-      *wire.mutable_group_executor() = std::move(*launch.group_executor);
-    if (!launch.launch.empty())
-      set_wire(wire.mutable_launch_id(), launch.launch);
-  }
+    launches_.send(why.agent, why.framework, std::move(launches));
 }
 
 } // namespace agora

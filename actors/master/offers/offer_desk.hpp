@@ -5,9 +5,11 @@
 #include "actors/master/core/master_context.hpp"
 #include "actors/master/offers/accept_planner.hpp"
 #include "actors/master/offers/operation_handler.hpp"
+#include "actors/master/tasks/launch_sender.hpp"
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <vector>
 
 namespace agora {
@@ -21,6 +23,9 @@ public:
 
   /// From the allocator. What cannot be sent any more goes straight back.
   void send_offers(planned_offers planned);
+
+  /// Offers to the framework again, if its full session had stopped that.
+  void resume(const framework_id& framework);
 
   /// ACCEPT of a connected framework.
   void accept(const framework_id& framework, const call_origin& from,
@@ -44,7 +49,7 @@ public:
 
   /// The framework's scheduler is not there, or another one: its offers go
   /// back to the allocator.
-  void return_framework(const framework_id& framework);
+  void return_framework(const framework_id& framework, size_t most = SIZE_MAX);
 
   /// Takes back the offers that `which` selects, in the order of their ids, and
   /// the plans that are under way.
@@ -59,9 +64,9 @@ public:
   void launch_applied(const applied_entry& applied,
                       const cluster::TasksAccepted& entry, proposed_accept why);
 
-  /// Sends tasks to their agent. Splits what is too much for one message.
-  void run_tasks(const agent_id& agent, const framework_id& framework,
-                 std::vector<proposed_launch> launches);
+  launch_sender& launches() {
+    return launches_;
+  }
 
 private:
   struct taken_offers {
@@ -94,6 +99,9 @@ private:
 
   master_context& context_;
   operation_handler operations_{context_};
+  launch_sender launches_{context_};
+  /// Frameworks that the allocator skips, because their session is full.
+  std::set<framework_id> paused_;
 };
 
 /// How long `filters` refuse an agent for; the field's default if they do not

@@ -168,7 +168,8 @@ void tool_desk::teardown(session_number session,
                          const session::ToolRequest& request) {
   auto framework
     = id_of<framework_id>(request.teardown_framework().framework_id());
-  if (auto bad = frameworks_.teardown(framework, "torn down by an operator",
+  if (auto bad
+      = frameworks_.teardowns().begin(framework, "torn down by an operator",
                                       proposed_for_tool{session, request.id()},
                                       request.teardown_framework().recursive()))
     failed(session, request.id(), bad);

@@ -37,10 +37,37 @@ void task_desk::forward(const framework_id& framework,
   // from the log.
   if (!session)
     return;
+  if (!update.uuid().empty() && context_.is_full(*session)) {
+    task_key key{framework, id_of<task_id>(update.task_id())};
+    const auto* task = context_.state.find_task(key);
+    if (task != nullptr && task->status_uuid() == update.uuid())
+      waiting_[*session].push(key, key);
+    // Its agent retries any other.
+    return;
+  }
+  context_.sending[*session].add(update.ByteSizeLong());
   *context_.out.to_scheduler(*session, v1::scheduler::Event::UPDATE)
      .mutable_update()
      ->mutable_status()
     = update;
+}
+
+bool task_desk::is_full(const framework_id& framework) const {
+  auto session = context_.frameworks.session_of(framework);
+  return session && context_.is_full(*session);
+}
+
+void task_desk::resume(session_number session) {
+  auto found = waiting_.find(session);
+  // The session may have lost its framework to another scheduler.
+  if (found == waiting_.end() || !context_.frameworks.framework_of(session))
+    return;
+  while (!found->second.empty() && !context_.is_full(session)) {
+    const auto* task = context_.state.find_task(found->second.pop());
+    // A status without a uuid has not waited, and is newer.
+    if (task != nullptr && !task->status_uuid().empty())
+      forward(task->framework->id, task->latest_status());
+  }
 }
 
 void task_desk::acknowledge_to_agent(const agent_id& agent, const task_key& key,
@@ -129,6 +156,8 @@ void task_desk::take_status(const agent_id& agent,
     set_wire(logged.mutable_launch_id(), launch);
   auto bad = can_log_status(context_.state, logged);
   if (!bad) {
+    if (is_full(key.framework))
+      return context_.out.propose(std::move(entry), proposed_late_update{});
     context_.out.propose(std::move(entry));
     if (!is_terminal(update.state()) && !waits_for_log(task->framework))
       forward(key.framework, update);
@@ -359,7 +388,8 @@ void task_desk::reconcile_slice(const framework_id& framework) {
   }
   auto left = context_.settings.tasks_per_reconcile_slice;
   auto next = record->tasks.lower_bound(cursor->second);
-  for (; next != record->tasks.end() && left > 0; ++next, --left)
+  for (; next != record->tasks.end() && left > 0 && !is_full(framework);
+       ++next, --left)
     if (auto update
         = state_of(*record, task_id{next->first}, next->second.agent->id))
       answer(framework, std::move(*update));

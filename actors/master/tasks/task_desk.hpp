@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/master/core/master_context.hpp"
+#include "runtime/base/coalescing_queue.hpp"
 #include "storage/cluster/rules/cluster_rules.hpp"
 
 #include <map>
@@ -73,8 +74,19 @@ public:
   /// sent again by the master, as the agent cannot.
   void agent_lost(const agent_id& agent);
 
+  // -- backpressure -----------------------------------------------------------
+
+  /// Sends waiting updates until the scheduler's session is full again.
+  void resume(session_number session);
+
+  void session_lost(session_number session) {
+    waiting_.erase(session);
+  }
+
 private:
   void forward(const framework_id& framework, const v1::TaskStatus& update);
+
+  bool is_full(const framework_id& framework) const;
 
   void acknowledge_to_agent(const agent_id& agent, const task_key& key,
                             const std::string& uuid);
@@ -106,6 +118,8 @@ private:
   /// Frameworks that are being told of all of their tasks: the id of the next
   /// one.
   std::map<framework_id, std::string> reconciling_;
+  /// Tasks whose update waits for room in a session. The state has the update.
+  std::map<session_number, coalescing_queue<task_key, task_key>> waiting_;
 };
 
 } // namespace agora

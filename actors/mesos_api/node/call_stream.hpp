@@ -128,6 +128,13 @@ protected:
       write(heartbeat);
   }
 
+  void on_room(const std::function<void()>& callback) override {
+    if (events_)
+      events_->on_room(callback);
+    else
+      callback();
+  }
+
   void on_end(const status& reason) override {
     table_->erase(client_, id_);
     if (events_ && !has_begun_)

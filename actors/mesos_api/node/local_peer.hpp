@@ -4,9 +4,11 @@
 
 #include "actors/interfaces.hpp"
 
+#include <caf/send.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
 #include <chrono>
+#include <functional>
 #include <utility>
 
 namespace agora::mesos {
@@ -31,6 +33,8 @@ template <class Input>
 using local_peer_actor = peer_actor::extend<
   // From a route.
   caf::reacts_to<Input>,
+  // INTERNAL: the client has read most of its stream.
+  caf::reacts_to<caf::flush_atom>,
   // INTERNAL: time for a heartbeat.
   caf::reacts_to<caf::tick_atom>>;
 
@@ -66,11 +70,23 @@ public:
         parsed.ParseFromString(body.bytes);
         on_body(parsed);
       },
+      [this](session_drain) -> caf::result<void> {
+        answer_drain();
+        drain_ = this->template make_response_promise<caf::response_promise>();
+        on_room([address = this->address()] {
+          if (auto self = caf::actor_cast<handle>(address))
+            caf::anon_send(self, caf::flush_atom::value);
+        });
+        return drain_;
+      },
       [this](const session_close& note) {
         end(note.reason);
       },
       [this](Input& input) {
         on_input(input);
+      },
+      [this](caf::flush_atom) {
+        answer_drain();
       },
       [this](caf::tick_atom) {
         this->delayed_send(this, tick_, caf::tick_atom::value);
@@ -84,6 +100,11 @@ protected:
   virtual void on_input(Input& input) = 0;
   virtual void on_tick() = 0;
   virtual void on_end(const status& reason) = 0;
+
+  /// Has `callback` called, on any thread, when the client can take more.
+  virtual void on_room(const std::function<void()>& callback) {
+    callback();
+  }
 
   /// Calls `then` when the owner has handled `body`. The owner's end ends this
   /// actor, and the server limits how long a client waits.
@@ -101,14 +122,21 @@ protected:
     this->template send<peer_priority>(owner_,
                                        session_down{this->id(), reason, {}});
     on_end(reason);
+    answer_drain();
     this->quit();
   }
 
 private:
+  void answer_drain() {
+    if (drain_.pending())
+      std::exchange(drain_, {}).deliver(caf::unit);
+  }
+
   peer_owner<Request> owner_;
   session::PeerKind kind_;
   principal_ptr who_;
   std::chrono::seconds tick_;
+  caf::response_promise drain_;
 };
 
 } // namespace agora::mesos

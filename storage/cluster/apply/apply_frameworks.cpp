@@ -7,11 +7,14 @@
 #include "storage/cluster/record_links.hpp"
 #include "storage/cluster/rules/nesting_rules.hpp"
 
+#include <algorithm>
 #include <set>
 
 // What frameworks' entries do.
 //
 //   (new) -> CONNECTED <-> DISCONNECTED, and from both: ENDED
+//
+// A large one keeps its state while it is ending: see end_part.
 
 namespace agora {
 
@@ -131,6 +134,13 @@ status cluster_applier::on(const cluster::FrameworkEnded& what) {
   if (auto err = can_end_framework(state_, id, only_if))
     return err;
   auto& which = framework(what.framework_id());
+  if (state_.version_ >= gradual_end_since_version
+      && (!which.children.empty()
+          || which.tasks.size() + which.executors.size()
+               > state_.limits_.ended_per_entry)) {
+    end_part(which, what.reason());
+    return {};
+  }
   std::set<agent_id> places;
   for (auto& [task_name, task] : which.tasks)
     places.insert(task.agent->id);
@@ -149,9 +159,45 @@ status cluster_applier::on(const cluster::FrameworkEnded& what) {
   return {};
 }
 
+void cluster_applier::end_part(framework_record& which,
+                               const std::string& reason) {
+  which.end_reason = reason.empty() ? "no reason was given" : reason;
+  store(which);
+  std::set<agent_id> places;
+  auto left = state_.limits_.ended_per_entry;
+  while (left > 0 && !(which.tasks.empty() && which.executors.empty())) {
+    auto& place = which.tasks.empty() ? *which.executors.begin()->second->agent
+                                      : *which.tasks.begin()->second.agent;
+    places.insert(place.id);
+    for (; left > 0; --left) {
+      auto task = std::ranges::partition_point(place.tasks, [&](auto* one) {
+        return one->framework->id < which.id;
+      });
+      auto executor = which.executors.lower_bound({place.id, {}});
+      if (task != place.tasks.end() && (*task)->framework == &which)
+        end_task(**task, reason);
+      else if (executor != which.executors.end()
+               && executor->second->agent == &place)
+        end_executor(*executor->second);
+      else
+        break;
+    }
+  }
+  out_.ending = framework_end{which.id, reason, {places.begin(), places.end()}};
+}
+
+void cluster_applier::end_task(task_record& task, const std::string& reason,
+                               bool lasts, stored_form form) {
+  if (!task.terminal())
+    change_state(task, made_status(v1::TASK_KILLED,
+                                   v1::TaskStatus::REASON_FRAMEWORK_REMOVED,
+                                   "framework " + task.framework->id.text()
+                                     + " has ended: " + reason));
+  archive(task, lasts, form);
+}
+
 void cluster_applier::end_tasks(framework_record& which,
                                 const std::string& reason) {
-  auto message = "framework " + which.id.text() + " has ended: " + reason;
   // Most of a large framework's tasks would be forgotten at once. They are
   // never written, and all records are removed as ranges: the changes of one
   // entry have to fit into one batch.
@@ -163,12 +209,7 @@ void cluster_applier::end_tasks(framework_record& which,
     changes_.erase_prefix(state_keys::groups_of(which.id));
   }
   while (!which.tasks.empty()) {
-    auto& task = which.tasks.begin()->second;
-    if (!task.terminal())
-      change_state(task, made_status(v1::TASK_KILLED,
-                                     v1::TaskStatus::REASON_FRAMEWORK_REMOVED,
-                                     message));
-    archive(task, passing == 0, form);
+    end_task(which.tasks.begin()->second, reason, passing == 0, form);
     if (passing > 0)
       --passing;
   }

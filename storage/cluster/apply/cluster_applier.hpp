@@ -95,6 +95,10 @@ private:
 
   framework_record& framework(const v1::FrameworkID& id);
   framework_record& create_framework(framework_id id = {});
+  /// Ends as much of a framework as one entry may, agent by agent.
+  void end_part(framework_record& which, const std::string& reason);
+  void end_task(task_record& task, const std::string& reason, bool lasts = true,
+                stored_form form = stored_form::there);
   void end_tasks(framework_record& which, const std::string& reason);
   void end_executors(framework_record& which);
   void remember_end(framework_record& which);

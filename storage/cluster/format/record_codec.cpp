@@ -60,10 +60,10 @@ cluster::FrameworkRecord to_stored(const framework_record& framework) {
     *to.mutable_lineage() = *framework.lineage;
   if (framework.schedulers != 0)
     to.set_schedulers(framework.schedulers);
-  if (framework.has_ended()) {
+  if (framework.has_ended() || framework.is_ending())
     to.set_end_reason(framework.end_reason);
+  if (framework.has_ended())
     to.set_end_number(framework.end_number);
-  }
   return to;
 }
 

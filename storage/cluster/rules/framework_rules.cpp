@@ -4,19 +4,22 @@
 #include "storage/cluster/rules/cluster_rules.hpp"
 #include "storage/cluster/rules/nesting_rules.hpp"
 
+#include <algorithm>
+
 namespace agora {
 
 namespace {
 
 /// The framework, if it is known and has not ended.
 result<const framework_record*> living(const cluster_state& state,
-                                       const framework_id& id) {
+                                       const framework_id& id,
+                                       bool may_be_ending = false) {
   auto* known = state.find_framework(id);
   if (known == nullptr)
     return fail(errc::not_found,
                 "framework " + id.text()
                   + " is not known to this cluster, or ended long ago");
-  if (known->has_ended())
+  if (known->has_ended() || (known->is_ending() && !may_be_ending))
     return fail(errc::conflict, "framework " + id.text() + " has ended");
   return known;
 }
@@ -148,10 +151,13 @@ status can_disconnect(const cluster_state& state, const framework_id& id,
 
 status can_end_framework(const cluster_state& state, const framework_id& id,
                          std::optional<uint64_t> disconnected_incarnation) {
-  auto known = living(state, id);
+  auto known = living(state, id, true);
   if (!known)
     return std::move(known.error());
-  if (auto children = (*known)->children.size(); children > 0)
+  auto children = std::ranges::count_if((*known)->children, [](auto& child) {
+    return !child.second->is_ending();
+  });
+  if (children > 0)
     return fail(errc::conflict,
                 "framework " + id.text() + " runs " + std::to_string(children)
                   + " other frameworks; use --recursive to end them too");

@@ -212,6 +212,8 @@ result<child_plan> plan_child(const cluster_state& state,
   const auto& parent = *state.find_framework(id);
   const auto& child = change.child();
   auto known = parent.children.find(child.name());
+  if (known != parent.children.end() && known->second->is_ending())
+    return fail(errc::conflict, "child " + child.name() + " is still ending");
   auto lineage = known != parent.children.end()
                    ? change_child(*known->second->lineage, child)
                    : place_child(state, parent, child);

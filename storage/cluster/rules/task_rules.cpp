@@ -179,7 +179,8 @@ launch_fate fate_of(const cluster_state& state, const task_key& key,
       && launch.index <= applied_index)
     return launch_fate::over;
   auto* framework = state.find_framework(key.framework);
-  if (framework != nullptr && framework->has_ended())
+  if (framework != nullptr
+      && (framework->has_ended() || framework->is_ending()))
     return launch_fate::over;
   auto* ended = state.find_ended_task(key);
   if (ended != nullptr

@@ -37,6 +37,7 @@ protected:
         [bodies](const session_body& body) {
           bodies->push_back(body.bytes);
         },
+        [](session_drain) {},
         [closed](const session_close&) {
           *closed = true;
         },

@@ -64,6 +64,7 @@ protected:
           for (auto& call : parsed.calls())
             calls->push_back(call);
         },
+        [](session_drain) {},
         [](const session_close&) {},
         [](const session::SessionOpened&, const session_endpoint&) {},
         [](caf::tick_atom) {},

@@ -319,7 +319,8 @@ constexpr cluster_limits small_limits{.ended_tasks = 8,
                                       .state_value_bytes = 10,
                                       .state_keys = 4,
                                       .state_bytes = 40,
-                                      .state_outcomes = 3};
+                                      .state_outcomes = 3,
+                                      .ended_per_entry = 2};
 
 // Property: whatever the log says, the state keeps its invariants, is what is
 // stored, moves resources by its effects alone, ends each task once, and judges

@@ -9,5 +9,6 @@ agora_test(actors_master_test
           nesting_test.cpp offers_test.cpp operations_test.cpp own_view_test.cpp
           quota_test.cpp refused_calls_test.cpp standby_test.cpp
           task_checks_test.cpp task_validator_test.cpp tasks_test.cpp
-          tool_reads_test.cpp waiting_reads_test.cpp
+          tool_reads_test.cpp waiting_reads_test.cpp backpressure_test.cpp
+          teardown_test.cpp
   DEPENDS agora::actors_master_decisions agora::actors_allocator)

@@ -26,7 +26,7 @@ public:
   }
 
   applied_entry apply(cluster::Entry entry) {
-    entry.set_version(cluster_version);
+    entry.set_version(version);
     entry.set_proposed_ns(++now_ns);
     write_batch changes;
     auto out = state.apply({++index, 1, entry.SerializeAsString()}, changes);
@@ -88,6 +88,7 @@ public:
   const cluster_limits limits;
   cluster_state state;
   agent_id agent;
+  uint32_t version = cluster_version;
   uint64_t index = 0;
   int64_t now_ns = 1'000'000'000;
   size_t written = 0;
@@ -132,8 +133,23 @@ TEST_F(LargestEntries, AFrameworkEndsWithEverythingItHas) {
   report_all(plain, v1::TASK_FINISHED);
   auto entry = make::ended(plain);
   entry.mutable_framework_ended()->set_reason(std::string(1'000'000, 'r'));
-  apply(std::move(entry));
+  size_t entries = 1;
+  for (; !apply(entry).ended; ++entries)
+    fits("part of a framework ended");
+  EXPECT_EQ(entries,
+            (limits.agent_tasks + limits.executors) / limits.ended_per_entry);
   EXPECT_EQ(state.ended_task_count(), limits.ended_tasks);
+  fits("framework ended");
+}
+
+TEST_F(LargestEntries, AFrameworkEndsInOneEntryBeforeVersion10) {
+  state = cluster_state{};
+  version = gradual_end_since_version - 1;
+  apply(make::founded());
+  agent = apply(make::admitted("uid", 1, 1e6, 1e6)).attached->agent;
+  auto plain = subscribe(false);
+  fill(plain);
+  EXPECT_EQ(apply(make::ended(plain)).transitions.size(), limits.agent_tasks);
   fits("framework ended");
 }
 
