@@ -9,6 +9,7 @@
 #include "storage/store/rocksdb_store.hpp"
 #include "storage/store/shared_store.hpp"
 #include "tools/agora-load/emulation/emulated_processes.hpp"
+#include "tools/agora-load/emulation/separate_link_actor.hpp"
 #include "tools/agora-load/emulation/shared_link_actor.hpp"
 
 #include <caf/actor_system.hpp>
@@ -28,9 +29,10 @@ struct agent_island {
   agent_island(store& disk, bool connection_per_agent)
     : config(1),
       system(config),
-      link(system.spawn(
-        connection_per_agent ? separate_link : shared_link,
-        system.spawn(tcp_link, tcp_link_options{.dials_limit = SIZE_MAX}))),
+      link(connection_per_agent
+             ? spawn_separate_link(system)
+             : system.spawn(shared_link,
+                            system.spawn(tcp_link, tcp_link_options{}))),
       writer(spawn_checkpoint_writer(system, disk, [](const status& why) {
         spdlog::error("disk failed reason=\"{}\"", describe(why));
         std::_Exit(1);

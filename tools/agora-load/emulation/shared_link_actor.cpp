@@ -2,9 +2,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora-load/emulation/shared_link_actor.hpp"
 
-#include <cerrno>
-#include <cstring>
-
 namespace agora::load {
 
 namespace {
@@ -48,15 +45,6 @@ void dial(shared_link_self self, const shared_link_state::address& to) {
       });
 }
 
-caf::error recent_refusal(shared_link_self self,
-                          const shared_link_state::address& to) {
-  auto refused = self->state.refusals.find(to);
-  return refused != self->state.refusals.end()
-             && self->clock().now() < refused->second.until
-           ? refused->second.reason
-           : caf::error{};
-}
-
 } // namespace
 
 link_actor::behavior_type shared_link(shared_link_self self, link_actor tcp) {
@@ -73,37 +61,15 @@ link_actor::behavior_type shared_link(shared_link_self self, link_actor tcp) {
       shared_link_state::address to{host, port};
       if (auto known = state.gateways.find(to); known != state.gateways.end())
         return known->second;
-      if (auto reason = recent_refusal(self, to))
-        return reason;
+      if (auto refused = state.refusals.find(to);
+          refused != state.refusals.end()
+          && self->clock().now() < refused->second.until)
+        return refused->second.reason;
       auto promise = self->make_response_promise<gateway_actor>();
       auto& waiting = state.waiting[to];
       waiting.push_back(promise);
       if (waiting.size() == 1)
         dial(self, to);
-      return promise;
-    },
-  };
-}
-
-link_actor::behavior_type separate_link(shared_link_self self, link_actor tcp) {
-  return {
-    [self, tcp](const std::string& host,
-                uint16_t port) -> caf::result<gateway_actor> {
-      shared_link_state::address to{host, port};
-      if (auto reason = recent_refusal(self, to))
-        return reason;
-      auto promise = self->make_response_promise<gateway_actor>();
-      self->request(tcp, caf::infinite, host, port)
-        .then(
-          [promise](const gateway_actor& gateway) mutable {
-            promise.deliver(gateway);
-          },
-          [self, to, promise](const caf::error& reason) mutable {
-            // Other failures say nothing about the next attempt.
-            if (text_of(reason).ends_with(std::strerror(ECONNREFUSED)))
-              failed(self, to, reason);
-            promise.deliver(reason);
-          });
       return promise;
     },
   };

@@ -41,10 +41,4 @@ link_actor::behavior_type
 shared_link(link_actor::stateful_pointer<shared_link_state> self,
             link_actor tcp);
 
-/// The same with a connection for each who asks. Only refusals are shared: a
-/// thread for each attempt at a dead master would take most of the load's core.
-link_actor::behavior_type
-separate_link(link_actor::stateful_pointer<shared_link_state> self,
-              link_actor tcp);
-
 } // namespace agora::load
