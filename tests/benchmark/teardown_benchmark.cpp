@@ -14,7 +14,7 @@
 namespace agora::test {
 namespace {
 
-constexpr int tasks_per_agent = 10;
+constexpr int held_per_agent = 10;
 constexpr session_number scheduler = 1;
 
 /// A master machine whose log commits at once.
@@ -78,8 +78,8 @@ private:
     auto agent = *machine_.context().agents.agent_of(session);
     offer(agent);
     std::vector<v1::TaskInfo> tasks;
-    tasks.reserve(tasks_per_agent);
-    for (int i = 0; i < tasks_per_agent; ++i)
+    tasks.reserve(held_per_agent);
+    for (int i = 0; i < held_per_agent; ++i)
       tasks.push_back(command_task(std::to_string(i) + uid, agent.text()));
     auto accept = accept_call(framework, {last_offer_});
     add_launch(accept, tasks);
@@ -125,7 +125,7 @@ private:
 };
 
 void teardown(benchmark::State& state) {
-  leader master{state.range(0) / tasks_per_agent};
+  leader master{state.range(0) / held_per_agent};
   if (std::cmp_not_equal(master.tasks(), state.range(0)))
     state.SkipWithError("not all tasks were launched");
   while (state.KeepRunning())

@@ -358,8 +358,7 @@ status master_machine::apply(const log_entry& entry, write_batch& changes) {
       contexts_.pop_front();
       in_flight_bytes_ -= bytes;
       if (applied.ending)
-        frameworks_.teardowns().part_applied(*applied.ending,
-                                             std::exchange(why, {}));
+        frameworks_.teardowns().part_applied(*applied.ending, why);
       const auto* asking = std::get_if<proposed_for_parent>(&why);
       auto parent = asking != nullptr ? std::optional{*asking} : std::nullopt;
       spread(applied, parsed, std::move(why));
@@ -375,11 +374,8 @@ status master_machine::apply(const log_entry& entry, write_batch& changes) {
 }
 
 void master_machine::finish_teardown(const applied_entry& applied) {
-  for (auto& why : frameworks_.teardowns().end_applied(*applied.ended))
-    if (auto* tool = std::get_if<proposed_for_tool>(&why))
-      tools_.request_applied(applied, *tool);
-    else if (auto* parent = std::get_if<proposed_for_parent>(&why))
-      children_.applied(*parent, {});
+  for (auto& parent : frameworks_.teardowns().end_applied(*applied.ended))
+    children_.applied(parent, {});
 }
 
 void master_machine::skip(const log_entry& entry) {

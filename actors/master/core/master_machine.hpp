@@ -163,7 +163,7 @@ private:
   /// connected: whom they let in is waited for as everybody else.
   void await_overtaken();
 
-  /// Tells the agents of a framework that has ended, and answers the requests
+  /// Tells the agents of a framework that has ended, and answers the parents
   /// that have waited for that.
   void finish_teardown(const applied_entry& applied);
 

@@ -33,7 +33,7 @@ void teardown_handler::resume() {
 }
 
 void teardown_handler::part_applied(const framework_end& part,
-                                    proposal_context why) {
+                                    proposal_context& why) {
   shut_down_on_agents(part);
   auto [ending, is_first] = ending_.try_emplace(part.framework);
   auto is_step = std::holds_alternative<proposed_end_step>(why);
@@ -41,15 +41,16 @@ void teardown_handler::part_applied(const framework_end& part,
     context_.out.allocate(framework_inactive{part.framework});
   if (is_first || is_step)
     propose(part.framework, part.reason, proposed_end_step{});
-  if (!is_step)
-    ending->second.push_back(std::move(why));
+  if (std::holds_alternative<proposed_for_parent>(why))
+    ending->second.push_back(
+      std::get<proposed_for_parent>(std::exchange(why, {})));
 }
 
-std::vector<proposal_context>
+std::vector<proposed_for_parent>
 teardown_handler::end_applied(const framework_end& end) {
   shut_down_on_agents(end);
   auto ended = ending_.extract(end.framework);
-  return ended ? std::move(ended.mapped()) : std::vector<proposal_context>{};
+  return ended ? std::move(ended.mapped()) : std::vector<proposed_for_parent>{};
 }
 
 void teardown_handler::propose(const framework_id& framework,

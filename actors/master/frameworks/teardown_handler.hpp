@@ -27,12 +27,14 @@ public:
   /// Continues what earlier leaders have begun.
   void resume();
 
-  /// An entry has ended a part of a framework. `why` waits for the rest.
-  void part_applied(const framework_end& part, proposal_context why);
+  /// An entry has ended a part of a framework. A parent's request is taken out
+  /// of `why`: it waits until the child's name and quota are free. An operator
+  /// is answered at once, because the rest may take longer than a tool waits.
+  void part_applied(const framework_end& part, proposal_context& why);
 
   /// The last entry was applied.
   /// @returns the requests that have waited for it.
-  std::vector<proposal_context> end_applied(const framework_end& end);
+  std::vector<proposed_for_parent> end_applied(const framework_end& end);
 
 private:
   void propose(const framework_id& framework, const std::string& reason,
@@ -42,7 +44,7 @@ private:
 
   master_context& context_;
   /// The frameworks that have a step under way, with their waiting requests.
-  std::map<framework_id, std::vector<proposal_context>> ending_;
+  std::map<framework_id, std::vector<proposed_for_parent>> ending_;
 };
 
 } // namespace agora

@@ -13,9 +13,9 @@ using testing::IsEmpty;
 using testing::Not;
 
 /// Nine of these fill a session.
-constexpr size_t large = 1'000'000;
+constexpr size_t large_bytes = 1'000'000;
 constexpr size_t per_round = 9;
-constexpr size_t count = 20;
+constexpr size_t many = 20;
 
 class BackpressureTest : public SharingTest {
 protected:
@@ -24,18 +24,18 @@ protected:
   }
 
   void attach_large_agents() {
-    for (size_t i = 0; i < count; ++i) {
+    for (size_t i = 0; i < many; ++i) {
       auto request = message(name(i), "cpus:1;mem:64", 1, {});
       auto& rack = *request.mutable_attach()->mutable_info()->add_attributes();
       rack.set_name("rack");
       rack.set_type(v1::Value::TEXT);
-      rack.mutable_text()->set_value(std::string(large, 'r'));
+      rack.mutable_text()->set_value(std::string(large_bytes, 'r'));
       bench.from_agent(bench.open(), request);
     }
   }
 
   void launch_all(const peer& framework, size_t bytes) {
-    for (size_t i = 0; i < count; ++i) {
+    for (size_t i = 0; i < many; ++i) {
       auto task = command_task(name(i), "");
       task.set_data(std::string(bytes, 'd'));
       launch(framework, {task});
@@ -44,11 +44,11 @@ protected:
 
   void report_all(const peer& agent, const peer& framework,
                   v1::TaskState state) {
-    for (size_t i = 0; i < count; ++i) {
+    for (size_t i = 0; i < many; ++i) {
       auto update = status_message(framework.id, name(i), state,
                                    name(i) + v1::TaskState_Name(state));
       update.mutable_statuses()->mutable_entries(0)->mutable_status()->set_data(
-        std::string(large, 'd'));
+        std::string(large_bytes, 'd'));
       bench.from_agent(agent.session, update);
     }
   }
@@ -65,7 +65,7 @@ TEST_F(BackpressureTest, OffersWaitUntilTheSchedulerHasRead) {
   bench.drain();
   EXPECT_EQ(offers_of(slow).size(), 2 * per_round);
   bench.drain();
-  EXPECT_EQ(offers_of(slow).size(), count);
+  EXPECT_EQ(offers_of(slow).size(), many);
 }
 
 TEST_F(BackpressureTest, OtherFrameworksGetWhatASlowOneCannotTake) {
@@ -82,14 +82,14 @@ TEST_F(BackpressureTest, ANewSessionOfAPausedFrameworkGetsOffers) {
   bench.lose(slow.session);
   offers.clear();
   bench.hold_sessions = false;
-  EXPECT_EQ(offers_of(subscribe({.id = slow.id})).size(), count);
+  EXPECT_EQ(offers_of(subscribe({.id = slow.id})).size(), many);
 }
 
 TEST_F(BackpressureTest, LaunchesWaitInOrderAndKeepTheirKills) {
   auto agent = attach("a1", "cpus:100;mem:10000");
   auto framework = subscribe();
   bench.hold_sessions = true;
-  launch_all(framework, large);
+  launch_all(framework, large_bytes);
   EXPECT_EQ(orders(agent).size(), per_round);
   bench.call(framework.session, kill_call(framework.id, "t18"));
   bench.hold_sessions = false;
@@ -106,21 +106,21 @@ TEST_F(BackpressureTest, AReturningAgentGetsEachUnconfirmedLaunchOnce) {
   auto agent = attach("a1", "cpus:100;mem:10000");
   auto framework = subscribe();
   bench.hold_sessions = true;
-  launch_all(framework, large);
+  launch_all(framework, large_bytes);
   bench.lose(agent.session);
   told.clear();
   agent = attach("a1", "cpus:100;mem:10000");
   EXPECT_EQ(told_at_attach().size(), 1 + per_round);
   bench.hold_sessions = false;
   bench.drain();
-  EXPECT_EQ(orders(agent).size(), count - per_round);
+  EXPECT_EQ(orders(agent).size(), many - per_round);
 }
 
 TEST_F(BackpressureTest, WaitingLaunchesOfAnEndedFrameworkAreDropped) {
   auto agent = attach("a1", "cpus:100;mem:10000");
   auto framework = subscribe();
   bench.hold_sessions = true;
-  launch_all(framework, large);
+  launch_all(framework, large_bytes);
   bench.call(framework.session, call_of(call::TEARDOWN, framework.id));
   EXPECT_THAT(orders(agent), Contains("shutdown"));
   bench.drain();
@@ -141,10 +141,10 @@ TEST_F(BackpressureTest, UpdatesWaitAndTheirRetriesAddNothing) {
     bench.hold_sessions = false;
     bench.drain();
     auto rest = news(framework);
-    ASSERT_EQ(rest.size(), count);
+    ASSERT_EQ(rest.size(), many);
     EXPECT_EQ(rest[0].task_id().value(), name(first));
     EXPECT_EQ(rest[0].state(), state);
-    EXPECT_EQ(rest[0].data().size(), large);
+    EXPECT_EQ(rest[0].data().size(), large_bytes);
   }
 }
 
@@ -158,7 +158,7 @@ TEST_F(BackpressureTest, AnUpdateIsNotLostIfTheSessionDrainsBeforeItsCommit) {
   bench.drain();
   EXPECT_THAT(states(framework), Not(Contains("t19 TASK_RUNNING")));
   bench.commit_all();
-  EXPECT_EQ(news(framework).size(), count - per_round);
+  EXPECT_EQ(news(framework).size(), many - per_round);
 }
 
 } // namespace

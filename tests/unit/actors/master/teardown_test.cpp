@@ -27,6 +27,18 @@ protected:
     }
   }
 
+  peer add_large_child(const peer& root) {
+    bench.call(root.session, call_of(call::SUPPRESS, root.id));
+    auto declare = call_of(call::SET_CHILD, root.id);
+    declare.mutable_set_child()->mutable_child()->set_name("a");
+    declare.mutable_set_child()->mutable_child()->set_role("a");
+    bench.call(root.session, declare);
+    auto child = subscribe(
+      {.id = stored(root.id).children.at("a")->id.text(), .roles = {"a"}});
+    fill(child);
+    return child;
+  }
+
   const framework_record& stored(const std::string& id) {
     return *bench.state().find_framework(framework_id{id});
   }
@@ -43,7 +55,7 @@ protected:
   uint64_t requests = 0;
 };
 
-TEST_F(TeardownTest, EndsALargeFrameworkAgentByAgentAndThenAnswers) {
+TEST_F(TeardownTest, EndsALargeFrameworkAgentByAgent) {
   auto framework = subscribe();
   fill(framework);
   auto request = tear_down(framework);
@@ -51,12 +63,11 @@ TEST_F(TeardownTest, EndsALargeFrameworkAgentByAgentAndThenAnswers) {
     ASSERT_EQ(bench.uncommitted(), 1u);
     bench.commit();
     EXPECT_EQ(stored(framework.id).tasks.size(), left);
-    EXPECT_FALSE(bench.response_to(request).has_id());
+    EXPECT_TRUE(bench.response_to(request).has_done());
   }
   EXPECT_THAT(orders(agents[4]), IsEmpty());
   bench.commit();
   EXPECT_TRUE(stored(framework.id).has_ended());
-  EXPECT_TRUE(bench.response_to(request).has_done());
   EXPECT_EQ(bench.uncommitted(), 0u);
   for (const auto& agent : agents) {
     EXPECT_THAT(orders(agent), ElementsAre("shutdown"));
@@ -136,16 +147,27 @@ TEST_F(TeardownTest, TheNextLeaderFinishesIt) {
     ASSERT_EQ(history.ends, 1u) << key.task.text();
 }
 
+TEST_F(TeardownTest, AParentIsAnsweredWhenItsChildIsGone) {
+  auto root = subscribe();
+  auto child = add_large_child(root);
+  read(root.session);
+  auto remove = call_of(call::REMOVE_CHILD, root.id);
+  remove.mutable_remove_child()->set_name("a");
+  bench.hold_log = true;
+  bench.call(root.session, remove);
+  bench.commit(2);
+  EXPECT_THAT(bench.take_events(root.session), IsEmpty());
+  bench.commit();
+  auto events = bench.take_events(root.session);
+  ASSERT_EQ(events.size(), 1u);
+  EXPECT_EQ(events[0].child_result().name(), "a");
+  EXPECT_FALSE(events[0].child_result().has_error());
+  EXPECT_TRUE(stored(child.id).has_ended());
+}
+
 TEST_F(TeardownTest, AParentEndsAfterItsLargeChild) {
   auto root = subscribe();
-  bench.call(root.session, call_of(call::SUPPRESS, root.id));
-  auto declare = call_of(call::SET_CHILD, root.id);
-  declare.mutable_set_child()->mutable_child()->set_name("a");
-  declare.mutable_set_child()->mutable_child()->set_role("a");
-  bench.call(root.session, declare);
-  auto child = subscribe(
-    {.id = stored(root.id).children.at("a")->id.text(), .roles = {"a"}});
-  fill(child);
+  auto child = add_large_child(root);
   auto request = tear_down(root);
   bench.commit(2);
   EXPECT_TRUE(stored(root.id).is_ending());
