@@ -38,9 +38,13 @@ struct master_settings {
   /// An agent that is lost for this long becomes unreachable.
   std::chrono::nanoseconds agent_timeout = std::chrono::seconds{75};
 
-  /// How long agents may take to come back after a start of the master, before
-  /// any is marked unreachable.
+  /// Takes the place of agent_timeout while more than half of the agents are
+  /// missing, as after a start of the master or in a partition.
   std::chrono::nanoseconds agent_reattach_timeout = std::chrono::minutes{10};
+
+  /// How long a restored master waits for agents that it has no record of. It
+  /// should exceed the longest pause between an agent's dials.
+  std::chrono::nanoseconds restore_wait = std::chrono::seconds{8};
 
   /// How long frameworks may take to come back after a start of the master,
   /// whatever their failover timeout: it was the master that was away.

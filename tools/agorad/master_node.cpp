@@ -241,7 +241,10 @@ void add_master_options(command& cmd, master_node_settings& settings) {
   cmd.option("--agent-timeout", master.agent_timeout,
              "an agent that is lost for this long is unreachable");
   cmd.option("--agent-reattach-timeout", master.agent_reattach_timeout,
-             "for agents to come back after a start of the master");
+             "replaces --agent-timeout while most agents are missing, as "
+             "after a start of the master");
+  cmd.option("--restore-wait", master.restore_wait,
+             "after a restore, for agents that the backup lacks");
   cmd.option("--framework-reattach-timeout", master.framework_reattach_timeout,
              "for frameworks to come back after a start of the master");
   cmd.option("--unreachable-per-second", master.unreachable_per_second,

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/local_messages.hpp"
+#include "actors/master/agents/agent_loss_policy.hpp"
 #include "runtime/base/deadline_queue.hpp"
 #include "runtime/base/ids.hpp"
 
@@ -119,6 +120,20 @@ public:
   /// Agents that may still come back, and when each is given up. Attaching
   /// takes an agent out.
   deadline_queue<agent_id> awaited;
+
+  /// Postpones those deadlines while most agents are missing.
+  agent_loss_policy losses;
+
+  /// To be called after an agent has attached, was lost or was removed.
+  void count_losses(agent_loss_policy::time_point now) {
+    losses.observe(attached_count(), awaited.size(), now);
+  }
+
+  /// When the next agent is to be marked unreachable.
+  std::optional<agent_loss_policy::time_point> next_deadline() const {
+    auto next = awaited.next();
+    return next ? std::optional{losses.due_at(*next)} : next;
+  }
 
   /// What attached agents that are logged with more are really configured with.
   std::map<agent_id, resources> shrinking;

@@ -28,7 +28,7 @@ std::optional<master_machine::time_point>
 master_machine::next_deadline() const {
   std::optional<time_point> earliest;
   for (auto next :
-       {context_.offers.next_deadline(), context_.agents.awaited.next(),
+       {context_.offers.next_deadline(), context_.agents.next_deadline(),
         context_.frameworks.awaited.next(), frameworks_.next_promotion(),
         frameworks_.next_silence(), drains_.next_deadline(),
         watches_.next_deadline()})

@@ -31,6 +31,7 @@ void tool_listings::metrics(session::MetricList& out) const {
   add("slaves_inactive", all.agents_detached() + withheld);
   add("slaves_impaired", impaired);
   add("slaves_unreachable", all.agents_unreachable());
+  add("partition_suspected", all.has_partition_wait_ns());
   add("frameworks_active", all.frameworks_connected());
   add("frameworks_connected", all.frameworks_connected());
   add("frameworks_inactive", all.frameworks_disconnected());

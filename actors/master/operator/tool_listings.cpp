@@ -10,6 +10,7 @@
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "runtime/validation/framework_roles.hpp"
+#include "storage/cluster/rules/cluster_rules.hpp"
 
 #include <algorithm>
 #include <map>
@@ -164,12 +165,16 @@ void tool_listings::status(session::ClusterStatus& out) const {
   if (leading_ == nullptr)
     return;
   out.set_leading_since_ns(to_nanoseconds(leading_->started_wall));
+  if (auto next = leading_->agents.next_deadline();
+      next && leading_->agents.losses.suspects_partition())
+    out.set_partition_wait_ns(std::max(*next - leading_->now, {}).count());
   resources offered;
   for (auto& [id, offer] : leading_->offers.offers())
     offered.add_scalars(offer.amount);
   put(offered, *out.mutable_offered());
   out.set_offers_outstanding(static_cast<uint32_t>(leading_->offers.size()));
-  out.set_orphans(static_cast<uint32_t>(leading_->agents.orphan_count()));
+  out.set_orphans(static_cast<uint32_t>(
+    leading_->agents.orphan_count() + listed_orphans(leading_->state).size()));
 }
 
 void tool_listings::describe(const agent_record& agent, bool detailed,

@@ -44,6 +44,8 @@ constexpr auto metric_rules = std::to_array<metric_rule>({
    "Positions in this master's copy of the log."},
   {"master/slaves_", "", "agora_master_agents", "state",
    "Agents by state; states overlap."},
+  {"master/partition_suspected", "", "agora_master_partition_suspected",
+   nullptr, "1 while most agents are missing, and replacement is delayed."},
   {"master/frameworks_", "connected", nullptr},
   {"master/frameworks_", "", "agora_master_frameworks", "state",
    "Frameworks with and without a scheduler."},

@@ -83,6 +83,8 @@ status summarize_status(master_reader& reader, const exchange& /*asked*/,
   out.key("agents_attached").integer(cluster.agents_attached());
   out.key("agents_detached").integer(cluster.agents_detached());
   out.key("agents_unreachable").integer(cluster.agents_unreachable());
+  out.key("partition_suspected").boolean(cluster.has_partition_wait_ns());
+  out.key("orphans").integer(cluster.orphans());
   out.key("tasks_active").integer(cluster.tasks_active());
   write_scalars(out, "total", cluster.total());
   write_scalars(out, "used", cluster.used());

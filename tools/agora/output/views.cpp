@@ -169,6 +169,13 @@ std::string view_of(const session::ClusterStatus& cluster,
     agents_tone = tone::bad;
   }
   details.add("agents", {agents, agents_tone});
+  if (cluster.has_partition_wait_ns())
+    details.add(
+      "partition",
+      {"suspected: most agents are missing; their tasks are not replaced for "
+         + human_duration(std::chrono::nanoseconds{cluster.partition_wait_ns()})
+         + ". If a machine is lost for good, see agora gone",
+       tone::bad});
   details.add("frameworks",
               std::to_string(cluster.frameworks_connected()) + " connected, "
                 + std::to_string(cluster.frameworks_disconnected())

@@ -27,6 +27,8 @@ export interface Status extends Usage {
   agents_attached: number;
   agents_detached: number;
   agents_unreachable: number;
+  partition_suspected: boolean;
+  orphans: number;
   tasks_active: number;
   masters: {
     number: number, address: string, http_address: string, state: string,

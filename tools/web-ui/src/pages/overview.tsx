@@ -38,6 +38,13 @@ function problemsOf(status: Status, frameworks: Framework[]) {
     ...status.masters.filter((one) => one.state === "disconnected").map((one) =>
       problem(one.state, link("overview"), `Master ${one.number}`,
         "has no connection to the leader.")),
+    ...status.partition_suspected ? [problem("degraded",
+      link("agents", {state: "lost"}), "Most agents",
+      "are missing. The leader suspects a partition, and delays the "
+      + "replacement of their tasks.")] : [],
+    ...status.orphans ? [problem("degraded", link("tasks"),
+      counted(status.orphans, "orphan"),
+      "from after the restored backup; see agora orphans.")] : [],
     ...lost ? [problem("unreachable", link("agents", {state: "lost"}),
       counted(lost, "agent"), "without a connection to the leader.")] : [],
     ...frameworks.filter((one) => one.state === "disconnected").map((one) =>
