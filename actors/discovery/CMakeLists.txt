@@ -19,7 +19,7 @@ agora_library(actors/discovery_decisions ACTORS
   SOURCES catalog/service_catalog.cpp discovery_machine.cpp key_mirror.cpp
           pool.cpp routing/app_routes.cpp routing/claim_table.cpp
           routing/port_labels.cpp routing/route_table.cpp
-          source/source_follower.cpp
+          source/source_follower.cpp checks/check_table.cpp
   DEPENDS agora::actors_frameworks_service_names agora::proto
           agora::runtime_http_client agora::runtime_json
           agora::runtime_messaging)
@@ -37,7 +37,7 @@ target_include_directories(agora_actors_discovery_outputs SYSTEM PRIVATE
 
 agora_library(actors/discovery ACTORS
   SOURCES discovery_actor.cpp discovery_api.cpp source/host_resolver.cpp
-          source/source_actor.cpp
+          source/source_actor.cpp checks/socket_prober.cpp
   DEPENDS agora::actors_discovery_outputs agora::runtime_http_server
           agora::runtime_metrics)
 

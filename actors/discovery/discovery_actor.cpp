@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/discovery/discovery_actor.hpp"
 
+#include "actors/discovery/checks/socket_prober.hpp"
 #include "actors/discovery/discovery_api.hpp"
 #include "actors/discovery/source/source_actor.hpp"
 #include "runtime/base/wakeup_timer.hpp"
@@ -30,6 +31,7 @@ struct discovery_state {
   /// The URLs of the configured sources, by number.
   std::vector<std::vector<std::string>> configured;
   std::vector<output_actor> outputs;
+  socket_prober prober;
   wakeup_timer timer;
   bool is_stopping = false;
 };
@@ -131,10 +133,20 @@ void flush(discovery_ptr self) {
     self->scheduled_send(self, *next, caf::tick_atom::value);
 }
 
+void run_probes(discovery_ptr self) {
+  auto& state = self->state;
+  auto now = self->clock().now();
+  state.machine->take_probe_results(state.prober.take_results(now), now);
+  for (const auto& one : state.machine->take_probes(now))
+    state.prober.start(one, self->clock().now());
+}
+
 /// The sources unregister only after the proxies have finished their requests.
 void stop_outputs(discovery_ptr self, const caf::error& reason) {
   if (!reason || std::exchange(self->state.is_stopping, true))
     return;
+  if (*self->state.common.keeps_proxies)
+    return self->quit(reason);
   auto left = std::make_shared<size_t>(self->state.outputs.size());
   auto count_down = [self, left, reason] {
     if (--*left == 0)
@@ -167,6 +179,7 @@ void start_parts(discovery_ptr self, const discovery_options& options) {
                         self->clock().now());
   state.common.name = options.name;
   state.common.unregisters_at_exit = options.unregisters_at_exit;
+  state.common.keeps_proxies = options.keeps_proxies;
   state.configured = options.sources;
   for (const auto& urls : options.sources)
     start_source(self, state.sources.size(), urls);
@@ -194,6 +207,7 @@ run_discovery(discovery_ptr self,
     },
     [self](caf::tick_atom) {
       self->state.timer.fired(self->clock().now());
+      run_probes(self);
       flush(self);
     },
   };

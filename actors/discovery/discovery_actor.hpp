@@ -5,6 +5,8 @@
 #include "actors/discovery/interfaces.hpp"
 #include "actors/discovery/routing/app_routes.hpp"
 
+#include <atomic>
+
 namespace agora::discovery {
 
 struct discovery_options {
@@ -20,6 +22,10 @@ struct discovery_options {
   std::vector<catalog::StoredPool> stored;
   /// See source_options.
   bool unregisters_at_exit = false;
+  /// Read at the exit: the proxies keep serving, and drains wait for the next
+  /// process.
+  std::shared_ptr<std::atomic<bool>> keeps_proxies
+    = std::make_shared<std::atomic<bool>>(false);
 };
 
 /// Starts discovery with its sources and outputs, which end when it does.

@@ -44,6 +44,8 @@ http_response metrics_answer(const discovery_machine& machine,
   add("services", "Services in the catalog.", machine.services().size());
   add("ready_instances", "Instances that get traffic.",
       machine.services().ready_instances());
+  add("silent_instances", "Instances that fail the checks of this balancer.",
+      machine.services().silent_instances());
   add("sources_down", "Service frameworks that are not being followed.",
       std::ranges::count(machine.sources(), false, &source_state::is_live));
   add("catalog_age_seconds",

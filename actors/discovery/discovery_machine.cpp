@@ -139,8 +139,39 @@ status discovery_machine::take_update(source_update update) {
   return {};
 }
 
+void discovery_machine::take_probe_results(
+  const std::vector<probe_result>& results, steady_time now) {
+  for (const auto& one : results)
+    checks_.take_result(one);
+  if (!results.empty())
+    distribute(now);
+}
+
+/// Marks silent instances in the catalog, and returns the changed services.
+std::set<std::string> discovery_machine::take_checked_changes() {
+  auto names = catalog_.take_changed();
+  for (const auto& name : names)
+    checks_.put(name, catalog_.find(name));
+  names.merge(checks_.take_changed());
+  for (const auto& name : names) {
+    auto service = catalog_.find(name);
+    auto is_outdated = [&](const catalog::Instance& one) {
+      return one.is_silent() != checks_.is_silent(name, one.id());
+    };
+    if (!service || std::ranges::none_of(service->instances(), is_outdated))
+      continue;
+    auto marked = *service;
+    for (auto& one : *marked.mutable_instances())
+      if (is_outdated(one))
+        one.set_is_silent(!one.is_silent());
+    catalog_.put(std::move(marked));
+  }
+  names.merge(catalog_.take_changed());
+  return names;
+}
+
 void discovery_machine::distribute(std::optional<steady_time> received) {
-  for (const auto& name : catalog_.take_changed()) {
+  for (const auto& name : take_checked_changes()) {
     auto service = catalog_.find(name);
     draining_.erase(name);
     if (service)
@@ -277,7 +308,7 @@ discovery_machine::take_source_report(size_t source) {
 }
 
 std::optional<steady_time> discovery_machine::next_deadline() const {
-  std::optional<steady_time> next;
+  auto next = checks_.next_deadline();
   for (const auto& output : outputs_)
     if (has_catalog_ && !output.is_syncing)
       next = std::min(output.poll_at, next.value_or(steady_time::max()));

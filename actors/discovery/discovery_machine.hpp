@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/discovery/catalog/service_catalog.hpp"
+#include "actors/discovery/checks/check_table.hpp"
 #include "actors/discovery/routing/route_table.hpp"
 #include "actors/discovery/source_update.hpp"
 
@@ -81,7 +82,15 @@ public:
   /// Nothing unless it differs from the last.
   std::optional<balancer_report> take_source_report(size_t source);
 
-  /// When take_batch has something for an output without a new input.
+  /// The probes that are due; see check_table.
+  std::vector<probe> take_probes(steady_time now) {
+    return checks_.take_probes(now);
+  }
+
+  void take_probe_results(const std::vector<probe_result>& results,
+                          steady_time now);
+
+  /// When take_batch or take_probes may have something without a new input.
   std::optional<steady_time> next_deadline() const;
 
   bool has_catalog() const {
@@ -102,6 +111,7 @@ public:
   }
 
 private:
+  std::set<std::string> take_checked_changes();
   void distribute(std::optional<steady_time> received);
   void collect_findings();
   source_state* find_source(size_t number);
@@ -112,6 +122,7 @@ private:
   std::string url_;
   service_catalog catalog_;
   route_table routes_;
+  check_table checks_;
   std::vector<source_state> sources_;
   size_t next_source_ = 0;
   std::vector<output_state> outputs_;

@@ -32,7 +32,7 @@ using discovery_actor = caf::typed_actor<
   caf::replies_to<source_update>::with<caf::ok_atom>,
   // From the HTTP server's thread.
   caf::reacts_to<api_request>,
-  // INTERNAL: an output or a watch is due.
+  // INTERNAL: an output, a watch or a probe is due.
   caf::reacts_to<caf::tick_atom>>;
 
 /// SOURCE: follows one service framework. It has a thread of its own.

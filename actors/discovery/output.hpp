@@ -107,6 +107,9 @@ public:
   /// also while a restart is backing off.
   virtual status start(const std::vector<std::string>& arguments) = 0;
 
+  /// Sends the daemon SIGHUP.
+  virtual void hang_up() = 0;
+
   /// Lets the daemon finish its requests, for a limited time, and ends it.
   virtual void stop() = 0;
 

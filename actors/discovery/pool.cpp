@@ -6,10 +6,29 @@
 
 #include <spdlog/fmt/fmt.h>
 
+#include <algorithm>
+
 namespace agora::discovery {
 
 std::string server::endpoint() const {
   return to_string(node_address{address, port});
+}
+
+bool is_serving(const catalog::Instance& one) {
+  return one.state() == catalog::Instance::READY
+         || (one.state() == catalog::Instance::UNREACHABLE && one.was_ready());
+}
+
+bool has_answering_instance(const catalog::Service& service) {
+  return std::ranges::any_of(service.instances(), [](const auto& one) {
+    return is_serving(one) && !one.is_silent() && !one.address().empty();
+  });
+}
+
+bool is_routed(const catalog::Instance& one, bool has_alternative) {
+  return one.is_silent()
+           ? !has_alternative && one.state() == catalog::Instance::READY
+           : is_serving(one);
 }
 
 bool is_framework_name(std::string_view name) {

@@ -84,6 +84,16 @@ using pool_ptr = std::shared_ptr<const pool>;
 /// By the pool's name. A null pool was removed.
 using pool_changes = std::map<std::string, pool_ptr>;
 
+/// Whether it is ready, or was when the masters lost its agent.
+bool is_serving(const catalog::Instance& one);
+
+/// Whether the service has an instance that is serving and not silent.
+bool has_answering_instance(const catalog::Service& service);
+
+/// Whether an instance gets traffic. A ready one that is silent still does
+/// unless there is an alternative, because a late answer is better than none.
+bool is_routed(const catalog::Instance& one, bool has_alternative);
+
 bool is_framework_name(std::string_view name);
 
 /// The name of an instance in every backend, on every balancer.

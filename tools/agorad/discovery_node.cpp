@@ -16,6 +16,7 @@
 #include <spdlog/spdlog.h>
 
 #include <array>
+#include <csignal>
 #include <unistd.h>
 
 namespace agora {
@@ -49,6 +50,7 @@ read_discovery_options(const discovery_node_settings& settings) {
   options.unregisters_at_exit = settings.haproxy_socket.empty()
                                 && settings.nginx_socket.empty()
                                 && settings.etcd.empty();
+  *options.keeps_proxies = settings.keep_proxies;
   return options;
 }
 
@@ -79,6 +81,12 @@ result<running_node> start_discovery(const discovery_node_settings& settings,
   spdlog::info("discovery up listen={} name={}",
                to_string(node_address{listen.host, listener.port}),
                options->name);
+  running_node running;
+  running.on_signal = [keeps_proxies = options->keeps_proxies](int signal) {
+    if (signal == SIGINT)
+      *keeps_proxies = false;
+    return false;
+  };
   auto actor = spawn_discovery(system, std::move(*options));
   end_with_actor(control, actor);
   http_server_options limits;
@@ -93,7 +101,6 @@ result<running_node> start_discovery(const discovery_node_settings& settings,
     });
   if (!server)
     control.fail_node(server.error());
-  running_node running;
   running.shut_down = [actor, security = std::move(*security),
                        api = std::shared_ptr<http_server>{
                          server ? std::move(*server) : nullptr}]() mutable {
@@ -107,6 +114,12 @@ result<running_node> start_discovery(const discovery_node_settings& settings,
 void add_output_options(command& cmd, discovery_node_settings& settings) {
   cmd.option("--http-listen", settings.http_listen,
              "address at which the proxy routes by host name and path");
+  cmd.flag("--keep-proxies", settings.keep_proxies,
+           "on SIGTERM, leave the proxies serving for the next process; SIGINT "
+           "still stops them");
+  cmd.option("--trusted-proxies", settings.trusted_proxies,
+             "pass on the forwarding headers of balancers in these networks, "
+             "CIDR[,CIDR...]");
   cmd.flag("--haproxy", settings.haproxy, "start and supervise HAProxy");
   cmd.option("--haproxy-program", settings.haproxy_program,
              "name or path of HAProxy");

@@ -23,6 +23,9 @@ struct discovery_node_settings {
   bool route_by_id = false;
 
   std::optional<node_address> http_listen;
+  bool keep_proxies = false;
+  /// Networks with commas between them.
+  std::string trusted_proxies;
 
   bool haproxy = false;
   std::string haproxy_program = "haproxy";
@@ -54,7 +57,7 @@ struct discovery_node_settings {
 void add_discovery_options(command& cmd, discovery_node_settings& settings);
 
 /// Runs discovery until it is told to end, and then stops the proxies that it
-/// supervises. Returns the exit code.
+/// supervises, unless it is to keep them. Returns the exit code.
 int run_discovery_node(discovery_node_settings settings);
 
 } // namespace agora

@@ -5,6 +5,7 @@
 #include "actors/discovery/haproxy/haproxy_output.hpp"
 #include "actors/discovery/nginx/nginx_directory.hpp"
 #include "actors/discovery/nginx/nginx_output.hpp"
+#include "actors/discovery/routing/port_labels.hpp"
 #include "runtime/base/directories.hpp"
 #include "runtime/http/http_message.hpp"
 #include "tools/agorad/supervised_proxy.hpp"
@@ -22,6 +23,20 @@ using process_result = result<std::unique_ptr<discovery::proxy_process>>;
 fs::path absolute_or_empty(const fs::path& path) {
   std::error_code ignored;
   return path.empty() ? path : fs::absolute(path, ignored);
+}
+
+std::vector<std::string>
+trusted_networks(const discovery_node_settings& settings) {
+  return split_words(settings.trusted_proxies, ", ");
+}
+
+/// A proxy that the last process has left would serve stale routes for ever.
+void stop_unwanted_proxies(const discovery_node_settings& settings,
+                           const fs::path& work_dir) {
+  if (!settings.haproxy || !settings.haproxy_socket.empty())
+    make_supervised_proxy("haproxy", work_dir / "haproxy", SIGUSR1)->stop();
+  if (!settings.nginx || !settings.nginx_socket.empty())
+    make_supervised_proxy("nginx", work_dir / "nginx", SIGQUIT)->stop();
 }
 
 /// @param listeners Must be free, unless the proxy runs already.
@@ -47,6 +62,7 @@ output_result make_haproxy(const discovery_node_settings& settings,
   layout.http = settings.http_listen;
   layout.https = settings.https_listen;
   layout.certificates = absolute_or_empty(settings.certificates).string();
+  layout.trusted_proxies = trusted_networks(settings);
   layout.is_standalone = settings.haproxy_socket.empty();
   if (!settings.service_host.empty())
     layout.service_host = settings.service_host;
@@ -81,7 +97,7 @@ output_result make_nginx(const discovery_node_settings& settings,
                          const fs::path& directory) {
   if (!settings.nginx_socket.empty())
     return discovery::make_nginx_output(
-      absolute_or_empty(settings.nginx_socket), nullptr);
+      {absolute_or_empty(settings.nginx_socket)}, nullptr);
   auto listen = settings.nginx_listen.value_or(
     settings.http_listen.value_or(node_address{}));
   auto program = find_program(settings.nginx_program);
@@ -91,11 +107,11 @@ output_result make_nginx(const discovery_node_settings& settings,
                  : program.error();
   if (!proxy)
     return proxy.error();
-  auto control
-    = discovery::prepare_nginx_directory(directory, *program, listen);
-  if (!control)
-    return control.error();
-  return make_nginx_output(*control, std::move(*proxy));
+  auto site = discovery::prepare_nginx_directory(directory, *program, listen,
+                                                 trusted_networks(settings));
+  if (!site)
+    return site.error();
+  return make_nginx_output(*site, std::move(*proxy));
 }
 
 bool is_domain(const std::string& name) {
@@ -148,6 +164,13 @@ status check_output_settings(const discovery_node_settings& settings) {
      "--nginx-listen needs --nginx, without --nginx-socket"},
     {own_nginx && !settings.nginx_listen && (haproxy || !settings.http_listen),
      "--nginx needs --http-listen, or beside HAProxy --nginx-listen"},
+    {!settings.trusted_proxies.empty()
+       && !discovery::is_network_list(trusted_networks(settings)),
+     "--trusted-proxies must be 1 to 50 addresses or networks such as "
+     "10.0.0.0/8"},
+    {!settings.trusted_proxies.empty() && !haproxy && !own_nginx,
+     "--trusted-proxies needs --haproxy or --nginx; in an existing nginx, set "
+     "$agora_trusted"},
     {!prefix.starts_with('/') || prefix.ends_with('/')
        || !is_token(prefix, "/._-", 200),
      "--etcd-prefix must be a path such as /agora"},
@@ -170,6 +193,7 @@ status check_output_settings(const discovery_node_settings& settings) {
 result<std::vector<std::shared_ptr<discovery::output>>>
 make_discovery_outputs(const discovery_node_settings& settings,
                        const fs::path& work_dir) {
+  stop_unwanted_proxies(settings, work_dir);
   std::vector<std::shared_ptr<discovery::output>> outputs;
   status bad;
   auto add = [&](output_result made) {

@@ -42,6 +42,11 @@ public:
       spdlog::info("proxy adopted program={} pid={}", name(), daemon_.pid);
   }
 
+  void hang_up() override {
+    if (is_running())
+      ::kill(daemon_.pid, SIGHUP);
+  }
+
   void stop() override {
     if (!is_running())
       return;

@@ -14,10 +14,12 @@ namespace {
 constexpr size_t history_limit = 10'000;
 
 size_t count_ready(const service_ptr& service) {
-  return service
-           ? std::ranges::count(service->instances(), catalog::Instance::READY,
-                                &catalog::Instance::state)
-           : 0;
+  if (!service)
+    return 0;
+  auto has_alternative = has_answering_instance(*service);
+  return std::ranges::count_if(service->instances(), [&](const auto& one) {
+    return is_routed(one, has_alternative);
+  });
 }
 
 /// A name server that fails must not empty a backend.
@@ -120,6 +122,14 @@ service_ptr service_catalog::find(const std::string& name) const {
   return found != services_.end() ? found->second : nullptr;
 }
 
+size_t service_catalog::silent_instances() const {
+  size_t count = 0;
+  for (const auto& entry : services_)
+    count += std::ranges::count_if(entry.second->instances(),
+                                   &catalog::Instance::is_silent);
+  return count;
+}
+
 std::string service_catalog::position() const {
   return epoch_ + "-" + std::to_string(revision_);
 }
@@ -156,12 +166,13 @@ json_value service_catalog::view(std::string_view since) const {
 }
 
 json_value service_view(const catalog::Service& service) {
+  auto has_alternative = has_answering_instance(service);
   json_array ports;
   for (const auto& port : service.definition().ports()) {
     auto index = static_cast<int>(ports.size());
     json_array endpoints;
     for (const auto& one : service.instances())
-      if (one.state() == catalog::Instance::READY && index < one.ports_size()
+      if (is_routed(one, has_alternative) && index < one.ports_size()
           && one.ports(index) > 0)
         endpoints.emplace_back(json_object{{"instance", one.id()},
                                            {"host", one.host()},

@@ -47,6 +47,8 @@ public:
     return ready_instances_;
   }
 
+  size_t silent_instances() const;
+
   /// Names the present state, for a watch.
   std::string position() const;
 

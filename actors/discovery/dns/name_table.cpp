@@ -67,11 +67,13 @@ service_records records_of(const catalog::Service& service,
   constexpr size_t suffix_bytes = 17;
   const auto& ports = service.definition().ports();
   service_records made;
+  auto has_alternative = has_answering_instance(service);
   for (const auto& one : service.instances()) {
-    auto is_ready = one.state() == catalog::Instance::READY;
+    auto is_ready = is_routed(one, has_alternative);
     // Numbered peers must find each other before any of them is ready.
-    if (one.address().empty() || one.state() == catalog::Instance::UNREACHABLE
-        || (!is_ready && !one.has_number()))
+    auto is_peer
+      = one.has_number() && one.state() != catalog::Instance::UNREACHABLE;
+    if (one.address().empty() || (!is_ready && !is_peer))
       continue;
     // The catalog lists frameworks of one name together.
     if (who.is_foreign

@@ -64,6 +64,7 @@ public:
         found.push_back({catalog::Finding::LEFT_OUT,
                          "the labels SSL_CERT and BIND_ADDR need --haproxy"});
       findings_.set(name, std::move(found));
+      note_silent(name, changed);
       keys_.set(name, changed && !is_left_out
                         ? etcd_keys_of(*changed, options_.prefix)
                         : key_values{});
@@ -83,6 +84,17 @@ public:
   }
 
 private:
+  void note_silent(const std::string& pool_name, const pool_ptr& changed) {
+    auto before = once_silent_.extract(pool_name);
+    if (!changed)
+      return;
+    for (const auto& member : changed->members)
+      for (const auto& one : member->instances())
+        if (one.is_silent()
+            || (before && before.mapped().contains(server_name(one.id()))))
+          once_silent_[pool_name].insert(server_name(one.id()));
+  }
+
   result<json_value> call(const std::string& path,
                           const json_value& body) const {
     const auto& url = options_.urls.at(member_);
@@ -139,12 +151,16 @@ private:
     std::set<std::string> present;
     for (const auto& entry : *stored)
       present.insert(framework_of(entry.first));
+    std::set<std::string> checked;
+    for (const auto& entry : once_silent_)
+      checked.insert(entry.second.begin(), entry.second.end());
     // A catalog that may be stale is better than none, but no better than what
     // another process has written.
     keys_.compare(std::move(*stored), [&](const std::string& key) {
       auto framework = framework_of(key);
       auto known = batch.is_live.find(framework);
       return !present.contains(framework)
+             || checked.contains(key.substr(key.rfind('/') + 1))
              || (known != batch.is_live.end() ? known->second
                                               : batch.knows_all_frameworks);
     });
@@ -171,6 +187,9 @@ private:
   findings_table findings_;
   std::map<std::string, bool> is_live_;
   steady_time repair_at_;
+  /// Server names by pool. Checks are current even while the catalog is not,
+  /// as when a dead machine had the scheduler, so these keys are always kept.
+  std::map<std::string, std::set<std::string>> once_silent_;
   std::map<std::string, steady_time> removed_at_;
 };
 

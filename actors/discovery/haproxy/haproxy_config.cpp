@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/discovery/haproxy/haproxy_config.hpp"
 
+#include "actors/discovery/haproxy/server_planner.hpp"
+
 #include <spdlog/fmt/fmt.h>
 
 #include <algorithm>
@@ -25,6 +27,7 @@ defaults agora-tcp
   retries 3
   hash-type consistent
   timeout connect 2s
+  timeout check 2s
   timeout client 1h
   timeout server 1h
 
@@ -36,6 +39,7 @@ defaults agora-http
   retry-on conn-failure empty-response
   hash-type consistent
   timeout connect 2s
+  timeout check 2s
   timeout client 60s
   timeout server 60s
   timeout tunnel 1h
@@ -106,23 +110,59 @@ void write_shared_frontend(config_writer& out, const haproxy_layout& layout,
     out.line("  use_backend {}", entry.second);
 }
 
+/// Holds only after write_forwarding_headers. Of a list, the first is the
+/// client's.
+constexpr std::string_view came_by_https
+  = "{ req.hdr(X-Forwarded-Proto,1) -i https }";
+
+void write_forwarding_headers(config_writer& out,
+                              const haproxy_layout& layout) {
+  out.line("  option forwardfor");
+  if (layout.trusted_proxies.empty()) {
+    out.line("  http-request set-header X-Forwarded-Port %[dst_port]");
+    out.line(
+      "  http-request set-header X-Forwarded-Proto %[ssl_fc,iif(https,http)]");
+    return;
+  }
+  out.line("  acl trusted src {}", join_words(layout.trusted_proxies));
+  out.line("  http-request del-header x-forwarded- -m beg unless trusted");
+  out.line("  http-request del-header forwarded unless trusted");
+  out.line("  acl has_port req.hdr(X-Forwarded-Port) -m found");
+  out.line("  acl has_proto req.hdr(X-Forwarded-Proto) -m found");
+  // This proxy's port would not fit another's protocol.
+  out.line("  http-request set-header X-Forwarded-Port %[dst_port] if "
+           "!has_port !has_proto");
+  out.line("  http-request set-header X-Forwarded-Proto "
+           "%[ssl_fc,iif(https,http)] if !has_proto");
+}
+
+void write_redirects(config_writer& out, const haproxy_layout& layout) {
+  constexpr uint16_t https_port = 443;
+  auto write = [&](uint16_t port, std::string_view condition) {
+    // Only the shared frontend sets txn.host.
+    out.line("  http-request redirect code 301 location "
+             "https://%[var(txn.host)]{}%[pathq] if !{} "
+             "{{ var(txn.host) -m found }}{}",
+             port == https_port ? "" : fmt::format(":{}", port), came_by_https,
+             condition);
+  };
+  if (!layout.trusted_proxies.empty())
+    write(https_port, " trusted");
+  write(layout.https ? layout.https->port : https_port, "");
+}
+
 void write_http_rules(config_writer& out, const haproxy_layout& layout,
                       const backend_settings& settings) {
   if (!settings.allowed_networks.empty())
     out.line("  http-request deny unless {{ src {} }}",
              join_words(settings.allowed_networks));
-  // Only the shared frontend sets txn.host.
-  if (settings.redirects_to_https && layout.https)
-    out.line(
-      "  http-request redirect code 301 location "
-      "https://%[var(txn.host)]{}%[pathq] if !{{ ssl_fc }} "
-      "{{ var(txn.host) -m found }}",
-      layout.https->port == 443 ? "" : fmt::format(":{}", layout.https->port));
-  out.line("  option forwardfor");
+  write_forwarding_headers(out, layout);
+  if (settings.redirects_to_https)
+    write_redirects(out, layout);
   out.line("  http-request disable-l7-retry unless METH_GET");
-  out.line("  http-request set-header X-Forwarded-Port %[dst_port]");
-  out.line(
-    "  http-request set-header X-Forwarded-Proto %[ssl_fc,iif(https,http)]");
+  // A response's rules cannot read the request.
+  if (settings.hsts)
+    out.line("  http-request set-var(txn.https) bool(1) if {}", came_by_https);
   if (const auto& prefix = settings.stripped_path; !prefix.empty()) {
     out.line("  http-request set-path %[path]/ if {{ path -m str '{}' }}",
              prefix);
@@ -132,7 +172,7 @@ void write_http_rules(config_writer& out, const haproxy_layout& layout,
   }
   if (settings.hsts)
     out.line("  http-response set-header Strict-Transport-Security "
-             "max-age=15768000 if {{ ssl_fc }}");
+             "max-age=15768000 if {{ var(txn.https) -m found }}");
   // Dynamic cookies follow from a server's address, so all balancers agree.
   if (settings.sticky) {
     out.line("  cookie agora_server insert indirect nocache dynamic");
@@ -164,9 +204,9 @@ void write_backend(config_writer& out, const haproxy_layout& layout,
   else if (!settings.allowed_networks.empty())
     out.line("  tcp-request content reject unless {{ src {} }}",
              join_words(settings.allowed_networks));
-  for (const auto& [server_id, where] : one.servers)
-    out.text += fmt::format("  server {} {} weight {}\n", server_id,
-                            where.endpoint(), where.weight);
+  for (const auto& [server_id, where] : servers_with_backup(one))
+    out.text += fmt::format("  server {} {}\n", server_id,
+                            server_arguments(server_id, where));
 }
 
 } // namespace
@@ -197,8 +237,10 @@ std::string unsupported_by(const haproxy_layout& layout, const route& routing) {
   const auto& settings = routing.settings;
   if (!settings.certificate.empty() && layout.certificates.empty())
     return "the label SSL_CERT needs --certificates";
-  if (settings.redirects_to_https && !layout.https)
-    return "the label REDIRECT_TO_HTTPS needs --https-listen";
+  if (settings.redirects_to_https && !layout.https
+      && layout.trusted_proxies.empty())
+    return "the label REDIRECT_TO_HTTPS needs --https-listen or "
+           "--trusted-proxies";
   if (listen_host(layout, routing) != layout.service_host
       && !means_all_addresses(layout.service_host))
     return "the label BIND_ADDR is not --service-host " + layout.service_host;

@@ -26,6 +26,8 @@ struct haproxy_layout {
   std::string file_prefix = "agora";
   /// The files in `certificates` that `https` serves.
   std::vector<std::string> served_certificates = {};
+  /// Networks whose forwarding headers are passed on.
+  std::vector<std::string> trusted_proxies = {};
 };
 
 /// The backends that go into one configuration, by name.

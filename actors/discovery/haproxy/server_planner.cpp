@@ -10,17 +10,50 @@
 
 namespace agora::discovery {
 
+namespace {
+
+constexpr std::string_view backup_suffix = "-backup";
+
+// Two failed connections in a row take a server out, and only then is it
+// checked often. So idle servers cost nothing, and a new one is up at once.
+constexpr std::string_view check_arguments
+  = "check inter 24h fastinter 250ms downinter 250ms rise 1 fall 1 "
+    "observe layer4 error-limit 2 on-error mark-down";
+
+} // namespace
+
+std::map<std::string, server> servers_with_backup(const backend& one) {
+  auto all = one.servers;
+  auto first = std::ranges::find_if(all, [](const auto& entry) {
+    return entry.second.weight > 0;
+  });
+  if (first != all.end())
+    all.emplace(first->first + std::string{backup_suffix}, first->second);
+  return all;
+}
+
+std::string original_server(const std::string& name) {
+  return name.substr(0, name.find(backup_suffix));
+}
+
+std::string server_arguments(const std::string& name, const server& where) {
+  return fmt::format("{} weight {} {}", where.endpoint(), where.weight,
+                     name.ends_with(backup_suffix) ? "backup"
+                                                   : check_arguments);
+}
+
 void plan_servers(const std::string& backend_name, const backend& wanted,
                   live_servers& live, std::vector<std::string>& commands) {
-  for (const auto& [name, where] : wanted.servers) {
+  auto servers = servers_with_backup(wanted);
+  for (const auto& [name, where] : servers) {
     auto [entry, is_new] = live.try_emplace(name, live_server{where, false});
     auto& known = entry->second;
     if (known.is_enabled && known.where == where)
       continue;
     auto path = fmt::format("{}/{}", backend_name, name);
     if (is_new)
-      commands.push_back(fmt::format("add server {} {} weight {}", path,
-                                     where.endpoint(), where.weight));
+      commands.push_back(
+        fmt::format("add server {} {}", path, server_arguments(name, where)));
     if (known.where.endpoint() != where.endpoint())
       commands.push_back(fmt::format("set server {} addr {} port {}", path,
                                      where.address, where.port));
@@ -31,13 +64,14 @@ void plan_servers(const std::string& backend_name, const backend& wanted,
     if (is_new && wanted.routing.settings.sticky
         && wanted.routing.settings.is_http)
       commands.push_back("enable dynamic-cookie backend " + backend_name);
+    if (!known.is_enabled && !name.ends_with(backup_suffix))
+      commands.push_back("enable health " + path);
     if (!known.is_enabled)
       commands.push_back(fmt::format("set server {} state ready", path));
     known = {where, true};
   }
   for (auto& [name, known] : live)
-    if (!wanted.servers.contains(name)
-        && std::exchange(known.is_enabled, false))
+    if (!servers.contains(name) && std::exchange(known.is_enabled, false))
       commands.push_back(
         fmt::format("set server {}/{} state maint", backend_name, name));
 }
@@ -49,10 +83,10 @@ std::string first_error(std::string_view answer) {
       return line.starts_with(start);
     };
     if (!line.empty()
-        && std::ranges::none_of(std::array{"New server registered",
-                                           "IP changed", "no need to change",
-                                           "port changed"},
-                                is_harmless))
+        && std::ranges::none_of(
+          std::array{"New server registered", "IP changed", "no need to change",
+                     "port changed", "Health checks are not configured"},
+          is_harmless))
       return std::string{line};
   }
   return {};

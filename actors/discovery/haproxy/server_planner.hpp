@@ -15,6 +15,17 @@ struct live_server {
 /// The servers that one backend of a running HAProxy has, by name.
 using live_servers = std::map<std::string, live_server>;
 
+/// A backend's servers, and an unchecked copy of one of them. HAProxy uses that
+/// while all others are down, so that its checks never turn an overloaded or
+/// starting app into one without servers.
+std::map<std::string, server> servers_with_backup(const backend& one);
+
+/// The name of the server that `name` is a copy of, or else `name`.
+std::string original_server(const std::string& name);
+
+/// What follows a server's name, in the file and in `add server`.
+std::string server_arguments(const std::string& name, const server& where);
+
 /// Appends the runtime commands that make `live` equal to `wanted`, and updates
 /// `live`. New servers are enabled before old ones are disabled. A disabled
 /// server stays, until its requests are over.

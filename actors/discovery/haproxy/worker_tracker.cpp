@@ -56,7 +56,9 @@ status worker_tracker::set_servers(const backend_map& backends) {
     if (live == loaded_.backends.end())
       continue;
     plan_servers(name, *wanted, live->second, commands);
-    if (live->second.size() > wanted->servers.size())
+    if (std::ranges::any_of(live->second, [](const auto& entry) {
+          return !entry.second.is_enabled;
+        }))
       retiring_.insert(name);
   }
   auto answer = socket_.run(worker_, commands);
@@ -73,7 +75,8 @@ status worker_tracker::retire_servers(const std::string& name,
   auto active = socket_.busy_servers(worker_, name);
   if (!active)
     return active.error();
-  busy.insert(active->begin(), active->end());
+  for (const auto& used : *active)
+    busy.insert(original_server(used));
   auto is_done = true;
   std::erase_if(loaded_.backends.at(name), [&](const auto& entry) {
     if (entry.second.is_enabled)
@@ -106,7 +109,8 @@ status worker_tracker::find_busy(const std::set<std::string>& draining,
     auto active = socket_.busy_servers(pid);
     if (!active)
       return active.error();
-    busy.insert(active->begin(), active->end());
+    for (const auto& used : *active)
+      busy.insert(original_server(used));
   }
   std::erase_if(busy, [&](const std::string& name) {
     return !draining.contains(name);

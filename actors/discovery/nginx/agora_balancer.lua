@@ -16,6 +16,7 @@
 --
 -- An empty text is "-". agora_requests counts the open requests of each server
 -- and worker, so that those of a worker that has crashed can be ignored.
+-- It also has "down NAME" for each server that cannot be connected to.
 
 local balancer = require "ngx.balancer"
 
@@ -23,6 +24,8 @@ local shared = ngx.shared.agora_routes
 local requests = ngx.shared.agora_requests
 
 local MORE_TRIES = 3
+local CONNECT_SECONDS = 2
+local CHECK_PAUSE_SECONDS = 0.25
 local COOKIE = "agora_server"
 
 local M = {}
@@ -147,13 +150,54 @@ local function next_index(servers)
   return low
 end
 
+---@param server table
+local function is_down(server)
+  return requests:get("down " .. server.name)
+end
+
+-- The mark expires, so a timer that is lost keeps no server out.
+---@param is_exiting boolean
+---@param backend table
+---@param server table
+local function check(is_exiting, backend, server)
+  local key = "down " .. server.name
+  if is_exiting or not servers_of(backend).by_name[server.name] then return end
+  local socket = ngx.socket.tcp()
+  socket:settimeout(CONNECT_SECONDS * 1000)
+  if socket:connect(server.address, server.port) then
+    socket:close()
+    return requests:delete(key)
+  end
+  requests:set(key, true, 2 * CONNECT_SECONDS)
+  ngx.timer.at(CHECK_PAUSE_SECONDS, check, backend, server)
+end
+
+-- Takes out the server of a try that has waited for a connection in vain. A
+-- refusal costs no time, and a slow answer is no failure.
+---@param ctx table
+local function note_failure(ctx)
+  local times = (ngx.var.upstream_connect_time or ""):gmatch("[^, ]+")
+  for _ = 2, ctx.tries do times() end
+  if times() == "-" and ngx.now() - ctx.tried_at > CONNECT_SECONDS / 4
+    and requests:add("down " .. ctx.server.name, true, 2 * CONNECT_SECONDS) then
+    ngx.timer.at(0, check, ctx.backend, ctx.server)
+  end
+end
+
 ---@param ctx table
 ---@param servers table
 local function choose(ctx, servers)
   local wanted = not ctx.tries and ctx.cookie and servers.by_name[ctx.cookie]
-  if wanted or #servers == 0 then return wanted or nil end
+  if #servers == 0 or (wanted and not is_down(wanted)) then
+    return wanted or nil
+  end
   -- A retry goes to the neighbour of the server that failed.
   ctx.index = ctx.index and ctx.index % #servers + 1 or next_index(servers)
+  -- If all are down, this ends where it began.
+  for _ = 1, #servers do
+    if not is_down(servers[ctx.index]) then break end
+    ctx.index = ctx.index % #servers + 1
+  end
   return servers[ctx.index]
 end
 
@@ -205,6 +249,24 @@ end
 
 -- The phases of a request ----------------------------------------------------
 
+-- $agora_trusted is "1" for a balancer in front, and undefined without any.
+local function set_forwarding_headers()
+  local var = ngx.var
+  if var.agora_trusted == "1" then
+    local proto = var.http_x_forwarded_proto
+    var.agora_proto = proto or var.scheme
+    -- This proxy's port would not fit another's protocol.
+    var.agora_port = var.http_x_forwarded_port
+      or (proto and "" or var.server_port)
+  elseif var.agora_trusted then
+    for name in pairs(ngx.req.get_headers(0)) do
+      if name == "forwarded" or methods.beg(name, "x-forwarded-") then
+        ngx.req.clear_header(name)
+      end
+    end
+  end
+end
+
 function M.route()
   local ctx = { host = ngx.var.host, path = ngx.var.uri }
   local servers = servers_for(ctx)
@@ -213,6 +275,7 @@ function M.route()
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   end
   ngx.ctx.agora = ctx
+  set_forwarding_headers()
   local path, prefix = ctx.path, ctx.backend.stripped
   if prefix and methods.beg(path .. "/", prefix .. "/") then
     ngx.req.set_uri(path == prefix and "/" or path:sub(#prefix + 1))
@@ -221,6 +284,7 @@ end
 
 function M.balance()
   local ctx = ngx.ctx.agora
+  if ctx.tries then note_failure(ctx) end
   -- A request is counted before its server is checked again, so a drain that
   -- sees no request can miss none.
   repeat
@@ -231,7 +295,7 @@ function M.balance()
     count(ctx)
   until servers == servers_of(ctx.backend)
   if not ctx.tries then balancer.set_more_tries(MORE_TRIES) end
-  ctx.tries = true
+  ctx.tries, ctx.tried_at = (ctx.tries or 0) + 1, ngx.now()
   assert(balancer.set_current_peer(ctx.server.address, ctx.server.port))
 end
 

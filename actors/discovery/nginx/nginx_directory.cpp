@@ -3,6 +3,7 @@
 #include "actors/discovery/nginx/nginx_directory.hpp"
 
 #include "actors/discovery/nginx/shipped_files.hpp"
+#include "actors/discovery/pool.hpp"
 #include "runtime/base/directories.hpp"
 #include "runtime/base/replace_file.hpp"
 
@@ -20,7 +21,7 @@ constexpr std::string_view nginx_conf
 pid nginx.pid;
 error_log stderr warn;
 worker_processes auto;
-worker_shutdown_timeout 1m;
+worker_shutdown_timeout 24h;
 events {{ worker_connections 4096; }}
 
 http {{
@@ -34,7 +35,7 @@ http {{
   lua_package_path "./?.lua;{lua_path};";
   init_by_lua_block {{ require "agora_balancer" }}
   include agora_http.conf;
-
+{trusted}
   server {{
     listen {listen};
     location / {{ include agora_location.conf; }}
@@ -42,6 +43,7 @@ http {{
 
   server {{
     listen unix:control/nginx.sock;
+    add_header Agora-Marker {marker};
     include agora_control.conf;
   }}
 }}
@@ -49,10 +51,9 @@ http {{
 
 } // namespace
 
-result<std::filesystem::path>
-prepare_nginx_directory(const std::filesystem::path& directory,
-                        const std::filesystem::path& program,
-                        const node_address& listen) {
+result<nginx_site> prepare_nginx_directory(
+  const std::filesystem::path& directory, const std::filesystem::path& program,
+  const node_address& listen, const std::vector<std::string>& trusted_proxies) {
   if (auto error = make_directories(directory / "control", 0700))
     return fail(errc::io_failed,
                 "cannot create " + directory.string() + ": " + error.message());
@@ -69,13 +70,23 @@ prepare_nginx_directory(const std::filesystem::path& directory,
       modules += fmt::format("load_module \"{}\";\n", module.string());
   auto lua_path
     = modules.empty() ? "" : (prefix / "share/lua/5.1/?.lua;").string();
-  if (auto bad
-      = replace_file(directory / "nginx.conf",
-                     fmt::format(nginx_conf, fmt::arg("modules", modules),
-                                 fmt::arg("lua_path", lua_path),
-                                 fmt::arg("listen", to_string(listen)))))
+  auto trusted = trusted_proxies.empty()
+                   ? ""
+                   : "  geo $agora_trusted { default 0; "
+                       + join_words(trusted_proxies, " 1; ") + " 1; }\n";
+  auto render = [&](const std::string& marker) {
+    return fmt::format(
+      nginx_conf, fmt::arg("modules", modules), fmt::arg("lua_path", lua_path),
+      fmt::arg("listen", to_string(listen)), fmt::arg("trusted", trusted),
+      fmt::arg("marker", marker));
+  };
+  auto all_text = render({});
+  for (const auto& file : shipped_files)
+    all_text += file.second;
+  nginx_site site{directory / "control/nginx.sock", fingerprint(all_text)};
+  if (auto bad = replace_file(directory / "nginx.conf", render(site.marker)))
     return bad;
-  return directory / "control/nginx.sock";
+  return site;
 }
 
 } // namespace agora::discovery

@@ -9,12 +9,19 @@
 
 namespace agora::discovery {
 
+struct nginx_site {
+  /// The Unix socket of the Lua balancer.
+  std::filesystem::path control;
+  /// Depends on all files of a supervised nginx. One that has loaded them sends
+  /// it in the header Agora-Marker.
+  std::string marker = {};
+};
+
 /// Writes what a supervised nginx needs into `directory`, in which it runs.
 /// @param program Debian's nginx, with its Lua module, or OpenResty's.
-/// @returns the path of its control socket, or errc::io_failed.
-result<std::filesystem::path>
-prepare_nginx_directory(const std::filesystem::path& directory,
-                        const std::filesystem::path& program,
-                        const node_address& listen);
+/// @returns errc::io_failed if it cannot.
+result<nginx_site> prepare_nginx_directory(
+  const std::filesystem::path& directory, const std::filesystem::path& program,
+  const node_address& listen, const std::vector<std::string>& trusted_proxies);
 
 } // namespace agora::discovery

@@ -46,9 +46,10 @@ std::vector<pool_finding> nginx_findings(const pool& which) {
 
 class nginx_output final : public output {
 public:
-  nginx_output(std::filesystem::path control,
-               std::unique_ptr<proxy_process> daemon)
-    : control_(std::move(control)), daemon_(std::move(daemon)) {
+  nginx_output(nginx_site site, std::unique_ptr<proxy_process> daemon)
+    : control_(std::move(site.control)),
+      marker_(std::move(site.marker)),
+      daemon_(std::move(daemon)) {
     // nop
   }
 
@@ -56,13 +57,13 @@ public:
     return "nginx";
   }
 
-  output_report sync(const output_batch& batch, steady_time) override {
+  output_report sync(const output_batch& batch, steady_time now) override {
     for (const auto& [name, changed] : batch.pools) {
       auto found
         = changed ? nginx_findings(*changed) : std::vector<pool_finding>{};
-      auto is_routed
+      auto is_served
         = changed && (found.empty() || found[0].kind == catalog::Finding::NOTE);
-      keys_.set(name, is_routed ? nginx_keys_of(*changed) : key_values{});
+      keys_.set(name, is_served ? nginx_keys_of(*changed) : key_values{});
       findings_.set(name, std::move(found));
     }
     auto busy = apply(batch.draining);
@@ -70,7 +71,8 @@ public:
       busy = apply(batch.draining);
     if (!busy)
       return output_report::failure(busy.error());
-    return {true, {}, std::move(*busy), findings_.take_changed()};
+    return {true, reload_if_outdated(now), std::move(*busy),
+            findings_.take_changed()};
   }
 
   void stop() override {
@@ -79,6 +81,19 @@ public:
   }
 
 private:
+  /// @returns an error's text once a reload has had its time.
+  std::string reload_if_outdated(steady_time now) {
+    constexpr std::chrono::seconds reload_interval{10};
+    if (!daemon_ || loaded_marker_ == marker_)
+      return {};
+    if (now >= reload_at_) {
+      reload_at_ = now + reload_interval;
+      ++reloads_;
+      daemon_->hang_up();
+    }
+    return reloads_ > 1 ? "the reload has failed; nginx's log says why" : "";
+  }
+
   result<std::set<std::string>> apply(const std::set<std::string>& draining) {
     if (daemon_ && !daemon_->is_running())
       if (auto bad = start())
@@ -177,10 +192,15 @@ private:
     if (!expected.empty() && boot != expected)
       return fail(errc::conflict, "nginx has restarted");
     boot_ = boot;
+    loaded_marker_ = field_value(answer->headers, "Agora-Marker");
     return std::string{rest};
   }
 
   std::filesystem::path control_;
+  std::string marker_;
+  std::string loaded_marker_;
+  steady_time reload_at_;
+  uint64_t reloads_ = 0;
   std::unique_ptr<proxy_process> daemon_;
   key_mirror keys_;
   findings_table findings_;
@@ -217,9 +237,8 @@ key_values nginx_keys_of(const pool& which) {
 }
 
 std::unique_ptr<output>
-make_nginx_output(std::filesystem::path control,
-                  std::unique_ptr<proxy_process> daemon) {
-  return std::make_unique<nginx_output>(std::move(control), std::move(daemon));
+make_nginx_output(nginx_site site, std::unique_ptr<proxy_process> daemon) {
+  return std::make_unique<nginx_output>(std::move(site), std::move(daemon));
 }
 
 } // namespace agora::discovery

@@ -3,20 +3,18 @@
 #pragma once
 
 #include "actors/discovery/key_mirror.hpp"
+#include "actors/discovery/nginx/nginx_directory.hpp"
 #include "actors/discovery/output.hpp"
-
-#include <filesystem>
 
 namespace agora::discovery {
 
 /// The entries of a pool in the shared dictionary; see agora_balancer.lua.
 key_values nginx_keys_of(const pool& which);
 
-/// Pushes routes to the Lua balancer behind the Unix socket `control`, and
-/// again whenever nginx has restarted.
+/// Pushes routes to the Lua balancer, and again whenever nginx has restarted.
+/// It reloads an adopted nginx that runs with other files.
 /// @param daemon Null for an nginx that something else runs.
 std::unique_ptr<output>
-make_nginx_output(std::filesystem::path control,
-                  std::unique_ptr<proxy_process> daemon);
+make_nginx_output(nginx_site site, std::unique_ptr<proxy_process> daemon);
 
 } // namespace agora::discovery

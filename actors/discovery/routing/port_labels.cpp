@@ -51,12 +51,9 @@ bool is_network(const std::string& value) {
 }
 
 bool read_networks(const std::string& value, port_labels& into) {
-  // HAProxy takes 64 words a line.
-  constexpr size_t networks_limit = 50;
   auto& networks = into.settings.allowed_networks;
   networks = split_words(value, ", \t");
-  return !networks.empty() && networks.size() <= networks_limit
-         && std::ranges::all_of(networks, is_network);
+  return is_network_list(networks);
 }
 
 bool read_hosts(const std::string& value, port_labels& into) {
@@ -160,6 +157,13 @@ constexpr auto label_readers = std::to_array<label_reader>({
 });
 
 } // namespace
+
+bool is_network_list(const std::vector<std::string>& networks) {
+  // HAProxy takes 64 words a line.
+  constexpr size_t networks_limit = 50;
+  return !networks.empty() && networks.size() <= networks_limit
+         && std::ranges::all_of(networks, is_network);
+}
 
 const label_reader* find_port_label(std::string_view name) {
   const auto* found

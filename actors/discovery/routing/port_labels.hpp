@@ -30,6 +30,9 @@ struct label_reader {
   bool (*read)(const std::string& value, port_labels& into);
 };
 
+/// Whether these are 1 to 50 IP addresses or networks in CIDR notation.
+bool is_network_list(const std::vector<std::string>& networks);
+
 /// Null if the label is not supported.
 const label_reader* find_port_label(std::string_view name);
 

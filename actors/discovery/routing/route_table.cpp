@@ -108,20 +108,29 @@ wanted_claims claims_of(const catalog::Service& service,
 }
 
 void add_servers(const catalog::Service& service, int index, uint32_t weight,
-                 backend& into) {
+                 bool has_alternative, backend& into) {
   for (const auto& one : service.instances())
-    if (one.state() == catalog::Instance::READY && !one.address().empty()
+    if (is_routed(one, has_alternative) && !one.address().empty()
         && index < one.ports_size() && one.ports(index) > 0
         && one.ports(index) <= UINT16_MAX)
       into.servers[server_name(one.id())]
         = {one.address(), static_cast<uint16_t>(one.ports(index)), weight};
 }
 
-std::string unresolved_host(const catalog::Service& service) {
-  for (const auto& one : service.instances())
-    if (one.address().empty())
-      return one.host();
-  return {};
+/// What keeps instances from being routed, with the first host of each cause.
+std::vector<std::string> instance_notes(const catalog::Service& service) {
+  const auto& all = service.instances();
+  std::vector<std::string> notes;
+  if (auto one
+      = std::ranges::find(all, std::string{}, &catalog::Instance::address);
+      one != all.end())
+    notes.push_back("it cannot resolve the agent's name "
+                    + quoted_excerpt(one->host()));
+  if (auto one = std::ranges::find_if(all, &catalog::Instance::is_silent);
+      one != all.end())
+    notes.push_back("an instance on " + quoted_excerpt(one->host())
+                    + " does not answer");
+  return notes;
 }
 
 } // namespace
@@ -163,7 +172,7 @@ void route_table::put(const std::string& name, service_ptr service) {
   if (before
       && before->definition().SerializeAsString()
            == definition.SerializeAsString()
-      && unresolved_host(*before) == unresolved_host(*which.service))
+      && instance_notes(*before) == instance_notes(*which.service))
     return;
   which.was_holder = !claims_.held_by(name).empty();
   read_definition(which);
@@ -226,10 +235,9 @@ void route_table::admit(const std::string& name, app& which) {
       found.push_back({Finding::LEFT_OUT, {}, i});
   for (const auto& note : which.wanted->notes)
     found.push_back({Finding::NOTE, note});
-  if (auto host = unresolved_host(*which.service);
-      !host.empty() && !which.granted.empty())
-    found.push_back({Finding::NOTE, "it cannot resolve the agent's name "
-                                      + quoted_excerpt(host)});
+  if (!which.granted.empty())
+    for (auto& note : instance_notes(*which.service))
+      found.push_back({Finding::NOTE, std::move(note)});
   if (which.wanted->ports.empty() && which.wanted->has_other_group)
     found = {{Finding::OTHER_GROUP, "its HAPROXY_GROUP is not one of "
                                       + join_words(options_.groups, ", ")}};
@@ -284,6 +292,13 @@ route_table::members_of(const std::string& pool_name) const {
 }
 
 pool_ptr route_table::build_pool(const std::string& pool_name) const {
+  std::set<std::string> answering;
+  for (const auto& name : members_of(pool_name))
+    if (const auto& which = apps_.at(name);
+        has_answering_instance(*which.service))
+      for (const auto& [backend, granted] : which.granted)
+        if (granted.second.weight > 0)
+          answering.insert(backend);
   auto built = std::make_shared<pool>();
   for (const auto& name : members_of(pool_name)) {
     const auto& which = apps_.at(name);
@@ -306,7 +321,8 @@ pool_ptr route_table::build_pool(const std::string& pool_name) const {
       for (const auto& match : port.routing.matches)
         if (std::ranges::count(into.routing.matches, match) == 0)
           into.routing.matches.push_back(match);
-      add_servers(*which.service, index, port.weight, into);
+      add_servers(*which.service, index, port.weight,
+                  answering.contains(backend), into);
     }
   }
   return built->members.empty() ? nullptr : built;

@@ -42,12 +42,6 @@ struct follower_state {
 
 using source_ptr = source_actor::stateful_pointer<follower_state>;
 
-std::chrono::milliseconds timeout_of(exchange_kind kind) {
-  using std::chrono::seconds;
-  // An idle stream has a blank line every 10 s.
-  return kind == exchange_kind::report ? seconds{5} : seconds{25};
-}
-
 /// A tenant's scheduler never gets this process's token, but a ticket for its
 /// own role, which the root sends with a redirect. Blocks.
 std::optional<std::string> token_for_source(source_ptr self) {
@@ -60,12 +54,14 @@ std::optional<std::string> token_for_source(source_ptr self) {
   auto path = "/tenants/" + state.options.framework + "/agora/catalog/events";
   http_client_options options;
   options.timeout = 2s;
-  for (const auto& root : state.options.root_urls) {
+  for (auto& root : state.options.root_urls) {
     auto answer = http_exchange({"GET", root + path, {}, {}, {}},
                                 with_credentials(options));
     if (answer && !field_value(answer->headers, "Agora-Ticket").empty()) {
       state.ticket = field_value(answer->headers, "Agora-Ticket");
       state.ticket_due = self->clock().now() + 10min;
+      // The next renewal need not wait for a silent scheduler again.
+      root.swap(state.options.root_urls.front());
       return state.ticket;
     }
   }
@@ -82,7 +78,7 @@ void start_exchange(source_ptr self, source_request what) {
   };
   auto tag = what.tag;
   http_client_options options;
-  options.timeout = timeout_of(tag.kind);
+  options.timeout = what.timeout;
   if (tag.kind == exchange_kind::stream)
     options.on_data = [=](std::string_view part) {
       if (state->attempt != tag.attempt || state->backlog > backlog_bytes)
@@ -121,7 +117,8 @@ void end_source(source_ptr self, const caf::error& reason) {
   auto& state = self->state;
   // A report in flight would register this balancer again.
   state.client.reset();
-  if (state.options.unregisters_at_exit && state.was_live) {
+  if (state.options.unregisters_at_exit && !*state.options.keeps_proxies
+      && state.was_live) {
     http_client_options options;
     options.timeout = std::chrono::seconds{1};
     // If this fails, the lease ends by itself.

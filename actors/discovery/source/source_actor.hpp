@@ -4,6 +4,8 @@
 
 #include "actors/discovery/interfaces.hpp"
 
+#include <atomic>
+
 namespace agora::discovery {
 
 struct source_options {
@@ -14,6 +16,8 @@ struct source_options {
   std::string name;
   /// No proxy outlives this process, so drains need not wait for its return.
   bool unregisters_at_exit = false;
+  /// Overrides that; see discovery_options.
+  std::shared_ptr<const std::atomic<bool>> keeps_proxies = {};
   /// Of a tenant: the framework that must answer.
   std::string framework = {};
   /// Of a tenant: the schedulers of its root.

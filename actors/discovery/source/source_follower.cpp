@@ -17,6 +17,12 @@ constexpr auto first_pause = 20ms;
 constexpr auto longest_pause = 500ms;
 constexpr auto shortest_report_interval = 20ms;
 constexpr auto heartbeat_interval = 2s;
+constexpr auto report_timeout = 3s;
+constexpr auto first_snapshot_timeout = 4s;
+constexpr int snapshot_doublings_limit = 3;
+/// A stream has a blank line at once, and then every 10 s.
+constexpr auto stream_begin_timeout = 2s;
+constexpr auto stream_timeout = 25s;
 constexpr json_limits catalog_limits{size_t{256} << 20};
 
 } // namespace
@@ -46,31 +52,39 @@ steady_time source_follower::report_due() const {
 }
 
 steady_time source_follower::next_deadline() const {
-  return std::min(is_open_ ? steady_time::max() : retry_at_, report_due());
+  return std::min(is_open_ ? begin_by_ : retry_at_, report_due());
 }
 
 std::vector<source_request> source_follower::take_requests(steady_time now) {
   std::vector<source_request> requests;
-  auto add = [&](exchange_kind kind, const char* method, std::string target) {
+  auto add = [&](exchange_kind kind, const char* method, std::string target,
+                 std::chrono::milliseconds timeout) {
     requests.push_back(
-      {{kind, attempt_}, {method, std::move(target), {}, {}, {}}});
+      {{kind, attempt_}, {method, std::move(target), {}, {}, {}}, timeout});
     return &requests.back().request;
   };
+  if (now >= begin_by_)
+    move_on("it does not answer", now);
   if (!is_open_ && now >= retry_at_) {
     is_open_ = true;
-    if (position_.epoch.empty())
-      add(exchange_kind::snapshot, "GET", url() + "/agora/catalog");
-    else
-      add(exchange_kind::stream, "GET", url() + "/agora/catalog/events")
+    if (position_.epoch.empty() && !seeks_scheduler_) {
+      add(exchange_kind::snapshot, "GET", url() + "/agora/catalog",
+          first_snapshot_timeout * (1 << snapshot_timeouts_));
+    } else {
+      begin_by_ = now + stream_begin_timeout;
+      add(exchange_kind::stream, "GET", url() + "/agora/catalog/events",
+          stream_timeout)
         ->headers
         = {{"Last-Event-ID",
             position_.epoch + "-" + std::to_string(position_.sequence)}};
+    }
   }
   if (now >= report_due()) {
     auto body = report_->summary;
     if (std::exchange(sent_findings_, report_->findings) != report_->findings)
       *body.mutable_findings() = *report_->findings;
-    add(exchange_kind::report, "PUT", registration_url())->body = to_json(body);
+    add(exchange_kind::report, "PUT", registration_url(), report_timeout)->body
+      = to_json(body);
     reported_at_ = now;
     report_has_changed_ = false;
     report_in_flight_ = true;
@@ -85,6 +99,7 @@ void source_follower::set_report(balancer_report report) {
 
 void source_follower::disconnect(const std::string& why, steady_time now) {
   ++attempt_;
+  begin_by_ = steady_time::max();
   is_open_ = is_live_ = report_in_flight_ = false;
   report_has_changed_ = true;
   sent_findings_ = nullptr;
@@ -96,6 +111,7 @@ void source_follower::disconnect(const std::string& why, steady_time now) {
 
 void source_follower::resynchronize(steady_time now) {
   position_ = {};
+  seeks_scheduler_ = false;
   disconnect({}, now);
 }
 
@@ -128,9 +144,22 @@ void source_follower::take_answer(exchange_tag tag,
     why = answer ? "status " + std::to_string(code) + " "
                      + quoted_excerpt(answer->body)
                  : text_of(answer.error());
-  disconnect(url() + ": " + why, now);
+  if (tag.kind == exchange_kind::snapshot && !answer
+      && code_of(answer.error()) == errc::timeout)
+    snapshot_timeouts_
+      = std::min(snapshot_timeouts_ + 1, snapshot_doublings_limit);
+  move_on(why, now);
+}
+
+void source_follower::move_on(const std::string& why, steady_time now) {
+  auto failed = url();
+  disconnect(failed + ": " + why, now);
+  seeks_scheduler_ = true;
   leader_.clear();
   url_index_ = (url_index_ + 1) % urls_.size();
+  // A standby may have redirected to the next of the list.
+  if (url() == failed)
+    url_index_ = (url_index_ + 1) % urls_.size();
 }
 
 void source_follower::take_snapshot(const std::string& body, steady_time now) {
@@ -146,6 +175,7 @@ void source_follower::take_snapshot(const std::string& body, steady_time now) {
   if (!framework_.empty() && snapshot.framework() != framework_)
     return disconnect(url() + " is not " + framework_ + " any more", now);
   position_ = {snapshot.epoch(), snapshot.sequence()};
+  snapshot_timeouts_ = 0;
   is_open_ = false;
   retry_at_ = now;
   auto& learned = update(now);
@@ -173,7 +203,11 @@ void source_follower::take_data(exchange_tag tag, std::string_view data,
                                 steady_time now) {
   if (tag.attempt != attempt_)
     return;
+  // A scheduler refuses a stream without a position.
+  if (position_.epoch.empty())
+    return resynchronize(now);
   is_live_ = true;
+  begin_by_ = steady_time::max();
   update(now);
   unread_ += data;
   auto is_intact = unread_.size() <= catalog_limits.bytes;

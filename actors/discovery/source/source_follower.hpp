@@ -19,6 +19,8 @@ struct exchange_tag {
 struct source_request {
   exchange_tag tag;
   http_request request;
+  /// For the whole exchange; in a stream, for each silence.
+  std::chrono::milliseconds timeout{};
 };
 
 /// Follows the catalog of one service framework, and reports to it. No I/O.
@@ -74,6 +76,7 @@ private:
   const std::string& url() const;
   source_update& update(steady_time now);
   void disconnect(const std::string& why, steady_time now);
+  void move_on(const std::string& why, steady_time now);
   void take_snapshot(const std::string& body, steady_time now);
   void take_receipt(const http_response& response, steady_time now);
   bool take_event(std::string_view data, steady_time now);
@@ -89,6 +92,14 @@ private:
   /// The snapshot's request or the stream is open.
   bool is_open_ = false;
   bool is_live_ = false;
+  /// After a failure, the stream is asked for even without a position. A
+  /// standby redirects that at once, but would relay a snapshot's request to an
+  /// active scheduler that may be frozen.
+  bool seeks_scheduler_ = false;
+  /// When a stream that has not begun is given up.
+  steady_time begin_by_ = steady_time::max();
+  /// In a row. Each doubles the time that the next snapshot may take.
+  int snapshot_timeouts_ = 0;
   steady_time retry_at_;
   std::chrono::milliseconds pause_{0};
   /// Empty until there is a snapshot to resume from.

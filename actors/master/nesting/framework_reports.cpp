@@ -72,7 +72,8 @@ v1::FrameworkStatus describe_framework(const master_context& context,
   return made;
 }
 
-std::optional<v1::DiscoveredTask> describe_discovered(const task_record& task) {
+std::optional<v1::DiscoveredTask>
+describe_discovered(const master_context& context, const task_record& task) {
   constexpr size_t discovery_bytes = size_t{16} << 10;
   v1::TaskInfo info;
   if (!has_discovery(task.task_info) || !info.ParseFromString(task.task_info)
@@ -89,6 +90,7 @@ std::optional<v1::DiscoveredTask> describe_discovered(const task_record& task) {
   if (info.has_health_check())
     made.set_healthy(task.latest_status().healthy());
   made.set_hostname(task.agent->hostname);
+  made.set_agent_port(context.agents.http_port_of(task.agent->id));
   made.mutable_discovery()->Swap(info.mutable_discovery());
   if (made.discovery().name().empty())
     made.mutable_discovery()->set_name(info.name());

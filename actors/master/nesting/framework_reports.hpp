@@ -23,6 +23,7 @@ v1::FrameworkStatus describe_framework(const master_context& context,
                                        const framework_record& framework);
 
 /// Nothing for a task without DiscoveryInfo.
-std::optional<v1::DiscoveredTask> describe_discovered(const task_record& task);
+std::optional<v1::DiscoveredTask>
+describe_discovered(const master_context& context, const task_record& task);
 
 } // namespace agora

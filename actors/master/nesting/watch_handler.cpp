@@ -83,7 +83,7 @@ void watch_handler::continue_snapshot(cluster_watch& watch) {
         watch.next_task = task_key{one.id, task_id{at->first}};
         return false;
       }
-      if (auto found = describe_discovered(at->second)) {
+      if (auto found = describe_discovered(context_, at->second)) {
         left -= std::min(left, found->ByteSizeLong() / bytes_per_task);
         *report_for(watch.session).add_tasks() = std::move(*found);
       }
@@ -121,7 +121,7 @@ void watch_handler::report_task(const task_key& key, bool has_ended) {
     return;
   std::optional<v1::DiscoveredTask> found;
   if (const auto* task = context_.state.find_task(key)) {
-    found = describe_discovered(*task);
+    found = describe_discovered(context_, *task);
   } else if (has_ended) {
     // It went straight to the history.
     found.emplace().set_ended(true);

@@ -2,5 +2,5 @@
 # SPDX-License-Identifier: Apache-2.0
 agora_test(actors_discovery_test
   SOURCES machine_test.cpp name_table_test.cpp planners_test.cpp
-          routing_test.cpp source_follower_test.cpp
+          routing_test.cpp source_follower_test.cpp checks_test.cpp
   DEPENDS agora::actors_discovery_outputs)

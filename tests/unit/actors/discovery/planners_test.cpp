@@ -17,9 +17,13 @@ TEST(ServerPlanner, EnablesBeforeItDisablesAndRepeatsNothing) {
     plan_servers("x", wanted, live, commands);
   EXPECT_THAT(commands,
               testing::ElementsAre(
-                "set server x/b weight 5", "set server x/b state ready",
-                "add server x/c [::1]:3 weight 100",
-                "set server x/c state ready", "set server x/a state maint"));
+                "set server x/b weight 5", "enable health x/b",
+                "set server x/b state ready",
+                "add server x/b-backup 10.0.0.1:2 weight 5 backup",
+                "set server x/b-backup state ready",
+                testing::StartsWith("add server x/c [::1]:3 weight 100 check "),
+                "enable health x/c", "set server x/c state ready",
+                "set server x/a state maint"));
 }
 
 TEST(HaproxyConfig, MarkerDependsOnRoutesButNotOnServers) {

@@ -47,6 +47,25 @@ TEST_F(SourceFollowerTest, ResumesAfterTheLastWholeEventAtTheNextScheduler) {
   EXPECT_EQ(field_value(again.headers, "Last-Event-ID"), "e-5");
 }
 
+TEST_F(SourceFollowerTest, LeavesAFrozenSchedulerThatAStandbyStillNames) {
+  using namespace std::chrono_literals;
+  auto relayed = next();
+  EXPECT_EQ(relayed.timeout, 4s);
+  answer(relayed, fail(errc::timeout, "frozen"));
+  for (int round = 0; round < 10; ++round) {
+    EXPECT_EQ(next().request.target, "http://b/agora/catalog/events");
+    EXPECT_EQ(follower.next_deadline(), now + 2s);
+    EXPECT_TRUE(follower.take_requests(now += 2s).empty());
+    auto standby = next();
+    EXPECT_EQ(standby.request.target, "http://a/agora/catalog/events");
+    answer(standby, http_response{round < 9 ? 307 : 410,
+                                  {{"X-Marathon-Leader", "http://b"}}});
+  }
+  auto snapshot = next();
+  EXPECT_EQ(snapshot.request.target, "http://a/agora/catalog");
+  EXPECT_EQ(snapshot.timeout, 8s) << "a large catalog must get through";
+}
+
 TEST_F(SourceFollowerTest, GapOrRefusedResumeReadsASnapshot) {
   auto stream = open_stream();
   follower.take_data(stream.tag, event(6), now);

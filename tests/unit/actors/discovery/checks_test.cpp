@@ -1,0 +1,149 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/discovery/discovery_machine.hpp"
+#include "tests/unit/actors/discovery/sample_services.hpp"
+
+namespace agora::discovery {
+namespace {
+
+/// /a has instances at the ports 1 and 2, whose agents are at 101 and 102.
+class ChecksTest : public testing::Test {
+protected:
+  using enum probe_outcome;
+  using port_set = std::set<uint16_t>;
+
+  ChecksTest() {
+    service.clear_instances();
+    for (uint32_t port : {1, 2})
+      add_instance(service, port);
+  }
+
+  static void add_instance(catalog::Service& to, uint32_t port) {
+    auto& one = *to.add_instances() = sample(std::to_string(port)).instances(0);
+    one.set_ports(0, port);
+    one.set_agent_port(100 + port);
+  }
+
+  void lose_first(bool was_ready = true) {
+    service.mutable_instances(0)->set_state(catalog::Instance::UNREACHABLE);
+    service.mutable_instances(0)->set_was_ready(was_ready);
+  }
+
+  /// Publishes the services, and plays 5 s in which `faults` hold by port.
+  port_set routed_with(std::map<uint16_t, probe_outcome> faults) {
+    source_update update;
+    auto& all = update.snapshot.emplace();
+    all.set_framework("f");
+    *all.add_services() = service;
+    *all.add_services() = other;
+    machine.take_update(std::move(update));
+    for (auto end = now + std::chrono::seconds{5}; now < end;
+         now += check_table::round_interval) {
+      while (!open.empty() && open.begin()->first < now)
+        machine.take_probe_results({open.extract(open.begin()).mapped()}, now);
+      for (const auto& one : machine.take_probes(now)) {
+        auto outcome = faults[one.ports.at(0)];
+        auto waits = outcome == hung || outcome == no_connection;
+        open.emplace(waits ? now + one.timeout : now,
+                     probe_result{one.id, outcome});
+        probed.insert(one.ports.at(0));
+      }
+    }
+    return routed();
+  }
+
+  port_set routed() {
+    auto batch = machine.take_batch(0, now).value_or(output_batch{});
+    machine.take_report(0, {}, now);
+    if (!batch.pools.empty())
+      first_pool = batch.pools.begin()->second;
+    port_set ports;
+    for (const auto& entry : first_pool->backends.begin()->second.servers)
+      ports.insert(entry.second.port);
+    return ports;
+  }
+
+  const discovery_machine::settings settings{{}, 1, {"haproxy"}, "url", "e"};
+  const port_set both{1, 2};
+  const port_set second{2};
+  discovery_machine machine{settings, {}, {}};
+  catalog::Service service = sample("/a", {}, 1, 80);
+  catalog::Service other = sample("/b");
+  std::multimap<steady_time, probe_result> open;
+  port_set probed;
+  pool_ptr first_pool;
+  steady_time now;
+};
+
+TEST_F(ChecksTest, ProbesNoInstanceWhileItsAgentAnswers) {
+  EXPECT_EQ(routed_with({{1, hung}}), both);
+  EXPECT_EQ(probed, (port_set{101, 102}));
+}
+
+TEST_F(ChecksTest, DeadOrFrozenMachineLeavesWithinFiveSecondsAndReturns) {
+  for (auto fault : {hung, no_connection}) {
+    EXPECT_EQ(routed_with({{101, fault}, {1, fault}}), second);
+    EXPECT_EQ(routed_with({}), both);
+  }
+}
+
+TEST_F(ChecksTest, FailedOrFirewalledAgentTakesNoInstanceOut) {
+  EXPECT_EQ(routed_with({{101, hung}}), both);
+  EXPECT_EQ(routed_with({{101, refused}, {1, hung}}), both);
+  EXPECT_EQ(routed_with({{101, no_connection}, {1, hung}}), both);
+}
+
+TEST_F(ChecksTest, LastReadyInstancesStay) {
+  EXPECT_EQ(routed_with({{101, hung}, {1, hung}, {102, hung}, {2, hung}}),
+            both);
+  EXPECT_EQ(machine.services().silent_instances(), 2U);
+}
+
+TEST_F(ChecksTest, SilentCanaryLeavesItsGroup) {
+  uint32_t port = 0;
+  for (auto* app : {&service, &other}) {
+    *app = sample(app->definition().id(), {{"DEPLOYMENT_GROUP", "g"}}, 1, 80);
+    app->clear_instances();
+    add_instance(*app, ++port);
+  }
+  EXPECT_EQ(routed_with({{101, hung}, {1, hung}}), second);
+}
+
+TEST_F(ChecksTest, InstanceWithoutTcpPortsFollowsAnAgentThatHasAnswered) {
+  service.mutable_instances(0)->clear_ports();
+  routed_with({{101, no_connection}});
+  EXPECT_EQ(machine.services().silent_instances(), 0U);
+  routed_with({});
+  routed_with({{101, no_connection}});
+  EXPECT_EQ(machine.services().silent_instances(), 1U);
+}
+
+TEST_F(ChecksTest, UnreachableInstanceIsRoutedIfItWasReadyAndUntilItEnds) {
+  lose_first(false);
+  EXPECT_EQ(routed_with({}), second);
+  lose_first();
+  EXPECT_EQ(routed_with({{101, no_connection}}), both);
+  EXPECT_EQ(routed_with({{1, refused}}), second);
+  EXPECT_EQ(routed_with({}), second) << "another program has its port";
+  service.mutable_instances(0)->set_state(catalog::Instance::READY);
+  EXPECT_EQ(routed_with({}), both);
+}
+
+TEST_F(ChecksTest, UnreachableInstanceLosesItsPortToAnotherApp) {
+  lose_first();
+  other.mutable_instances(0)->set_ports(0, 1);
+  EXPECT_EQ(routed_with({}), second);
+}
+
+TEST_F(ChecksTest, RestartKeepsASilentInstanceOut) {
+  routed_with({{101, hung}, {1, hung}});
+  catalog::StoredPool stored;
+  *stored.add_services() = *first_pool->members.at(0);
+  machine = {settings, {stored}, now};
+  open.clear();
+  EXPECT_EQ(routed(), second);
+  EXPECT_EQ(routed_with({}), both);
+}
+
+} // namespace
+} // namespace agora::discovery
