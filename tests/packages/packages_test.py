@@ -10,6 +10,9 @@ from machines import SOURCE, machines, prepare_root
 
 INSTALL = "apt-get install --yes ./agora_*.deb"
 TASKS = "agora tasks --state running | awk 'NR > 1 {print $1}' | sort"
+DISCOVERY_IS_READY = (
+    'curl -fs $(grep -oP "discovery up listen=\\K\\S+" '
+    '/var/log/agora/discovery/agorad.log | tail -n 1)/status')
 
 
 def setUpModule():
@@ -35,6 +38,21 @@ class Production(unittest.TestCase):
                                 to.root / "root" / name)
         return output
 
+    def upgrade_under_load(self, machine):
+        pid = "systemctl show --property MainPID agora-discovery"
+        proxy = "cat /var/lib/agora/discovery/haproxy/process"
+        before = machine.shell(pid), machine.shell(proxy)
+        machine.shell(f"""rm -f upgraded
+            until [ -e upgraded ]; do
+              curl -fsSm 30 -H "Host: web.example" 10.0.0.$N || exit 1
+            done &
+            trap 'touch upgraded' EXIT
+            dpkg --install agora_*.deb
+            {until(DISCOVERY_IS_READY)}
+            touch upgraded; wait $!""")
+        self.assertNotEqual(machine.shell(pid), before[0])
+        self.assertEqual(machine.shell(proxy), before[1])
+
     def test_the_manual_leads_to_a_service_that_survives_a_machine(self):
         first, second, third = all_three = self.enterContext(machines(3))
         self.assertEqual(self.follow_manual(all_three).count("hello from"), 3)
@@ -51,11 +69,20 @@ class Production(unittest.TestCase):
         self.assertEqual(len(tasks.split()), 3)
         pid = "systemctl show --property MainPID agora-agent"
         before = second.shell(pid)
-        second.shell("dpkg --install agora_*.deb")
+        self.upgrade_under_load(second)
         self.assertNotEqual(second.shell(pid), before)
         second.shell(until('curl -s -H "Host: web.example" 10.0.0.2 '
                            '| grep "from 10.0.0.2"'))
         self.assertEqual(second.shell(TASKS), tasks)
+        # The unit of an earlier release, which stops its proxies on SIGTERM.
+        second.shell(f"""
+            sed -i 's/ --keep-proxies//; /KillSignal/d' \\
+              /lib/systemd/system/agora-discovery.service
+            systemctl daemon-reload; systemctl restart agora-discovery
+            {until(DISCOVERY_IS_READY)}""")
+        self.upgrade_under_load(second)
+        second.shell("systemctl stop agora-discovery\n"
+                     + until("! grep -sqx haproxy /proc/*/comm"))
         first.switch_off()
         third.shell(until("agora app scale /web 2 --force"))
         third.shell(until('curl -fsm 3 -H "Host: web.example" 10.0.0.3'))

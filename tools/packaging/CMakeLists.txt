@@ -15,6 +15,7 @@ install(DIRECTORY ${made}/share/ DESTINATION share ${system})
 # agora_unit(<node> <user> <line>...)
 function(agora_unit node user)
   list(JOIN ARGN "\n" more)
+  set(flags "${${node}_unit_flags}")
   configure_file(agora-node.service.in agora-${node}.service @ONLY)
   install(FILES ${CMAKE_CURRENT_BINARY_DIR}/agora-${node}.service
           DESTINATION /lib/systemd/system ${system})
@@ -29,11 +30,12 @@ set(confined NoNewPrivileges=yes ProtectSystem=full ProtectHome=yes)
 agora_unit(master agora StateDirectory=agora/master StateDirectoryMode=0700
   ${confined})
 agora_unit(services agora ${confined})
+set(discovery_unit_flags " --keep-proxies")
 # Its proxies face the public, and must not read the cluster's keys.
 agora_unit(discovery agora-discovery StateDirectory=agora/discovery ${confined}
   AmbientCapabilities=CAP_NET_BIND_SERVICE
-  "# Its proxies keep serving if it crashes, and it stops them itself."
-  KillMode=process)
+  "# Its proxies keep serving through a crash or a restart. SIGINT stops them."
+  KillMode=process KillSignal=SIGINT RestartKillSignal=SIGTERM)
 agora_unit(agent root StateDirectory=agora/agent
   "# Tasks survive a restart of the agent, and the OOM kill of another task."
   KillMode=process OOMPolicy=continue TasksMax=infinity)
