@@ -29,9 +29,10 @@ bool leader_search::tried(const node_address& node) const {
 }
 
 std::optional<std::chrono::milliseconds> leader_search::patience() const {
-  if (nodes_.size() == 1 || tried(next_))
+  if (nodes_.size() == 1 || (tried(next_) && !reached_))
     return std::nullopt;
-  return first_patience;
+  // Followers name a silent leader until they have elected another.
+  return first_patience * (tried(next_) ? 1 + timeouts_ : 1);
 }
 
 void leader_search::note(status reason, bool cut_short) {
@@ -67,6 +68,7 @@ void leader_search::not_reached(status reason) {
 }
 
 void leader_search::too_slow() {
+  ++timeouts_;
   note(fail(errc::timeout, to_string(next_) + " did not answer in time"), true);
   take_turn();
 }
@@ -87,6 +89,7 @@ void leader_search::not_leader(std::string_view leader) {
 
 void leader_search::end() {
   reached_ = false;
+  timeouts_ = 0;
   named_ = false;
   pause_ = {};
   attempts_.clear();

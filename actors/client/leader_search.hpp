@@ -60,7 +60,8 @@ public:
   }
 
   /// For next() to answer before another one is tried; nothing if there is no
-  /// other, or it was given up before: then as long as connections may take.
+  /// other, or it was given up before and no other has answered: then as long
+  /// as connections may take.
   std::optional<std::chrono::milliseconds> patience() const;
 
   /// How long to wait before next() is tried.
@@ -105,6 +106,8 @@ private:
 
   // -- of this search ---------------------------------------------------------
   bool reached_ = false;
+  /// How often a node was too slow.
+  int timeouts_ = 0;
   /// The last attempt of each node.
   std::vector<attempt> attempts_;
 };

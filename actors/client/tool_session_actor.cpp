@@ -18,8 +18,9 @@ using question = tool_session_state::question;
 void schedule_tick(tool_session_self self) {
   auto& state = self->state;
   auto earliest = state.dial_at;
-  if (state.next_at && (!earliest || *state.next_at < *earliest))
-    earliest = state.next_at;
+  for (auto due : {state.next_at, state.close_at})
+    if (due && (!earliest || *due < *earliest))
+      earliest = due;
   for (auto& one : state.waiting)
     if (!earliest || one.deadline < *earliest)
       earliest = one.deadline;
@@ -109,6 +110,21 @@ void leave_if_done(tool_session_self self) {
   look_on(self);
 }
 
+void postpone_close(tool_session_self self) {
+  if (auto idle = self->state.limits.idle_timeout)
+    self->state.close_at = self->clock().now() + *idle;
+}
+
+void close_if_idle(tool_session_self self) {
+  auto& state = self->state;
+  state.close_at.reset();
+  if (!state.session || !state.asked.empty())
+    return;
+  self->send(std::exchange(state.session, nullptr),
+             session_close{fail(errc::shutting_down, "the session is idle")});
+  state.number = 0;
+}
+
 void answer_all(tool_session_self self, session::ToolResponses& responses) {
   auto& state = self->state;
   for (auto& response : *responses.mutable_responses()) {
@@ -129,6 +145,7 @@ void answer_all(tool_session_self self, session::ToolResponses& responses) {
     state.asked.erase(found);
   }
   leave_if_done(self);
+  postpone_close(self);
   schedule_tick(self);
 }
 
@@ -168,6 +185,8 @@ void session_opened(tool_session_self self, const session_up& up,
   give_up_late(self, self->clock().now());
   for (auto& one : std::exchange(state.waiting, {}))
     send(self, std::move(one));
+  postpone_close(self);
+  schedule_tick(self);
 }
 
 void session_closed(tool_session_self self, const session_down& down) {
@@ -212,6 +231,8 @@ void tick(tool_session_self self) {
   auto now = self->clock().now();
   state.tick_at.reset();
   give_up_late(self, now);
+  if (state.close_at && *state.close_at <= now)
+    close_if_idle(self);
   if (state.dial_at && *state.dial_at <= now) {
     state.dial_at.reset();
     if (!state.waiting.empty())
@@ -283,6 +304,13 @@ tool_session_actor spawn_tool_session(caf::actor_system& system,
                                       tool_session_limits limits) {
   connector_options options;
   options.session.kind = session::TOOL;
+  if (nodes.size() > 1) {
+    constexpr std::chrono::milliseconds shortest_silence{4'000};
+    auto& own = options.session.limits;
+    own.silence_timeout = std::max(shortest_silence, limits.patience / 3);
+    own.ping_interval = own.silence_timeout / 4;
+    own.keeps_shorter_times = true;
+  }
   options.backoff = backoff_of_few;
   options.introduction.set_protocol_version(session_protocol_version);
   options.introduction.set_kind(session::TOOL);

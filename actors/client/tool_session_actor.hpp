@@ -41,6 +41,8 @@ struct tool_session_limits {
   /// For a question to find a master that leads. Less than whoever asks waits:
   /// nothing must happen after it was told that it failed.
   std::chrono::milliseconds patience{15'000};
+  /// If set, a session without questions is closed after this time.
+  std::optional<std::chrono::milliseconds> idle_timeout = {};
 };
 
 /// Spawns a connector that brings `owner` a session to one node. Replaced by
@@ -70,6 +72,8 @@ struct tool_session_state {
   std::optional<time_point> dial_at;
   /// When the connector gives way to that of the next node.
   std::optional<time_point> next_at;
+  /// When the session is closed, unless a question is open by then.
+  std::optional<time_point> close_at;
   session_actor session;
   session_number number = 0;
   /// The node does not lead: the session is left when all questions that it
@@ -92,7 +96,9 @@ tool_session(tool_session_actor::stateful_pointer<tool_session_state> self,
              const caf::strong_actor_ptr& user, std::vector<node_address> nodes,
              dial_function dial, tool_session_limits limits);
 
-/// Spawns a tool session to one of `nodes` that dials through `link`.
+/// Spawns a tool session to one of `nodes` that dials through `link`. Of
+/// several nodes, one that is silent for 4 s, or for a third of the patience if
+/// that is more, loses its session.
 tool_session_actor spawn_tool_session(caf::actor_system& system,
                                       const caf::strong_actor_ptr& user,
                                       std::vector<node_address> nodes,

@@ -256,6 +256,9 @@ result<session_limits> agree(session_limits own,
   if (!peer)
     return fail(errc::malformed_message,
                 "the gateway's answer names no session");
+  if (own.keeps_shorter_times
+      && own.silence_timeout < milliseconds{opened.silence_timeout_ms()})
+    return own;
   if (opened.ping_interval_ms() > 0)
     own.ping_interval = milliseconds{opened.ping_interval_ms()};
   if (opened.silence_timeout_ms() > 0)

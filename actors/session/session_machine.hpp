@@ -33,6 +33,9 @@ struct session_limits {
   std::chrono::milliseconds ping_interval{15'000};
   /// A peer from which nothing came for this long is lost.
   std::chrono::milliseconds silence_timeout{75'000};
+  /// The dialing end keeps these two times if the gateway asks for longer ones.
+  /// Every ping is answered, so the peer need not know.
+  bool keeps_shorter_times = false;
 };
 
 /// The rules of one end of one session, once it is open: sequence numbers,

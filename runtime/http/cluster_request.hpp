@@ -9,11 +9,16 @@
 
 namespace agora {
 
+/// Long enough for one lost SYN.
+inline constexpr std::chrono::seconds cluster_connect_timeout{3};
+
 /// `options` for a server of this process's own cluster.
 /// @param token Unset: the process's own.
 inline http_client_options with_credentials(http_client_options options,
                                             std::optional<std::string> token
                                             = std::nullopt) {
+  if (options.connect_timeout.count() == 0)
+    options.connect_timeout = cluster_connect_timeout;
   if (auto own = process_credentials(); own && *own) {
     options.ca = (*own)->tls->material().ca;
     options.token = std::move(token).value_or((*own)->token);

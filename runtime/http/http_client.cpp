@@ -65,6 +65,8 @@ public:
   result<http_response> finish(CURLcode code) {
     if (too_large_)
       return fail(errc::too_large, "the response is too large");
+    if (code == CURLE_ABORTED_BY_CALLBACK)
+      code = CURLE_OPERATION_TIMEDOUT;
     if (code != CURLE_OK && !satisfied_)
       return fail(error_of(code), curl_easy_strerror(code));
     response_.status = status_code();
@@ -105,15 +107,15 @@ private:
 
   void set_limits() {
     const long timeout = options_.timeout.count();
-    if (options_.next_part) {
-      set(CURLOPT_CONNECTTIMEOUT_MS, timeout);
-    } else if (options_.on_data) {
-      set(CURLOPT_CONNECTTIMEOUT_MS, timeout);
+    const long connect = options_.connect_timeout.count();
+    set(CURLOPT_CONNECTTIMEOUT_MS,
+        connect > 0 ? std::min(connect, timeout) : timeout);
+    if (!options_.next_part && !options_.on_data)
+      set(CURLOPT_TIMEOUT_MS, timeout);
+    if (!options_.next_part && (options_.on_data || options_.is_replaced)) {
       set(CURLOPT_XFERINFOFUNCTION, on_progress);
       set(CURLOPT_XFERINFODATA, this);
       set(CURLOPT_NOPROGRESS, 0L);
-    } else {
-      set(CURLOPT_TIMEOUT_MS, timeout);
     }
     if (!options_.verify_certificate) {
       set(CURLOPT_SSL_VERIFYPEER, 0L);
@@ -132,14 +134,17 @@ private:
     return static_cast<int>(code);
   }
 
-  static errc error_of(CURLcode code) {
+  errc error_of(CURLcode code) const {
+    long sent_bytes = 0;
+    curl_easy_getinfo(handle(), CURLINFO_REQUEST_SIZE, &sent_bytes);
+    if (code == CURLE_OPERATION_TIMEDOUT && sent_bytes == 0
+        && options_.connect_timeout.count() > 0)
+      return errc::unreachable;
     if (code == CURLE_COULDNT_CONNECT || code == CURLE_COULDNT_RESOLVE_HOST)
       return errc::unreachable;
     if (code == CURLE_PEER_FAILED_VERIFICATION)
       return errc::unauthenticated;
-    return code == CURLE_OPERATION_TIMEDOUT || code == CURLE_ABORTED_BY_CALLBACK
-             ? errc::timeout
-             : errc::io_failed;
+    return code == CURLE_OPERATION_TIMEDOUT ? errc::timeout : errc::io_failed;
   }
 
   static curl_socket_t open_socket(void* context, curlsocktype,
@@ -182,11 +187,19 @@ private:
 
   static int on_progress(void* context, curl_off_t, curl_off_t, curl_off_t,
                          curl_off_t) {
-    const auto& self = *static_cast<curl_transfer*>(context);
-    return std::chrono::steady_clock::now() - self.heard_
-               > self.options_.timeout
-             ? 1
-             : 0;
+    return static_cast<curl_transfer*>(context)->gives_up() ? 1 : 0;
+  }
+
+  bool gives_up() {
+    auto now = std::chrono::steady_clock::now();
+    if (now - heard_ > options_.timeout)
+      return true;
+    if (!options_.is_replaced
+        || now - std::max(heard_, checked_) < std::chrono::seconds{1})
+      return false;
+    auto is_replaced = options_.is_replaced();
+    checked_ = std::chrono::steady_clock::now();
+    return is_replaced;
   }
 
   http_request request_;
@@ -198,6 +211,7 @@ private:
   http_response response_;
   std::chrono::steady_clock::time_point heard_
     = std::chrono::steady_clock::now();
+  std::chrono::steady_clock::time_point checked_;
   bool satisfied_ = false;
   bool too_large_ = false;
 };
@@ -228,13 +242,16 @@ struct http_client::engine {
 
   void run() {
     constexpr int idle_ms = 10'000;
+    // A transfer notices silence only when libcurl runs.
+    constexpr int busy_ms = 1'000;
     while (!stopping) {
       take_queued();
       int count = 0;
       curl_multi_perform(multi, &count);
       while (auto* message = curl_multi_info_read(multi, &count))
         finish(message->easy_handle, message->data.result);
-      curl_multi_poll(multi, nullptr, 0, idle_ms, nullptr);
+      curl_multi_poll(multi, nullptr, 0, running.empty() ? idle_ms : busy_ms,
+                      nullptr);
     }
     for (auto& entry : running)
       curl_multi_remove_handle(multi, entry.first);

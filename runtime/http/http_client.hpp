@@ -40,6 +40,13 @@ struct http_client_options {
   std::string ca = {};
   /// Sent as a bearer token, over HTTPS only.
   std::string token = {};
+  /// If not zero, a connection and its TLS handshake that take longer fail with
+  /// errc::unreachable.
+  std::chrono::milliseconds connect_timeout{0};
+  /// Called after each second or two of silence. True ends the exchange with
+  /// errc::timeout: another server has taken over, so this one is not just
+  /// slow.
+  std::function<bool()> is_replaced = {};
 };
 
 /// Blocks until the exchange is over.

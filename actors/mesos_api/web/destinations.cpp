@@ -127,14 +127,22 @@ result<destination> leader_destination(const master_handles& node,
   if (!masters)
     return masters.error();
   auto given = parse_authorization(field_value(headers, "Authorization"));
+  auto is_replaced = [node, leader = masters->leader()] {
+    auto now = master_reader{node, nullptr}.masters();
+    return now && now->leader() != 0 && now->leader() != leader;
+  };
   // One hop only: two masters may each take the other for the leader.
   for (const auto& one : masters->masters())
     if (one.number() == masters->leader() && one.has_http_address()
         && one.number() != masters->answered_by()
         && field_value(headers, forwarded_header).empty())
       return destination{scheme_for(asked) + one.http_address(),
-                         asked.request.target, given ? given->token : "",
-                         inner_route(asked) == "v2/events"};
+                         asked.request.target,
+                         given ? given->token : "",
+                         inner_route(asked) == "v2/events",
+                         {},
+                         {},
+                         is_replaced};
   return fail(errc::unreachable, "No leader elected");
 }
 

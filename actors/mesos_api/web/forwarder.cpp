@@ -153,6 +153,7 @@ void forwarder::relay(http_request request, const destination& to,
                       const std::shared_ptr<void>& slot) {
   auto options = with_credentials({}, to.token);
   options.timeout = forward_timeout;
+  options.is_replaced = to.is_replaced;
   options.body_bytes = forwarded_bytes;
   auto stream = std::make_shared<stream_relay>(stream_relay{reply});
   if (to.is_stream)

@@ -29,6 +29,8 @@ struct destination {
   /// If set, the server gets the request only after its /v2/info has named this
   /// framework, so that a tenant cannot direct requests to other servers.
   std::string framework_id = {};
+  /// As in http_client_options.
+  std::function<bool()> is_replaced = {};
 };
 
 /// Passes requests on to other servers of the cluster, on one thread. It does

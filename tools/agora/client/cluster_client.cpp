@@ -186,14 +186,21 @@ result<session::ToolResponse>
 cluster_client::exchange(session::ToolRequest request) {
   auto kind = class_of(request);
   result<session::ToolResponse> answer{session::ToolResponse{}};
-  actors_->self->request(actors_->session, actors_->timeout, std::move(request))
-    .receive(
-      [&](session::ToolResponse& response) {
-        answer = std::move(response);
-      },
-      [&](caf::error& reason) {
-        answer = std::move(reason);
-      });
+  auto ask_once = [&] {
+    actors_->self->request(actors_->session, actors_->timeout, request)
+      .receive(
+        [&](session::ToolResponse& response) {
+          answer = std::move(response);
+        },
+        [&](caf::error& reason) {
+          answer = std::move(reason);
+        });
+  };
+  ask_once();
+  // A read is safe to repeat, and another master may lead by now.
+  if (!answer && code_of(answer.error()) == errc::session_lost
+      && kind == tool_request_class::read && actors_->masters.size() > 1)
+    ask_once();
   return told(std::move(answer), kind, actors_->masters);
 }
 

@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/service/framework_key.hpp"
 #include "runtime/base/utf8.hpp"
+#include "runtime/base/words.hpp"
 #include "runtime/http/cluster_request.hpp"
 #include "runtime/validation/framework_roles.hpp"
 #include "tools/agora/client/cluster_client.hpp"
@@ -16,6 +17,11 @@
 namespace agora {
 
 namespace {
+
+/// For a question that only finds out which scheduler to ask.
+constexpr std::chrono::seconds locate_timeout{2};
+/// A scheduler writes to an idle stream every 10 s.
+constexpr std::chrono::seconds stream_silence{15};
 
 result<session::FrameworkSummary>
 subscribed_tenant(const session::FrameworkList& all, const std::string& path) {
@@ -79,12 +85,43 @@ services_client::url_of(cluster_client& cluster,
   return framework.info().webui_url();
 }
 
+result<std::string> services_client::choose_url() {
+  auto urls = split_words(which_, ", ");
+  for (auto& url : urls) {
+    if (!is_http_url(url))
+      return fail(errc::invalid_config,
+                  "--services: " + quoted_excerpt(url) + " is not a URL");
+    url.erase(url.find_last_not_of('/') + 1);
+  }
+  auto options = with_credentials({});
+  options.timeout = locate_timeout;
+  auto answers = [&](const std::string& url) {
+    auto pong = http_exchange({"GET", url + "/ping", {}, {}, {}}, options);
+    // The request itself reports a certificate that is not trusted.
+    return pong ? pong->status != 503
+                : code_of(pong.error()) == errc::unauthenticated;
+  };
+  for (size_t tried = 0; tried < urls.size(); ++tried) {
+    if (urls.size() == 1 || answers(urls[chosen_]))
+      return urls[chosen_]
+             + (settings_.tenant.empty()
+                  ? ""
+                  : "/tenants/" + percent_encode(settings_.tenant));
+    chosen_ = (chosen_ + 1) % urls.size();
+  }
+  return fail(errc::unreachable, "no scheduler answers at " + which_);
+}
+
+bool services_client::is_replaced() const {
+  auto other = *this;
+  other.settings_.timeout = locate_timeout;
+  auto located = other.locate();
+  return located && *located != url_;
+}
+
 result<std::string> services_client::locate() {
-  if (is_http_url(which_))
-    return which_.substr(0, which_.find_last_not_of('/') + 1)
-           + (settings_.tenant.empty()
-                ? ""
-                : "/tenants/" + percent_encode(settings_.tenant));
+  if (is_http_url(which_.substr(0, which_.find(','))))
+    return choose_url();
   cluster_client cluster{settings_.masters, settings_.timeout};
   auto listed = living_frameworks(cluster);
   if (!listed)
@@ -163,8 +200,12 @@ result<http_response> services_client::exchange(const http_request& request,
                                                 http_client_options options) {
   constexpr std::chrono::milliseconds pause{100};
   auto deadline = std::chrono::steady_clock::now() + settings_.timeout;
-  if (!options.on_data)
-    options.timeout = settings_.timeout;
+  options.timeout = options.on_data ? stream_silence : settings_.timeout;
+  options.connect_timeout = std::max<std::chrono::milliseconds>(
+    locate_timeout, settings_.timeout / 5);
+  options.is_replaced = [this] {
+    return is_replaced();
+  };
   for (;;) {
     auto response = try_once(request, options);
     if (response || code_of(response.error()) != errc::unreachable)

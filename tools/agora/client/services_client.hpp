@@ -14,8 +14,9 @@ namespace agora {
 /// the master, and again after a failover.
 class services_client {
 public:
-  /// @param which A framework's name, or the URL of its API. Empty: the one
-  ///        with the default name, or the only one.
+  /// @param which A framework's name, or the URLs of its schedulers with commas
+  ///        between them. Empty: the one with the default name, or the only
+  ///        one.
   services_client(tool_settings settings, std::string which);
 
   struct answer {
@@ -41,6 +42,10 @@ public:
 private:
   /// Also gets the ticket.
   result<std::string> locate();
+  /// The first of the user's URLs that answers, beginning with the last choice.
+  result<std::string> choose_url();
+  /// Whether locate() would now find another scheduler.
+  bool is_replaced() const;
   result<std::string> url_of(cluster_client& cluster,
                              const session::FrameworkSummary& framework);
   result<http_response> try_once(http_request request,
@@ -49,6 +54,7 @@ private:
   tool_settings settings_;
   std::string which_;
   std::string url_;
+  size_t chosen_ = 0;
   /// For a scheduler that the masters have named, which may be a tenant's; a
   /// URL that the user has named gets the token itself.
   std::optional<std::string> ticket_;

@@ -33,6 +33,29 @@ bool is_told_to_end() {
          || ::sigismember(&pending, SIGINT) == 1;
 }
 
+/// An open session pings each second, which 50,000 idle agents must not do.
+constexpr tool_session_limits link_limits{.patience = std::chrono::seconds{5},
+                                          .idle_timeout
+                                          = std::chrono::seconds{10}};
+
+/// A node's requests are safe to repeat, so one whose master is lost goes to
+/// the next.
+void relay_question(caf::event_based_actor* self,
+                    const tool_session_actor& leader,
+                    const master_question& asked, bool may_repeat) {
+  self->request(leader, std::chrono::seconds{12}, asked.request)
+    .then(
+      [done = asked.done](session::ToolResponse& response) {
+        done(std::move(response));
+      },
+      [=](caf::error& reason) {
+        if (may_repeat && code_of(reason) == errc::session_lost)
+          relay_question(self, leader, asked, false);
+        else
+          asked.done(std::move(reason));
+      });
+}
+
 } // namespace
 
 master_link::master_link(caf::actor_system& system,
@@ -44,16 +67,9 @@ master_link::master_link(caf::actor_system& system,
                                {.credentials = credentials});
     auto leader = spawn_tool_session(
       self->system(), caf::actor_cast<caf::strong_actor_ptr>(self), masters,
-      link, {.patience = std::chrono::seconds{5}});
-    return {[self, leader](master_question& asked) {
-      self->request(leader, std::chrono::seconds{12}, std::move(asked.request))
-        .then(
-          [done = asked.done](session::ToolResponse& response) {
-            done(std::move(response));
-          },
-          [done = asked.done](caf::error& reason) {
-            done(std::move(reason));
-          });
+      link, link_limits);
+    return {[self, leader](const master_question& asked) {
+      relay_question(self, leader, asked, true);
     }};
   });
 }

@@ -21,8 +21,9 @@ namespace {
 /// Changes are refused while this much waits for the log.
 constexpr size_t write_backlog_bytes = size_t{64} << 20;
 
-http_response relayed(result<http_response> answer, const std::string& prefix) {
-  if (!answer && code_of(answer.error()) == errc::unreachable)
+http_response relayed(result<http_response> answer, const std::string& prefix,
+                      bool is_read) {
+  if (!answer && (is_read || code_of(answer.error()) == errc::unreachable))
     return unavailable("The active scheduler cannot be reached");
   if (!answer)
     return message_response(503,
@@ -71,6 +72,11 @@ api_frontend::api_frontend(node_description node, std::string epoch)
 
 void api_frontend::set_role(scheduler_role role) {
   role_ = std::move(role);
+  auto url = role_.what == scheduler_role::kind::active
+               ? node_.url()
+               : role_.holder.webui_url();
+  if (!url.empty() && (!active_url_ || *active_url_ != url))
+    active_url_ = std::make_shared<const std::string>(std::move(url));
   if (role_.what != scheduler_role::kind::active) {
     events_.close_all();
     catalog_events_.close_all();
@@ -267,17 +273,26 @@ void api_frontend::relay(http_request request, const std::string& to,
     return name != "accept" && name != "content-type";
   });
   request.headers.emplace_back("X-Marathon-Via", "1.1 " + node_.address);
-  auto pass_on = [request = std::move(request), to, is_stream, prefix, reply,
-                  proxy = std::weak_ptr{proxy_}](
+  http_client_options options;
+  // A tenant's silent scheduler is noticed by the timeout of a new connection.
+  if (!prefix.empty())
+    request.headers.emplace_back("Connection", "close");
+  else
+    options.is_replaced = [active = std::weak_ptr{active_url_}] {
+      return active.expired();
+    };
+  auto pass_on = [request = std::move(request), options, to, is_stream, prefix,
+                  reply, proxy = std::weak_ptr{proxy_}](
                    const result<session::TokenInfo>& ticket) {
     if (!ticket)
       return reply->send(access_response(ticket.error()));
     if (is_stream)
       return reply->send(stream_redirect(request.target, to, ticket->token()));
     if (auto client = proxy.lock())
-      client->send(request, with_credentials({}, ticket->token()),
-                   [reply, prefix](result<http_response> answer) {
-                     reply->send(relayed(std::move(answer), prefix));
+      client->send(request, with_credentials(options, ticket->token()),
+                   [reply, prefix, is_read = request.method == "GET"](
+                     result<http_response> answer) {
+                     reply->send(relayed(std::move(answer), prefix, is_read));
                    });
   };
   if (!node_.guard || !given)

@@ -68,6 +68,9 @@ private:
   event_hub catalog_events_;
   callback_sender callbacks_;
   std::shared_ptr<http_client> proxy_ = std::make_shared<http_client>();
+  /// The URL of the last scheduler known to be active. Requests that were
+  /// passed on to it are given up when this pointer is replaced.
+  std::shared_ptr<const std::string> active_url_;
   uint64_t requests_ = 0;
   bool abdicated_ = false;
 };

@@ -54,6 +54,16 @@ TEST(LeaderSearch, OneThatIsSlowGetsASecondChanceWithAllTheTimeThatItTakes) {
   EXPECT_FALSE(leader_search{{a}}.patience()) << "there is no other";
 }
 
+TEST(LeaderSearch, LeavesASilentLeaderThatAFollowerStillNames) {
+  leader_search search{{a, b}};
+  for (auto patience : {500ms, 1000ms, 1500ms}) {
+    EXPECT_EQ(search.next(), a);
+    EXPECT_EQ(search.patience(), patience);
+    search.too_slow();
+    search.not_leader(to_string(a));
+  }
+}
+
 TEST(LeaderSearch, TheReasonOfASingleNodeIsItsOwn) {
   leader_search search{{a}};
   search.not_reached(fail(errc::version_mismatch, "too old"));
