@@ -10,17 +10,13 @@ import subprocess
 import tempfile
 
 from cluster import eventually
+from network import Network, run
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 PACKAGES = SOURCE / "build" / "packages"
 ROOT = SOURCE / "build" / "debian-root"
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin", "HOME": "/root",
                "DEBIAN_FRONTEND": "noninteractive"}
-
-
-def run(*command):
-    subprocess.run(list(map(str, command)), check=True, timeout=1200,
-                   stdout=subprocess.DEVNULL)
 
 
 def prepare_root(*more):
@@ -46,11 +42,10 @@ def prepare_root(*more):
 class Machine:
     """`root` is its file system, as the test sees it."""
 
-    def __init__(self, cleanup, directory, hub, number):
+    def __init__(self, cleanup, directory, network, number):
         self.number = number
         self.address = f"10.0.0.{number}"
-        name = f"{hub}-{number}"
-        self._connect(cleanup, hub, name)
+        name = network.connect(cleanup, number)
         self.root, upper, work = (directory / f"{part}{number}"
                                   for part in ("root", "upper", "work"))
         for part in (self.root, upper, work):
@@ -60,17 +55,6 @@ class Machine:
         cleanup.callback(run, "umount", "--lazy", self.root)
         (self.root / "etc/machine-id").write_text(os.urandom(16).hex() + "\n")
         self._boot(cleanup, name)
-
-    def _connect(self, cleanup, hub, name):
-        run("ip", "netns", "add", name)
-        cleanup.callback(run, "ip", "netns", "delete", name)
-        port = f"port{self.number}"
-        run("ip", "-n", hub, "link", "add", port, "up", "master", "switch",
-            "type", "veth", "peer", "eth0", "netns", name)
-        run("ip", "-n", name, "address", "add", f"{self.address}/24", "dev",
-            "eth0")
-        for link in ("lo", "eth0"):
-            run("ip", "-n", name, "link", "set", link, "up")
 
     def _boot(self, cleanup, name):
         # Each systemd needs a cgroup of its own.
@@ -128,9 +112,6 @@ def machines(count):
     with contextlib.ExitStack() as cleanup:
         directory = pathlib.Path(cleanup.enter_context(
             tempfile.TemporaryDirectory(prefix="agora-machines-")))
-        hub = f"agora-{os.urandom(4).hex()}"
-        run("ip", "netns", "add", hub)
-        cleanup.callback(run, "ip", "netns", "delete", hub)
-        run("ip", "-n", hub, "link", "add", "switch", "up", "type", "bridge")
-        yield [Machine(cleanup, directory, hub, number)
+        network = Network(cleanup)
+        yield [Machine(cleanup, directory, network, number)
                for number in range(1, count + 1)]

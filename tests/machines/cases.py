@@ -1,0 +1,297 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+"""The faults. To add one, write a function with @case.
+
+A case gets a settled cluster under load. Every failed or slow request, killed
+instance and lack of capacity breaks a rule, unless the case allows it. The
+sleeps here are the durations of faults.
+"""
+import contextlib
+import random
+import shutil
+import time
+
+from host import until
+from verdict import FAILED, KILLED, SHORT, SLOW
+from workload import RESIDENT, SERVICES, TENANT, App
+
+# What docs/guarantees.md promises after the loss of a machine, in seconds.
+UNROUTED_WITHIN = 5
+REPLACED_WITHIN = 90
+# Longer than it takes for an agent to become unreachable.
+OUTAGE = 120
+# How long the clients go on after a case, to see late effects.
+AFTERMATH = 15
+
+CASES = {}
+
+
+def case(function):
+    CASES[function.__name__.replace("_", "-")] = function
+    return function
+
+
+def lose(cluster, host, fault, seconds):
+    """Takes a machine away by the context manager `fault`."""
+    clients = cluster.clients
+    clients.mark_fault(f"the loss of {host.address}")
+    clients.allow(FAILED, SLOW, seconds=UNROUTED_WITHIN)
+    clients.allow(SHORT, seconds=REPLACED_WITHIN)
+    clients.lost.add(host.address)
+    with fault:
+        time.sleep(seconds)
+    clients.lost.remove(host.address)
+
+
+def power_off(cluster, host, seconds=OUTAGE):
+    with cluster.clients.avoiding(host.address):
+        lose(cluster, host, host.powered_off(), seconds)
+
+
+def freeze(cluster, host, seconds=OUTAGE):
+    with cluster.clients.avoiding(host.address):
+        lose(cluster, host, host.frozen(), seconds)
+
+
+def isolate(cluster, host, seconds=OUTAGE):
+    """Clients keep using its balancer, if that has an instance of all."""
+    with (contextlib.nullcontext() if cluster.clients.serves_all(host.address)
+          else cluster.clients.avoiding(host.address)):
+        lose(cluster, host, host.cut_from(cluster.hosts), seconds)
+
+
+def cut_agent(cluster, host, seconds=OUTAGE):
+    with host.agent_cut_from_masters():
+        time.sleep(seconds)
+
+
+def leading_machine(cluster):
+    """Gives one machine both the leader and the active scheduler."""
+    host = cluster.active_scheduler()
+    cluster.lead_from(host)
+    cluster.settle()
+    return host
+
+
+def leader_last(cluster):
+    leader = cluster.leader()
+    return sorted(cluster.hosts, key=lambda host: host is leader)
+
+
+def restart(host, units):
+    for unit in units:
+        host.stop(unit)
+        host.start(unit)
+
+
+@case
+def follower_power_loss(cluster):
+    """A follower's machine has no power for 120 s."""
+    leading = leading_machine(cluster)
+    power_off(cluster, next(host for host in cluster.masters
+                            if host is not leading))
+
+
+@case
+def leader_power_loss(cluster):
+    """The same for the machine of the leader and the active scheduler."""
+    power_off(cluster, leading_machine(cluster))
+
+
+@case
+def frozen_machine(cluster):
+    """All processes of that machine stop for 120 s."""
+    with cluster.allowing(KILLED):
+        freeze(cluster, leading_machine(cluster))
+
+
+@case
+def partition(cluster):
+    """For 120 s, only clients reach that machine."""
+    with cluster.allowing(KILLED):
+        isolate(cluster, leading_machine(cluster))
+
+
+@case
+def one_agent_cut(cluster):
+    """One agent reaches no master for 120 s."""
+    with cluster.allowing(KILLED):
+        cut_agent(cluster, cluster.hosts[1])
+
+
+@case
+def agents_cut(cluster):
+    """No agent reaches a master for 120 s."""
+    with contextlib.ExitStack() as cuts:
+        for host in cluster.hosts:
+            cuts.enter_context(host.agent_cut_from_masters())
+        time.sleep(OUTAGE)
+        assert all(agent["state"] != "attached" for agent
+                   in cluster.agents().values()), "the cut had no effect"
+
+
+@case
+def masters_down(cluster):
+    """All masters are killed, and start again after 120 s."""
+    for host in cluster.masters:
+        host.stop("master", "KILL")
+    time.sleep(OUTAGE)
+    for host in cluster.masters:
+        host.start("master")
+
+
+@case
+def rolling_restart(cluster):
+    """All nodes restart, one machine at a time."""
+    for host in leader_last(cluster):
+        restart(host, host.units)
+        cluster.settle()
+
+
+@case
+def discovery_restart(cluster):
+    """Discovery, with --keep-proxies, is stopped everywhere for 10 s."""
+    for host in cluster.masters:
+        host.stop("discovery")
+    time.sleep(10)
+    for host in cluster.masters:
+        host.start("discovery")
+
+
+@case
+def drain(cluster):
+    """An agent is drained."""
+    address = min(cluster.clients.instances("web")).host
+    agent = cluster.agents()[address]["info"]["id"]["value"]
+    with cluster.allowing(KILLED):
+        cluster.agora("drain", agent, "--wait")
+    assert all(one.host != address for service in SERVICES for one
+               in cluster.clients.instances(service.name)), "an instance stayed"
+    cluster.agora("reactivate", agent)
+
+
+@contextlib.contextmanager
+def bad_deployments(cluster):
+    for service in SERVICES:
+        cluster.deploy(service, "pyhton3")
+    yield
+    stuck = len(cluster.deployments())
+    assert stuck == len(SERVICES), "a mistyped deployment succeeded"
+    for service in SERVICES:
+        cluster.agora("app", "rollback", f"/{service.name}",
+                      tenant=service.tenant)
+
+
+@contextlib.contextmanager
+def good_deployments(cluster):
+    for service in SERVICES:
+        cluster.deploy(service, f"env VERSION={time.time()} python3")
+    yield
+
+
+@case
+def mistyped_deployment(cluster):
+    """Each service gets a mistyped command, which is rolled back after 60 s."""
+    with bad_deployments(cluster):
+        time.sleep(60)
+
+
+@case
+def delete_and_restore(cluster):
+    """A resident app is deleted and restored. Only its requests may fail."""
+    name = RESIDENT.name
+    cluster.deploy(RESIDENT)
+    cluster.clients.add(name)
+    cluster.settle()
+    before = cluster.clients.instances(name)
+    cluster.clients.mark_fault("the deletion")
+    with cluster.allowing(FAILED, SLOW, KILLED, SHORT, service=name):
+        cluster.agora("app", "destroy", f"/{name}", "--wait")
+        until("it has stopped", lambda: not cluster.clients.instances(name))
+        cluster.agora("app", "restore", f"/{name}")
+    assert cluster.clients.instances(name) == before, "its data are lost"
+
+
+def restore_masters(cluster, backup):
+    """Follows docs/backup.md."""
+    first, *others = cluster.masters
+    for host in cluster.masters:
+        host.stop("master")
+        shutil.rmtree(host.disk / "master/data")
+    shutil.copy(backup, first.disk / "backup")
+    first.shell(f"""cd /srv/master
+        agorad restore /srv/backup --data /srv/master/data --id 1 \\
+          --advertise {first.address}:7050 --key-file security/cluster.key
+        chown -R --reference=. data""")
+    first.start("master")
+    for host in others:
+        host.start("master")
+        cluster.insist("masters", "add", f"{host.number}={host.address}:7050")
+
+
+@case
+def restore(cluster):
+    """A backup is restored that lacks an agent and two running apps."""
+    later = [App("later"), App("later-shop", TENANT)]
+    cluster.agora("backup", cluster.directory / "backup")
+    newcomer = cluster.add_host()
+    cluster.start_agent(newcomer)
+    cluster.settle()
+    later[0].fields["constraints"] = [["hostname", "CLUSTER", newcomer.address]]
+    for app in later:
+        cluster.deploy(app)
+        cluster.clients.add(app.name)
+    cluster.clients.mark_fault("the restore")
+    restore_masters(cluster, cluster.directory / "backup")
+    time.sleep(60)
+    assert "later" in cluster.insist("orphans"), "no orphan is listed"
+    for app in later:
+        cluster.deploy(app)
+    until("all are adopted", lambda: "later" not in cluster.insist("orphans"))
+
+
+@case
+def upgrade(cluster):
+    """The previous release is upgraded, one machine at a time."""
+    cluster.programs = cluster.programs.with_name("current")
+    for host in leader_last(cluster):
+        host.install(cluster.programs)
+        restart(host, [unit for unit in host.units if unit != "discovery"])
+        if "discovery" in host.units:
+            # The old one would stop its proxy on SIGTERM.
+            host.stop("discovery", "KILL")
+            host.start("discovery", "--keep-proxies")
+        cluster.settle()
+    cluster.agora("framework", "restart", TENANT)
+
+
+def machine_fault(cluster, chance, fault):
+    host = chance.choice(cluster.hosts)
+    seconds = chance.choice([3, 20, 60, 100])
+    meanwhile = chance.choice([contextlib.nullcontext, good_deployments,
+                               bad_deployments])
+    cluster.clients.mark_fault(f"{fault.__name__} of {host.address} for "
+                               f"{seconds} s, with {meanwhile.__name__}")
+    with cluster.allowing(KILLED), meanwhile(cluster):
+        fault(cluster, host, seconds)
+
+
+@case
+def mix(cluster):
+    """Seeded faults for --minutes, some during good or bad deployments."""
+    chance = random.Random(cluster.options.seed)
+    end = time.monotonic() + 60 * cluster.options.minutes
+    while time.monotonic() < end:
+        if chance.random() < 0.7:
+            machine_fault(cluster, chance, chance.choice(
+                [power_off, freeze, isolate, cut_agent]))
+        else:
+            play(cluster, chance.choice(
+                ["agents-cut", "masters-down", "rolling-restart", "drain",
+                 "discovery-restart"]))
+
+
+def play(cluster, name):
+    cluster.clients.mark_fault(name)
+    CASES[name](cluster)
+    cluster.settle()

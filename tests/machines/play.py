@@ -1,0 +1,174 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+"""Plays faults on the cluster of docs/production.md, under client load.
+
+Each case has a cluster in namespaces of its own. It needs root. The result is
+a Markdown table, and the status 1 if a rule is broken.
+"""
+import argparse
+import concurrent.futures
+import fcntl
+import json
+import logging
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+
+from cases import AFTERMATH, CASES, play
+from production import Production
+from verdict import COLUMNS, SLOW
+
+BUILD = pathlib.Path(__file__).resolve().parents[2] / "build"
+PROGRAMS = ("agora", "agorad", "agora-shim", "agora-fetch")
+UNSHARE = ["setpriv", "--pdeathsig=KILL", "unshare", "--net", "--pid",
+           "--mount-proc", "--kill-child"]
+SKIPPED = 77
+
+
+def parse_options():
+    parser = argparse.ArgumentParser(
+        prog="tools/test-long machines", description=__doc__,
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+        epilog="cases:\n" + "\n".join(f"  {name:21} {function.__doc__}"
+                                      for name, function in CASES.items()))
+    add = parser.add_argument
+    add("cases", nargs="*", metavar="CASE", help="default: all")
+    add("--list", action="store_true", help="only print the chosen cases")
+    add("--nginx", action="store_true", help="in place of HAProxy")
+    add("--jobs", type=int, default=4, help="cases at a time (4)")
+    add("--minutes", type=float, default=20, help="of the mix (20)")
+    add("--seed", type=int, default=1, help="of the mix (1)")
+    add("--quick", action="store_true",
+        help="for busy cores: allow slow requests, and skip the aftermath")
+    add("--keep", action="store_true", help="keep the logs even if all pass")
+    add("--bin", type=pathlib.Path, default=BUILD / "release/bin",
+        help="the directory of the programs")
+    add("--previous-bin", type=pathlib.Path, help="that of those to upgrade",
+        default=BUILD / "release-97f74f7/build/release/bin")
+    add("--inside", type=pathlib.Path, help=argparse.SUPPRESS)
+    options = parser.parse_intermixed_args()
+    if unknown := set(options.cases) - set(CASES):
+        parser.error(f"no such case: {', '.join(unknown)}; --help lists them")
+    if options.jobs < 1:
+        parser.error("--jobs must be at least 1")
+    options.cases = list(dict.fromkeys(options.cases or CASES))
+    if options.list:
+        print(*options.cases, sep="\n")
+        parser.exit()
+    options.releases = {"current": options.bin}
+    if "upgrade" in options.cases:
+        options.releases["previous"] = options.previous_bin
+    for directory in options.releases.values():
+        if not options.inside and not (directory / "agorad").exists():
+            parser.error(f"{directory} has no agorad")
+    return options
+
+
+def play_inside(directory, options):
+    """Plays the case that `directory` is named after."""
+    logging.basicConfig(level=logging.INFO, format="%(asctime)s %(message)s")
+    release = "previous" if directory.name == "upgrade" else "current"
+    cluster = Production(directory, directory.with_name(release), options)
+    problems = []
+    try:
+        if options.quick:
+            cluster.clients.allow(SLOW)
+        # Only a start takes much CPU, so clusters start one at a time.
+        with open(directory.with_name("start.lock"), "w") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            cluster.start()
+        play(cluster, directory.name)
+        if not options.quick:
+            time.sleep(AFTERMATH)
+            cluster.settle()
+    except (AssertionError, subprocess.SubprocessError) as error:
+        logging.exception("the case did not finish")
+        problems.append(str(error))
+        for listing in ("status", "agents", "tasks", "endpoints"):
+            logging.info("\n%s", cluster.tool(listing).stdout)
+    finally:
+        cluster.clients.stop()
+    problems += cluster.clients.record.violations()
+    problems += [crash for host in cluster.hosts for crash in host.crashes()]
+    (directory / "result.json").write_text(
+        json.dumps([cluster.clients.record.figures(), problems]))
+
+
+def play_in_namespaces(directory, options):
+    """Returns the figures of a case, and its problems."""
+    directory.mkdir()
+    try:
+        with open(directory / "case.log", "w") as log:
+            subprocess.run(
+                [*UNSHARE, sys.executable, "-B", __file__,
+                 f"--inside={directory}", *sys.argv[1:]], check=True,
+                stdout=log, stderr=log, timeout=60 * (options.minutes + 30))
+        result = json.loads((directory / "result.json").read_text())
+    except subprocess.SubprocessError:
+        result = ["-"] * len(COLUMNS), [
+            (directory / "case.log").read_text()[-1000:]]
+    print(f"{directory.name}: {'FAILED' if result[1] else 'ok'}",
+          file=sys.stderr)
+    return result
+
+
+def remove_cgroups(prefix):
+    top = pathlib.Path("/sys/fs/cgroup")
+    for group in {one.resolve() for pattern in (f"{prefix}-*", f"*/{prefix}-*")
+                  for one in top.glob(pattern)}:
+        subprocess.run(["find", group, "-depth", "-type", "d", "-delete"])
+
+
+def play_all(top, options):
+    # Copies, which every user can run, and which no build replaces.
+    for release, source in options.releases.items():
+        (top / release).mkdir()
+        for program in PROGRAMS:
+            shutil.copy(source / program, top / release)
+    pool = concurrent.futures.ThreadPoolExecutor(options.jobs)
+    try:
+        # The mix takes longest, so it starts first.
+        jobs = {name: pool.submit(play_in_namespaces, top / name, options)
+                for name in sorted(options.cases, key=lambda one: one != "mix")}
+        return {name: jobs[name].result() for name in options.cases}
+    finally:
+        pool.shutdown(cancel_futures=True)
+        remove_cgroups(top.name)
+
+
+def print_results(results):
+    rows = [["case", *COLUMNS, "rules"], ["---"] * (len(COLUMNS) + 2)]
+    rows += [[name, *figures, "BROKEN" if problems else "kept"]
+             for name, (figures, problems) in results.items()]
+    for row in rows:
+        print("|", " | ".join(map(str, row)), "|")
+    print()
+    for name, (_, problems) in results.items():
+        for problem in problems:
+            print(f"- {name}: {problem}")
+
+
+def main():
+    options = parse_options()
+    os.umask(0o022)
+    if options.inside:
+        return play_inside(options.inside, options)
+    if os.geteuid() != 0 or subprocess.run([*UNSHARE, "true"]).returncode:
+        print("skipped: this needs root, and namespaces", file=sys.stderr)
+        return SKIPPED
+    top = pathlib.Path(tempfile.mkdtemp(prefix="agora-machines-"))
+    print(f"logs, kept after a failure: {top}", file=sys.stderr)
+    results = play_all(top, options)
+    print_results(results)
+    failed = any(problems for _, problems in results.values())
+    if not failed and not options.keep:
+        shutil.rmtree(top)
+    return int(failed)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
