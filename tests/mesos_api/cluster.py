@@ -106,6 +106,16 @@ class Cluster:
             *arguments, "--listen", self.address[name], "--http-listen",
             self.http[name], "--work-dir", str(self.directory / name)]
 
+    def add_agent(self, name, *flags):
+        """Starts one more agent, and waits until it has attached."""
+        self.agents.append(name)
+        self.address[name], self.http[name] = self.reserve(), self.reserve()
+        self._add(name, "agent", "--master", self.master_list,
+                  "--resources", "cpus:4;mem:4096", *flags)
+        (self.make_secure if self.secure else self.start)(name)
+        eventually(lambda: self.metric("master/slaves_active")
+                   == len(self.agents))
+
     def __enter__(self):
         try:
             for name in self._commands:

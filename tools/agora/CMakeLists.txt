@@ -7,6 +7,7 @@ agora_library(tools/agora_views
           output/access_views.cpp output/container_views.cpp
           output/endpoint_views.cpp output/framework_views.cpp output/human.cpp
           output/log_views.cpp output/service_views.cpp output/sharing_views.cpp
+          output/history_views.cpp
           output/short_id.cpp output/table.cpp output/views.cpp
   DEPENDS agora::proto agora::runtime_base agora::runtime_json
           agora::runtime_messaging agora::runtime_resources
@@ -24,6 +25,7 @@ agora_library(tools/agora_commands
           client/services_client.cpp commands/access/access_commands.cpp
           commands/access/token_commands.cpp commands/app_change_commands.cpp
           commands/app_commands.cpp commands/app_inspect_commands.cpp
+          commands/app_history_commands.cpp
           commands/backup_command.cpp commands/change_commands.cpp
           commands/container_commands.cpp commands/entry_printer.cpp
           commands/framework_commands.cpp commands/inspect_commands.cpp
@@ -35,7 +37,7 @@ agora_library(tools/agora_commands
           commands/tenant_commands.cpp commands/tool_commands.cpp
           output/console.cpp
   DEPENDS agora::actors_frameworks_batch agora::operator_proto
-          agora::runtime_http_client
+          agora::actors_frameworks_service_names agora::runtime_http_client
           agora::runtime_json agora::runtime_yaml
           agora::runtime_node agora::storage_inspection agora::storage_log
           agora::tools_agora_client agora::tools_agora_views)

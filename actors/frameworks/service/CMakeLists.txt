@@ -7,13 +7,15 @@ agora_library(actors/frameworks/service_names
 
 agora_library(actors/frameworks/service_model ACTORS
   SOURCES model/app_codec.cpp model/app_validator.cpp model/container_codec.cpp
-          model/definition_codec.cpp model/extension_codec.cpp
-          model/framework_codec.cpp model/instance.cpp
+          model/definition_codec.cpp model/definition_keys.cpp
+          model/definition_values.cpp model/extension_codec.cpp
+          model/framework_codec.cpp model/host_ports.cpp
+          model/instance.cpp
           model/instance_variables.cpp model/pod_codec.cpp
-          model/text_template.cpp model/volume_codec.cpp
+          model/capacity.cpp model/text_template.cpp model/volume_codec.cpp
   DEPENDS agora::actors_frameworks_service_names agora::proto
           agora::runtime_json agora::runtime_pattern agora::runtime_resources
-          agora::runtime_validation CAF::core spdlog::spdlog)
+          agora::runtime_node agora::runtime_validation CAF::core spdlog::spdlog)
 
 # The decisions, apart from the API and the actor.
 agora_library(actors/frameworks/service_decisions ACTORS
@@ -24,11 +26,16 @@ agora_library(actors/frameworks/service_decisions ACTORS
           deployment/instance_tracker.cpp deployment/numbered_planner.cpp
           deployment/port_assigner.cpp deployment/rollout_planner.cpp
           deployment/scope_rules.cpp deployment/service_change.cpp
+          deployment/restore_planner.cpp state/deleted_table.cpp
           deployment/step_planner.cpp placement/agent_directory.cpp
           placement/constraint_matcher.cpp placement/launch_queue.cpp
           placement/offer_balance.cpp placement/placement_round.cpp
           placement/reservation_handler.cpp placement/reservation_planner.cpp
           placement/role_subscription.cpp placement/task_builder.cpp
+          deployment/trial_handler.cpp deployment/unreachable_planner.cpp
+          placement/room_survey.cpp state/service_goal.cpp
+          recovery/adoption_handler.cpp recovery/orphan_finder.cpp
+          state/orphans.cpp
           service_machine.cpp state/commit_queue.cpp state/service_context.cpp
           state/service_table.cpp tenants/cluster_directory.cpp
           tenants/discovered_services.cpp tenants/framework_handler.cpp
@@ -37,13 +44,14 @@ agora_library(actors/frameworks/service_decisions ACTORS
 agora_library(actors/frameworks/service_api ACTORS
   SOURCES api/api_call.cpp api/api_frontend.cpp api/app_filter.cpp
           api/app_routes.cpp api/app_views.cpp api/balancer_routes.cpp
-          api/bamboo_routes.cpp api/callback_sender.cpp
+          api/bamboo_routes.cpp api/callback_sender.cpp api/deletion_routes.cpp
           api/deployment_routes.cpp api/event_hub.cpp api/explain_route.cpp
           api/framework_routes.cpp api/group_reader.cpp api/group_routes.cpp
           api/node_routes.cpp api/pod_routes.cpp api/pod_views.cpp
+          api/definition_routes.cpp api/request_body.cpp
           api/route_table.cpp api/service_metrics.cpp api/task_routes.cpp
   DEPENDS agora::actors_frameworks_service_decisions agora::runtime_http_server
-          agora::runtime_metrics)
+          agora::runtime_metrics agora::runtime_yaml)
 
 agora_library(actors/frameworks/service ACTORS
   SOURCES service_actor.cpp

@@ -169,6 +169,7 @@ void note_subscription(scheduler_state& state, const Event::Subscribed& what) {
   auto& context = state.machine->context;
   const auto& master = what.master_info();
   context.framework_id = what.framework_id().value();
+  state.machine->orphans.subscribed(what.generation());
   context.home_region = master.domain().fault_domain().region().name();
   // The masters that this process was told of may all have been replaced.
   auto leader = to_string(
@@ -270,13 +271,15 @@ driver_options service_driver_options(const node_description& node) {
   options.info.add_roles("*");
   options.info.mutable_labels()->add_labels()->set_key(
     std::string{own_catalog_label});
-  for (auto type : {capability::PARTITION_AWARE, capability::TASK_KILLING_STATE,
-                    capability::GPU_RESOURCES, capability::MULTI_ROLE,
-                    capability::RESERVATION_REFINEMENT,
-                    capability::SHARED_RESOURCES, capability::REGION_AWARE,
-                    capability::DRAIN_AWARE, capability::ISOLATED})
+  for (auto type :
+       {capability::PARTITION_AWARE, capability::TASK_KILLING_STATE,
+        capability::GPU_RESOURCES, capability::MULTI_ROLE,
+        capability::RESERVATION_REFINEMENT, capability::SHARED_RESOURCES,
+        capability::REGION_AWARE, capability::DRAIN_AWARE, capability::ISOLATED,
+        capability::PORT_HISTORY, capability::LAUNCH_PROGRESS})
     options.info.add_capabilities()->set_type(type);
   options.explicit_acknowledgements = true;
+  options.ends_at_restore = true;
   options.on_role
     = [](const scheduler_actor& scheduler, const scheduler_role& role) {
         caf::anon_send(caf::actor_cast<service_actor>(scheduler), role);

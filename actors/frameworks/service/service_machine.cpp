@@ -3,6 +3,10 @@
 #include "actors/frameworks/service/service_machine.hpp"
 
 #include "actors/frameworks/service/deployment/daemon_planner.hpp"
+#include "actors/frameworks/service/deployment/restore_planner.hpp"
+#include "actors/frameworks/service/deployment/trial_handler.hpp"
+#include "actors/frameworks/service/deployment/unreachable_planner.hpp"
+#include "actors/frameworks/service/model/capacity.hpp"
 #include "actors/frameworks/service/model/volume_codec.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 
@@ -23,6 +27,7 @@ void service_machine::begin() {
   context.table.finish_loading();
   for (const auto& entry : context.table.services)
     context.changed.insert(entry.first);
+  orphans.resume();
   deployments.resume();
   balancers.resume();
   reservations.resume();
@@ -35,10 +40,11 @@ void service_machine::subscribed() {
   unconfirmed_drains_.merge(std::exchange(drains_, {}));
   // Finds tasks whose instance was forgotten before their kill was sent.
   context.commits.call(calls::reconcile());
-  // The driver repeats kills only for tasks that it has seen.
+  // The driver repeats kills only for tasks that it has seen, and an agent may
+  // have been lost together with the last leader.
   for (auto& [id, service] : context.table.services)
     for (auto& entry : service.instances)
-      entry.second.confirmed &= !entry.second.record.stopping();
+      entry.second.confirmed = false;
   reconcile_pause_ = first_reconcile_pause;
   reconcile_at_ = context.now + reconcile_pause_;
 }
@@ -55,6 +61,8 @@ void service_machine::reconcile() {
 }
 
 void service_machine::handle(const v1::scheduler::Event& event) {
+  if (orphans.take_event(event))
+    return;
   for (const auto& offer : event.inverse_offers().inverse_offers())
     set_draining(drains_[offer.id().value()] = offer.agent_id().value(), true);
   if (auto over = drains_.extract(
@@ -66,12 +74,15 @@ void service_machine::handle(const v1::scheduler::Event& event) {
     frameworks.take_result(event.child_result());
   if (event.has_agents())
     agents.take_page(event.agents());
-  if (event.has_files_written())
+  if (event.has_files_written()) {
     files.take_result(event.files_written());
+    take_trial_answer(context, event.files_written());
+  }
   if (event.has_update_operation_status())
     reservations.take_status(event.update_operation_status().status());
   if (event.type() == v1::scheduler::Event::UPDATE
-      && !reservations.take_update(event.update().status())) {
+      && !reservations.take_update(event.update().status())
+      && !orphans.defer(event.update().status())) {
     // Planning walks all of a service's instances, so a large one is planned
     // once for the updates of some milliseconds.
     constexpr size_t instances_per_millisecond = 250;
@@ -107,7 +118,7 @@ void service_machine::wipe(service_entry& service,
   context.commits.atomically([&] {
     auto user = context.table.reservations.at(reservation).instance();
     if (service.instances.contains(user))
-      instances.stop(service, user);
+      instances.abandon(service, user);
     reservations.release(reservation);
   });
 }
@@ -117,6 +128,7 @@ void service_machine::settle() {
     context.changed.insert(wakeups_.extract(wakeups_.begin()).value().second);
   if (reconcile_at_ && *reconcile_at_ <= context.now)
     reconcile();
+  orphans.ask_if_due();
   balancers.expire();
   reservations.ask_if_due();
   do {
@@ -138,10 +150,7 @@ void service_machine::settle() {
 }
 
 rollout_plan service_machine::plan_of(const service_entry& service) const {
-  const auto* lock = context.table.lock_of(service);
-  auto has_turn
-    = lock != nullptr && lock->record.step() >= service.record.step();
-  return plan_service(context.table.effective_spec(service), service, has_turn,
+  return plan_service(goal_of(context.table, service, context.now), service,
                       context.now);
 }
 
@@ -153,6 +162,7 @@ timestamp service_machine::delayed_until(const service_entry& service) const {
 }
 
 void service_machine::reset_delay(service_entry& service) {
+  service.old_failure.Clear();
   service.failure.clear_delay();
   service.failure.clear_delayed_until();
   context.table.save_failure(service);
@@ -169,16 +179,42 @@ void service_machine::drain_daemon(service_entry& service) {
                      service.id);
 }
 
+void service_machine::wake(const service_entry& service,
+                           std::optional<timestamp> at) {
+  if (at)
+    wakeups_.emplace(*at, service.id);
+}
+
+void service_machine::queue_launches(service_entry& service,
+                                     rollout_plan plan) {
+  auto goal = goal_of(context.table, service, context.now);
+  if (const auto* spec = goal.target();
+      spec != nullptr && is_resident(spec->app()))
+    plan.launch = std::min(
+      plan.launch, excess(reservations.review(service, *spec), plan.heal));
+  for (const auto& version : goal.versions)
+    if (version.delayed_until > context.now)
+      wake(service, version.delayed_until);
+  launches.set_demands(service.id, goal, plan.launch, plan.heal);
+}
+
 void service_machine::converge(service_entry& service) {
+  if (orphans.is_recovering())
+    return;
+  if (adoptions.review(service)) {
+    launches.set_demands(service.id, {}, 0, 0);
+    wake(service, instances.finish_drains(service));
+    return wake(service, files.review(service));
+  }
   using allowed = framework_handler::verdict::kind;
   auto verdict = frameworks.review(service);
-  if (verdict.next)
-    wakeups_.emplace(*verdict.next, service.id);
+  wake(service, verdict.next);
   const auto* spec = context.table.effective_spec(service);
-  if (spec != nullptr)
-    if (auto next = instances.expunge_overdue(
-          service, spec->app().unreachable_strategy()))
-      wakeups_.emplace(*next, service.id);
+  auto unreachable = plan_expunges(goal_of(context.table, service, context.now),
+                                   service, context.now);
+  for (const auto& id : unreachable.expunge)
+    instances.expunge(service, id);
+  wake(service, unreachable.next);
   agents.review(service, spec);
   if (service.agents)
     drain_daemon(service);
@@ -187,28 +223,24 @@ void service_machine::converge(service_entry& service) {
   plan.converged = plan.converged || verdict.what == allowed::ended;
   for (const auto& id : plan.kill)
     instances.stop(service, id);
-  if (auto next = instances.finish_drains(service))
-    wakeups_.emplace(*next, service.id);
-  if (spec != nullptr && is_resident(spec->app()))
-    plan.launch = std::min(plan.launch, reservations.review(service, *spec));
-  auto until = delayed_until(service);
-  if (until > context.now)
-    wakeups_.emplace(until, service.id);
-  auto lacks_addresses
-    = plan.launch > 0
-      && blocks_launch(list_addresses(context.table, spec->app()));
-  launches.set_demand(service.id, spec, plan.launch,
-                      until > context.now || lacks_addresses);
-  if (auto next = files.review(service))
-    wakeups_.emplace(*next, service.id);
+  wake(service, instances.finish_drains(service));
+  wake(service, review_trials(context, service));
+  queue_launches(service, plan);
+  wake(service, files.review(service));
+  if (plan.converged && service.old_spec() != nullptr
+      && plan_service(final_goal(service), service, context.now).converged) {
+    context.table.finish_upgrade(service);
+    context.changed.insert(service.id);
+  }
   deployments.report(service, plan.converged);
   // A running deployment needs the original for its rollback.
   if (service.target() == nullptr && service.instances.empty()
       && verdict.what == allowed::proceed
       && context.table.lock_of(service) == nullptr) {
     auto id = service.id;
+    remember_service(context.table, service);
     for (const auto& reservation : context.table.reservations_of(id))
-      reservations.release(reservation);
+      reservations.retain(reservation);
     files.forget(id);
     context.table.erase_service(id);
     context.publish("app_terminated_event", {{"appId", id}});
@@ -219,6 +251,7 @@ std::optional<timestamp> service_machine::next_deadline() const {
   auto next = deployments.next_deadline();
   for (auto other : {reconcile_at_, balancers.next_deadline(),
                      reservations.next_deadline(), agents.next_deadline(),
+                     orphans.next_deadline(), launches.next_deadline(),
                      wakeups_.empty() ? std::nullopt
                                       : std::optional{wakeups_.begin()->first}})
     if (other && (!next || *other < *next))

@@ -10,6 +10,7 @@
 #include "actors/frameworks/service/deployment/rollout_planner.hpp"
 #include "actors/frameworks/service/placement/agent_directory.hpp"
 #include "actors/frameworks/service/placement/launch_queue.hpp"
+#include "actors/frameworks/service/recovery/orphan_finder.hpp"
 #include "actors/frameworks/service/tenants/cluster_directory.hpp"
 #include "actors/frameworks/service/tenants/framework_handler.hpp"
 
@@ -61,9 +62,13 @@ public:
   catalog_publisher publisher{context};
   framework_handler frameworks{context, deployments, instances};
   cluster_directory directory{context};
+  adoption_handler adoptions{context, deployments};
+  orphan_finder orphans{context, instances, reservations, adoptions};
 
 private:
   void converge(service_entry& service);
+  void queue_launches(service_entry& service, rollout_plan plan);
+  void wake(const service_entry& service, std::optional<timestamp> at);
   /// Stops a daemon app on the draining agents that all others have left.
   void drain_daemon(service_entry& service);
   void reconcile();

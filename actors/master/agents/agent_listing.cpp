@@ -29,6 +29,7 @@ void agent_listing::answer(session_number session,
       return false;
     }
     (*page.add_agents() = agent.info()).clear_resources();
+    page.add_http_ports(context_.agents.http_port_of(agent.id));
     return true;
   });
 }

@@ -122,20 +122,36 @@ void offer_desk::send_offers(planned_offers planned) {
         plan.framework, plan.role, plan.agent, plan.amount, std::nullopt});
       continue;
     }
+    const auto& framework = *context_.state.find_framework(plan.framework);
+    auto gets_history
+      = is_capable(framework.info, v1::FrameworkInfo::Capability::PORT_HISTORY);
+    // The filter ends as soon as more of the agent is free.
+    if (gets_history
+        && context_.freed_ports.defers(*agent, plan.amount, context_.now)) {
+      context_.out.allocate(offered_returned{plan.framework, plan.role,
+                                             plan.agent, plan.amount,
+                                             freed_port_table::deferral_limit});
+      continue;
+    }
     auto& offer = context_.offers.add(
       {offer_id{}, std::move(plan.framework), std::move(plan.role),
        std::move(plan.agent), std::move(plan.amount), context_.now, deadline});
-    const auto& framework = *context_.state.find_framework(offer.framework);
     auto is_mesos = is_mesos_compatible(framework.info);
-    // Mesos' schedulers choose among the offers of one event.
+    // Mesos' schedulers choose among the offers of one event, and so do those
+    // that spread tasks over fault domains.
+    auto compares = is_mesos
+                    || is_capable(framework.info,
+                                  v1::FrameworkInfo::Capability::REGION_AWARE);
     auto& events = context_.out.schedulers[*session];
-    if (!is_mesos || events.empty() || !events.back().has_offers()
+    if (!compares || events.empty() || !events.back().has_offers()
         || events.back().offers().offers_size() >= offers_per_event)
       context_.out.to_scheduler(*session, v1::scheduler::Event::OFFERS);
     auto& wire = *events.back().mutable_offers()->add_offers()
       = to_wire(offer, *agent, framework);
-    if (is_mesos)
+    if (compares)
       add_mesos_fields(context_, *agent, wire);
+    if (gets_history)
+      context_.freed_ports.describe(offer.agent, offer.amount, wire);
     context_.sending[*session].add(wire.ByteSizeLong());
   }
 }

@@ -35,12 +35,16 @@ table_cell app_status(const json_value& app) {
     return {"deploying", tone::warning};
   if (wanted == 0)
     return {"suspended", tone::dim};
+  if (good.number() < wanted && !app["tasksUnknown"].is_null())
+    return {to_json(app["tasksUnknown"]) + " unknown", tone::bad};
   return good.number() >= wanted ? table_cell{"running", tone::good}
                                  : table_cell{"degraded", tone::bad};
 }
 
 table_cell task_health(const json_value& task) {
   const auto& results = task["healthCheckResults"].items();
+  if (task["unknown"].is_true())
+    return {"unknown", tone::warning};
   if (results.empty())
     return {"-", tone::dim};
   return results.front()["alive"].is_true()

@@ -18,9 +18,15 @@ struct task_counts {
   size_t running = 0;
   size_t healthy = 0;
   size_t unhealthy = 0;
+  size_t unknown = 0;
+  /// Marathon's clients route by the last known state, so they get that.
+  bool skips_unknown = false;
   std::vector<double> lifetimes;
 
   void add(const instance& which, timestamp now) {
+    unknown += which.is_unknown() ? 1 : 0;
+    if (which.is_unknown() && skips_unknown)
+      return;
     auto state = shown_state(which, which.record.tasks(0));
     staged += state == v1::TASK_STAGING || state == v1::TASK_STARTING ? 1 : 0;
     if (state != v1::TASK_RUNNING)
@@ -207,11 +213,14 @@ json_value app_view(const service_table& table, const service_entry& service,
   const auto* lock = table.lock_of(service);
   if (embeds.counts) {
     task_counts counts;
+    counts.skips_unknown = embeds.extensions;
     for (const auto& entry : service.instances)
       counts.add(entry.second, now);
     view.set("tasksStaged", counts.staged).set("tasksRunning", counts.running);
     view.set("tasksHealthy", counts.healthy)
       .set("tasksUnhealthy", counts.unhealthy);
+    if (embeds.extensions && counts.unknown > 0)
+      view.set("tasksUnknown", counts.unknown);
   }
   if (embeds.deployments)
     view.set("deployments", lock != nullptr
@@ -222,6 +231,8 @@ json_value app_view(const service_table& table, const service_entry& service,
                auto task = task_view(service, entry.first, entry.second);
                if (embeds.extensions && entry.second.record.has_number())
                  task.set("number", entry.second.record.number());
+               if (embeds.extensions && entry.second.is_unknown())
+                 task.set("unknown", true);
                return task;
              }));
   if (embeds.extensions)
@@ -247,9 +258,9 @@ std::string endpoint_lines(const service_entry& service) {
     lines += name + "\t"
              + (ports.empty() ? " " : std::to_string(ports[i].port())) + "\t";
     for (const auto& [id, which] : service.instances) {
-      if (which.is_available() && ports.empty())
+      if (which.may_serve() && ports.empty())
         lines += which.record.host() + "\t";
-      else if (which.is_available() && i < which.record.ports_size())
+      else if (which.may_serve() && i < which.record.ports_size())
         lines += which.record.host() + ":"
                  + std::to_string(which.record.ports(i)) + "\t";
     }

@@ -90,7 +90,7 @@ json_array bamboo_tasks(const service_entry& service) {
         {"Ports", to_json_array(record.ports())},
         {"Alive", which.healthy() == true},
         {"State", v1::TaskState_Name(shown_state(which, record.tasks(0)))},
-        {"Ready", which.is_available()}});
+        {"Ready", which.may_serve()}});
   }
   return tasks;
 }

@@ -133,8 +133,8 @@ http_response get_deployment(api_call& call) {
   for (const auto& step : which.steps) {
     for (const auto& member : step) {
       const auto& service = *table.find(member);
-      auto plan = plan_service(service.target(), service, true,
-                               call.machine.context.now);
+      auto plan
+        = plan_service(final_goal(service), service, call.machine.context.now);
       wanted += plan.wanted;
       available += plan.available;
       outdated += plan.outdated;
@@ -154,11 +154,16 @@ http_response get_deployment(api_call& call) {
 
 http_response list_queue(api_call& call) {
   list_response list{"queue"};
-  for (const auto& [id, demand] : call.machine.launches.demands()) {
-    const auto& service = *call.table().find(id);
-    const auto& spec = *call.table().effective_spec(service);
-    auto left = std::max<timestamp>(
-      call.machine.delayed_until(service) - call.machine.context.now, 0);
+  const auto& demands = call.machine.launches.demands();
+  for (const auto& [key, demand] : demands) {
+    // Clients expect one item for each service.
+    if (key.is_old && demands.contains({key.service}))
+      continue;
+    const auto& service = *call.table().find(key.service);
+    const auto& spec = key.is_old ? *service.old_spec()
+                                  : *call.table().effective_spec(service);
+    auto left
+      = std::max<timestamp>(demand.delayed_until - call.machine.context.now, 0);
     json_value item = json_object{
       {"count", demand.count},
       {"delay", json_object{{"timeLeftSeconds", (left + 999) / 1000},

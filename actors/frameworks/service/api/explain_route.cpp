@@ -39,6 +39,20 @@ json_array offer_reasons(const Spec& spec, const unused_offer& unused) {
   return reasons;
 }
 
+std::string starting_reason(const InstanceRecord& record) {
+  std::string waits;
+  for (const auto& task : record.tasks())
+    if (task.state() == v1::TASK_STARTING && task.has_waits_for())
+      waits += (waits.empty() ? "" : "; ")
+               + (record.tasks_size() > 1 ? task.name() + ": " : "")
+               + task.waits_for();
+  if (!waits.empty())
+    return "starting (" + waits + ")";
+  return record.tasks(0).state() == v1::TASK_STAGING
+           ? "starting (waiting for its agent to take the launch)"
+           : "starting";
+}
+
 /// Empty for an instance that is available.
 std::string waiting_reason(const service_table& table, const std::string& id,
                            const instance& which) {
@@ -47,16 +61,21 @@ std::string waiting_reason(const service_table& table, const std::string& id,
       if (!one.drained.contains(id))
         return "stopping once balancer " + name + " has drained it";
   if (which.record.stopping())
-    return "stopping";
+    return which.is_unreachable()
+             ? "may still run on an unreachable agent, and keeps its place "
+               "until that agent returns or is marked gone"
+             : "stopping";
   if (which.is_unreachable())
-    return "on an unreachable agent";
+    return which.may_serve()
+             ? "on an unreachable agent, and routed while it answers"
+             : "on an unreachable agent";
   if (which.leaving)
     return "on a draining agent, until the upgrade strategy lets it stop";
   if (!which.confirmed)
     return "not confirmed by the master since the failover";
   if (!which.is_running())
     return which.files.error.empty()
-             ? "starting"
+             ? starting_reason(which.record)
              : "waiting for its files (" + which.files.error + ")";
   if (!which.files.error.empty())
     return "has outdated files (" + which.files.error + ")";
@@ -67,6 +86,9 @@ std::string waiting_reason(const service_table& table, const std::string& id,
       return "unhealthy (" + task.failure_cause() + ")";
   if (!which.record.ready_statuses().empty())
     return "not ready";
+  if (which.is_available() && !which.is_proven())
+    return "must run for " + amount_text(which.record.trial())
+           + " s (minReadySeconds), as confirmed by its agent";
   return which.is_available() ? "" : "not yet passing a health check";
 }
 
@@ -95,6 +117,10 @@ void explain_reservations(const api_call& call, const service_entry& service,
     if (service.instances.contains(record.instance())
         || ++listed > listed_limit)
       continue;
+    if (auto line = explain_restore(call, id); !line.empty()) {
+      lines.emplace_back(line);
+      continue;
+    }
     // During a backoff, no offer is waited for.
     if (record.state() == ReservationRecord::ACTIVE
         && call.machine.delayed_until(service) > call.machine.context.now)
@@ -180,6 +206,31 @@ std::string suspect_task(const service_entry& service,
   return failure.task_id();
 }
 
+void explain_old_version(const api_call& call, const service_entry& service,
+                         json_array& lines) {
+  auto now = call.machine.context.now;
+  auto goal = goal_of(call.table(), service, now);
+  if (goal.old() == nullptr)
+    return;
+  const auto& [spec, count, delayed_until] = *goal.old();
+  auto name = "The old version " + format_time(spec->version());
+  if (count > 0)
+    lines.emplace_back(name + " is kept at " + counted(count, "instance")
+                       + " until new ones are available.");
+  if (routed_spec(call.table(), service) == spec
+      && !call.table().balancers.empty())
+    lines.emplace_back(
+      "Balancers use the old version's labels and ports until it is replaced.");
+  const auto& demands = call.machine.launches.demands();
+  if (auto demand = demands.find({service.id, true}); demand != demands.end())
+    lines.emplace_back(
+      name + " waits to launch " + counted(demand->second.count, "instance")
+      + ": "
+      + (delayed_until > now
+           ? "backing off after a failure."
+           : counted(demand->second.unused_offers, "offer") + " did not fit."));
+}
+
 void explain_launches(const api_call& call, const service_entry& service,
                       const launch_demand& demand, bool lacks_addresses,
                       json_array& lines) {
@@ -206,11 +257,15 @@ void explain_launches(const api_call& call, const service_entry& service,
 http_response explain_service(api_call& call) {
   const auto* service = call.table().find(call.id());
   if (service == nullptr)
-    return not_found("App", call.id());
+    return explain_missing(call);
   const auto* spec = call.table().effective_spec(*service);
   auto plan = call.machine.plan_of(*service);
   json_array lines;
   json_array agents;
+  if (call.machine.orphans.is_recovering())
+    lines.emplace_back(std::string{recovering_text} + ".");
+  if (auto hold = call.machine.adoptions.explain(*service); !hold.empty())
+    lines.emplace_back(std::move(hold));
   if (const auto* lock = call.table().lock_of(*service))
     explain_deployment(*service, *lock, lines);
   std::map<std::string, size_t> waiting;
@@ -241,7 +296,7 @@ http_response explain_service(api_call& call) {
   if (spec != nullptr && spec->app().daemon() && spec->app().instances() > 0)
     explain_daemon(call, *service, lines);
   const auto& demands = call.machine.launches.demands();
-  auto demand = demands.find(service->id);
+  auto demand = demands.find({service->id});
   if (spec != nullptr && demand != demands.end()) {
     explain_launches(call, *service, demand->second, lacks_addresses, lines);
     if (const auto& roles = spec->app().accepted_resource_roles();
@@ -255,11 +310,16 @@ http_response explain_service(api_call& call) {
                     {"host", unused.host},
                     {"reasons", offer_reasons(*spec, unused)}});
   }
+  explain_old_version(call, *service, lines);
   explain_reservations(call, *service, lines);
   explain_child(call, service->id, lines);
   if (const auto& failure = service->failure; failure.has_task_id())
     lines.emplace_back("Last failure, at " + format_time(failure.at()) + " on "
                        + failure.host() + ": " + failure.message());
+  if (service->failure.message().find("is held by another process")
+      != std::string::npos)
+    lines.emplace_back("If that process listens for the app, as with `docker "
+                       "run -p`, set the label AGORA_SHARED_PORTS=true.");
   for (auto& line : balancer_findings(call.table(), service->id))
     lines.push_back(std::move(line));
   auto summary

@@ -12,7 +12,7 @@ namespace agora::service {
 namespace {
 
 const char* instance_status(const instance& which) {
-  if (which.is_available())
+  if (which.is_available() && which.confirmed)
     return "STABLE";
   if (which.record.stopping())
     return "TERMINAL";
@@ -91,7 +91,7 @@ json_value pod_status_view(const service_entry& service, timestamp now) {
   auto is_stable
     = service.instances.size() == spec.app().instances()
       && std::ranges::all_of(service.instances, [](const auto& entry) {
-           return entry.second.is_available();
+           return entry.second.is_available() && entry.second.confirmed;
          });
   auto since = format_time(spec.version());
   return json_object{{"id", service.id},

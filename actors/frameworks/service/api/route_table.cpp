@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/route_table.hpp"
 
+#include "actors/frameworks/service/api/definition_routes.hpp"
+#include "actors/frameworks/service/api/request_body.hpp"
 #include "actors/frameworks/service/api/route_handlers.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/http/route_pattern.hpp"
@@ -69,8 +71,15 @@ constexpr auto all_routes = std::to_array<api_route>({
   {"GET", "v2/info", "get_info", plain, get_info},
   {"GET", "v2/leader", "get_leader", plain, get_leader},
   {"DELETE", "v2/leader", "abdicate", plain, abdicate},
+  {"POST", "agora/definitions", "deploy_definitions",
+   with_body, deploy_definitions},
+  {"PUT", "agora/definitions", "deploy_definitions",
+   with_body, deploy_definitions},
   {"GET", "agora/deployments/?", "get_deployment", plain, get_deployment},
   {"POST", "agora/restart/+", "restart_service", plain, restart_service},
+  {"GET", "agora/volumes/+", "list_volumes", plain, list_volumes},
+  {"GET", "agora/deleted", "list_deleted", plain, list_deleted},
+  {"POST", "agora/restore/*", "restore_deleted", plain, restore_deleted},
   {"GET", "agora/explain/+", "explain_service", plain, explain_service},
   {"GET", "agora/frameworks/+", "get_framework", plain, get_framework},
   {"PUT", "agora/frameworks/+", "deploy_framework",
@@ -180,15 +189,12 @@ routed_request find_route(const http_request& request) {
 http_response run_route(const api_route& route, api_call& call) {
   constexpr size_t warnings_limit = 20;
   constexpr size_t warning_bytes = 300;
-  if (route.kind == with_body) {
-    auto text = decode_text(call.request.body);
-    auto body = text ? parse_json(*text) : text.error();
-    if (!body)
-      return json_response(json_object{{"message", "Invalid JSON"},
-                                       {"details", text_of(body.error())}},
-                           400);
-    call.body = std::move(*body);
-  }
+  if (route.writes() && route.kind != route_kind::heartbeat
+      && call.machine.orphans.is_recovering())
+    return unavailable(recovering_text);
+  if (route.kind == with_body)
+    if (auto refusal = parse_request_body(call))
+      return *refusal;
   auto response = route.handler(call);
   auto& warnings = call.found.warnings;
   if (warnings.size() > warnings_limit) {

@@ -15,11 +15,17 @@ void add_state_metrics(std::vector<metric>& all,
   size_t running = 0;
   size_t unhealthy = 0;
   size_t queued = 0;
+  size_t unknown = 0;
+  size_t on_trial = 0;
+  size_t outdated = 0;
   for (const auto& [id, service] : table.services) {
     services.at(service.is_pod() ? 1 : 0)
       += service.target() != nullptr ? 1 : 0;
     for (const auto& [instance_id, which] : service.instances) {
       running += which.is_running() ? 1 : 0;
+      unknown += which.is_unknown() ? 1 : 0;
+      on_trial += which.record.has_trial() ? 1 : 0;
+      outdated += which.record.config() != service.last_spec().config() ? 1 : 0;
       unhealthy += which.healthy() == false ? 1 : 0;
     }
   }
@@ -30,11 +36,19 @@ void add_state_metrics(std::vector<metric>& all,
   };
   add("apps", "Apps that are defined.", services[0]);
   add("pods", "Pods that are defined.", services[1]);
+  add("deleted_definitions", "Deleted definitions that are kept for a restore.",
+      table.deleted.records().size());
   add("deployments", "Deployments that are running.", table.deployments.size());
   add("instances_wanted", "Instances that definitions ask for.",
       table.total().instances);
   add("instances_running", "Instances that are running.", running);
   add("instances_unhealthy", "Instances that fail a health check.", unhealthy);
+  add("instances_unknown",
+      "Instances whose agent is unreachable or not back after a failover.",
+      unknown);
+  add("instances_on_trial",
+      "Instances that have yet to run for minReadySeconds.", on_trial);
+  add("instances_outdated", "Instances of an older configuration.", outdated);
   add("instances_queued", "Instances that wait for an offer.", queued);
   add("task_failures_total", "Tasks that have failed.",
       machine.instances.failures());

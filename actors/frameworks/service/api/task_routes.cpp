@@ -20,6 +20,8 @@ void stop_all(const api_call& call, const kill_list& victims) {
       auto reservation = service.instances.at(instance_id).record.reservation();
       if (call.flag("wipe") && call.table().reservations.contains(reservation))
         call.machine.wipe(service, reservation);
+      else if (call.flag("wipe"))
+        call.machine.instances.abandon(service, instance_id);
       else
         call.machine.instances.stop(service, instance_id);
     }

@@ -2,19 +2,28 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/balancing/catalog_publisher.hpp"
 
+#include "actors/frameworks/service/state/service_goal.hpp"
+
 #include <algorithm>
 
 namespace agora::service {
 
 namespace {
 
-catalog::Instance::State catalog_state(const instance& which) {
+/// Nothing says yet that it listens, or that it will keep running.
+bool is_untested(const instance& which) {
+  return which.record.has_trial() && !which.healthy();
+}
+
+/// @param others_serve Clients do not depend on an untested instance.
+catalog::Instance::State catalog_state(const instance& which,
+                                       bool others_serve) {
   if (which.record.stopping())
     return which.record.has_drain_until() ? catalog::Instance::DRAINING
                                           : catalog::Instance::STOPPING;
   if (which.is_unreachable())
     return catalog::Instance::UNREACHABLE;
-  if (which.is_available())
+  if (which.is_available() && !(others_serve && is_untested(which)))
     return catalog::Instance::READY;
   return which.healthy() == false ? catalog::Instance::UNHEALTHY
                                   : catalog::Instance::STARTING;
@@ -51,35 +60,50 @@ void describe_for_routing(const Spec& spec, catalog::Definition& into) {
   into.set_requires_ports(app.require_ports());
 }
 
-/// The host port of an instance for the port `index` of `present`. An upgrade
-/// may reorder ports, so those of an older version are found by name.
+/// The host port of an instance for the port `index` of `routed`. An upgrade
+/// may reorder ports, so those of another version are found by name or by
+/// service port.
 uint32_t host_port(const InstanceRecord& record, const Spec* launched,
-                   const App& present, int index) {
-  if (launched != nullptr && present.port_definitions(index).has_name()) {
-    const auto& before = launched->app().port_definitions();
-    auto same = std::ranges::find(
-      before, present.port_definitions(index).name(), &PortDefinition::name);
-    auto is_another = [&](const PortDefinition& port) {
-      return std::ranges::count(present.port_definitions(), port.name(),
-                                &PortDefinition::name)
-             > 0;
-    };
-    if (same != before.end())
-      index = static_cast<int>(same - before.begin());
-    else if (index < before.size() && before[index].has_name()
-             && is_another(before[index]))
+                   const Spec& routed, int index) {
+  const auto& present = routed.app();
+  auto find_like = [](const App& app, const PortDefinition& port) {
+    const auto& all = app.port_definitions();
+    auto same = port.has_name()
+                  ? std::ranges::find(all, port.name(), &PortDefinition::name)
+                  : all.end();
+    if (same == all.end() && port.port() != 0)
+      same = std::ranges::find(all, port.port(), &PortDefinition::port);
+    return same != all.end() ? static_cast<int>(same - all.begin()) : -1;
+  };
+  if (launched != nullptr) {
+    const auto& own = launched->app();
+    auto same = find_like(own, present.port_definitions(index));
+    same = same >= 0 ? same : index;
+    if (same >= own.port_definitions_size())
       return 0;
+    // It may stand for another port of `present`.
+    if (auto back = find_like(present, own.port_definitions(same));
+        back >= 0 && back != index)
+      return 0;
+    index = same;
   }
-  return index < record.ports_size() ? record.ports(index) : 0;
+  return live_host_port(record, launched != nullptr ? *launched : routed,
+                        index);
 }
 
 } // namespace
 
 std::optional<catalog::Service> catalog_entry(const service_table& table,
-                                              const service_entry& service) {
-  const auto* spec = table.effective_spec(service);
+                                              const service_entry& service,
+                                              const Spec* spec) {
+  auto any = [&](auto holds) {
+    return std::ranges::any_of(service.instances, holds,
+                               &instance_map::value_type::second);
+  };
+  if (spec == nullptr)
+    spec = routed_spec(table, service);
   // A deleted app stays until its instances have ended.
-  if (spec == nullptr && !service.instances.empty())
+  if (spec == nullptr && any(std::not_fn(&instance::is_unreachable)))
     spec = service.history.empty() ? &service.record.target()
                                    : &service.history.rbegin()->second;
   if (spec == nullptr)
@@ -87,23 +111,34 @@ std::optional<catalog::Service> catalog_entry(const service_table& table,
   catalog::Service entry;
   auto& definition = *entry.mutable_definition();
   definition.set_id(service.id);
-  definition.set_claimed_at(service.record.claimed_at());
+  definition.set_claimed_at(spec != service.target()
+                              ? service.record.original_claimed_at()
+                              : service.record.claimed_at());
   describe_for_routing(*spec, definition);
   if (auto rule = table.rules.find(service.id); rule != table.rules.end()) {
     definition.set_rule(rule->second.acl());
     definition.set_claimed_at(
       std::max(definition.claimed_at(), rule->second.changed_at()));
   }
+  auto others_serve = any([](const instance& one) {
+    return one.is_proven();
+  });
   for (const auto& [id, which] : service.instances) {
     auto& listed = *entry.add_instances();
     listed.set_id(id);
-    listed.set_state(catalog_state(which));
+    listed.set_state(catalog_state(which, others_serve));
+    listed.set_version(which.record.version());
+    if (which.is_unreachable() && which.may_serve() && !is_untested(which))
+      listed.set_was_ready(true);
     listed.set_host(which.record.host());
+    listed.set_agent_port(which.record.agent_port());
     if (which.record.has_number())
       listed.set_number(which.record.number());
-    const auto* launched = service.find_version(which.record.version());
+    const auto* launched = which.record.config() != spec->config()
+                             ? service.find_config(which.record.config())
+                             : nullptr;
     for (int i = 0; i < definition.ports_size(); ++i)
-      listed.add_ports(host_port(which.record, launched, spec->app(), i));
+      listed.add_ports(host_port(which.record, launched, *spec, i));
   }
   return entry;
 }
@@ -156,9 +191,7 @@ void catalog_publisher::compare(const std::string& id,
   auto before = std::exchange(known.states, {});
   for (const auto& one : service.instances()) {
     auto old = before.extract(one.id());
-    // A framework's API moves without getting a new id.
-    auto state = service.definition().has_owner() ? one.SerializeAsString()
-                                                  : std::to_string(one.state());
+    auto state = one.SerializeAsString();
     // A new definition may have moved the ports of all instances.
     if (change.has_definition() || old.empty() || old.mapped() != state)
       *change.add_instances() = one;

@@ -11,8 +11,10 @@ namespace agora::service {
 inline constexpr std::string_view catalog_event_type = "catalog_change";
 
 /// A service as balancers see it. Unset if it has no definition in force.
+/// @param spec The version to describe it by, in place of the routed one.
 std::optional<catalog::Service> catalog_entry(const service_table& table,
-                                              const service_entry& service);
+                                              const service_entry& service,
+                                              const Spec* spec = nullptr);
 
 /// The framework's own services, and those that it has discovered.
 void for_each_catalog_entry(const service_table& table,

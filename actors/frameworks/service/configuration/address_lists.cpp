@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/service/balancing/catalog_publisher.hpp"
 #include "actors/frameworks/service/model/text_template.hpp"
+#include "actors/frameworks/service/state/orphans.hpp"
 
 #include <algorithm>
 
@@ -42,7 +43,7 @@ listed_instances list_by_number(const service_table& table,
 listed_instances list_by_state(const catalog::Service& entry, bool is_own) {
   listed_instances listed;
   for (const auto& one : entry.instances())
-    if (one.state() == catalog::Instance::READY
+    if (one.state() == catalog::Instance::READY || one.was_ready()
         || (is_own && one.state() < catalog::Instance::DRAINING))
       listed.push_back(one);
   return listed;
@@ -71,9 +72,20 @@ address_list format_addresses(const listed_instances& listed,
 }
 
 std::optional<catalog::Service> find_in_catalog(const service_table& table,
-                                                const std::string& id) {
-  if (const auto* service = table.find(id))
-    return catalog_entry(table, *service);
+                                                const AddressList& wanted) {
+  const auto& id = wanted.app();
+  if (const auto* service = table.find(id)) {
+    // During an upgrade, the port may be one that only the new version has.
+    const auto* spec = table.effective_spec(*service);
+    auto has_port
+      = spec != nullptr
+        && (wanted.has_port()
+              ? std::ranges::count(spec->app().port_definitions(),
+                                   wanted.port(), &PortDefinition::name)
+                  > 0
+              : service->record.original().app().port_definitions().empty());
+    return catalog_entry(table, *service, has_port ? spec : nullptr);
+  }
   auto found = table.discovered.find(id);
   return found != table.discovered.end() ? std::optional{found->second}
                                          : std::nullopt;
@@ -82,7 +94,7 @@ std::optional<catalog::Service> find_in_catalog(const service_table& table,
 address_list make_address_list(const service_table& table,
                                const AddressList& wanted, bool is_own) {
   const auto& id = wanted.app();
-  auto entry = find_in_catalog(table, id);
+  auto entry = find_in_catalog(table, wanted);
   if (!entry)
     return {{}, "there is no app " + id};
   const auto& ports = entry->definition().ports();
@@ -97,18 +109,23 @@ address_list make_address_list(const service_table& table,
   const auto* service = table.find(id);
   const auto* spec
     = service != nullptr ? table.effective_spec(*service) : nullptr;
+  auto count = spec != nullptr ? spec->app().instances() : 0;
+  if (const auto* running
+      = service != nullptr ? orphan_spec(*service) : nullptr) {
+    spec = running;
+    count = instances_to_keep(*service, *running);
+  }
   auto is_numbered = spec != nullptr && spec->app().numbered();
   if (!is_numbered && parts.contains("number"))
     return {{}, id + " is not numbered"};
-  auto listed = is_numbered
-                  ? list_by_number(table, *entry, spec->app().instances())
-                  : list_by_state(*entry, is_own);
+  auto listed = is_numbered ? list_by_number(table, *entry, count)
+                            : list_by_state(*entry, is_own);
   auto list
     = format_addresses(listed, wanted, static_cast<int>(port - ports.begin()));
-  if (is_numbered && listed.size() < spec->app().instances())
+  if (is_numbered && listed.size() < count)
     list.obstacle = "only " + std::to_string(listed.size()) + " of the "
-                    + std::to_string(spec->app().instances()) + " instances of "
-                    + id + " are placed";
+                    + std::to_string(count) + " instances of " + id
+                    + " are placed";
   else if (list.text.empty() && !is_own)
     list.obstacle = id + " has no ready instance";
   return list;

@@ -17,18 +17,6 @@ constexpr timestamp longest_resend_pause = 5'000;
 /// While more than this waits for the log, no files are sent.
 constexpr size_t file_backlog_bytes = size_t{1} << 20;
 
-/// Scaling makes versions of one configuration, and only the last are kept.
-const Spec* find_config(const service_entry& service, timestamp config) {
-  for (const auto* spec :
-       {&service.record.target(), &service.record.original()})
-    if (spec->has_app() && spec->config() == config)
-      return spec;
-  for (const auto& entry : service.history)
-    if (entry.second.config() == config)
-      return &entry.second;
-  return nullptr;
-}
-
 } // namespace
 
 file_handler::wanted_files file_handler::files_of(const Spec* spec) const {
@@ -85,7 +73,7 @@ std::optional<timestamp> file_handler::review(service_entry& service) {
     auto [place, is_new] = by_config.try_emplace(record.config());
     auto& wanted = place->second;
     if (is_new) {
-      wanted = files_of(find_config(service, record.config()));
+      wanted = files_of(service.find_config(record.config()));
       note_reader(service.id, wanted.spec);
     }
     if (wanted.changing.empty() || record.stopping() || which.is_unreachable())

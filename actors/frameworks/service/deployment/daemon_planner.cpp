@@ -2,17 +2,23 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/deployment/daemon_planner.hpp"
 
+#include "actors/frameworks/service/model/capacity.hpp"
+
 #include <algorithm>
 
 namespace agora::service {
 
-rollout_plan plan_daemon(const Spec& spec, const service_entry& service) {
+rollout_plan plan_daemon(const service_goal& goal,
+                         const service_entry& service) {
   rollout_plan plan;
   if (!service.agents)
     return plan;
-  const auto& [matching, excluded] = *service.agents;
+  const auto& matching = service.agents->matching;
+  const auto& excluded = service.agents->excluded;
   plan.wanted = matching.size();
+  const auto& spec = *goal.target();
   std::vector<std::string> replaceable;
+  std::vector<std::string> recovering;
   auto all_confirmed = true;
   for (const auto& [id, one] : service.instances) {
     const auto& agent = one.record.agent_id();
@@ -23,22 +29,27 @@ rollout_plan plan_daemon(const Spec& spec, const service_entry& service) {
     if (!one.record.stopping() && !is_excluded
         && one.record.config() == spec.config()) {
       ++plan.current;
-      plan.available += one.is_available() ? 1 : 0;
+      plan.available += one.is_proven() ? 1 : 0;
       continue;
     }
     ++plan.outdated;
-    if (!one.record.stopping())
-      (one.is_available() && !is_excluded ? replaceable : plan.kill)
-        .push_back(id);
+    if (one.record.stopping())
+      continue;
+    if (is_excluded || (!one.is_proven() && !goal.is_of_old(one)))
+      plan.kill.push_back(id);
+    else
+      (one.is_proven() ? replaceable : recovering).push_back(id);
   }
-  auto minimum = std::min(minimum_available(spec.app(), plan.wanted),
-                          std::max<size_t>(plan.wanted, 1) - 1);
+  auto minimum = capacity_of(spec.app(), plan.wanted).minimum;
+  // Those that are not available go first.
+  std::ranges::move(recovering, std::back_inserter(replaceable));
   while (all_confirmed && !replaceable.empty()
          && replaceable.size() + plan.available > minimum) {
     plan.kill.push_back(std::move(replaceable.back()));
     replaceable.pop_back();
   }
-  plan.launch = service.vacant_agents().size();
+  plan.heal = goal.old_missing;
+  plan.launch = service.vacant_agents().size() - plan.heal;
   plan.converged
     = all_confirmed && plan.outdated == 0 && plan.available == plan.wanted;
   return plan;

@@ -9,7 +9,8 @@ namespace agora::service {
 /// Plans for a daemon app: one instance on each matching agent. Instances on
 /// agents that are away or in maintenance are left alone and do not count, so
 /// they are upgraded when their agent is back, without a deployment.
-rollout_plan plan_daemon(const Spec& spec, const service_entry& service);
+rollout_plan plan_daemon(const service_goal& goal,
+                         const service_entry& service);
 
 /// The instances of a daemon app on draining agents.
 struct draining_daemons {

@@ -16,6 +16,10 @@ namespace {
 /// backoff anew.
 constexpr timestamp stable_run = 300'000;
 
+/// During an upgrade, an old instance that worked this long is replaced at
+/// once, before the new version can take its resources.
+constexpr timestamp healed_run = 1'000;
+
 bool has_ended(v1::TaskState state) {
   return is_terminal(state) || state == v1::TASK_UNKNOWN;
 }
@@ -27,13 +31,6 @@ bool steps_back(v1::TaskState from, v1::TaskState to) {
   const auto* before = std::ranges::find(order, from);
   return has_ended(from)
          || (before != order.end() && std::ranges::find(order, to) < before);
-}
-
-/// Whether an instance that is cut off while it stops must still be waited for:
-/// it may run, so its number is not free.
-bool keeps_number(const service_entry& service) {
-  const auto& app = service.record.target().app();
-  return app.numbered() && app.unreachable_strategy().disabled();
 }
 
 /// Marathon's name of an instance's condition: "Running" for TASK_RUNNING.
@@ -48,6 +45,16 @@ std::string condition_name(v1::TaskState state) {
 std::string short_message(const std::string& text) {
   constexpr size_t message_bytes = 1024;
   return valid_utf8(text.substr(0, message_bytes));
+}
+
+void take_wait(InstanceRecord::Task& task, const v1::TaskStatus& update) {
+  // The master's own updates have no uuid, and a message of their own.
+  if (update.uuid().empty() || steps_back(task.state(), update.state()))
+    return;
+  if (update.state() == v1::TASK_STARTING && !update.message().empty())
+    task.set_waits_for(short_message(update.message()));
+  else
+    task.clear_waits_for();
 }
 
 void take_check_results(InstanceRecord& record, InstanceRecord::Task& task,
@@ -142,9 +149,12 @@ void instance_tracker::apply(service_entry& service, const task_name& name,
   auto state = update.state();
   auto moves = state != task.state() && !steps_back(task.state(), state);
   take_check_results(record, task, update, context_.now);
+  take_wait(task, update);
   if (moves) {
     task.set_state(state);
-    if (state == v1::TASK_RUNNING && !record.has_started_at())
+    // A pod's trial starts with its last container.
+    if (state == v1::TASK_RUNNING
+        && (!record.has_started_at() || record.has_trial()))
       record.set_started_at(context_.now);
     if (state != v1::TASK_UNREACHABLE)
       record.clear_unreachable_at();
@@ -162,8 +172,7 @@ void instance_tracker::apply(service_entry& service, const task_name& name,
   if (std::ranges::all_of(record.tasks(), has_ended,
                           &InstanceRecord::Task::state))
     return context_.table.erase_instance(service, name.instance);
-  if (record.stopping() && which.is_unreachable() && !keeps_number(service))
-    return stop(service, name.instance);
+
   if (record.SerializeAsString() != before)
     context_.table.save_instance(name.instance, which);
   if (resend_kill)
@@ -254,6 +263,8 @@ void instance_tracker::note_failure(service_entry& service,
                       {"reason", task.failure_cause()},
                       {"host", record.host()},
                       {"slaveId", record.agent_id()}});
+  service.avoided.note_failure(service.record.target().app(), update,
+                               context_.now);
   record_failure(service, record, task_id, state,
                  unhealthy ? task.failure_cause()
                            : short_message(update.message()));
@@ -276,6 +287,11 @@ void instance_tracker::record_failure(service_entry& service,
   const auto* spec = context_.table.effective_spec(service);
   if (spec != nullptr && spec->config() == record.config())
     extend_delay(failure, *spec, record, context_.now);
+  else if (const auto* old = service.old_spec();
+           old != nullptr && old->config() == record.config()
+           && (!instance{record}.has_worked()
+               || context_.now - record.started_at() < healed_run))
+    extend_delay(service.old_failure, *old, record, context_.now);
   context_.table.save_failure(service);
 }
 
@@ -311,11 +327,21 @@ void instance_tracker::stop(service_entry& service, const std::string& id) {
     which.record.set_drain_until(context_.now + context_.drain_timeout);
   which.record.set_stopping(true);
   context_.changed.insert(service.id);
-  if (!which.is_unreachable()) {
-    context_.table.save_instance(id, which);
-    return kill_tasks(id, which.record);
-  }
-  auto record = which.record;
+  context_.table.save_instance(id, which);
+  kill_tasks(id, which.record);
+}
+
+void instance_tracker::abandon(service_entry& service, const std::string& id) {
+  if (service.instances.at(id).is_unreachable())
+    expunge(service, id);
+  else
+    stop(service, id);
+}
+
+void instance_tracker::expunge(service_entry& service, const std::string& id) {
+  auto record = service.instances.at(id).record;
+  record.clear_drain_until();
+  context_.changed.insert(service.id);
   auto name = parse_task_id(id);
   context_.table.erase_instance(service, name.instance);
   kill_tasks(name.instance, record);
@@ -346,28 +372,6 @@ instance_tracker::finish_drains(service_entry& service) {
     context_.table.save_instance(entry.first, entry.second);
     kill_tasks(entry.first, record);
   }
-  return next;
-}
-
-std::optional<timestamp>
-instance_tracker::expunge_overdue(service_entry& service,
-                                  const UnreachableStrategy& strategy) {
-  std::optional<timestamp> next;
-  std::vector<std::string> overdue;
-  for (const auto& [id, which] : service.instances) {
-    if (!which.is_unreachable() || strategy.disabled())
-      continue;
-    auto at = which.record.unreachable_at()
-              + milliseconds_of(which.is_active(strategy, context_.now)
-                                  ? strategy.inactive_after_seconds()
-                                  : strategy.expunge_after_seconds());
-    if (at <= context_.now)
-      overdue.push_back(id);
-    else
-      next = std::min(at, next.value_or(at));
-  }
-  for (const auto& id : overdue)
-    stop(service, id);
   return next;
 }
 

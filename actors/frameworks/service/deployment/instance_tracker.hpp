@@ -19,9 +19,12 @@ public:
   /// @returns the service whose instance it was; null for none.
   service_entry* take_update(const v1::TaskStatus& update);
 
-  /// Kills an instance; if there are balancers, after they have drained it. One
-  /// that is unreachable is forgotten at once.
+  /// Kills an instance; if there are balancers, after they have drained it.
   void stop(service_entry& service, const std::string& id);
+
+  /// Like stop(), but does not wait for the end of an unreachable instance,
+  /// even if its definition asks for that.
+  void abandon(service_entry& service, const std::string& id);
 
   /// Kills an instance that counts as failed although it runs.
   void give_up(service_entry& service, const std::string& id,
@@ -31,10 +34,8 @@ public:
   /// @returns the earliest deadline of those that still wait.
   std::optional<timestamp> finish_drains(service_entry& service);
 
-  /// Forgets the instances that have been unreachable for too long.
-  /// @returns when the strategy next changes anything for the service.
-  std::optional<timestamp> expunge_overdue(service_entry& service,
-                                           const UnreachableStrategy& strategy);
+  /// Forgets an unreachable instance. If it returns, it is killed.
+  void expunge(service_entry& service, const std::string& id);
 
   /// Asks the master for the instances that are not confirmed yet.
   /// @returns whether there are any.

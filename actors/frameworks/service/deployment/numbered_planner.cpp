@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/deployment/numbered_planner.hpp"
 
+#include "actors/frameworks/service/model/capacity.hpp"
+
 #include <algorithm>
 
 namespace agora::service {
@@ -10,14 +12,14 @@ namespace {
 
 using numbered_entry = const instance_map::value_type*;
 
-bool was_ever_available(const InstanceRecord& record) {
-  const auto& task = record.tasks(0);
-  return record.has_started_at() && record.ready_statuses().empty()
-         && (!task.has_health_check() || task.has_first_success());
+/// Of two instances with one number, the one that works stays, or else the
+/// newer.
+auto rank_as_holder(const instance& one) {
+  return std::pair{one.is_proven(), one.record.staged_at()};
 }
 
 /// The active instance of each wanted number. Kills those that have none: the
-/// surplus, and one that has returned after its number was given away.
+/// surplus, and one of two after an unreachable instance has returned.
 std::map<uint32_t, numbered_entry> find_holders(const App& app,
                                                 const instance_map& instances,
                                                 timestamp now,
@@ -36,7 +38,7 @@ std::map<uint32_t, numbered_entry> find_holders(const App& app,
       auto& holder = holders[record.number()];
       const auto* other = &entry;
       if (holder == nullptr
-          || holder->second.record.staged_at() < record.staged_at())
+          || rank_as_holder(holder->second) < rank_as_holder(entry.second))
         std::swap(holder, other);
       if (other != nullptr)
         plan.kill.push_back(other->first);
@@ -47,12 +49,14 @@ std::map<uint32_t, numbered_entry> find_holders(const App& app,
 
 } // namespace
 
-rollout_plan plan_numbered(const Spec& spec, const instance_map& instances,
-                           bool replace, timestamp now) {
+rollout_plan plan_numbered(const service_goal& goal,
+                           const instance_map& instances, timestamp now) {
+  const auto& spec = *goal.target();
   const auto& app = spec.app();
   rollout_plan plan;
   plan.wanted = app.instances();
-  plan.launch = free_numbers(app, instances, now).size();
+  plan.heal = goal.old_missing;
+  plan.launch = excess(free_numbers(app, instances, now).size(), plan.heal);
   auto holders = find_holders(app, instances, now, plan);
   auto is_steady = plan.kill.empty() && plan.outdated == 0
                    && holders.size() == app.instances();
@@ -60,17 +64,16 @@ rollout_plan plan_numbered(const Spec& spec, const instance_map& instances,
   for (const auto& [number, entry] : holders) {
     const auto& one = entry->second;
     is_steady = is_steady && one.confirmed && !one.is_unreachable();
-    if (!one.leaving && (!replace || one.record.config() == spec.config())) {
+    if (!one.leaving
+        && (!goal.replaces || one.record.config() == spec.config())) {
       ++plan.current;
-      plan.available += one.is_available() ? 1 : 0;
+      plan.available += one.is_proven() ? 1 : 0;
       continue;
     }
     ++plan.outdated;
-    if (one.confirmed && !one.is_unreachable()
-        && !was_ever_available(one.record))
+    if (!one.is_unknown() && !one.has_worked() && !goal.is_of_old(one))
       plan.kill.push_back(entry->first);
-    else if (next == nullptr || next->second.is_available()
-             || !one.is_available())
+    else if (next == nullptr || next->second.is_proven() || !one.is_proven())
       next = entry;
   }
   is_steady = is_steady && plan.kill.empty() && plan.available == plan.current;

@@ -9,7 +9,7 @@ namespace agora::service {
 /// Plans for a numbered app. It launches only for numbers that no instance
 /// holds, and replaces one instance at a time: an unavailable one first, then
 /// the highest number. Those that never became available go at once.
-rollout_plan plan_numbered(const Spec& spec, const instance_map& instances,
-                           bool replace, timestamp now);
+rollout_plan plan_numbered(const service_goal& goal,
+                           const instance_map& instances, timestamp now);
 
 } // namespace agora::service

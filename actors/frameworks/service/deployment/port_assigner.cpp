@@ -3,6 +3,7 @@
 #include "actors/frameworks/service/deployment/port_assigner.hpp"
 
 #include "actors/frameworks/service/model/framework_codec.hpp"
+#include "actors/frameworks/service/state/orphans.hpp"
 #include "runtime/base/text_file.hpp"
 
 #include <algorithm>
@@ -51,6 +52,11 @@ port_assigner::port_assigner(const service_change& change,
   for (const auto& entry : table.children)
     of_tenants_ = of_tenants_.united(
       service_ports_of(table.find(entry.first)->last_spec().app()));
+  if (table.groups.at("/").has_restore())
+    for (const auto& entry : table.services)
+      if (const auto* running = orphan_spec(entry.second))
+        for (const auto& port : running->app().port_definitions())
+          of_orphans_.insert(port.port());
   for (const auto& [id, spec] : change.services)
     if (spec && !spec->has_pod())
       for (const auto& port : spec->app().port_definitions())
@@ -97,7 +103,10 @@ void port_assigner::assign(App& app, const Spec* before, findings& found) {
                         "--service-ports` adds more");
       continue;
     }
-    auto is_kept = has_port(before, port.port());
+    auto is_kept
+      = has_port(before, port.port())
+        || (before != nullptr
+            && has_port(table_.find(app.id())->old_spec(), port.port()));
     if (!is_kept)
       check_own(port.port(), "/portDefinitions", found);
     if (table_.port_users().at(port.port()) > (is_kept ? 1 : 0))
@@ -165,7 +174,7 @@ uint32_t port_assigner::free_port() {
     for (next_ = std::max(next_, part.first); next_ <= part.last; ++next_) {
       auto port = static_cast<uint32_t>(next_);
       if (table_.port_users()[port] == 0 && !of_tenants_.contains(port)
-          && named_.insert(port).second)
+          && !of_orphans_.contains(port) && named_.insert(port).second)
         return port;
     }
   }

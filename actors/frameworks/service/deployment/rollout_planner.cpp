@@ -4,10 +4,10 @@
 
 #include "actors/frameworks/service/deployment/daemon_planner.hpp"
 #include "actors/frameworks/service/deployment/numbered_planner.hpp"
+#include "actors/frameworks/service/model/capacity.hpp"
 #include "actors/frameworks/service/model/volume_codec.hpp"
 
 #include <algorithm>
-#include <cmath>
 #include <tuple>
 
 namespace agora::service {
@@ -18,6 +18,8 @@ struct victim {
   const std::string* id;
   const instance* what;
   bool available;
+  /// It is of the version that heals, and may stay where it is.
+  bool is_wanted;
   /// How many instances that GROUP_BY counts with it would outlive it.
   size_t crowding = 0;
 };
@@ -28,7 +30,12 @@ void sort_victims(std::vector<victim>& victims, const App& app) {
   auto sign = app.kill_selection() == App::OLDEST_FIRST ? 1 : -1;
   auto sort = [&] {
     std::ranges::stable_sort(victims, {}, [sign](const victim& one) {
-      return std::tuple{one.available, one.what->is_running(), ~one.crowding,
+      return std::tuple{one.available,
+                        one.is_wanted,
+                        one.what->is_available(),
+                        one.what->is_running(),
+                        one.what->confirmed,
+                        ~one.crowding,
                         sign * one.what->record.staged_at()};
     });
   };
@@ -49,113 +56,140 @@ size_t count_available(const std::vector<victim>& instances) {
   return std::ranges::count(instances, true, &victim::available);
 }
 
-size_t excess(size_t amount, size_t limit) {
-  return amount > limit ? amount - limit : 0;
+/// It was told to stop, and nothing says that it has. It keeps its place, but
+/// no deployment waits for it.
+bool is_cut_off(const instance& one) {
+  return one.record.stopping() && one.is_unreachable();
 }
 
-struct capacity {
-  size_t minimum;
-  size_t maximum;
-};
-
-/// 100 * 0.07 is slightly above 7.
-constexpr double rounding = 1e-9;
-
-capacity capacity_of(const App& app) {
-  const auto& strategy = app.upgrade_strategy();
-  auto minimum = minimum_available(app, app.instances());
-  auto maximum = static_cast<size_t>(
-    app.instances() * (1 + strategy.maximum_over_capacity()) + rounding);
-  // A resident instance must stop before its successor gets the volume, and a
-  // scheduler before its successor gets the room that is kept for it.
-  if (is_resident(app) || app.has_failover())
-    return {std::min(minimum, excess(app.instances(), 1)), app.instances()};
-  return {minimum, std::max(maximum, minimum + 1)};
-}
-
-} // namespace
-
-size_t minimum_available(const App& app, size_t instances) {
-  auto share = app.upgrade_strategy().minimum_health_capacity();
-  return static_cast<size_t>(std::max(
-    std::ceil(static_cast<double>(instances) * share - rounding), 0.0));
-}
-
-rollout_plan plan_rollout(const Spec* spec, const instance_map& instances,
-                          bool replace, timestamp now) {
-  rollout_plan plan;
-  if (spec == nullptr) {
-    for (const auto& [id, one] : instances)
-      if (!one.record.stopping() || one.is_unreachable())
-        plan.kill.push_back(id);
-    plan.outdated = instances.size();
-    plan.converged = instances.empty();
-    return plan;
-  }
-  const auto& app = spec->app();
+/// A service's instances, by what a plan can do with them.
+struct census {
   std::vector<victim> current;
   std::vector<victim> old;
+  /// Unreachable, and unwanted even if they return.
+  std::vector<victim> lost;
+  /// Of a version between the old one and the target, and never available.
+  std::vector<std::string> abandoned;
   size_t stopping = 0;
-  size_t old_stopping = 0;
-  auto all_confirmed = true;
-  auto only_leaving = true;
+  /// Those that count towards the maximum.
+  size_t occupied = 0;
+  bool all_confirmed = true;
+  bool only_leaving = true;
+};
+
+census take_census(const service_goal& goal, const instance_map& instances,
+                   timestamp now) {
+  const auto& spec = *goal.target();
+  auto exclusive = is_exclusive(spec.app()) || is_resident(spec.app());
+  census all;
   for (const auto& [id, one] : instances) {
-    auto is_outdated = replace && one.record.config() != spec->config();
+    auto is_outdated = goal.replaces && one.record.config() != spec.config();
     auto is_old = is_outdated || one.leaving;
-    only_leaving = only_leaving && !is_outdated;
+    const victim entry{&id, &one, one.is_proven(),
+                       goal.is_of_old(one) && !one.leaving};
+    all.only_leaving = all.only_leaving && !is_outdated;
     if (one.record.stopping()) {
-      ++stopping;
-      old_stopping += is_old ? 1 : 0;
-    } else if (one.is_active(app.unreachable_strategy(), now)) {
-      (is_old ? old : current).push_back({&id, &one, one.is_available()});
-      all_confirmed = all_confirmed && one.confirmed;
-    } else if (is_old || app.instances() == 0) {
-      plan.kill.push_back(id);
+      all.stopping += is_cut_off(one) ? 0 : 1;
+      all.occupied += is_old || exclusive ? 1 : 0;
+    } else if (one.is_active(spec.app().unreachable_strategy(), now)) {
+      ++all.occupied;
+      all.all_confirmed = all.all_confirmed && one.confirmed;
+      if (is_outdated && goal.old() != nullptr && !goal.is_of_old(one)
+          && one.confirmed && !one.has_worked())
+        all.abandoned.push_back(id);
+      else
+        (is_old ? all.old : all.current).push_back(entry);
+    } else if (is_old || spec.app().instances() == 0) {
+      all.lost.push_back(entry);
     }
   }
-  auto [minimum, maximum] = capacity_of(app);
+  return all;
+}
+
+void kill_displaced(const service_goal& goal, census& all, size_t minimum,
+                    rollout_plan& plan) {
+  // Old instances that are unavailable may recover, so they too go only as new
+  // ones take their place.
+  auto allowed = excess(all.old.size() + plan.available, minimum);
+  if (allowed == 0)
+    return;
+  auto spare = all.all_confirmed
+                 ? excess(count_available(all.old) + plan.available, minimum)
+                 : 0;
+  // Killing one that the goal asks for would only launch it again.
+  auto unwanted = excess(std::ranges::count(all.old, true, &victim::is_wanted),
+                         goal.old() != nullptr ? goal.old()->count : 0);
+  sort_victims(all.old, goal.target()->app());
+  for (const auto& one : all.old) {
+    if (one.is_wanted && unwanted == 0)
+      continue;
+    if (allowed-- == 0 || (one.available && spare-- == 0))
+      break;
+    unwanted -= one.is_wanted ? 1 : 0;
+    plan.kill.push_back(*one.id);
+  }
+}
+
+rollout_plan plan_rollout(const service_goal& goal,
+                          const instance_map& instances, timestamp now) {
+  const auto& app = goal.target()->app();
+  auto all = take_census(goal, instances, now);
+  auto& current = all.current;
+  rollout_plan plan;
+  plan.wanted = app.instances();
+  plan.kill = all.abandoned;
+  auto [minimum, maximum] = capacity_of(app, plan.wanted);
   // A drain gives up no capacity where the strategy leaves room for more.
-  if (only_leaving && maximum > app.instances())
-    minimum = app.instances();
-  if (auto surplus = excess(current.size(), app.instances()); surplus > 0) {
+  if (all.only_leaving && maximum > plan.wanted)
+    minimum = plan.wanted;
+  if (auto surplus = excess(current.size(), plan.wanted); surplus > 0) {
     sort_victims(current, app);
     for (size_t i = 0; i < surplus; ++i)
       plan.kill.push_back(*current[i].id);
     current.erase(current.begin(),
                   current.begin() + static_cast<ptrdiff_t>(surplus));
   }
-  plan.wanted = app.instances();
   plan.current = current.size();
   plan.available = count_available(current);
-  plan.outdated = old.size() + stopping;
-  // Old instances that are unavailable may recover, so they too go only as new
-  // ones take their place.
-  auto allowed = excess(old.size() + plan.available, minimum);
-  auto spare = all_confirmed
-                 ? excess(count_available(old) + plan.available, minimum)
-                 : 0;
-  if (allowed > 0)
-    sort_victims(old, app);
-  for (size_t i = 0; i < std::min(allowed, old.size()); ++i) {
-    if (old[i].available && spare-- == 0)
-      break;
-    plan.kill.push_back(*old[i].id);
-  }
-  plan.launch
-    = std::min(excess(app.instances(), current.size()),
-               excess(maximum, current.size() + old.size() + old_stopping));
-  plan.converged = plan.kill.empty() && plan.outdated == 0 && all_confirmed
-                   && plan.available == app.instances();
+  plan.outdated = all.old.size() + all.abandoned.size() + all.stopping;
+  kill_displaced(goal, all, minimum, plan);
+  for (const auto& one : all.lost)
+    if (!one.what->may_serve() || plan.available == plan.wanted)
+      plan.kill.push_back(*one.id);
+  auto room = excess(maximum, all.occupied);
+  plan.heal = std::min(goal.old_missing, room);
+  plan.launch = std::min(plan.wanted - plan.current, room - plan.heal);
+  if (!goal.replaces)
+    plan.launch
+      = std::min(plan.launch, excess(plan.wanted - plan.current, plan.heal));
+  plan.converged = plan.kill.empty() && plan.outdated == 0 && all.all_confirmed
+                   && plan.available == plan.wanted;
   return plan;
 }
 
-rollout_plan plan_service(const Spec* spec, const service_entry& service,
-                          bool replace, timestamp now) {
-  if (spec != nullptr && spec->app().numbered())
-    return plan_numbered(*spec, service.instances, replace, now);
-  if (spec != nullptr && spec->app().daemon() && spec->app().instances() > 0)
-    return plan_daemon(*spec, service);
-  return plan_rollout(spec, service.instances, replace, now);
+rollout_plan plan_removal(const instance_map& instances) {
+  rollout_plan plan;
+  for (const auto& [id, one] : instances) {
+    if (!one.record.stopping())
+      plan.kill.push_back(id);
+    plan.outdated += is_cut_off(one) ? 0 : 1;
+  }
+  plan.converged = plan.outdated == 0;
+  return plan;
+}
+
+} // namespace
+
+rollout_plan plan_service(const service_goal& goal,
+                          const service_entry& service, timestamp now) {
+  if (goal.target() == nullptr)
+    return plan_removal(service.instances);
+  const auto& app = goal.target()->app();
+  if (app.numbered())
+    return plan_numbered(goal, service.instances, now);
+  if (app.daemon() && app.instances() > 0)
+    return plan_daemon(goal, service);
+  return plan_rollout(goal, service.instances, now);
 }
 
 } // namespace agora::service

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/frameworks/service/state/service_table.hpp"
+#include "actors/frameworks/service/state/service_goal.hpp"
 
 #include <vector>
 
@@ -10,7 +10,9 @@ namespace agora::service {
 
 /// What brings a service's instances nearer to its spec.
 struct rollout_plan {
+  /// How many instances to launch of the target, and of the old version.
   size_t launch = 0;
+  size_t heal = 0;
   std::vector<std::string> kill;
   /// All instances are of the spec and available, and no other is left.
   bool converged = false;
@@ -22,27 +24,15 @@ struct rollout_plan {
   size_t wanted = 0;
 };
 
-/// How many of `instances` the app's `minimumHealthCapacity` stands for.
-size_t minimum_available(const App& app, size_t instances);
-
-/// Compares instances with a spec. It looks at the present only, so it plans
-/// the same after a failover.
+/// Compares a service's instances with its goal. It looks at the present only,
+/// so it plans the same after a failover.
 ///
-/// Of `upgradeStrategy`, both limits refer to the spec's number of instances.
+/// Of `upgradeStrategy`, both limits refer to the target's number of instances.
 /// No kill takes the available instances below the minimum, and no launch takes
-/// all instances above the maximum. Where the two limits are equal, one more
-/// instance is allowed, or nothing could move; with persistent volumes, one
-/// less. Instances on a draining agent are replaced like those of an upgrade.
-///
-/// @param spec Null stops every instance.
-/// @param replace Whether instances of another configuration are replaced, or
-///        count like the others.
-rollout_plan plan_rollout(const Spec* spec, const instance_map& instances,
-                          bool replace, timestamp now);
-
-/// The same for any kind of service. Numbered and daemon apps have rules of
-/// their own.
-rollout_plan plan_service(const Spec* spec, const service_entry& service,
-                          bool replace, timestamp now);
+/// all instances above the maximum. Instances on a draining agent are replaced
+/// like those of an upgrade. Numbered and daemon apps have planners of their
+/// own.
+rollout_plan plan_service(const service_goal& goal,
+                          const service_entry& service, timestamp now);
 
 } // namespace agora::service

@@ -28,12 +28,26 @@ std::optional<bool> instance::healthy() const {
 }
 
 bool instance::is_available() const {
-  return !record.stopping() && !record.unsubscribed()
+  return is_running() && may_serve();
+}
+
+bool instance::has_worked() const {
+  return record.has_started_at() && !record.has_trial()
          && record.ready_statuses().empty()
          && std::ranges::all_of(record.tasks(), [](const auto& task) {
+              return !task.has_health_check() || task.has_first_success();
+            });
+}
+
+bool instance::may_serve() const {
+  return !record.stopping() && !record.unsubscribed()
+         && record.ready_statuses().empty()
+         && std::ranges::all_of(record.tasks(), [this](const auto& task) {
+              auto ran = task.state() == v1::TASK_RUNNING
+                         || (task.state() == v1::TASK_UNREACHABLE
+                             && record.has_started_at());
               return task.state() == v1::TASK_FINISHED
-                     || (task.state() == v1::TASK_RUNNING
-                         && (!task.has_health_check() || task.healthy()));
+                     || (ran && (!task.has_health_check() || task.healthy()));
             });
 }
 

@@ -33,6 +33,8 @@ struct instance {
   /// Its agent is being drained.
   bool leaving = false;
   file_delivery files = {};
+  /// When its agent may next be asked whether it runs. See trial_handler.
+  timestamp probe_at = 0;
 
   bool is_unreachable() const {
     return record.has_unreachable_at();
@@ -47,6 +49,23 @@ struct instance {
   /// Running, healthy and ready, as far as it has such checks; subscribed, if
   /// it is a scheduler.
   bool is_available() const;
+
+  /// Available, and not on trial: it may displace another instance.
+  bool is_proven() const {
+    return is_available() && !record.has_trial();
+  }
+
+  /// It was available when it was last seen. Losing sight of its agent is no
+  /// evidence that it has stopped serving.
+  bool may_serve() const;
+
+  /// It has passed its checks and its trial, whatever became of it later.
+  bool has_worked() const;
+
+  /// Its agent has not been heard of since a failover, or is unreachable.
+  bool is_unknown() const {
+    return !confirmed || is_unreachable();
+  }
 
   /// Whether it counts towards the number of instances: it is not being killed,
   /// and not unreachable for longer than `strategy` allows.

@@ -25,15 +25,24 @@ v1::Offer place_of_agent(const Agent& agent) {
 } // namespace
 
 void agent_directory::review(service_entry& service, const Spec* spec) {
+  if (std::ranges::all_of(service.instances, [](const auto& entry) {
+        return entry.second.record.has_agent_port();
+      }))
+    lacking_ports_.erase(service.id);
+  else if (lacking_ports_.insert(service.id).second)
+    revision_.reset();
   if (spec == nullptr || !spec->app().daemon()
       || spec->app().instances() == 0) {
     service.agents.reset();
-    if (daemons_.erase(service.id) > 0 && daemons_.empty()) {
+    if (daemons_.erase(service.id) > 0 && daemons_.empty())
       agents_.reset();
-      revision_.reset();
-      ask_at_ = 0;
-    }
     return;
+  }
+  // A list from an earlier time of polling may be outdated.
+  if (daemons_.empty()) {
+    agents_.reset();
+    revision_.reset();
+    ask_at_ = 0;
   }
   auto& matched = daemons_[service.id];
   if (!agents_ || std::exchange(matched, spec->config()) == spec->config())
@@ -43,6 +52,12 @@ void agent_directory::review(service_entry& service, const Spec* spec) {
   for (const auto& [id, place] : *agents_)
     (constraints.first_violated(place) < 0 ? sets.matching : sets.excluded)
       .insert(id);
+  if (service.old_spec() == nullptr)
+    return;
+  const constraint_matcher earlier{*service.old_spec(), context_, service};
+  for (const auto& id : sets.matching)
+    if (earlier.first_violated(agents_->at(id)) >= 0)
+      sets.only_for_target.insert(id);
 }
 
 void agent_directory::agents_changed() {
@@ -52,9 +67,26 @@ void agent_directory::agents_changed() {
   }
 }
 
+void agent_directory::fill_in_ports(const v1::scheduler::Event::Agents& page) {
+  std::map<std::string, uint32_t> ports;
+  for (int i = 0; i < page.http_ports_size(); ++i)
+    ports.emplace(page.agents(i).id().value(), page.http_ports(i));
+  for (const auto& name : lacking_ports_) {
+    for (auto& [id, one] : context_.table.find(name)->instances) {
+      auto port = ports.find(one.record.agent_id());
+      if (one.record.has_agent_port() || port == ports.end())
+        continue;
+      one.record.set_agent_port(port->second);
+      context_.table.save_instance(id, one);
+      context_.changed.insert(name);
+    }
+  }
+}
+
 void agent_directory::take_page(const v1::scheduler::Event::Agents& page) {
-  if (daemons_.empty())
+  if (!is_polling())
     return;
+  fill_in_ports(page);
   if (!page.has_after()) {
     arriving_.clear();
     arriving_revision_ = page.revision();
@@ -86,7 +118,7 @@ void agent_directory::take_offers(const v1::scheduler::Event::Offers& offers) {
 }
 
 void agent_directory::ask_if_due() {
-  if (daemons_.empty() || context_.now < ask_at_)
+  if (!is_polling() || context_.now < ask_at_)
     return;
   ask_at_ = context_.now + agent_page_timeout;
   context_.commits.call(calls::list_agents(revision_));

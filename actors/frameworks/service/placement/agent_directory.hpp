@@ -7,7 +7,8 @@
 namespace agora::service {
 
 /// Finds the agents on which daemon apps belong. It polls the master's list of
-/// agents, and only while there is such an app.
+/// agents, and only while there is such an app, or an instance whose record
+/// lacks its agent's port.
 class agent_directory {
 public:
   explicit agent_directory(service_context& context) : context_(context) {
@@ -27,7 +28,7 @@ public:
   void ask_if_due();
 
   std::optional<timestamp> next_deadline() const {
-    return daemons_.empty() ? std::nullopt : std::optional{ask_at_};
+    return is_polling() ? std::optional{ask_at_} : std::nullopt;
   }
 
   /// Empty if it is not listed.
@@ -38,10 +39,17 @@ private:
   using agent_map = std::map<std::string, v1::Offer>;
 
   void agents_changed();
+  void fill_in_ports(const v1::scheduler::Event::Agents& page);
+
+  bool is_polling() const {
+    return !daemons_.empty() || !lacking_ports_.empty();
+  }
 
   service_context& context_;
   /// By id, the configuration that their `agents` were matched with.
   std::map<std::string, std::optional<timestamp>> daemons_;
+  /// The services with instances that an earlier release has launched.
+  std::set<std::string> lacking_ports_;
   std::optional<agent_map> agents_;
   std::optional<uint64_t> revision_;
   /// The pages so far, and the revision of the first.

@@ -33,6 +33,12 @@ std::optional<std::string> field_of(const v1::Offer& offer,
   return std::nullopt;
 }
 
+size_t count_in(const std::map<std::string, size_t>& counts,
+                const std::string& value) {
+  auto found = counts.find(value);
+  return found != counts.end() ? found->second : 0;
+}
+
 /// Numbers are equal to three decimals, as scalars are.
 bool is_same_value(const std::string& left, const std::string& right) {
   auto number = [](const std::string& text) {
@@ -60,8 +66,7 @@ constraint_matcher::constraint_matcher(const Spec& spec,
       if (auto pattern = compile_pattern(value))
         added.pattern = std::move(*pattern);
   }
-  if (rules_.empty())
-    return;
+
   if (is_resident(spec.app())) {
     for (const auto& id : context.table.reservations_of(service.id)) {
       InstanceRecord unused;
@@ -73,13 +78,13 @@ constraint_matcher::constraint_matcher(const Spec& spec,
   }
   for (const auto& [id, one] : service.instances)
     if (one.record.config() == spec.config() && !one.leaving
-        && one.is_active(spec.app().unreachable_strategy(), context.now))
+        && (one.record.stopping()
+            || one.is_active(spec.app().unreachable_strategy(), context.now)))
       count(one.record);
 }
 
 bool constraint_matcher::rule::allows(const std::string& value) const {
-  auto found = counts.find(value);
-  auto here = found != counts.end() ? found->second : 0;
+  auto here = count_in(counts, value);
   switch (constraint->operator_()) {
     case Constraint::UNIQUE:
       return here == 0;
@@ -88,7 +93,9 @@ bool constraint_matcher::rule::allows(const std::string& value) const {
                ? counts.empty() || here > 0
                : is_same_value(value, constraint->value());
     case Constraint::GROUP_BY:
-      return here == 0
+      // Without a number, only the values that have room count, and
+      // crowding_at() chooses among those.
+      return number == 0 || here == 0
              || (counts.size() >= number
                  && std::ranges::none_of(counts, [here](const auto& group) {
                       return group.second < here;
@@ -119,7 +126,21 @@ int constraint_matcher::first_violated(const v1::Offer& offer) const {
   return is_remote ? static_cast<int>(rules_.size()) : -1;
 }
 
+crowding constraint_matcher::crowding_at(const v1::Offer& offer) const {
+  crowding found{
+    0, count_in(by_agent_, offer.agent_id().value()),
+    count_in(by_zone_, offer.domain().fault_domain().zone().name())};
+  for (const auto& one : rules_)
+    if (one.constraint->operator_() == Constraint::GROUP_BY)
+      found.in_groups += count_in(
+        one.counts, field_of(offer, one.constraint->field_name()).value_or(""));
+  return found;
+}
+
 void constraint_matcher::place(const v1::Offer& offer, InstanceRecord& record) {
+  record.set_agent_id(offer.agent_id().value());
+  if (offer.domain().has_fault_domain())
+    record.set_zone(offer.domain().fault_domain().zone().name());
   for (const auto& one : rules_)
     record.add_placement(
       field_of(offer, one.constraint->field_name()).value_or(""));
@@ -129,7 +150,15 @@ void constraint_matcher::place(const v1::Offer& offer, InstanceRecord& record) {
 void constraint_matcher::count(const InstanceRecord& record) {
   auto known = std::min<size_t>(rules_.size(), record.placement_size());
   for (size_t i = 0; i < known; ++i)
-    ++rules_[i].counts[record.placement(static_cast<int>(i))];
+    if (auto kind = rules_[i].constraint->operator_();
+        !record.stopping() || kind == Constraint::UNIQUE
+        || kind == Constraint::MAX_PER)
+      ++rules_[i].counts[record.placement(static_cast<int>(i))];
+  if (record.stopping())
+    return;
+  ++by_agent_[record.agent_id()];
+  if (record.has_zone())
+    ++by_zone_[record.zone()];
 }
 
 std::string describe_constraint(const Constraint& constraint) {

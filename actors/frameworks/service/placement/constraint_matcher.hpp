@@ -12,6 +12,16 @@
 
 namespace agora::service {
 
+/// The instances that a new one would share its place with. Less is better.
+struct crowding {
+  /// Summed over the GROUP_BY constraints.
+  size_t in_groups = 0;
+  size_t on_agent = 0;
+  size_t in_zone = 0;
+
+  auto operator<=>(const crowding&) const = default;
+};
+
 /// Judges offers by a spec's constraints. As in Marathon, only instances of the
 /// same configuration count, so that an upgrade can start beside the old one.
 /// For a resident service, its reservations count in their place.
@@ -24,6 +34,8 @@ public:
   /// there is none. One more than the last: the agent is in another region,
   /// which takes a constraint on @region.
   int first_violated(const v1::Offer& offer) const;
+
+  crowding crowding_at(const v1::Offer& offer) const;
 
   /// Counts an instance on the offer's agent, and notes its place in `record`.
   void place(const v1::Offer& offer, InstanceRecord& record);
@@ -39,9 +51,12 @@ private:
     bool allows(const std::string& value) const;
   };
 
+  /// A stopping instance counts only towards UNIQUE and MAX_PER.
   void count(const InstanceRecord& record);
 
   std::vector<rule> rules_;
+  std::map<std::string, size_t> by_agent_;
+  std::map<std::string, size_t> by_zone_;
   /// Empty if any region will do.
   std::string only_region_;
 };

@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/service/model/service_id.hpp"
 #include "actors/frameworks/service/placement/offer_balance.hpp"
+#include "actors/frameworks/service/placement/room_survey.hpp"
 
 #include <deque>
 
@@ -22,18 +23,28 @@ struct unused_offer {
   timestamp at = 0;
 };
 
-/// The instances of one service that wait for an offer.
+struct demand_key {
+  std::string service;
+  /// It is for the version that a running upgrade replaces.
+  bool is_old = false;
+
+  auto operator<=>(const demand_key&) const = default;
+};
+
+/// The instances of one version of a service that wait for an offer.
 struct launch_demand {
   size_t count = 0;
   timestamp config = 0;
   std::string role;
   timestamp since = 0;
+  timestamp delayed_until = 0;
   size_t processed_offers = 0;
   size_t unused_offers = 0;
   std::array<size_t, shortage_names.size()> declined{};
   timestamp last_used_at = 0;
   /// Of the agents that were rejected last.
   std::deque<unused_offer> last_unused;
+  room_survey survey;
 };
 
 } // namespace agora::service

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/placement/launch_queue.hpp"
 
+#include "actors/frameworks/service/model/capacity.hpp"
 #include "actors/frameworks/service/model/volume_codec.hpp"
 #include "actors/frameworks/service/placement/placement_round.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
@@ -20,25 +21,63 @@ using namespace std::chrono_literals;
 constexpr size_t scheduler_roles = 24;
 constexpr timestamp scheduler_turn = 7'000;
 
+/// Leaves the places of the service's other version to that one.
+void keep_own_places(contender& who, const service_goal& goal) {
+  auto is_foreign = [&](const std::string& place) {
+    return goal.old_places.contains(place) != who.is_old;
+  };
+  std::erase_if(who.idle, is_foreign);
+  std::erase_if(who.vacant, is_foreign);
+  std::erase_if(who.numbers, [&](uint32_t number) {
+    return is_foreign(std::to_string(number));
+  });
+}
+
+void note_predecessors(contender& who, const service_goal& goal) {
+  auto displaces = goal.old() != nullptr;
+  for (const auto& [id, one] : who.service.instances) {
+    displaces = displaces
+                || (!one.record.stopping()
+                    && (one.record.config() != who.spec.config() || one.leaving
+                        || one.is_unreachable()));
+    if (one.is_unreachable() && one.may_serve())
+      who.returning.insert(one.record.agent_id());
+  }
+  who.trial = displaces ? trial_of(who.spec) : 0;
+}
+
 } // namespace
 
-bool launch_queue::unready(const std::string& id) {
-  ready_daemons_.erase(id);
-  auto was = ready_.extract(id);
+bool launch_queue::unready(const demand_key& key) {
+  urgent_.erase(key);
+  auto was = ready_.extract(key);
   if (!was.empty() && --ready_roles_.at(was.mapped()) == 0)
     ready_roles_.erase(was.mapped());
   return !was.empty();
 }
 
-void launch_queue::set_demand(const std::string& id, const Spec* spec,
-                              size_t count, bool delayed) {
-  auto was_ready = unready(id);
+void launch_queue::set_demands(const std::string& id, const service_goal& goal,
+                               size_t of_target, size_t of_old) {
+  // A target that has had no room yet gets the first chance, or an upgrade in a
+  // full cluster could never begin.
+  set_demand({id}, goal.versions.data(), of_target,
+             of_old > 0 && !goal.target_is_suspect);
+  set_demand({id, true}, goal.old(), of_old, goal.target_is_suspect);
+}
+
+void launch_queue::set_demand(const demand_key& key,
+                              const version_goal* version, size_t count,
+                              bool is_urgent) {
+  auto was_ready = unready(key);
   if (count == 0) {
-    demands_.erase(id);
+    demands_.erase(key);
     return;
   }
-  auto& demand = demands_[id];
-  const auto* child = child_of(context_.table, id);
+  const auto* spec = version->spec;
+  auto delayed = version->delayed_until > context_.now
+                 || blocks_launch(list_addresses(context_.table, spec->app()));
+  auto& demand = demands_[key];
+  const auto* child = child_of(context_.table, key.service);
   const auto& role
     = child != nullptr ? child->lineage().scheduler_role() : spec->app().role();
   if (demand.config != spec->config() || demand.role != role) {
@@ -46,37 +85,43 @@ void launch_queue::set_demand(const std::string& id, const Spec* spec,
     demand.config = spec->config();
     demand.role = role;
     demand.since = context_.now;
+    was_ready = false;
   }
   if (!delayed) {
-    ready_.emplace(id, demand.role);
+    ready_.emplace(key, demand.role);
     ++ready_roles_[demand.role];
-    if (spec->app().daemon())
-      ready_daemons_.insert(id);
+    if (is_urgent || spec->app().daemon())
+      urgent_.insert(key);
   }
   // Offers that were declined before may be wanted now.
   if (!delayed && (!was_ready || count > demand.count || child != nullptr))
     roles_.revive(demand.role);
   demand.count = count;
+  demand.delayed_until = version->delayed_until;
 }
 
-contender launch_queue::make_contender(const std::string& id) {
-  auto& service = *context_.table.find(id);
-  const auto& spec = *context_.table.effective_spec(service);
+contender launch_queue::make_contender(const demand_key& key) {
+  auto& service = *context_.table.find(key.service);
+  auto goal = goal_of(context_.table, service, context_.now);
+  const auto& spec = key.is_old ? *service.old_spec() : *goal.target();
   contender who{service,
                 spec,
-                demands_.at(id),
+                demands_.at(key),
                 with_volumes(scalars_of(spec), spec.app()),
                 {spec, context_, service},
                 next_offer_++};
   if (is_resident(spec.app())) {
     who.idle = reservations_.idle_of(service);
-    who.room = reservations_.room_of(service, spec);
+    who.room = key.is_old ? 0 : reservations_.room_of(service, spec);
   }
   if (spec.app().numbered())
     who.numbers = reservations_.unreserved_numbers(service, spec);
   if (spec.app().daemon())
     who.vacant = service.vacant_agents();
   who.addresses = list_addresses(context_.table, spec.app());
+  who.is_old = key.is_old;
+  keep_own_places(who, goal);
+  note_predecessors(who, goal);
   return who;
 }
 
@@ -86,28 +131,33 @@ void launch_queue::take_offers(const v1::scheduler::Event::Offers& offers) {
     roles_.offered(open.offer->allocation_info().role());
     reservations_.drop_partial(*open.offer, open.own);
     open.add_operations(reservations_.take_releases(*open.offer, open.own));
+    open.add_operations(
+      reservations_.take_restores(*open.offer, open.own, open.balance));
   }
   std::list<contender> again;
   auto take_turn = [&](contender& who) {
-    if (!round.place_one(who))
+    if (!round.place_one(who)) {
+      if (who.is_deferred)
+        revives_.emplace(who.demand.survey.deadline(), who.demand.role);
       return false;
-    // An agent that GROUP_BY ruled out may be the right one now.
-    if (who.demand.count > 0 && !who.spec.app().constraints().empty())
+    }
+    // An agent that was too crowded may be the right one now.
+    if (who.demand.count > 0
+        && (who.is_surveyed || !who.spec.app().constraints().empty()))
       roles_.revive(who.demand.role);
     if (who.demand.count == 0)
-      unready(who.service.id);
+      unready({who.service.id, who.is_old});
     return who.demand.count > 0;
   };
-  // Other apps can go elsewhere, so daemons come first.
-  for (const auto& id : std::set{ready_daemons_}) {
-    auto who = make_contender(id);
+  for (const auto& key : std::set{urgent_}) {
+    auto who = make_contender(key);
     while (!round.is_full() && take_turn(who))
       continue;
   }
   for (auto turns = ready_.size(); turns > 0 && !round.is_full(); --turns) {
     auto next = ready_.upper_bound(last_served_);
     last_served_ = (next != ready_.end() ? next : ready_.begin())->first;
-    if (ready_daemons_.contains(last_served_))
+    if (urgent_.contains(last_served_))
       continue;
     if (auto who = make_contender(last_served_); take_turn(who))
       again.push_back(std::move(who));
@@ -133,6 +183,8 @@ void launch_queue::resubscribed() {
 }
 
 std::vector<v1::scheduler::Call> launch_queue::take_calls() {
+  while (!revives_.empty() && revives_.begin()->first <= context_.now)
+    roles_.revive(revives_.extract(revives_.begin()).value().second);
   role_subscription::role_set all;
   for (const auto& entry : context_.table.role_users())
     all.insert(entry.first);

@@ -6,6 +6,7 @@
 #include "actors/frameworks/service/placement/reservation_handler.hpp"
 #include "actors/frameworks/service/placement/role_subscription.hpp"
 #include "actors/frameworks/service/state/service_context.hpp"
+#include "actors/frameworks/service/state/service_goal.hpp"
 
 namespace agora::service {
 
@@ -20,11 +21,9 @@ public:
     // nop
   }
 
-  /// Says how many instances of `spec` a service lacks.
-  /// @param delayed Its backoff, or an address that it waits for, forbids
-  ///        launching them now.
-  void set_demand(const std::string& id, const Spec* spec, size_t count,
-                  bool delayed);
+  /// Says how many instances to launch of a service's target and old version.
+  void set_demands(const std::string& id, const service_goal& goal,
+                   size_t of_target, size_t of_old);
 
   /// Accepts or declines each offer. Instances are stored before they launch.
   void take_offers(const v1::scheduler::Event::Offers& offers);
@@ -36,25 +35,37 @@ public:
   /// The master may have forgotten or ignored what was asked for.
   void resubscribed();
 
-  const std::map<std::string, launch_demand>& demands() const {
+  /// When take_calls() asks again for offers that were deferred.
+  std::optional<timestamp> next_deadline() const {
+    return revives_.empty() ? std::nullopt
+                            : std::optional{revives_.begin()->first};
+  }
+
+  const std::map<demand_key, launch_demand>& demands() const {
     return demands_;
   }
 
 private:
+  void set_demand(const demand_key& key, const version_goal* version,
+                  size_t count, bool is_urgent);
   /// @returns whether it was ready.
-  bool unready(const std::string& id);
-  contender make_contender(const std::string& id);
+  bool unready(const demand_key& key);
+  contender make_contender(const demand_key& key);
 
   service_context& context_;
   reservation_handler& reservations_;
-  std::map<std::string, launch_demand> demands_;
+  std::map<demand_key, launch_demand> demands_;
   /// The demands that are not delayed, each with its role.
-  std::map<std::string, std::string> ready_;
-  std::set<std::string> ready_daemons_;
-  /// How many of them each role has.
+  std::map<demand_key, std::string> ready_;
+  /// Those that are served first: daemons, which cannot go elsewhere, and the
+  /// more promising of a service's two versions.
+  std::set<demand_key> urgent_;
+  /// When to ask for offers in which role.
+  std::set<std::pair<timestamp, std::string>> revives_;
+  /// How many ready demands each role has.
   std::map<std::string, size_t> ready_roles_;
   /// Where the next round begins, among services and among offers.
-  std::string last_served_;
+  demand_key last_served_;
   size_t next_offer_ = 0;
   role_subscription roles_{context_.table.scope.role};
   std::vector<v1::scheduler::Call> calls_;

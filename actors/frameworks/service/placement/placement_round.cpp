@@ -6,6 +6,7 @@
 #include "actors/frameworks/service/model/framework_codec.hpp"
 #include "actors/frameworks/service/model/volume_codec.hpp"
 #include "actors/frameworks/service/placement/task_builder.hpp"
+#include "actors/frameworks/service/state/orphans.hpp"
 #include "actors/scheduler/managed_scheduler.hpp"
 #include "runtime/resources/resources_codec.hpp"
 
@@ -23,6 +24,9 @@ constexpr size_t backlog_bytes = size_t{4} << 20;
 /// Of the operations in an ACCEPT that are no launches.
 constexpr size_t reserving_bytes = size_t{64} << 10;
 constexpr size_t reserving_operations = 128;
+
+/// The master sends at most so many offers in one event.
+constexpr size_t full_batch = 32;
 
 /// Empty for an app.
 task_variables scheduler_variables(const service_context& context,
@@ -79,12 +83,20 @@ bool placement_round::is_full() const {
 }
 
 bool placement_round::place_one(contender& who) {
-  for (size_t tried = 0; tried < offers.size(); ++tried) {
-    auto& open = offers[who.next_offer++ % offers.size()];
-    const auto& app = who.spec.app();
-    if (who.wants(open) && open.has_room_for(app)
-        && (is_resident(app) ? try_resident(who, open) : try_plain(who, open)))
+  const auto& app = who.spec.app();
+  if (!who.idle.empty())
+    for (auto& open : offers)
+      if (who.wants(open) && open.has_room_for(app) && try_return(who, open))
+        return true;
+  auto has_place
+    = is_resident(app) ? who.room > 0 : !app.numbered() || !who.numbers.empty();
+  while (auto* open = has_place ? choose(who) : nullptr) {
+    who.is_deferred = should_defer(who);
+    if (who.is_deferred)
+      return false;
+    if (try_new_place(who, *open))
       return true;
+    who.unfit.insert(open);
   }
   for (size_t i = 0; i < offers.size(); ++i)
     if (who.wants(offers[i]))
@@ -93,36 +105,74 @@ bool placement_round::place_one(contender& who) {
 }
 
 bool placement_round::fits_anew(const contender& who, const open_offer& on) {
-  return on.balance.missing(who.spec.app(), who.needed).none()
-         && who.constraints.first_violated(*on.offer) < 0;
+  return on.has_room_for(who.spec.app()) && !has_last_scheduler(who, *on.offer)
+         && on.balance.missing(who.spec.app(), who.needed).none();
+}
+
+open_offer* placement_round::choose(contender& who) {
+  open_offer* best = nullptr;
+  crowding least;
+  for (size_t tried = 0; tried < offers.size(); ++tried) {
+    auto& open = offers[who.next_offer++ % offers.size()];
+    if (!who.wants(open) || who.unfit.contains(&open)
+        || who.service.avoided.contains(open.offer->agent_id().value(),
+                                        context_.now))
+      continue;
+    auto here = who.constraints.crowding_at(*open.offer);
+    if ((best != nullptr && here >= least)
+        || who.constraints.first_violated(*open.offer) >= 0)
+      continue;
+    if (!fits_anew(who, open)) {
+      who.unfit.insert(&open);
+      who.demand.survey.note_no_room(*open.offer);
+      continue;
+    }
+    best = &open;
+    least = here;
+    if (least <= who.least)
+      break;
+  }
+  if (best == nullptr && who.service.avoided.clear())
+    return choose(who);
+  who.least = least;
+  return best;
+}
+
+bool placement_round::should_defer(contender& who) {
+  const auto& app = who.spec.app();
+  // The role "*" has no quota, so a small batch has all agents that are free.
+  auto may_be_partial = who.demand.role != "*" || offers.size() >= full_batch;
+  if (app.daemon() || who.least == crowding{}
+      || (!may_be_partial && who.least.in_groups == 0))
+    return false;
+  auto& survey = who.demand.survey;
+  if (!std::exchange(who.is_surveyed, true))
+    for (const auto& open : offers)
+      if (who.wants(open) && !who.unfit.contains(&open) && fits_anew(who, open))
+        survey.note_room(*open.offer, context_.now);
+  if (who.credit == 0) {
+    if (survey.expects_better(who.least, who.constraints, context_.now))
+      return true;
+    // An agent's even share goes at once, or each instance would take a round.
+    who.credit = std::max<size_t>(
+      who.demand.count / std::max<size_t>(survey.size(), 1), 1);
+  }
+  --who.credit;
+  return false;
 }
 
 std::string placement_round::new_id(const contender& who) {
   return make_instance_id(who.service.id, context_.new_uuid());
 }
 
-bool placement_round::try_plain(contender& who, open_offer& on) {
-  if ((who.spec.app().numbered() && who.numbers.empty()) || !fits_anew(who, on)
-      || has_last_scheduler(who, *on.offer))
-    return false;
-  auto id = new_id(who);
-  auto& record = who.service.instances[id].record;
-  who.constraints.place(*on.offer, record);
-  who.assign_number(record);
-  who.vacant.erase(on.offer->agent_id().value());
-  launch(who, on, id,
-         on.balance.take(who.spec.app(), who.needed, context_.random));
-  return true;
-}
-
-bool placement_round::try_resident(contender& who, open_offer& on) {
-  auto id = new_id(who);
-  const resident_request request{who.spec, *on.offer, id, context_.random};
+bool placement_round::try_return(contender& who, open_offer& on) {
   for (auto idle = who.idle.begin(); idle != who.idle.end(); ++idle) {
     auto parts = on.own.find(*idle);
-    const auto& record = context_.table.reservations.at(*idle);
     if (parts == on.own.end())
       continue;
+    auto id = new_id(who);
+    const resident_request request{who.spec, *on.offer, id, context_.random};
+    const auto& record = context_.table.reservations.at(*idle);
     if (auto plan
         = plan_return(request, *idle, record, parts->second, on.balance)) {
       who.constraints.place(*on.offer, who.service.instances[id].record);
@@ -131,9 +181,22 @@ bool placement_round::try_resident(contender& who, open_offer& on) {
       return true;
     }
   }
-  auto plan = who.room > 0 && fits_anew(who, on)
-                ? plan_new_reservation(request, on.balance)
-                : std::nullopt;
+  return false;
+}
+
+bool placement_round::try_new_place(contender& who, open_offer& on) {
+  auto id = new_id(who);
+  if (!is_resident(who.spec.app())) {
+    auto& record = who.service.instances[id].record;
+    who.constraints.place(*on.offer, record);
+    who.assign_number(record);
+    who.vacant.erase(on.offer->agent_id().value());
+    launch(who, on, id,
+           on.balance.take(who.spec.app(), who.needed, context_.random));
+    return true;
+  }
+  const resident_request request{who.spec, *on.offer, id, context_.random};
+  auto plan = plan_new_reservation(request, on.balance);
   if (!plan)
     return false;
   --who.room;
@@ -151,11 +214,13 @@ void placement_round::launch_resident(contender& who, open_offer& on,
   auto& record = context_.table.reservations.at(reservation);
   record.set_role(who.spec.app().role());
   record.set_instance(id);
+  record.set_config(who.spec.config());
   record.mutable_ports()->Assign(plan.given.ports.begin(),
                                  plan.given.ports.end());
   auto& place = *record.mutable_place() = *on.offer;
   place.clear_resources();
   place.clear_executor_ids();
+  place.clear_freed_ports();
   *(plan.operations.empty() ? record.mutable_resources()
                             : record.mutable_planned())
     = resources_to_wire(plan.given.amount);
@@ -165,17 +230,22 @@ void placement_round::launch_resident(contender& who, open_offer& on,
     who.service.instances[id].record.set_number(record.number());
   on.add_operations(std::move(plan.operations));
   launch(who, on, id, plan.given);
+  if (record.restoring())
+    require_volume_data(on.launches.back());
 }
 
 void placement_round::launch(contender& who, open_offer& on,
                              const std::string& id, const allotment& given) {
   auto& placed = who.service.instances[id];
   auto& record = placed.record;
-  record.set_agent_id(on.offer->agent_id().value());
   record.set_host(on.offer->hostname());
+  if (on.offer->has_url())
+    record.set_agent_port(on.offer->url().address().port());
   record.set_version(who.spec.version());
   record.set_config(who.spec.config());
   record.set_staged_at(context_.now);
+  if (who.trial > 0)
+    record.set_trial(who.trial);
   if (is_framework(who.spec.app()))
     record.set_unsubscribed(true);
   record.mutable_ports()->Assign(given.ports.begin(), given.ports.end());
@@ -207,6 +277,7 @@ placement_round::make_launch(contender& who, const std::string& id,
   variables.merge(catalog_variables(table.scope, who.addresses));
   auto operation
     = build_launch(who.spec, id, amount, record, std::move(variables));
+  add_recovery_data(operation, table, who.spec, record);
   add_files(operation, table.scope, who.spec, record, who.addresses);
   return operation;
 }

@@ -51,9 +51,26 @@ struct contender {
   /// Of a daemon app: the agents that lack it.
   std::set<std::string> vacant = {};
   address_lists addresses = {};
+  bool is_old = false;
+  /// See InstanceRecord.
+  timestamp trial = 0;
+  /// The agents of its unreachable instances. One that is offered has returned,
+  /// and the update about its instance is on the way.
+  std::set<std::string> returning = {};
+
+  // What this round has learned.
+  std::set<const open_offer*> unfit = {};
+  /// No offer can be less crowded than the last one that was chosen.
+  crowding least = {};
+  /// How many more may be placed without asking the survey.
+  size_t credit = 0;
+  bool is_surveyed = false;
+  /// It has declined an offer that fits, and waits for a better one.
+  bool is_deferred = false;
 
   bool wants(const open_offer& open) const {
     return open.is_for(demand)
+           && !returning.contains(open.offer->agent_id().value())
            && (!spec.app().daemon()
                || vacant.contains(open.offer->agent_id().value()));
   }
@@ -88,9 +105,14 @@ private:
 
   std::string new_id(const contender& who);
 
-  bool try_plain(contender& who, open_offer& on);
+  /// The least crowded offer that fits; null if none does.
+  open_offer* choose(contender& who);
 
-  bool try_resident(contender& who, open_offer& on);
+  bool should_defer(contender& who);
+
+  bool try_return(contender& who, open_offer& on);
+
+  bool try_new_place(contender& who, open_offer& on);
 
   void launch_resident(contender& who, open_offer& on, const std::string& id,
                        const std::string& reservation, reservation_plan plan);

@@ -32,6 +32,36 @@ std::set<std::string> claims_of(const Spec& spec) {
   return claims;
 }
 
+bool has_worked(const service_entry& service, const Spec& spec) {
+  return std::ranges::any_of(service.instances, [&](const auto& entry) {
+    return entry.second.record.config() == spec.config()
+           && entry.second.has_worked();
+  });
+}
+
+/// Notes which version serves until `next` has replaced it, and since when each
+/// has its claims.
+void note_succession(service_entry& service, const Spec& next,
+                     bool interrupted) {
+  auto& record = service.record;
+  const auto& present = record.target();
+  const auto* old = service.old_spec();
+  auto works = has_worked(service, present);
+  if (old == nullptr || (works && !has_worked(service, *old))) {
+    auto is_down
+      = !works && (interrupted || service.failure.config() == present.config());
+    old = is_down ? nullptr : service.target();
+    record.set_original_claimed_at(record.claimed_at());
+  }
+  record.set_old_version(
+    old != nullptr && old->config() != next.config() ? old->version() : 0);
+  // A rollback returns to claims that were never given up.
+  if (claims_of(next) != claims_of(present))
+    record.set_claimed_at(old != nullptr && claims_of(next) == claims_of(*old)
+                            ? record.original_claimed_at()
+                            : next.version());
+}
+
 } // namespace
 
 const Spec* service_entry::find_version(timestamp version) const {
@@ -41,12 +71,37 @@ const Spec* service_entry::find_version(timestamp version) const {
   return found != history.end() ? &found->second : nullptr;
 }
 
+const Spec* service_entry::old_spec() const {
+  if (record.old_version() == 0 || record.target().app().instances() == 0
+      || !record.has_target())
+    return nullptr;
+  const auto* old = record.original().version() == record.old_version()
+                      ? &record.original()
+                      : find_version(record.old_version());
+  return old != nullptr && old->config() != record.target().config()
+             && old->app().instances() > 0
+           ? old
+           : nullptr;
+}
+
+const Spec* service_entry::find_config(timestamp config) const {
+  for (const auto* spec : {&record.target(), &record.original()})
+    if (spec->has_app() && spec->config() == config)
+      return spec;
+  for (const auto& entry : history)
+    if (entry.second.config() == config)
+      return &entry.second;
+  return nullptr;
+}
+
 service_table::service_table(commit_queue& commits)
-  : commits_(commits), port_users_(UINT16_MAX + 1) {
+  : deleted(commits), commits_(commits), port_users_(UINT16_MAX + 1) {
   groups.try_emplace("/");
 }
 
 status service_table::load(const std::string& key, const std::string& value) {
+  if (key.starts_with(deleted_table::prefix))
+    return deleted.load(value);
   auto kind = key.substr(0, key.find('/'));
   auto id = kind == key ? "/" : key.substr(kind.size());
   google::protobuf::Message* record = nullptr;
@@ -97,6 +152,8 @@ void service_table::finish_loading() {
   });
   for (auto& [id, service] : services) {
     service.id = id;
+    if (!service.record.has_old_version() && lock_of(service) != nullptr)
+      service.record.set_old_version(service.record.original().version());
     account(service, 1);
     for (auto& entry : service.instances)
       entry.second.confirmed = false;
@@ -162,9 +219,13 @@ void service_table::account(const service_entry& service, int sign) {
   add(role_users_[target.app().role()], is_framework(target.app()) ? 0 : 1);
   if (role_users_[target.app().role()] == 0)
     role_users_.erase(target.app().role());
-  if (!target.has_pod())
-    for (const auto& port : target.app().port_definitions())
-      add(port_users_.at(port.port()), 1);
+  std::set<uint32_t> ports;
+  for (const auto* spec : {&target, service.old_spec()})
+    if (spec != nullptr && !spec->has_pod())
+      for (const auto& port : spec->app().port_definitions())
+        ports.insert(port.port());
+  for (auto port : ports)
+    add(port_users_.at(port), 1);
 }
 
 void service_table::retarget(const std::string& id, std::optional<Spec> target,
@@ -173,8 +234,8 @@ void service_table::retarget(const std::string& id, std::optional<Spec> target,
   auto& service = services[id];
   auto& record = service.record;
   account(service, -1);
-  if (target && claims_of(*target) != claims_of(record.target()))
-    record.set_claimed_at(target->version());
+  if (target)
+    note_succession(service, *target, interrupted);
   service.id = id;
   if (record.has_target()) {
     auto version = record.target().version();
@@ -196,6 +257,37 @@ void service_table::retarget(const std::string& id, std::optional<Spec> target,
   record.set_step(step);
   account(service, 1);
   commits_.write("service" + id, record.SerializeAsString());
+}
+
+void service_table::finish_upgrade(service_entry& service) {
+  account(service, -1);
+  service.record.set_old_version(0);
+  account(service, 1);
+  commits_.write("service" + service.id, service.record.SerializeAsString());
+}
+
+void service_table::add_version(const Spec& spec) {
+  auto& service = services[spec.app().id()];
+  service.id = spec.app().id();
+  if (service.find_version(spec.version()) != nullptr)
+    return;
+  service.history[spec.version()] = spec;
+  total_.bytes += spec.ByteSizeLong();
+  newest_version = std::max(newest_version, spec.version());
+  commits_.write(version_key(service.id, spec.version()),
+                 spec.SerializeAsString());
+}
+
+void service_table::set_original(const Spec& spec, timestamp claimed_at) {
+  auto& service = services.at(spec.app().id());
+  account(service, -1);
+  *service.record.mutable_original() = spec;
+  service.record.set_old_version(spec.version());
+  service.record.set_original_claimed_at(claimed_at);
+  if (service.target() == nullptr)
+    service.record.set_claimed_at(claimed_at);
+  account(service, 1);
+  commits_.write("service" + service.id, service.record.SerializeAsString());
 }
 
 void service_table::erase_service(const std::string& id) {

@@ -2,8 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/frameworks/service/model/host_ports.hpp"
 #include "actors/frameworks/service/model/instance.hpp"
 #include "actors/frameworks/service/state/commit_queue.hpp"
+#include "actors/frameworks/service/state/deleted_table.hpp"
 #include "actors/frameworks/service/state/service_scope.hpp"
 #include "runtime/base/result.hpp"
 
@@ -24,6 +26,8 @@ inline constexpr size_t versions_limit = 50;
 struct daemon_agents {
   std::set<std::string> matching;
   std::set<std::string> excluded;
+  /// The matching ones that the old version of an upgrade cannot use.
+  std::set<std::string> only_for_target;
 };
 
 /// An app or a pod, with its instances.
@@ -34,8 +38,11 @@ struct service_entry {
   std::map<timestamp, Spec> history;
   instance_map instances;
   FailureRecord failure;
+  avoided_agents avoided = {};
   /// Of a daemon app, once the master has listed the agents. Not stored.
   std::optional<daemon_agents> agents = {};
+  /// The launch delay of the old version during an upgrade. Not stored.
+  FailureRecord old_failure = {};
 
   /// Null while it is being deleted.
   const Spec* target() const {
@@ -44,6 +51,12 @@ struct service_entry {
 
   /// Null if that version is not kept.
   const Spec* find_version(timestamp version) const;
+
+  /// The working version that the target has yet to replace; null for none.
+  const Spec* old_spec() const;
+
+  /// Any version with that configuration; null if none is kept.
+  const Spec* find_config(timestamp config) const;
 
   /// Its definition, or the one that is being deleted.
   const Spec& last_spec() const {
@@ -146,6 +159,15 @@ public:
                 const std::string& deployment_id, uint32_t step,
                 bool interrupted);
 
+  /// Adds a version that a restored backup lacks to its service's history.
+  void add_version(const Spec& spec);
+
+  /// Makes the version that orphans run the one that a rollback returns to.
+  void set_original(const Spec& spec, timestamp claimed_at);
+
+  /// Its target has replaced its old version, which never returns by itself.
+  void finish_upgrade(service_entry& service);
+
   /// @pre It has no target and no instances.
   void erase_service(const std::string& id);
 
@@ -174,7 +196,7 @@ public:
     return role_users_;
   }
 
-  /// How many targets have each service port.
+  /// How many services have each service port, in their target or old version.
   const std::vector<uint32_t>& port_users() const {
     return port_users_;
   }
@@ -201,6 +223,7 @@ public:
   std::map<std::string, ReservationRecord> reservations;
   /// One for each service that is a framework, by the service's id.
   std::map<std::string, child_entry> children;
+  deleted_table deleted;
   timestamp newest_version = 0;
 
   // Not stored.

@@ -146,7 +146,10 @@ task_service(const std::vector<const v1::DiscoveredTask*>& tasks) {
     auto& added = *made.add_instances();
     added.set_id(task->framework_id().value() + "/" + task->task_id().value());
     added.set_state(instance_state(*task));
+    if (added.state() == catalog::Instance::UNREACHABLE)
+      added.set_was_ready(!task->has_healthy() || task->healthy());
     added.set_host(task->hostname());
+    added.set_agent_port(task->agent_port());
     for (int i = 0; i < ports.size(); ++i)
       added.add_ports(port_like(ports[i], i, task->discovery().ports()));
   }

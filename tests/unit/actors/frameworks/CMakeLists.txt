@@ -12,6 +12,9 @@ agora_test(actors_service_test
   SOURCES service/api_test.cpp service/balancing_test.cpp
           service/configuration_test.cpp service/daemon_test.cpp
           service/deployment_test.cpp service/numbered_test.cpp
-          service/placement_test.cpp service/tenants_test.cpp
+          service/placement_test.cpp service/scenario_test.cpp
+          service/serving_test.cpp service/tenants_test.cpp
   DEPENDS agora::actors_discovery_decisions
           agora::actors_frameworks_service_api)
+target_compile_definitions(actors_service_test PRIVATE
+  AGORA_SERVICE_SCENARIOS="${CMAKE_CURRENT_SOURCE_DIR}/service/scenarios")

@@ -52,6 +52,7 @@ interface App {
   tasksRunning: number;
   tasksHealthy: number;
   tasksUnhealthy: number;
+  tasksUnknown?: number;
   tasks?: {
     id: string, number?: number, slaveId: string, host: string,
     ports: number[], state: string, version: string, stagedAt: string,
@@ -87,7 +88,7 @@ function fromApp(framework: string, app: App): Service {
     framework, kind: "app", id: String(app.id), wanted,
     state: app.deployments.length ? "deploying"
       : app.tasksUnhealthy ? "unhealthy"
-        : app.tasksRunning < wanted ? "waiting"
+        : app.tasksRunning < wanted ? (app.tasksUnknown ? "unknown" : "waiting")
           : !wanted ? "suspended"
             : app.tasksHealthy >= wanted ? "healthy" : "running",
     running: app.tasksRunning, cpus: Number(app.cpus), mem: Number(app.mem),

@@ -39,6 +39,7 @@ const tones: [string, RegExp][] = [
   ["good", /^(healthy|running|active|connected|leader|ready)$/],
   ["busy", /^(deploying|staging|starting|killing|draining|stopping|learner)$/],
   ["warn", /^(waiting|degraded|detached|awaited|deactivated|drained)$/],
+  ["warn", /^unknown$/],
   ["bad", /^(unhealthy|failed|error|lost|dropped|gone|unreachable|disconn)/],
 ];
 

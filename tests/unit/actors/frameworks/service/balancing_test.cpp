@@ -90,7 +90,7 @@ TEST_F(BalancingTest, UnreachableInstanceIsNotDrained) {
   EXPECT_EQ(killed.size(), 1U);
 }
 
-TEST_F(BalancingTest, OldInstanceKeepsItsPortsByName) {
+TEST_F(BalancingTest, PortsOfBothVersionsAreMatchedByName) {
   put("/web",
       "'cmd': 'web', 'portDefinitions': [{'name': 'a'}, {'name': 'b'}]");
   converge();
@@ -104,7 +104,11 @@ TEST_F(BalancingTest, OldInstanceKeepsItsPortsByName) {
   };
   auto before = ports();
   put("/web", "'portDefinitions': [{'name': 'new'}, {'name': 'a'}]");
-  EXPECT_EQ(to_json(ports()), to_json(json_array{0, before.at(0)}));
+  EXPECT_EQ(to_json(ports()), to_json(before));
+  update(std::string{tasks.begin()->first}, v1::TASK_KILLED);
+  agents = {{"a", 1}};
+  auto port = environment_of(tasks[offer().at(0)])["PORT_A"];
+  EXPECT_EQ(to_json(ports().at(0)), port);
 }
 
 TEST_F(BalancingTest, RuleKeepsItsConfigAndMayPrecedeItsApp) {

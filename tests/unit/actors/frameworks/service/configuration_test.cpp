@@ -59,6 +59,7 @@ TEST_F(ConfigurationTest, ALaunchWaitsForRequiredAddressesAndSaysWhy) {
   EXPECT_THAT(offer(), IsEmpty());
   EXPECT_THAT(explanation_of("/web"), HasSubstr("/db has no ready instance"));
   update(db, v1::TASK_RUNNING);
+  pass_short_waits();
   auto own = environment_of(tasks.at(db));
   auto web = offer().at(0);
   EXPECT_EQ(environment_of(tasks.at(web))["DB"],

@@ -250,7 +250,7 @@ TEST_F(DeploymentTest, KillSelectionChoosesTheVictim) {
   }
 }
 
-TEST_F(DeploymentTest, DeletionLeavesNoKeyOfTheApp) {
+TEST_F(DeploymentTest, DeletionLeavesOnlyWhatARestoreNeeds) {
   for (int version = 0; version < 60; ++version)
     put("/shop/web", "'cmd':'v" + std::to_string(version) + "'");
   EXPECT_THAT(get("/v2/apps/shop/web/versions")["versions"].items(),
@@ -263,7 +263,8 @@ TEST_F(DeploymentTest, DeletionLeavesNoKeyOfTheApp) {
   EXPECT_THAT(tasks, IsEmpty());
   EXPECT_THAT(events, Contains("app_terminated_event"));
   for (const auto& entry : stored)
-    EXPECT_THAT(entry.first, testing::Not(HasSubstr("shop")));
+    EXPECT_THAT(entry.first, testing::AnyOf(testing::Not(HasSubstr("shop")),
+                                            HasSubstr("/deleted/")));
 }
 
 TEST_F(DeploymentTest, RandomUpgradesStayWithinBothCapacities) {
@@ -286,6 +287,7 @@ TEST_F(DeploymentTest, RandomUpgradesStayWithinBothCapacities) {
                       + ",'maximumOverCapacity':"
                       + to_json(0.25 * static_cast<double>(upper)) + "}");
     for (int turn = 0; turn < 2000 && outcome_of(id) == "RUNNING"; ++turn) {
+      pass(1'000);
       offer();
       std::erase_if(available, [&](const auto& task) {
         return killed.contains(task);

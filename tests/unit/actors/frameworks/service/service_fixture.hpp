@@ -116,10 +116,23 @@ protected:
       auto started = offer();
       for (const auto& task : started)
         report_health(task, true);
-      is_busy = !started.empty() || !killed.empty();
+      is_busy = pass_short_waits() || !started.empty() || !killed.empty();
       while (!killed.empty())
         update(std::string{*killed.begin()}, v1::TASK_KILLED);
     }
+  }
+
+  /// Lets trials and the search for better offers end.
+  /// @returns whether there were any.
+  bool pass_short_waits() {
+    auto until = machine->launches.next_deadline().value_or(now);
+    for (const auto& entry : machine->context.table.services)
+      for (const auto& [id, one] : entry.second.instances)
+        if (one.is_available() && !one.is_proven())
+          until = std::max(until, one.probe_at);
+    auto waits = until > now;
+    pass(until - now);
+    return waits;
   }
 
   void pass(timestamp milliseconds) {
@@ -177,6 +190,8 @@ protected:
   std::vector<std::string> events;
   std::vector<catalog::Change> catalog_changes;
   bool suppressed = false;
+  /// Whether they confirm that the instances on trial run.
+  bool agents_answer = true;
   /// Of the next scheduler.
   service_scope scope;
   std::string offered_role = "*";
@@ -229,11 +244,21 @@ private:
     }
   }
 
+  void answer_probe(const v1::WriteFiles& probe) {
+    v1::scheduler::Event event;
+    *event.mutable_files_written()->mutable_task_id() = probe.task_id();
+    event.mutable_files_written()->set_request(probe.request());
+    machine->handle(event);
+    machine->settle();
+  }
+
   void take_call(const v1::scheduler::Call& call) {
     if (call.has_set_child() || call.has_remove_child())
       child_calls.push_back(call);
-    if (call.has_write_files())
+    if (!call.write_files().files().empty())
       file_calls.push_back(call.write_files());
+    else if (call.has_write_files() && agents_answer)
+      answer_probe(call.write_files());
     if (call.has_kill())
       killed.insert(call.kill().task_id().value());
     for (const auto& operation : call.accept().operations()) {

@@ -1,0 +1,69 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/deployment/trial_handler.hpp"
+
+#include "actors/scheduler/scheduler_calls.hpp"
+
+#include <algorithm>
+
+namespace agora::service {
+
+namespace {
+
+constexpr timestamp trial_probe_pause = 1'000;
+
+/// Any other error of an agent is about files, and implies that the task runs.
+constexpr std::string_view ended_task_error = "does not run";
+
+/// A failed health check starts the trial anew.
+timestamp trial_end(const InstanceRecord& record) {
+  auto start = record.started_at();
+  for (const auto& task : record.tasks())
+    start = std::max(start, task.last_success());
+  return start + record.trial();
+}
+
+} // namespace
+
+std::optional<timestamp> review_trials(service_context& context,
+                                       service_entry& service) {
+  std::optional<timestamp> next;
+  for (auto& [id, one] : service.instances) {
+    if (!one.record.has_trial() || !one.is_available())
+      continue;
+    auto task = std::ranges::find(one.record.tasks(), v1::TASK_RUNNING,
+                                  &InstanceRecord::Task::state);
+    if (task == one.record.tasks().end())
+      continue;
+    auto end = trial_end(one.record);
+    one.probe_at = std::max(one.probe_at, end);
+    if (one.probe_at <= context.now) {
+      v1::WriteFiles call;
+      call.mutable_agent_id()->set_value(one.record.agent_id());
+      call.mutable_task_id()->set_value(task_id_of(id, *task));
+      call.set_request(end);
+      context.commits.call(calls::write_files(std::move(call)));
+      one.probe_at = context.now + trial_probe_pause;
+    }
+    next = std::min(one.probe_at, next.value_or(one.probe_at));
+  }
+  return next;
+}
+
+void take_trial_answer(service_context& context,
+                       const v1::FilesWritten& answer) {
+  auto name = parse_task_id(answer.task_id().value());
+  auto* service = context.table.find(name.service);
+  if (service == nullptr || !service->instances.contains(name.instance))
+    return;
+  auto& one = service->instances.at(name.instance);
+  if (!one.record.has_trial() || !one.is_available()
+      || answer.request() != static_cast<uint64_t>(trial_end(one.record))
+      || answer.error().find(ended_task_error) != std::string::npos)
+    return;
+  one.record.clear_trial();
+  context.table.save_instance(name.instance, one);
+  context.changed.insert(service->id);
+}
+
+} // namespace agora::service

@@ -1,0 +1,77 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/deployment/unreachable_planner.hpp"
+
+#include "actors/frameworks/service/model/capacity.hpp"
+#include "actors/frameworks/service/model/volume_codec.hpp"
+
+#include <algorithm>
+
+namespace agora::service {
+
+namespace {
+
+/// Nothing replaces the instance of a daemon app, so only time ends its wait.
+constexpr timestamp daemon_expunge_delay = 86'400'000;
+
+/// Bounds the instances that stay, for each wanted one. Both versions of an
+/// upgrade may be cut off together.
+constexpr size_t kept_per_instance = 2;
+
+/// Whether an instance that is cut off while it stops must be remembered.
+bool keeps_place(const service_entry& service) {
+  const auto& app = service.last_spec().app();
+  // A deletion must go on to release the reservations.
+  return waits_for_unreachable(app)
+         && (service.target() != nullptr || !is_resident(app));
+}
+
+timestamp expunge_delay(const App& app, const instance& one) {
+  auto delay
+    = milliseconds_of(app.unreachable_strategy().expunge_after_seconds());
+  return app.daemon() && one.may_serve() ? std::max(delay, daemon_expunge_delay)
+                                         : delay;
+}
+
+} // namespace
+
+expunge_plan plan_expunges(const service_goal& goal,
+                           const service_entry& service, timestamp now) {
+  const auto& app
+    = (goal.target() != nullptr ? *goal.target() : service.last_spec()).app();
+  const auto& strategy = app.unreachable_strategy();
+  expunge_plan plan;
+  std::vector<std::pair<timestamp, std::string>> serving;
+  for (const auto& [id, one] : service.instances) {
+    if (!one.is_unreachable())
+      continue;
+    auto stops = one.record.stopping();
+    if (stops ? keeps_place(service) : strategy.disabled())
+      continue;
+    auto at = one.record.unreachable_at();
+    if (stops ? is_exclusive(app) : one.is_active(strategy, now))
+      at += milliseconds_of(strategy.inactive_after_seconds());
+    else if (!stops)
+      at += expunge_delay(app, one);
+    if (at > now)
+      plan.next = std::min(at, plan.next.value_or(at));
+    else if (one.may_serve() && !app.daemon() && !app.has_failover())
+      serving.emplace_back(at, id);
+    else
+      plan.expunge.push_back(id);
+  }
+  if (serving.empty())
+    return plan;
+  auto replacements
+    = std::ranges::count_if(service.instances, [](const auto& entry) {
+        return entry.second.is_proven() && entry.second.confirmed;
+      });
+  std::ranges::sort(serving);
+  if (replacements < app.instances())
+    serving.resize(excess(serving.size(), kept_per_instance * app.instances()));
+  for (auto& entry : serving)
+    plan.expunge.push_back(std::move(entry.second));
+  return plan;
+}
+
+} // namespace agora::service

@@ -1,0 +1,56 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/model/capacity.hpp"
+
+#include "actors/frameworks/service/model/volume_codec.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+namespace agora::service {
+
+capacity capacity_of(const App& app, size_t instances) {
+  // 100 * 0.07 is slightly above 7.
+  constexpr double rounding = 1e-9;
+  if (app.numbered())
+    return {excess(instances, 1), instances};
+  const auto& strategy = app.upgrade_strategy();
+  auto count = static_cast<double>(instances);
+  auto minimum = static_cast<size_t>(std::max(
+    std::ceil(count * strategy.minimum_health_capacity() - rounding), 0.0));
+  auto maximum = static_cast<size_t>(
+    count * (1 + strategy.maximum_over_capacity()) + rounding);
+  // The successor needs the volume, the agent, or the room that is kept for a
+  // scheduler.
+  if (is_resident(app) || app.daemon() || app.has_failover())
+    return {std::min(minimum, excess(instances, 1)), instances};
+  return {minimum, std::max(maximum, minimum + 1)};
+}
+
+bool is_exclusive(const App& app) {
+  // The master fences a scheduler, and the other two are bound to their agents.
+  if (app.has_failover() || app.daemon() || is_resident(app))
+    return app.numbered();
+  auto count = std::max(app.instances(), 1U);
+  return app.numbered()
+         || (app.upgrade_strategy().maximum_over_capacity() == 0
+             && capacity_of(app, count).maximum == count);
+}
+
+bool waits_for_unreachable(const App& app) {
+  return is_exclusive(app) && app.unreachable_strategy().disabled();
+}
+
+timestamp trial_of(const Spec& spec) {
+  const auto& app = spec.app();
+  auto is_checked = spec.has_pod() ? std::ranges::all_of(
+                      spec.pod().containers(), &Container::has_health_check)
+                                   : !app.health_checks().empty()
+                                       || !app.readiness_checks().empty()
+                                       || app.has_failover();
+  return is_checked && !app.has_min_ready_seconds()
+           ? 0
+           : milliseconds_of(app.min_ready_seconds());
+}
+
+} // namespace agora::service

@@ -1,0 +1,34 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/model/instance.hpp"
+
+namespace agora::service {
+
+/// The limits of `upgradeStrategy`, in instances.
+struct capacity {
+  size_t minimum;
+  size_t maximum;
+};
+
+/// Where the two limits are equal, one more instance is allowed, or nothing
+/// could move; one less if an instance must stop before its successor starts.
+capacity capacity_of(const App& app, size_t instances);
+
+/// Whether the definition forbids more processes than `instances`, even while
+/// one of them stops.
+bool is_exclusive(const App& app);
+
+/// Whether that holds in a partition too: an instance keeps its place until it
+/// is known to have ended.
+bool waits_for_unreachable(const App& app);
+
+/// How long an instance must be available before it displaces another one.
+timestamp trial_of(const Spec& spec);
+
+inline size_t excess(size_t amount, size_t limit) {
+  return amount > limit ? amount - limit : 0;
+}
+
+} // namespace agora::service

@@ -1,0 +1,59 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/model/service_id.hpp"
+#include "actors/frameworks/service/state/commit_queue.hpp"
+#include "runtime/base/result.hpp"
+
+#include "agora/service/state.pb.h"
+
+#include <map>
+#include <set>
+#include <string>
+
+namespace agora::service {
+
+/// The deleted apps, pods and groups that can be restored. It knows where their
+/// volumes were, but not whether the agents still have the data.
+class deleted_table {
+public:
+  /// The version that deleted it, and its id. An id may be there more than
+  /// once, so that an empty successor does not displace the app with the data.
+  using key = std::pair<timestamp, std::string>;
+
+  /// Of its keys in the framework's state.
+  static constexpr auto prefix = "deployment/deleted/";
+
+  explicit deleted_table(commit_queue& commits) : commits_(commits) {
+    // nop
+  }
+
+  /// Takes in the value of one of its keys.
+  /// @returns errc::store_corrupt.
+  status load(const std::string& value);
+
+  /// Also erases the records that are too old, or too many. Does nothing if an
+  /// earlier scheduler has stored all of that record.
+  void add(const key& name, DeletedRecord record);
+
+  /// One that is not there is no error.
+  void erase(const key& name);
+
+  /// Oldest first.
+  const std::map<key, DeletedRecord>& records() const {
+    return records_;
+  }
+
+private:
+  void expire(timestamp now);
+  void merge(const DeletedRecord& part);
+
+  commit_queue& commits_;
+  std::map<key, DeletedRecord> records_;
+  std::map<key, size_t> stored_bytes_;
+  std::set<std::pair<timestamp, key>> by_expiry_;
+  size_t bytes_ = 0;
+};
+
+} // namespace agora::service

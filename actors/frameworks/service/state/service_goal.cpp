@@ -1,0 +1,153 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/state/service_goal.hpp"
+
+#include "actors/frameworks/service/model/capacity.hpp"
+#include "actors/frameworks/service/model/volume_codec.hpp"
+#include "actors/frameworks/service/state/orphans.hpp"
+
+#include <algorithm>
+
+namespace agora::service {
+
+namespace {
+
+bool has_turn(const service_table& table, const service_entry& service) {
+  const auto* lock = table.lock_of(service);
+  return lock != nullptr && lock->record.step() >= service.record.step();
+}
+
+bool target_works(const service_entry& service) {
+  return std::ranges::any_of(service.instances, [&](const auto& entry) {
+    return entry.second.record.config() == service.target()->config()
+           && entry.second.has_worked();
+  });
+}
+
+/// A stopped deployment leaves the old version in charge if the target only
+/// fails.
+bool old_heals(const service_table& table, const service_entry& service) {
+  return service.old_spec() != nullptr
+         && (has_turn(table, service)
+             || (table.lock_of(service) == nullptr
+                 && service.failure.config() == service.target()->config()
+                 && !target_works(service)));
+}
+
+version_goal whole_version(const service_entry& service, const Spec& spec,
+                           const FailureRecord& failure) {
+  return {&spec,
+          service.agents && spec.app().daemon()
+            ? service.agents->matching.size()
+            : spec.app().instances(),
+          failure.config() == spec.config() ? failure.delayed_until() : 0};
+}
+
+/// The vacant places that `old` may run on, the best first.
+std::vector<std::string> vacant_places(const service_table& table,
+                                       const service_entry& service,
+                                       const Spec& old, timestamp now) {
+  const auto& app = service.target()->app();
+  std::vector<std::string> places;
+  if (is_resident(app)) {
+    places = table.reservations_of(service.id);
+    // A newer version may have migrated the data that it has run on.
+    std::erase_if(places, [&](const std::string& id) {
+      const auto& record = table.reservations.at(id);
+      return record.state() != ReservationRecord::ACTIVE
+             || service.instances.contains(record.instance())
+             || (record.has_config() && record.config() != old.config());
+    });
+  } else if (app.daemon()) {
+    for (const auto& agent : service.vacant_agents())
+      if (!service.agents->only_for_target.contains(agent))
+        places.push_back(agent);
+  } else {
+    for (auto number : free_numbers(app, service.instances, now))
+      if (number < old.app().instances())
+        places.push_back(std::to_string(number));
+  }
+  return places;
+}
+
+void add_old_version(service_goal& goal, const service_entry& service,
+                     const Spec& old, timestamp now) {
+  const auto& target = *goal.target();
+  auto has_failed = service.failure.config() == target.config();
+  goal.target_is_suspect = has_failed;
+  size_t proven = 0;
+  size_t present = 0;
+  for (const auto& [id, one] : service.instances) {
+    if (!one.is_active(target.app().unreachable_strategy(), now)
+        || (service.agents
+            && !service.agents->matching.contains(one.record.agent_id())))
+      continue;
+    if (one.record.config() == old.config())
+      // A drain cannot wait for a target that fails.
+      present += one.leaving && has_failed ? 0 : 1;
+    else if (one.is_proven())
+      ++proven;
+    else
+      goal.target_is_suspect = true;
+  }
+  auto minimum = capacity_of(target.app(), goal.versions.front().count).minimum;
+  auto& added = goal.versions.emplace_back(
+    whole_version(service, old, service.old_failure));
+  added.count = std::min(added.count, excess(minimum, proven));
+  goal.old_missing = excess(added.count, present);
+}
+
+} // namespace
+
+service_goal goal_of(const service_table& table, const service_entry& service,
+                     timestamp now) {
+  service_goal goal{{}, has_turn(table, service)};
+  const auto* target = table.effective_spec(service);
+  if (target == nullptr)
+    return goal;
+  goal.versions.push_back(whole_version(service, *target, service.failure));
+  const auto* old = service.old_spec();
+  const auto& app = target->app();
+  if (!old_heals(table, service))
+    return goal;
+  add_old_version(goal, service, *old, now);
+  if (goal.old_missing == 0
+      || (!is_resident(app) && !app.daemon() && !app.numbered()))
+    return goal;
+  // If the old version no longer starts, the target may be its fix, and may
+  // need all places for a quorum.
+  if (goal.old()->delayed_until <= now)
+    for (auto& place : vacant_places(table, service, *old, now))
+      if (goal.old_places.size() < goal.old_missing)
+        goal.old_places.insert(std::move(place));
+  goal.old_missing = goal.old_places.size();
+  return goal;
+}
+
+service_goal final_goal(const service_entry& service) {
+  if (service.target() == nullptr)
+    return {};
+  return {{whole_version(service, *service.target(), service.failure)}};
+}
+
+const Spec* routed_spec(const service_table& table,
+                        const service_entry& service) {
+  if (const auto* running = orphan_spec(service))
+    return running;
+  const auto* target = table.effective_spec(service);
+  const auto* old = service.old_spec();
+  if (old == nullptr)
+    return target;
+  auto old_is_left
+    = std::ranges::any_of(service.instances, [&](const auto& entry) {
+        return entry.second.record.config() == old->config()
+               && !entry.second.record.stopping();
+      });
+  // After a stopped deployment, old instances may stay for good.
+  auto is_old = target_works(service)
+                  ? old_is_left && table.lock_of(service) != nullptr
+                  : old_is_left || old_heals(table, service);
+  return is_old ? old : target;
+}
+
+} // namespace agora::service
