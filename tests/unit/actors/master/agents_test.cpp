@@ -306,6 +306,7 @@ TEST_F(agents, that_return_with_a_lost_task_have_to_kill_it) {
 TEST_F(agents, are_not_given_up_all_at_once) {
   master_settings slow;
   slow.unreachable_per_second = 2;
+  slow.agent_reattach_timeout = slow.agent_timeout;
   master_bench other{slow};
   std::vector<session_number> sessions;
   for (auto uid : {"a1", "a2", "a3", "a4", "a5"}) {
