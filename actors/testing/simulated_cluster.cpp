@@ -228,6 +228,8 @@ agent_options simulated_cluster::options_of(const simulated_agent& which) {
   made.software = software;
   made.own_address = {which.name, 7051};
   made.timeouts = settings_.agents;
+  if (which.configure)
+    which.configure(made);
   return made;
 }
 

@@ -47,6 +47,8 @@ struct simulated_agent {
   bool has_clone = false;
   /// The machine has no power.
   bool off = false;
+  /// Changes what each of its processes starts with; may be empty.
+  std::function<void(agent_options&)> configure = {};
 };
 
 /// A framework's machine, and its present processes: usually one. What it

@@ -16,7 +16,16 @@ agora_program(service_simulation ACTORS
   SOURCES services/main.cpp services/managed_processes.cpp
           services/service_checker.cpp services/service_user.cpp
           services/simulated_service.cpp services/tenant_tree.cpp
-  DEPENDS agora::actors_frameworks_service agora::tests_simulation)
+          services/serving/app_owner.cpp
+          services/serving/app_processes.cpp
+          services/serving/client_checker.cpp
+          services/serving/proxy_model.cpp
+          services/serving/served_app.cpp
+          services/serving/serving_faults.cpp
+          services/serving/serving_run.cpp
+          services/serving/simulated_discovery.cpp
+  DEPENDS agora::actors_discovery_decisions agora::actors_frameworks_service
+          agora::tests_simulation)
 foreach(cold agora_tests_simulation cluster_simulation service_simulation)
   target_compile_options(${cold} PRIVATE ${AGORA_COLD_CODE})
 endforeach()
@@ -35,8 +44,10 @@ add_test(NAME service_simulation
   COMMAND service_simulation --seeds ${seeds})
 add_test(NAME service_simulation.tenants
   COMMAND service_simulation --profile tenants --seeds ${tenant_seeds})
+add_test(NAME service_simulation.serving
+  COMMAND service_simulation --profile serving --seeds ${tenant_seeds})
 set_tests_properties(cluster_simulation service_simulation
-  service_simulation.tenants PROPERTIES
+  service_simulation.serving service_simulation.tenants PROPERTIES
   TIMEOUT 300 LABELS simulation)
 
 # One master, three masters, and faults of all kinds. Sanitizers have nothing to

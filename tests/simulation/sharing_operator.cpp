@@ -97,6 +97,15 @@ void sharing_operator::change_maintenance(std::chrono::nanoseconds deadline) {
   ask(std::move(request));
 }
 
+void sharing_operator::drain_some_agent(std::chrono::nanoseconds deadline) {
+  session::ToolRequest request;
+  auto& change = *request.mutable_set_maintenance();
+  change.mutable_agent_id()->set_value(some_agent()->id.text());
+  change.set_deadline_ns(deadline.count());
+  change.set_mode(session::SetMaintenance::DRAINING);
+  ask(std::move(request));
+}
+
 std::string sharing_operator::undo(bool keep_reservations) {
   const auto& state = cluster_.log().state();
   std::string left;
@@ -108,7 +117,13 @@ std::string sharing_operator::undo(bool keep_reservations) {
     request.mutable_set_quota()->set_role(role);
     ask(std::move(request));
   }
-  state.for_each_agent([&](const agent_record& agent) {
+  auto on_agents = undo_on_agents(keep_reservations);
+  return on_agents.empty() ? left : on_agents;
+}
+
+std::string sharing_operator::undo_on_agents(bool keep_reservations) {
+  std::string left;
+  cluster_.log().state().for_each_agent([&](const agent_record& agent) {
     if (!agent.counted())
       return true;
     session::ToolRequest request;

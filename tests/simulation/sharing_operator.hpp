@@ -25,9 +25,15 @@ public:
   /// Drains, deactivates or reactivates an agent.
   void change_maintenance(std::chrono::nanoseconds deadline);
 
+  /// @pre The log has an agent.
+  void drain_some_agent(std::chrono::nanoseconds deadline);
+
   /// Asks to undo what is left, except reservations if `keep_reservations`.
   /// @returns one thing that is left; empty if there is none.
   std::string undo(bool keep_reservations = false);
+
+  /// The same without quota, which tenants need.
+  std::string undo_on_agents(bool keep_reservations);
 
   /// Marks the agents gone whose machines were wiped.
   void remove_wiped_agents();

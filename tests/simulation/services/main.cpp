@@ -8,7 +8,9 @@
 #include "tests/seeds/seed_program.hpp"
 #include "tests/simulation/fault_injector.hpp"
 #include "tests/simulation/leader_checker.hpp"
+#include "tests/simulation/services/await.hpp"
 #include "tests/simulation/services/service_user.hpp"
+#include "tests/simulation/services/serving/serving_run.hpp"
 #include "tests/simulation/services/tenant_tree.hpp"
 #include "tests/simulation/sharing_operator.hpp"
 
@@ -21,15 +23,7 @@ using namespace std::chrono_literals;
 /// Runs until `unsettled` is empty.
 void settle(world& sim, const plan& how,
             const std::function<std::string()>& unsettled) {
-  auto limit = sim.now() + how.settle_limit;
-  while (!sim.failed()) {
-    auto left = unsettled();
-    if (left.empty())
-      return;
-    if (sim.now() >= limit)
-      sim.violated("does not settle: " + left);
-    sim.run(sim.now() + 2s);
-  }
+  await(sim, how.settle_limit, "does not settle", unsettled, 2s);
 }
 
 void cut_all_power(tested_cluster& cluster) {
@@ -102,6 +96,8 @@ seeds::seed_result run_tenants(const seeds::seed_order& order) {
 seeds::seed_result run_services(const seeds::seed_order& order) {
   if (order.profile == "tenants")
     return run_tenants(order);
+  if (order.profile == "serving")
+    return run_serving(order);
   random_source random{order.seed};
   auto how = make_plan(random, parse_profile(order.profile));
   // Never destroyed: the actors of dead processes would be woken for it.
@@ -166,7 +162,7 @@ int main(int argc, char** argv) {
   return agora::seeds::seed_program{
     "service_simulation",
     "Runs the service framework on virtual time, with faults, and checks it.",
-    {"calm", "faults", "chaos", "tenants"},
+    {"calm", "faults", "chaos", "tenants", "serving"},
     agora::simulation::run_services}
     .main(argc, argv);
 }

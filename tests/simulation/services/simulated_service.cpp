@@ -49,24 +49,45 @@ void simulated_service::start(simulated_framework& machine,
   driver.limits.reconcile_last = std::chrono::seconds{8};
   driver.limits.subscribe_timeout = std::chrono::seconds{3};
   driver.managed = std::move(managed);
-  cluster_.start_framework(machine, std::move(driver),
-                           [this, options](caf::actor_system& system,
-                                           const framework_driver_actor& own) {
-                             auto spawned = service::spawn_service_scheduler(
-                               system, own, options);
-                             schedulers_[sim_.current()] = spawned;
-                             return scheduler_actor{spawned};
-                           });
+  static_cast<simulated_cluster&>(cluster_).start_framework(
+    machine, std::move(driver),
+    [this, options, &machine](caf::actor_system& system,
+                              const framework_driver_actor& own) {
+      auto spawned = service::spawn_service_scheduler(system, own, options);
+      schedulers_[sim_.current()]
+        = {sim_.current(), machine.machine, options.node.url(), spawned};
+      return scheduler_actor{spawned};
+    });
 }
 
 void simulated_service::request(const http_request& what,
                                 const callback& done) {
   sim_.say(what.method + " " + what.target + " " + what.body);
-  for (const auto& [process, scheduler] : schedulers_)
+  for (const auto& [process, one] : schedulers_)
     if (sim_.lives(process) && !sim_.stopped(process))
       caf::anon_send(
-        scheduler,
+        one.actor,
         service::api_request{what, std::make_shared<simulated_reply>(done)});
+}
+
+const simulated_service::scheduler* simulated_service::active() const {
+  const scheduler* found = nullptr;
+  cluster_.log().state().for_each_framework([&](const framework_record& one) {
+    // See simulated_cluster::start_framework.
+    auto process = static_cast<process_number>(one.space.client.client() - 1);
+    if (schedulers_.contains(process))
+      found = &schedulers_.at(process);
+    return found == nullptr;
+  });
+  return found;
+}
+
+const simulated_service::scheduler*
+simulated_service::listener_of(const std::string& url) const {
+  for (const auto& [process, one] : schedulers_)
+    if (sim_.lives(process) && url.starts_with(one.url))
+      return &one;
+  return nullptr;
 }
 
 } // namespace agora::simulation

@@ -29,10 +29,23 @@ public:
     const http_request& what,
     const callback& done = [](const http_response&) {});
 
+  struct scheduler {
+    process_number process = no_process;
+    machine_number machine = 0;
+    std::string url;
+    service::service_actor actor;
+  };
+
+  /// The one that has subscribed last, by the log. It may be dead, or null.
+  const scheduler* active() const;
+
+  /// The oldest living one at whose address `url` is; null if there is none.
+  const scheduler* listener_of(const std::string& url) const;
+
 private:
   world& sim_;
-  simulated_cluster& cluster_;
-  std::map<process_number, service::service_actor> schedulers_;
+  tested_cluster& cluster_;
+  std::map<process_number, scheduler> schedulers_;
 };
 
 } // namespace agora::simulation

@@ -1,0 +1,150 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/simulation/services/serving/app_owner.hpp"
+
+#include <algorithm>
+
+namespace agora::simulation {
+
+using namespace std::chrono_literals;
+
+app_owner::app_owner(world& sim, simulated_service& api,
+                     app_processes& processes, client_checker& clients)
+  : sim_(sim),
+    api_(api),
+    processes_(processes),
+    clients_(clients),
+    random_(sim.random().fork()) {
+  send_due();
+}
+
+void app_owner::create(app_kind kind, size_t instances) {
+  auto& promise = clients_.promises[kind];
+  promise.app = {kind, instances};
+  // Without a health check, only minReadySeconds covers the warm-up.
+  promise.app.warm_up = std::chrono::milliseconds{
+    random_.between(0, promise.app.has_health_check() ? 6'000 : 2'000)};
+  upgrade(promise);
+}
+
+void app_owner::upgrade(app_promise& promise) {
+  processes_.add_version(promise.app);
+  promise.minimum = std::min(promise.minimum, promise.app.upgrade_minimum());
+  promise.kept.clear();
+  queues_[promise.app.kind].waiting.push_back(promise.app.deployment());
+}
+
+void app_owner::break_app(app_promise& promise) {
+  auto bad = promise.app;
+  bad.quality = bad.has_health_check() && random_.chance(0.5)
+                  ? version_quality::sick
+                  : version_quality::crashes;
+  processes_.add_version(bad);
+  promise.minimum = bad.upgrade_minimum();
+  if (promise.minimum < bad.instances)
+    promise.kept.clear();
+  queues_[bad.kind].waiting.push_back(bad.deployment());
+  broken_.insert(bad.kind);
+  ++bad_versions_;
+}
+
+void app_owner::scale(app_promise& promise) {
+  auto& app = promise.app;
+  auto& waiting = queues_[app.kind].waiting;
+  auto scale_to = [&](size_t instances) {
+    if (instances < std::exchange(app.instances, instances))
+      promise.kept.clear();
+    promise.minimum = std::min(promise.minimum, instances);
+    waiting.push_back(app.deployment());
+  };
+  if (app.kind != app_kind::single)
+    return scale_to(2 + random_.below(3));
+  scale_to(0);
+  // The other way to ask for a successor while the process still stops.
+  if (random_.chance(0.5))
+    waiting.back() = {"DELETE", "/v2/apps" + app.id() + "/tasks", {}, {}, {}};
+  scale_to(1);
+}
+
+void app_owner::change_some(world::duration period) {
+  for (auto& [kind, promise] : clients_.promises) {
+    queues_[kind].due = sim_.now() + random_.between(0s, period);
+    auto drawn = random_.fraction();
+    if (drawn < 0.2)
+      upgrade(promise);
+    else if (drawn < 0.45)
+      break_app(promise);
+    else if (drawn < 0.6 && kind != app_kind::daemon)
+      scale(promise);
+  }
+}
+
+void app_owner::repair() {
+  for (auto kind : std::exchange(broken_, {})) {
+    auto& promise = clients_.promises.at(kind);
+    if (random_.chance(0.3))
+      upgrade(promise);
+    else
+      queues_[kind].waiting.push_back(promise.app.deployment());
+  }
+}
+
+void app_owner::send_due() {
+  for (auto& entry : queues_) {
+    auto& queue = entry.second;
+    if (queue.waiting.empty() || sim_.now() < queue.due)
+      continue;
+    queue.due = sim_.now() + 2s;
+    api_.request(
+      queue.waiting.front(), [this, &queue, number = queue.acknowledged](
+                               const http_response& response) {
+        if (response.status / 100 == 4)
+          sim_.violated("a change is refused: " + response.body);
+        if (response.status / 100 != 2 || number != queue.acknowledged)
+          return;
+        ++queue.acknowledged;
+        queue.waiting.pop_front();
+        queue.due = sim_.now();
+        may_be_deploying_ = true;
+      });
+  }
+  sim_.after(250ms, [this] {
+    send_due();
+  });
+}
+
+std::string app_owner::unsettled() {
+  auto is_confirmed = !std::exchange(may_be_deploying_, true);
+  for (const auto& [kind, promise] : clients_.promises) {
+    const auto& app = promise.app;
+    if (!queues_[kind].waiting.empty())
+      return "a change of " + app.id() + " is not acknowledged";
+    auto running = processes_.running(kind);
+    for (const auto* one : running)
+      if (one->version.revision != app.revision)
+        return one->task + " is outdated";
+    if (auto answering = clients_.count_answering(app);
+        answering != app.instances || running.size() != app.instances)
+      return app.id() + " has " + std::to_string(running.size())
+             + " processes, of which " + std::to_string(answering)
+             + " answer, not " + std::to_string(app.instances);
+  }
+  if (is_confirmed)
+    return {};
+  api_.request({"GET", "/v2/deployments", {}, {}, {}},
+               [this](const http_response& response) {
+                 if (response.body.starts_with("[]"))
+                   may_be_deploying_ = false;
+               });
+  return "a deployment runs";
+}
+
+void app_owner::promise_all() {
+  for (auto& [kind, promise] : clients_.promises) {
+    promise = {promise.app, promise.app.instances};
+    for (const auto* process : processes_.running(kind))
+      promise.kept.insert(process->task);
+  }
+}
+
+} // namespace agora::simulation

@@ -1,0 +1,50 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/simulation/services/serving/proxy_model.hpp"
+
+#include <algorithm>
+
+namespace agora::simulation {
+
+void proxy_model::apply(const discovery::output_batch& batch) {
+  for (const auto& [name, pool] : batch.pools)
+    if (pool)
+      pools_[name] = pool;
+    else
+      pools_.erase(name);
+}
+
+std::vector<discovery::server>
+proxy_model::servers_for(const std::string& host) const {
+  std::vector<discovery::server> found;
+  for (const auto& entry : pools_)
+    for (const auto& [name, backend] : entry.second->backends)
+      if (std::ranges::count(backend.routing.matches, host,
+                             &service::request_match::host)
+          > 0)
+        for (const auto& server : backend.servers)
+          found.push_back(server.second);
+  return found;
+}
+
+request_outcome proxy_model::forward(const std::string& host) {
+  auto servers = servers_for(host);
+  auto outcome = request_outcome::served;
+  size_t attempts = 0;
+  for (size_t i = 0; i < servers.size() && attempts <= retries; ++i) {
+    const auto& server = servers[++turns_[host] % servers.size()];
+    auto what = processes_.connect(server.address, server.port).what;
+    if (what == probe_outcome::answered || what == probe_outcome::hung) {
+      failures_.erase(server.endpoint());
+      return what == probe_outcome::hung ? request_outcome::slow : outcome;
+    }
+    if (++failures_[server.endpoint()] > failures_limit)
+      continue;
+    ++attempts;
+    if (what == probe_outcome::no_connection)
+      outcome = request_outcome::slow;
+  }
+  return request_outcome::failed;
+}
+
+} // namespace agora::simulation

@@ -1,0 +1,40 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/discovery/output.hpp"
+#include "tests/simulation/services/serving/app_processes.hpp"
+
+namespace agora::simulation {
+
+enum class request_outcome : uint8_t { served, slow, failed };
+
+/// HAProxy, as discovery configures it: round robin, retries at other servers,
+/// and no use of a server that has failed twice until it accepts again. It
+/// cannot tell a frozen server from a slow one. Requests take no time.
+class proxy_model {
+public:
+  explicit proxy_model(app_processes& processes) : processes_(processes) {
+    // nop
+  }
+
+  void apply(const discovery::output_batch& batch);
+
+  /// Empty if no route has this host name.
+  std::vector<discovery::server> servers_for(const std::string& host) const;
+
+  request_outcome forward(const std::string& host);
+
+private:
+  static constexpr size_t retries = 3;
+  static constexpr size_t failures_limit = 2;
+
+  app_processes& processes_;
+  discovery::pool_changes pools_;
+  /// By host name.
+  std::map<std::string, size_t> turns_;
+  /// Failed connections in a row, by endpoint.
+  std::map<std::string, size_t> failures_;
+};
+
+} // namespace agora::simulation

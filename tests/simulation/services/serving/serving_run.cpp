@@ -1,0 +1,206 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/simulation/services/serving/serving_run.hpp"
+
+#include "runtime/resources/attributes.hpp"
+#include "tests/simulation/services/await.hpp"
+#include "tests/simulation/services/serving/app_owner.hpp"
+#include "tests/simulation/services/serving/serving_faults.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace agora::simulation {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr size_t rack_count = 3;
+constexpr size_t episodes = 2;
+
+plan make_serving_plan(random_source& random) {
+  using std::chrono::milliseconds;
+  auto how = make_plan(random, profile::faults);
+  how.frameworks.clear();
+  how.agents = 2 * rack_count;
+  // A storm harms only the control plane.
+  how.weights.reboot = how.weights.clone = how.weights.wipe = 0;
+  how.weights.change_masters = how.weights.second_framework = 0;
+  how.fault_pause_least = 200ms;
+  how.fault_pause_most = 3s;
+  how.fault_most = 4s;
+  // Most seeds shorten the agent timeout, since idle minutes cost time too.
+  const master_settings defaults;
+  how.agent_timeout
+    = random.chance(0.1)
+        ? std::chrono::floor<milliseconds>(defaults.agent_timeout)
+        : 15s;
+  how.reattach_timeout
+    = std::chrono::floor<milliseconds>(defaults.agent_reattach_timeout);
+  how.silence
+    = std::chrono::floor<milliseconds>(session_silence(how.agent_timeout));
+  how.ping = how.silence / 3;
+  return how;
+}
+
+/// Each rack is a zone too.
+size_t rack_of(const simulated_agent& agent) {
+  return agent.machine % rack_count;
+}
+
+void equip(simulated_agent& agent) {
+  agent.resources = "cpus:8;mem:4096;disk:1000;ports:[31000-31199]";
+  agent.configure = [&agent](agent_options& options) {
+    auto rack = "r" + std::to_string(rack_of(agent));
+    *options.info.mutable_attributes() = *parse_attributes("rack:" + rack);
+    *options.info.mutable_domain() = *parse_domain("home/" + rack);
+    options.http_address = {agent.name, app_processes::agent_http_port};
+  };
+}
+
+class serving_run {
+public:
+  serving_run(random_source random, const plan& how,
+              const seeds::seed_order& order)
+    : random_(random),
+      tenant_(random_.chance(0.3) ? "team" : ""),
+      sim_(random_.next(), how.stall_chance),
+      cluster_(sim_, with_processes(how), order.work_dir) {
+    sim_.verbose(order.verbose);
+    for (auto& agent : cluster_.agents())
+      equip(*agent);
+  }
+
+  seeds::seed_result run() {
+    start_cluster();
+    create_apps();
+    seeds::seed_result made;
+    for (size_t i = 0; i < episodes && !sim_.failed(); ++i)
+      made.sums.emplace_back(play_episode(), 1);
+    made.violation = sim_.violation();
+    made.line = "profile=serving tenant=" + tenant_
+                + " hash=" + std::to_string(sim_.hash());
+    made.sums.emplace_back("bad-versions", owner_.bad_versions());
+    made.sums.emplace_back("requests", clients_.requests());
+    return made;
+  }
+
+private:
+  plan with_processes(plan how) {
+    how.behavior = [this](const launch_spec& process,
+                          const std::string& machine) {
+      auto is_scheduler
+        = std::ranges::any_of(process.environment, [](const auto& variable) {
+            return variable.first == managed_id_variable;
+          });
+      return is_scheduler ? schedulers_.behavior_of(process, machine)
+                          : processes_.behavior_of(process, machine);
+    };
+    return how;
+  }
+
+  void start_cluster() {
+    cluster_.start();
+    await(sim_, 60s, "does not start", [this]() -> std::string {
+      if (cluster_.log().state().agent_count() < cluster_.agents().size())
+        return "an agent";
+      if (schedulers_.service_of(tenant_).active() != nullptr)
+        return {};
+      if (!tenant_.empty())
+        schedulers_.service_of("").request(
+          {"POST",
+           "/agora/tenants",
+           {},
+           to_json(
+             json_object{{"id", tenant_}, {"portDefinitions", json_array{}}}),
+           {}});
+      return "the scheduler";
+    });
+  }
+
+  void create_apps() {
+    // Alone, because spreading by default waits for no agent's offer.
+    owner_.create(app_kind::plain, 2 + random_.below(3));
+    settle();
+    check_spread(app_kind::plain);
+    for (auto [kind, instances] :
+         {std::pair<app_kind, size_t>{app_kind::grouped, 3 + random_.below(3)},
+          {app_kind::pod, 2},
+          {app_kind::numbered, 3},
+          {app_kind::resident, 2},
+          {app_kind::daemon, cluster_.agents().size()},
+          {app_kind::single, 1}})
+      if (random_.chance(0.4))
+        owner_.create(kind, instances);
+    settle();
+    check_spread(app_kind::grouped);
+  }
+
+  std::string play_episode() {
+    // Changes come before the fault and during it.
+    owner_.change_some(8s);
+    sim_.run(sim_.now() + 5s);
+    auto fault = faults_.play_one();
+    sim_.run(sim_.now() + random_.between(0s, 5s));
+    owner_.repair();
+    settle();
+    // Nothing moves an instance back to a rack that was away.
+    has_all_racks_
+      = has_all_racks_
+        && (fault == "none" || fault == "scheduler-lost" || fault == "crashes");
+    if (has_all_racks_)
+      check_spread(app_kind::grouped);
+    return fault;
+  }
+
+  void settle() {
+    await(sim_, 120s, "does not settle", [this] {
+      return owner_.unsettled();
+    });
+    owner_.promise_all();
+  }
+
+  void check_spread(app_kind kind) {
+    std::array<size_t, rack_count> racks{};
+    std::set<const simulated_agent*> agents;
+    for (const auto* process : processes_.running(kind)) {
+      ++racks.at(rack_of(*process->agent));
+      if (!agents.insert(process->agent).second && kind == app_kind::plain)
+        sim_.violated("spread: two instances share " + process->agent->name);
+    }
+    if (auto [least, most] = std::ranges::minmax(racks); most > least + 1)
+      sim_.violated("spread: one rack has " + std::to_string(most)
+                    + " instances of " + served_app{kind}.id() + ", another "
+                    + std::to_string(least));
+  }
+
+  random_source random_;
+  /// Empty if the root runs the apps.
+  std::string tenant_;
+  bool has_all_racks_ = true;
+  world sim_;
+  tested_cluster cluster_;
+  managed_processes schedulers_{sim_, cluster_};
+  app_processes processes_{sim_, cluster_};
+  proxy_model proxy_{processes_};
+  simulated_discovery discovery_{sim_, schedulers_, processes_, proxy_};
+  client_checker clients_{sim_, processes_, proxy_};
+  app_owner owner_{sim_, schedulers_.service_of(tenant_), processes_, clients_};
+  serving_faults faults_{sim_,
+                         {cluster_, schedulers_.service_of(""),
+                          schedulers_.service_of(tenant_), discovery_,
+                          processes_, clients_}};
+};
+
+} // namespace
+
+seeds::seed_result run_serving(const seeds::seed_order& order) {
+  random_source random{order.seed};
+  auto how = make_serving_plan(random);
+  // Never destroyed: the actors of dead processes would be woken for it.
+  auto& run = *new serving_run{random, how, order};
+  return run.run();
+}
+
+} // namespace agora::simulation
