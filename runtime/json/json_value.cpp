@@ -3,6 +3,8 @@
 #include "runtime/json/json_value.hpp"
 
 #include "runtime/base/utf8.hpp"
+#include "runtime/base/words.hpp"
+#include "runtime/json/syntax_error.hpp"
 
 #include <rapidjson/error/en.h>
 #include <rapidjson/memorystream.h>
@@ -41,13 +43,17 @@ struct value_builder
   bool RawNumber(const char* text, rapidjson::SizeType size, bool) {
     double value = 0;
     if (std::from_chars(text, text + size, value).ec == std::errc{})
-      return push(value);
+      return is_authored ? push(json_numeral{{text, size}}) : push(value);
     problem = "The number is out of range.";
     return false;
   }
 
   bool String(const char* text, rapidjson::SizeType size, bool) {
-    return push(std::string{text, size});
+    // RapidJSON checks only that a high surrogate has a low one.
+    if (!is_authored || is_utf8({text, size}))
+      return push(std::string{text, size});
+    problem = "The surrogate pair in string is invalid.";
+    return false;
   }
 
   bool StartObject() {
@@ -88,12 +94,75 @@ struct value_builder
   }
 
   json_value_limits limits;
+  bool is_authored = false;
   size_t values = 0;
   size_t depth = 0;
   json_array stack;
   const char* problem = "Nested too deeply.";
 };
 // NOLINTEND(readability-identifier-naming)
+
+template <unsigned Extensions>
+rapidjson::ParseResult build_value(std::string_view text,
+                                   value_builder& builder) {
+  constexpr auto flags = Extensions | rapidjson::kParseValidateEncodingFlag
+                         | rapidjson::kParseNumbersAsStringsFlag;
+  rapidjson::MemoryStream input{text.data(), text.size()};
+  auto parsed = rapidjson::Reader{}.Parse<flags>(input, builder);
+  // RapidJSON takes a zero byte for the end.
+  if (!parsed.IsError() && input.Tell() < text.size())
+    parsed.Set(rapidjson::kParseErrorDocumentRootNotSingular, input.Tell());
+  return parsed;
+}
+
+const char* parser_message(rapidjson::ParseErrorCode code,
+                           const value_builder& builder) {
+  return code == rapidjson::kParseErrorTermination
+           ? builder.problem
+           : rapidjson::GetParseError_En(code);
+}
+
+/// What the author did, where RapidJSON says only what it expected; else empty.
+/// @param rest The text from the error on.
+std::string_view json_mistake(rapidjson::ParseErrorCode code,
+                              std::string_view rest) {
+  using namespace rapidjson;
+  if (code == kParseErrorTermination || code == kParseErrorDocumentEmpty)
+    return {};
+  if (rest.empty())
+    return "the text ends before a bracket, string or comment is closed";
+  if (rest.starts_with('\'') || rest.starts_with("“") || rest.starts_with("”")
+      || rest.starts_with("„") || rest.starts_with("‘"))
+    return "JSON takes only straight double quotes (\")";
+  if (rest.starts_with("\u00A0"))
+    return "this is a no-break space; use a plain one";
+  if (rest.starts_with('#'))
+    return "a comment in JSON begins with //";
+  switch (code) {
+    case kParseErrorObjectMissName:
+      return "expected a key in double quotes";
+    case kParseErrorValueInvalid:
+      return "expected text in double quotes, a number, true, false or null";
+    case kParseErrorObjectMissCommaOrCurlyBracket:
+    case kParseErrorArrayMissCommaOrSquareBracket:
+      if (is_token(rest.substr(0, 1), ".", 1))
+        return "a value such as 512M or 007 lacks its quotes, a quote in a "
+               "string its backslash, or a list its comma";
+      return "a comma or closing bracket is missing before this, or a quote in "
+             "a string lacks its backslash";
+    case kParseErrorStringEscapeInvalid:
+    case kParseErrorStringInvalidEncoding:
+      if (rest[0] == '\\')
+        return R"(unknown escape; write a backslash as \\)";
+      if (static_cast<unsigned char>(rest[0]) < ' ')
+        return R"(the string is not closed, or has a line break or tab; write those as \n and \t)";
+      return "the text is not UTF-8; save it as UTF-8";
+    case kParseErrorDocumentRootNotSingular:
+      return "text follows the last bracket; put several values in one array";
+    default:
+      return {};
+  }
+}
 
 template <class Writer>
 void write_text(Writer& out, const std::string& text) {
@@ -107,6 +176,9 @@ template <class Writer>
 void write_json(Writer& out, const json_value& value) {
   if (value.is<bool>()) {
     out.Bool(value.is_true());
+  } else if (value.is<json_numeral>()) {
+    out.RawValue(value.text().data(), value.text().size(),
+                 rapidjson::kNumberType);
   } else if (value.is<double>() && std::isfinite(value.number())) {
     auto number = value.number();
     if (std::abs(number) < 1e15 && number == std::trunc(number))
@@ -147,6 +219,9 @@ json_value::json_value(bool value) : value_(value) {
 json_value::json_value(double value) : value_(value) {
 }
 
+json_value::json_value(json_numeral value) : value_(std::move(value)) {
+}
+
 json_value::json_value(const char* value) : value_(std::string{value}) {
 }
 
@@ -164,11 +239,16 @@ bool json_value::is_true() const {
 }
 
 double json_value::number() const {
-  return held_or_empty<double>(value_);
+  auto value = held_or_empty<double>(value_);
+  if (is<json_numeral>())
+    std::from_chars(text().data(), text().data() + text().size(), value);
+  return value;
 }
 
 const std::string& json_value::text() const {
-  return held_or_empty<std::string>(value_);
+  const auto* numeral = std::get_if<json_numeral>(&value_);
+  return numeral != nullptr ? numeral->text
+                            : held_or_empty<std::string>(value_);
 }
 
 const json_array& json_value::items() const {
@@ -220,25 +300,31 @@ json_value json_value::take(std::string_view key) {
 }
 
 result<json_value> parse_json(std::string_view text, json_value_limits limits) {
-  constexpr auto flags = rapidjson::kParseValidateEncodingFlag
-                         | rapidjson::kParseNumbersAsStringsFlag;
   value_builder builder;
   builder.limits = limits;
-  rapidjson::MemoryStream input{text.data(), text.size()};
-  auto parsed = rapidjson::Reader{}.Parse<flags>(input, builder);
-  // RapidJSON takes a zero byte for the end.
-  if (!parsed.IsError() && input.Tell() < text.size())
-    parsed.Set(rapidjson::kParseErrorDocumentRootNotSingular, input.Tell());
+  auto parsed = build_value<rapidjson::kParseNoFlags>(text, builder);
   if (!parsed.IsError())
     return std::move(builder.stack.back());
-  auto before = text.substr(0, parsed.Offset());
   return fail(errc::malformed_message,
-              "line " + std::to_string(std::ranges::count(before, '\n') + 1)
-                + ", column "
-                + std::to_string(before.size() - before.rfind('\n')) + ": "
-                + (parsed.Code() == rapidjson::kParseErrorTermination
-                     ? builder.problem
-                     : rapidjson::GetParseError_En(parsed.Code())));
+              position_prefix(text, parsed.Offset())
+                + parser_message(parsed.Code(), builder));
+}
+
+result<json_value> parse_authored_json(std::string_view text) {
+  value_builder builder;
+  builder.is_authored = true;
+  auto parsed
+    = build_value<rapidjson::kParseCommentsFlag
+                  | rapidjson::kParseTrailingCommasFlag>(text, builder);
+  if (!parsed.IsError())
+    return std::move(builder.stack.back());
+  auto offset = std::min(parsed.Offset(), text.size());
+  auto cause = json_mistake(parsed.Code(), text.substr(offset));
+  if (cause.empty()) {
+    cause = parser_message(parsed.Code(), builder);
+    cause.remove_suffix(1); // The full stop.
+  }
+  return syntax_error(text, offset, cause);
 }
 
 std::string to_json(const json_value& value, json_layout layout) {

@@ -19,6 +19,13 @@ using json_array = std::vector<json_value>;
 /// Members keep their order.
 using json_object = std::vector<std::pair<std::string, json_value>>;
 
+/// A number that keeps its spelling, as 1.10 must where it names a version. To
+/// a json_value it is a double whose text() is not empty.
+struct json_numeral {
+  /// In JSON's syntax, and within the range of a double.
+  std::string text;
+};
+
 /// A JSON document, for formats that are not the image of a Protobuf message.
 /// Reading a value as another type gives that type's empty value.
 class json_value {
@@ -26,6 +33,7 @@ public:
   json_value();
   json_value(bool value);
   json_value(double value);
+  json_value(json_numeral value);
   json_value(const char* value);
   json_value(std::string value);
   json_value(json_array value);
@@ -45,7 +53,9 @@ public:
 
   template <class T>
   bool is() const {
-    return std::holds_alternative<T>(value_);
+    return std::holds_alternative<T>(value_)
+           || (std::same_as<
+                 T, double> && std::holds_alternative<json_numeral>(value_));
   }
 
   bool is_null() const {
@@ -72,7 +82,7 @@ public:
 
 private:
   std::variant<std::monostate, bool, double, std::string, json_array,
-               json_object>
+               json_object, json_numeral>
     value_;
 };
 
@@ -99,6 +109,11 @@ struct json_value_limits {
 /// @returns errc::malformed_message with the line and column.
 result<json_value> parse_json(std::string_view text,
                               json_value_limits limits = {});
+
+/// Reads JSON that a person wrote: it may have comments and trailing commas,
+/// and its numbers keep their spelling.
+/// @returns errc::malformed_message, as syntax_error words it.
+result<json_value> parse_authored_json(std::string_view text);
 
 /// Whole numbers have no fraction; bytes that are no UTF-8 become U+FFFD.
 std::string to_json(const json_value& value,

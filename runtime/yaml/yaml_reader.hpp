@@ -6,9 +6,13 @@
 
 namespace agora {
 
-/// Reads one YAML document, with anchors and merge keys. Every scalar but null
-/// becomes a string, so that `1.10` and `no` stay as they were written.
-/// @returns errc::malformed_message with the line and column.
+/// Reads YAML, with anchors and merge keys. Every scalar but null becomes a
+/// string, so that `1.10` and `no` stay as they were written. Empty documents
+/// are skipped, and several documents give an array.
+/// @returns errc::malformed_message, as syntax_error words it.
 result<json_value> parse_yaml(const std::string& text);
+
+/// Guesses whether `text` is YAML rather than JSON, where nothing else tells.
+bool looks_like_yaml(std::string_view text);
 
 } // namespace agora

@@ -35,12 +35,11 @@ TEST(YamlReader, KeepsScalarsAsWrittenAndMergesAnchors) {
     R"({"a":{"v":"1.10","w":"no"},"b":{"w":"yes","v":"1.10"},"c":null})");
 }
 
-TEST(YamlReader, RefusesSecondDocumentsAndRunawayAliases) {
-  EXPECT_THAT(shown(parse_yaml("a: 1\n---\nb: 2")),
-              HasSubstr("one YAML document"));
+TEST(YamlReader, RefusesStrayTextAndRunawayAliases) {
+  EXPECT_THAT(shown(parse_yaml("{a: 1}\nb: 2")), HasSubstr("line 2"));
   EXPECT_THAT(shown(parse_yaml("a: [1\nb")), HasSubstr("line"));
   EXPECT_THAT(shown(parse_yaml("&a [*a]")), HasSubstr("too deeply"));
-  EXPECT_EQ(shown(parse_yaml(",")), "null");
+  EXPECT_FALSE(parse_yaml(","));
 }
 
 } // namespace
