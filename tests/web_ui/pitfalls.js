@@ -22,7 +22,7 @@ inBrowser(async ({page, role, see, follow, step}) => {
     await follow(id);
   };
   const log = page.getByRole("log");
-  const editor = role("textbox", "Definition in JSON");
+  const editor = role("textbox", "Definition in JSON or YAML");
 
   for (const [name, text] of [["Apps", "No apps yet"],
     ["Tasks", "No tasks yet"], ["Reservations", "Nothing is reserved"],
@@ -80,6 +80,28 @@ inBrowser(async ({page, role, see, follow, step}) => {
     await editor.fill((await editor.inputValue())
       .replace("\"instances\": 1", "\"instances\": 2"));
     await see("It changes nothing");
+  });
+  await step("an edit shows values as they would be stored", async () => {
+    await editor.fill((await editor.inputValue())
+      .replace("\"A\": \"1\"", "\"A\": 1.10, // A version")
+      .replace("\"mem\": 32", "\"mem\": \"1G\""));
+    await see("+ env.A: \"1.10\"");
+    await see("+ mem: 1024");
+    assert.strictEqual(await page.locator(".diff ins").count(), 2);
+  });
+  await step("the editor names mistakes, and takes YAML", async () => {
+    await follow("Apps");
+    await follow("Create app");
+    await editor.fill("id: first\nenv:\n\tA: b");
+    await see("line 3, column 1: the line is indented with a tab");
+    await editor.fill("id: first\ncommand: date");
+    await see("did you mean cmd?");
+    await editor.fill(["first", "second"]
+      .map((id) => `id: ${id}\ncmd: date\ninstances: 0\n`).join("---\n"));
+    await see("Start /second");
+    await role("button", "Deploy").click();
+    await role("link", "first").waitFor();
+    await role("link", "second").waitFor();
   });
   // Nomad 23228 and 28577.
   await step("a list outlasts a lost connection", async () => {

@@ -2,11 +2,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/app_filter.hpp"
 #include "actors/frameworks/service/api/app_views.hpp"
+#include "actors/frameworks/service/api/definition_routes.hpp"
 #include "actors/frameworks/service/api/route_handlers.hpp"
 #include "actors/frameworks/service/model/app_codec.hpp"
 #include "actors/frameworks/service/model/app_validator.hpp"
 #include "actors/frameworks/service/model/definition_codec.hpp"
 #include "actors/frameworks/service/model/extension_codec.hpp"
+#include "actors/frameworks/service/state/orphans.hpp"
 
 #include <algorithm>
 
@@ -64,9 +66,12 @@ std::optional<http_response> add_update(api_call& call, service_change& change,
   if (!update["version"].is_null() && update["versionInfo"].is_null())
     call.found.warn(path + "/version", "is ignored beside other fields");
   update.set("id", id);
-  change.services[id] = read_app(
-    std::move(update), "/", service != nullptr ? service->target() : nullptr,
-    is_patch || call.flag("partialUpdate", true), path, call.found);
+  // After a restore, omitted fields keep the values that orphans run with.
+  const auto* base = service != nullptr ? service->target() : nullptr;
+  auto running = service != nullptr ? running_version(*service) : std::nullopt;
+  change.services[id]
+    = read_app(std::move(update), "/", running ? &*running : base,
+               is_patch || call.flag("partialUpdate", true), path, call.found);
   return std::nullopt;
 }
 
@@ -90,6 +95,15 @@ void publish_check_changes(service_context& context,
                      {"healthCheck", check}});
 }
 
+http_response restart(api_call& call, const Spec& spec) {
+  service_change change;
+  change.services[call.id()] = spec;
+  change.restart = true;
+  return call.deploy(std::move(change));
+}
+
+} // namespace
+
 void publish_post(const api_call& call, const std::string& id,
                   const change_outcome& outcome) {
   const auto& service = *call.table().find(id);
@@ -100,15 +114,6 @@ void publish_post(const api_call& call, const std::string& id,
   if (!outcome.steps.empty() && service.target()->version() == outcome.version)
     publish_check_changes(call.machine.context, service);
 }
-
-http_response restart(api_call& call, const Spec& spec) {
-  service_change change;
-  change.services[call.id()] = spec;
-  change.restart = true;
-  return call.deploy(std::move(change));
-}
-
-} // namespace
 
 http_response list_apps(api_call& call) {
   return list_matching(call, call.table().services,
@@ -183,15 +188,16 @@ http_response update_app(api_call& call) {
   service_change change;
   if (auto missing = add_update(call, change, id, std::move(call.body), ""))
     return *missing;
-  return call.deploy(std::move(change), [&](const change_outcome& outcome) {
-    publish_post(call, id, outcome);
-    auto response = deployment_response(outcome);
-    if (!exists) {
-      response.status = 201;
-      response.headers.emplace_back("Location", "/v2/apps" + id);
-    }
-    return response;
-  });
+  return deploy_service(
+    call, std::move(change), [&](const change_outcome& outcome) {
+      publish_post(call, id, outcome);
+      auto response = deployment_response(outcome);
+      if (!exists) {
+        response.status = 201;
+        response.headers.emplace_back("Location", "/v2/apps" + id);
+      }
+      return response;
+    });
 }
 
 http_response update_apps(api_call& call) {

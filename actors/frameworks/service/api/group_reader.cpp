@@ -5,7 +5,9 @@
 #include "actors/frameworks/service/model/app_codec.hpp"
 #include "actors/frameworks/service/model/app_validator.hpp"
 #include "actors/frameworks/service/model/definition_codec.hpp"
+#include "actors/frameworks/service/model/definition_kind.hpp"
 #include "actors/frameworks/service/model/pod_codec.hpp"
+#include "actors/frameworks/service/state/orphans.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -54,6 +56,21 @@ public:
       replace_services(id, pods, true, path + "/pods");
     }
     return id;
+  }
+
+  std::string read_service(json_value item, const std::string& group,
+                           bool is_pod, const std::string& place) {
+    const auto* current
+      = table_.target_of(resolve_id(item["id"].text(), group).value_or(""));
+    auto spec = is_pod ? read_pod(std::move(item), group, place, found_)
+                       : read_app(std::move(item), group, current, false, place,
+                                  found_);
+    auto service = spec.app().id();
+    found_.require(service.starts_with(prefix_of(group)), place + "/id",
+                   "must lie below '" + group + "'");
+    found_.require(change_.services.emplace(service, std::move(spec)).second,
+                   place + "/id", "is given twice");
+    return service;
   }
 
   /// Deletions come last, and spare whatever the definition names anywhere.
@@ -108,17 +125,7 @@ private:
     for (auto& item : *list.mutable_items()) {
       if (found_.errors.size() == findings::limit)
         return;
-      auto place = item_path(path, index++);
-      const auto* current
-        = table_.target_of(resolve_id(item["id"].text(), id).value_or(""));
-      auto spec
-        = pods ? read_pod(std::move(item), id, place, found_)
-               : read_app(std::move(item), id, current, false, place, found_);
-      auto service = spec.app().id();
-      found_.require(service.starts_with(prefix_of(id)), place + "/id",
-                     "must lie below '" + id + "'");
-      found_.require(change_.services.emplace(service, std::move(spec)).second,
-                     place + "/id", "is given twice");
+      read_service(std::move(item), id, pods, item_path(path, index++));
     }
     for (const auto& [child, service] : entries_below(table_.services, id))
       if (parent_of(child) == id && service.is_pod() == pods)
@@ -131,7 +138,7 @@ private:
     for (const auto& [child, service] : entries_below(table_.services, id)) {
       if (service.target() == nullptr)
         continue;
-      auto spec = *service.target();
+      auto spec = running_version(service).value_or(*service.target());
       // 10 * 1.1 is slightly above 11.
       auto count
         = std::max(std::ceil(spec.app().instances() * factor - 1e-9), 0.0);
@@ -172,6 +179,31 @@ std::string read_group(json_value definition, const std::string& base,
   auto id = reader.read(std::move(definition), base, "");
   reader.remove_unnamed();
   return id;
+}
+
+std::vector<std::string> read_definitions(json_value definitions,
+                                          const service_table& table,
+                                          service_change& change,
+                                          findings& found) {
+  group_reader reader{table, change, found};
+  std::vector<std::string> ids;
+  auto read = [&](json_value& one, const std::string& path) {
+    auto kind = kind_of_definition(one);
+    if (kind != definition_kind::group)
+      return reader.read_service(std::move(one), "/",
+                                 kind == definition_kind::pod, path);
+    // It would be taken for the root, and replace everything.
+    found.require(!one["id"].text().empty(), path + "/id", "is required");
+    return reader.read(std::move(one), "/", path);
+  };
+  if (auto* list = definitions.mutable_items())
+    for (size_t i = 0;
+         i < list->size() && found.errors.size() < findings::limit; ++i)
+      ids.push_back(read((*list)[i], item_path("/", i)));
+  else
+    ids.push_back(read(definitions, ""));
+  reader.remove_unnamed();
+  return ids;
 }
 
 void remove_group(const std::string& id, const service_table& table,

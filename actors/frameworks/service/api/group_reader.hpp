@@ -16,6 +16,14 @@ std::string read_group(json_value definition, const std::string& base,
                        const service_table& table, service_change& change,
                        findings& found);
 
+/// Adds an app, a pod, a group or an array of them. A group deletes nothing
+/// that another item defines.
+/// @returns their ids.
+std::vector<std::string> read_definitions(json_value definitions,
+                                          const service_table& table,
+                                          service_change& change,
+                                          findings& found);
+
 /// Adds the deletion of a group and of all that it holds. The root stays.
 void remove_group(const std::string& id, const service_table& table,
                   service_change& change);

@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/app_views.hpp"
+#include "actors/frameworks/service/api/definition_routes.hpp"
 #include "actors/frameworks/service/api/group_reader.hpp"
 #include "actors/frameworks/service/api/route_handlers.hpp"
 #include "actors/frameworks/service/model/app_codec.hpp"
@@ -87,9 +88,7 @@ http_response no_such_version(const api_call& call) {
 http_response deploy_group(api_call& call, const std::string& id,
                            service_change change, int status = 200) {
   return call.deploy(std::move(change), [&](const change_outcome& outcome) {
-    call.machine.context.publish(
-      "group_change_success",
-      {{"groupId", id}, {"version", format_time(outcome.version)}});
+    publish_group_change(call, id, outcome);
     auto response = deployment_response(outcome);
     response.status = status;
     if (status == 201)
@@ -109,6 +108,13 @@ std::string read_body(api_call& call, service_change& change) {
 }
 
 } // namespace
+
+void publish_group_change(const api_call& call, const std::string& id,
+                          const change_outcome& outcome) {
+  call.machine.context.publish(
+    "group_change_success",
+    {{"groupId", id}, {"version", format_time(outcome.version)}});
+}
 
 http_response get_group(api_call& call) {
   std::optional<timestamp> version;

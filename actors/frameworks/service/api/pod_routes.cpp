@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/app_views.hpp"
+#include "actors/frameworks/service/api/definition_routes.hpp"
 #include "actors/frameworks/service/api/pod_views.hpp"
 #include "actors/frameworks/service/api/route_handlers.hpp"
 #include "actors/frameworks/service/model/pod_codec.hpp"
@@ -19,18 +20,12 @@ http_response all_pods(const api_call& call, View view) {
   return json_response(std::move(pods));
 }
 
-void publish_pod_event(const api_call& call, const char* type,
-                       const std::string& id) {
-  call.machine.context.publish(
-    type, {{"clientIp", call.request.peer}, {"uri", "/v2/pods" + id}});
-}
-
 http_response deploy_pod(api_call& call, Spec spec) {
   auto id = spec.app().id();
   auto exists = find_pod(call, id) != nullptr;
   service_change change;
   change.services[id] = std::move(spec);
-  return call.deploy(std::move(change), [&](const change_outcome&) {
+  return deploy_service(call, std::move(change), [&](const change_outcome&) {
     publish_pod_event(call, exists ? "pod_updated_event" : "pod_created_event",
                       id);
     auto response = json_response(write_pod(*call.table().target_of(id)),
@@ -42,6 +37,12 @@ http_response deploy_pod(api_call& call, Spec spec) {
 }
 
 } // namespace
+
+void publish_pod_event(const api_call& call, const char* type,
+                       const std::string& id) {
+  call.machine.context.publish(
+    type, {{"clientIp", call.request.peer}, {"uri", "/v2/pods" + id}});
+}
 
 http_response list_pods(api_call& call) {
   return all_pods(call, [](const service_entry& service) {

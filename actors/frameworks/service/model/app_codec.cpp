@@ -10,6 +10,7 @@
 #include "actors/frameworks/service/model/service_id.hpp"
 #include "actors/frameworks/service/model/volume_codec.hpp"
 #include "runtime/base/text_file.hpp"
+#include "runtime/base/words.hpp"
 
 #include <algorithm>
 #include <array>
@@ -22,8 +23,8 @@ namespace {
 constexpr std::array output_keys{
   "deployments",   "lastTaskFailure", "matchingAgents", "readinessCheckResults",
   "taskRateLimit", "taskStats",       "tasks",          "tasksHealthy",
-  "tasksRunning",  "tasksStaged",     "tasksUnhealthy", "version",
-  "versionInfo"};
+  "tasksRunning",  "tasksStaged",     "tasksUnhealthy", "tasksUnknown",
+  "version",       "versionInfo"};
 
 void remove_unsupported(json_value& app, const std::string& path,
                         findings& found) {
@@ -64,6 +65,15 @@ json_array plain_values(const json_value& list, const legacy_list& names) {
   });
 }
 
+/// The same for 80, 80.0 and "80".
+std::string comparable_text(const json_value& value) {
+  auto text = to_json(value);
+  if (auto respelled = parse_json(text))
+    text = to_json(*respelled);
+  std::erase(text, '"');
+  return text;
+}
+
 /// A GET result has both forms. If they differ, the one that was edited counts.
 void upgrade_list(json_value& app, const json_value& before,
                   const legacy_list& names, const std::string& path,
@@ -74,11 +84,8 @@ void upgrade_list(json_value& app, const json_value& before,
       || !found.require(old_form.is<json_array>(), place, "must be an array"))
     return;
   auto is_old_form = [&](const json_value& list) {
-    auto text = to_json(plain_values(list, names));
-    auto given = to_json(old_form);
-    std::erase(text, '"');
-    std::erase(given, '"');
-    return text == given;
+    return comparable_text(plain_values(list, names))
+           == comparable_text(old_form);
   };
   const auto& new_form = app[names.new_key];
   const auto& current = before[names.new_key];
@@ -91,7 +98,8 @@ void upgrade_list(json_value& app, const json_value& before,
     return;
   // Some clients send an empty list for the form that they do not use.
   if (!is_blank(new_form)
-      && (is_blank(old_form) || to_json(new_form) != to_json(current))) {
+      && (is_blank(old_form)
+          || comparable_text(new_form) != comparable_text(current))) {
     if (is_blank(old_form) && !current.is_null())
       found.warn(place, std::string{"is empty and ignored; "} + names.new_key
                           + " counts");
@@ -134,7 +142,8 @@ void normalize_check_commands(json_value& app) {
 json_value overlay(json_value before, const json_value& update) {
   before.take("ports");
   before.take("uris");
-  if (!is_blank(update["cmd"]) || !is_blank(update["args"])) {
+  if (!update["cmd"].text().empty() || update["cmd"].is<bool>()
+      || !is_blank(update["args"])) {
     before.take("cmd");
     before.take("args");
   }
@@ -172,8 +181,15 @@ void resolve_ids(App& app, const std::string& group, const std::string& path,
                  findings& found) {
   app.set_id(read_service_id(app.id(), group, path + "/id", found));
   auto field = path + "/dependencies";
-  for (auto& dependency : *app.mutable_dependencies())
+  for (auto& dependency : *app.mutable_dependencies()) {
+    // Marathon starts at the enclosing definition, or else at the root.
+    auto in_marathon = resolve_id(dependency, group).value_or("/");
     dependency = read_id(dependency, parent_of(app.id()), field, found);
+    if (dependency != in_marathon)
+      found.warn(field,
+                 join_words({"read as", dependency + ", where Marathon reads",
+                             in_marathon + "; write the absolute id"}));
+  }
   resolve_address_ids(app, path, found);
 }
 

@@ -228,7 +228,8 @@ std::string read_id(const std::string& id, const std::string& group,
   auto resolved = resolve_id(id, group);
   found.require(resolved.has_value(), path,
                 "must be a path of at most 200 characters whose segments have "
-                "lower-case letters, digits, and '-' or '.' between them");
+                "lower-case letters, digits, and '-' or '.' between them, not "
+                  + quoted_excerpt(id));
   return resolved.value_or("/");
 }
 
@@ -263,6 +264,8 @@ void validate_scheduling(const App& app, const std::string& path,
     app,
     path + (is_bridged(app) ? "/container/portMappings" : "/portDefinitions"),
     found);
+  found.require(app.min_ready_seconds() <= 86400, path + "/minReadySeconds",
+                "must be from 0 to 86400");
   found.require(app.backoff_factor() >= 1, path + "/backoffFactor",
                 "must be at least 1");
   found.require(app.upgrade_strategy().minimum_health_capacity() <= 1,

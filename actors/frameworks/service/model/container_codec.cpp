@@ -3,6 +3,8 @@
 #include "actors/frameworks/service/model/container_codec.hpp"
 
 #include "actors/frameworks/service/model/definition_codec.hpp"
+#include "actors/frameworks/service/model/definition_keys.hpp"
+#include "actors/frameworks/service/model/definition_values.hpp"
 #include "actors/frameworks/service/model/volume_codec.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
@@ -91,14 +93,14 @@ void normalize_ports(json_value& app, json_value mappings,
       port_of_mapping(mapping, item_path(place, ports.size()), found));
   // A GET result repeats the service ports.
   auto number = [](const json_value& port) {
-    return port["port"].number();
+    return number_in(port["port"]).value_or(0);
   };
   if (const auto& given = app["portDefinitions"].items();
       !given.empty() && !std::ranges::equal(given, ports, {}, number, number))
     found.warn(
       path + "/portDefinitions",
       "has no effect on the bridge network; container.portMappings counts");
-  if (app.take("requirePorts").is_true())
+  if (flag_in(app.take("requirePorts")) == true)
     found.warn(path + "/requirePorts",
                "has no effect on the bridge network; set hostPort");
   app.set("portDefinitions", std::move(ports));
@@ -198,7 +200,8 @@ void normalize_container(json_value& app, const std::string& path,
   if (!is_blank(kept))
     app.set("container", std::move(kept));
   for (const auto& member : container.members())
-    found.warn(place + "/" + member.first, "unknown key, ignored");
+    warn_of_unknown_key(member.first, *AppContainer::descriptor(), place,
+                        found);
 }
 
 void write_container(const App& app, json_value& json) {

@@ -2,12 +2,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/model/definition_codec.hpp"
 
+#include "actors/frameworks/service/model/definition_keys.hpp"
+#include "actors/frameworks/service/model/definition_values.hpp"
 #include "runtime/base/text_file.hpp"
+#include "runtime/base/words.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
-#include <optional>
 #include <set>
 
 namespace agora::service {
@@ -19,16 +20,6 @@ using field_type = pb::FieldDescriptor;
 
 /// Larger numbers mean nothing in a definition, and would overflow as times.
 constexpr double largest_number = 2e9;
-
-std::optional<double> number_in(const json_value& value) {
-  auto number = value.number();
-  const auto& text = value.text();
-  const auto* end = text.data() + text.size();
-  auto parsed = std::from_chars(text.data(), end, number);
-  if (value.is<double>() || (parsed.ec == std::errc{} && parsed.ptr == end))
-    return number;
-  return std::nullopt;
-}
 
 /// Reads one value of a field: sets it, or appends it to a list.
 struct field_reader {
@@ -60,10 +51,17 @@ struct field_reader {
   void read_text(const json_value& value) const {
     auto is_scalar = value.is<double>() || value.is<bool>();
     auto text = is_scalar ? to_json(value) : value.text();
+    // There it is a count, or is compared with an agent's numeric attribute.
+    if (value.is<double>() && field->containing_type()->name() == "Constraint")
+      text = to_json(value.number());
     found.require(is_scalar || value.is<std::string>(), path,
                   "must be a string");
     found.require(text.find('\0') == std::string::npos, path,
                   "must not contain a zero byte");
+    if ((field->name() == "cmd" || field->name() == "shell"
+         || path.ends_with("/command/value"))
+        && text.find("\u00A0") != std::string::npos)
+      found.warn(path, "has a no-break space, at which a shell does not split");
     if (field->is_repeated())
       access.AddString(&message, field, std::move(text));
     else
@@ -71,10 +69,9 @@ struct field_reader {
   }
 
   void read_flag(const json_value& value) const {
-    auto text = ascii_lower(value.text());
-    if (found.require(value.is<bool>() || text == "true" || text == "false",
-                      path, "must be true or false"))
-      access.SetBool(&message, field, value.is_true() || text == "true");
+    auto flag = flag_in(value);
+    if (found.require(flag.has_value(), path, "must be true or false"))
+      access.SetBool(&message, field, flag == true);
   }
 
   void read_enumerator(const json_value& value) const {
@@ -89,10 +86,20 @@ struct field_reader {
   }
 
   void read_number(const json_value& value) const {
-    auto number = number_in(value).value_or(-1);
-    if (!found.require(number >= 0 && number <= largest_number, path,
-                       "must be a number from 0 to 2000000000"))
+    // In a map of resources, the key tells what the number measures.
+    const auto* key = field->containing_type()->map_key();
+    auto what = measure_of(key != nullptr ? access.GetString(message, key)
+                                          : field->name());
+    auto number = number_in(value, what).value_or(-1);
+    if (!(number >= 0 && number <= largest_number)) {
+      found.require(false, path,
+                    std::string{"must be a number from 0 to 2000000000"}
+                      + unit_examples(what)
+                      + (value.text().empty()
+                           ? ""
+                           : ", not " + quoted_excerpt(value.text())));
       return;
+    }
     if (field->cpp_type() == field_type::CPPTYPE_DOUBLE)
       return access.SetDouble(&message, field, number);
     found.require(number == std::trunc(number), path, "must be a whole number");
@@ -112,9 +119,7 @@ effective_members(const json_value& object, const std::string& path,
   found.require(object.is<json_object>(), path, "must be an object");
   for (auto at = object.members().rbegin(); at != object.members().rend();
        ++at) {
-    if (!seen.insert(at->first).second)
-      found.warn(path + "/" + at->first, "given twice; the last value is used");
-    else if (!at->second.is_null())
+    if (seen.insert(at->first).second && !at->second.is_null())
       members.push_back(&*at);
   }
   std::ranges::reverse(members);
@@ -156,6 +161,10 @@ void read_field(const json_value& value, pb::Message& message,
       = field == variables_of(message)
           ? message.GetDescriptor()->FindFieldByName("secret_env")
           : nullptr;
+    // In YAML, `KEY:` and `KEY: #fff` are null.
+    for (const auto& member : value.members())
+      if (member.second.is_null())
+        found.warn(path + "/" + member.first, "has no value, and is left out");
     for (const auto* member : effective_members(value, path, found)) {
       const auto& secret = member->second["secret"];
       const auto* list
@@ -223,7 +232,7 @@ void read_definition(const json_value& from, pb::Message& to,
     const auto* field
       = to.GetDescriptor()->FindFieldByCamelcaseName(member->first);
     if (field == nullptr)
-      found.warn(place, "unknown key, ignored");
+      warn_of_unknown_key(member->first, *to.GetDescriptor(), path, found);
     else
       read_field(member->second, to, field, place, found);
   }
@@ -235,7 +244,9 @@ void set_defaults(pb::Message& message) {
   findings none;
   for (int i = 0; i < message.GetDescriptor()->field_count(); ++i) {
     const auto* field = message.GetDescriptor()->field(i);
-    if (field->has_default_value() && !access.HasField(message, field))
+    // Unset, min_ready_seconds depends on whether the service has checks.
+    if (field->has_default_value() && !access.HasField(message, field)
+        && field->name() != "min_ready_seconds")
       field_reader{message, field, field->name(), none}.read(
         write_field_value(message, field, -1));
   }

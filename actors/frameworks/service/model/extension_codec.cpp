@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/service/model/app_validator.hpp"
 #include "actors/frameworks/service/model/definition_codec.hpp"
+#include "actors/frameworks/service/model/definition_values.hpp"
 #include "actors/frameworks/service/model/framework_codec.hpp"
 #include "actors/frameworks/service/model/text_template.hpp"
 #include "actors/frameworks/service/model/volume_codec.hpp"
@@ -118,7 +119,7 @@ void add_extension_keys(const App& app, json_value& definition) {
 }
 
 void set_extension_defaults(json_value& definition) {
-  if (!is_blank(definition["numbered"])
+  if (flag_in(definition["numbered"]) == true
       && definition["unreachableStrategy"].is_null())
     definition.set("unreachableStrategy", "disabled");
 }

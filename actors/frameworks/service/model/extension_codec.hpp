@@ -14,7 +14,7 @@
 namespace agora::service {
 
 inline constexpr std::array extension_keys{"numbered", "daemon", "addresses",
-                                           "files"};
+                                           "files", "minReadySeconds"};
 
 /// In the sandbox of every instance.
 inline constexpr auto task_description_file = ".task.json";

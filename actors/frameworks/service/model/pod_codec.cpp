@@ -97,6 +97,8 @@ App scheduling_view(const Pod& pod) {
   app.set_backoff_factor(scheduling.backoff().backoff_factor());
   app.set_max_launch_delay_seconds(scheduling.backoff().max_launch_delay());
   app.set_kill_selection(scheduling.kill_selection());
+  if (scheduling.has_min_ready_seconds())
+    app.set_min_ready_seconds(scheduling.min_ready_seconds());
   app.set_role(pod.role());
   for (const auto& volume : pod.volumes()) {
     if (!volume.has_persistent())

@@ -59,19 +59,23 @@ std::optional<timestamp> parse_time(const std::string& text) {
 std::optional<std::string> resolve_id(std::string_view id,
                                       std::string_view base) {
   std::string path{id.starts_with('/') ? "/" : base};
+  auto passed_root = false;
   while (!id.empty() && path.size() <= service_id_bytes) {
     auto segment = id.substr(0, id.find('/'));
     id.remove_prefix(std::min(segment.size() + 1, id.size()));
     if (segment.empty() || segment == ".")
       continue;
-    if (segment == ".." && path != "/")
+    passed_root = passed_root || (segment == ".." && path == "/");
+    if (segment == "..")
       path = parent_of(path);
     else if (is_host_name(segment))
       path = prefix_of(path).append(segment);
     else
       return std::nullopt;
   }
-  if (path.size() > service_id_bytes)
+  // As in Marathon, the root is its own parent. But a ".." too many must not
+  // name the root group, whose definition replaces everything.
+  if (path.size() > service_id_bytes || (passed_root && path == "/"))
     return std::nullopt;
   return path;
 }

@@ -75,6 +75,11 @@ export async function send(method: string, path: string, body?: string,
     return response;
   }
   const error = refusal(response.status, await response.text());
+  // A mistyped key is often why a definition is refused.
+  const warnings = response.headers.get("Agora-Warning");
+  if (warnings) {
+    error.details.push(warnings);
+  }
   if (response.status === 401) {
     dispatchEvent(new CustomEvent("unauthenticated",
       {detail: token ? error.message : ""}));

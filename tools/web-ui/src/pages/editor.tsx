@@ -5,7 +5,7 @@ import {useFrameworks} from "../data/cluster";
 import {asApiError, send, withQuery} from "../data/http";
 import {type Live, useLive, useSettled} from "../data/live";
 import {type Definition, loadDefinition, loadService, type ServiceKey,
-  serviceUrl} from "../data/services";
+  servicesApi, serviceUrl} from "../data/services";
 import {ChangeForm} from "../parts/action";
 import {Diff} from "../parts/diff";
 import {Card, Choice, Empty, Heading, Lines, Loaded, Warnings}
@@ -43,21 +43,40 @@ function useOnce<T>(key: string, load: () => Promise<T>): Live<T> {
   return state.key === key ? state : {};
 }
 
-/** Creates a service if `key` has no id, or else replaces its definition. */
+/** Undefined for YAML and for mistakes, which the scheduler reads or names. */
+function asPlainJson(text: string): Definition | undefined {
+  try {
+    return Object(JSON.parse(text)) as Definition;
+  } catch {
+    return undefined;
+  }
+}
+
+/** What `text` creates, if it is known to be one app or pod. */
+function newService(key: ServiceKey, text: string): ServiceKey | undefined {
+  const json = asPlainJson(text);
+  return !json || Array.isArray(json) || json.apps || json.pods || json.groups
+    ? undefined : {...key, kind: json.containers ? "pod" : "app"};
+}
+
+/** Creates services if `key` has no id, or else replaces its definition. */
 function submit(key: ServiceKey, text: string, flags: Record<string, string>) {
-  const isPod = !key.id && "containers" in Object(JSON.parse(text));
-  const target: ServiceKey = isPod ? {...key, kind: "pod"} : key;
+  const target = key.id ? key : newService(key, text);
+  const url = target ? serviceUrl(target)
+    : `${servicesApi(key.framework)}/agora/definitions`;
   return send(key.id ? "PUT" : "POST",
-    withQuery(serviceUrl(target), {...flags, partialUpdate: "false"}), text)
+    withQuery(url, {...flags, partialUpdate: "false"}), text)
     .then((response) => ({response, target}));
 }
 
 async function dryRun(key: ServiceKey, text: string) {
-  const definition: unknown = JSON.parse(text);
-  const {response} = await submit(key, text, {dryRun: "true"});
-  const {steps} = await response.json() as {
+  const {response} = await submit(key, text, {dryRun: "true", embed: "agora"});
+  const {steps, definition: stored} = await response.json() as {
+    definition?: Definition,
     steps: {actions: {action: string, app?: string, pod?: string}[]}[],
   };
+  // Older schedulers do not say what they would store.
+  const definition = stored ?? asPlainJson(text);
   const warnings = response.headers.get("Agora-Warning");
   return {
     definition, warnings: warnings ? [warnings] : [],
@@ -77,7 +96,7 @@ function Form({of, current}: {of: ServiceKey, current?: Definition}) {
   const deploy = async (force: string) => {
     const {response, target} = await submit(of, text, {force});
     const id = of.id || (await response.json() as {id: string}).id;
-    location.hash = serviceLink({...target, id});
+    location.hash = target ? serviceLink({...target, id}) : link("apps");
   };
   return <ChangeForm label="Deploy" change={deploy}
     disabled={text !== settled || !check.data} cancel={
@@ -85,7 +104,7 @@ function Form({of, current}: {of: ServiceKey, current?: Definition}) {
     }>
     <div class="columns wide">
       <Card title="Definition">
-        <textarea aria-label="Definition in JSON" spellcheck={false}
+        <textarea aria-label="Definition in JSON or YAML" spellcheck={false}
           value={text} onInput={(event) => setText(event.currentTarget.value)}/>
       </Card>
       <Card title="Dry run">

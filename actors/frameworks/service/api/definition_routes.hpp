@@ -1,0 +1,28 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/api/api_call.hpp"
+
+// What the routes of apps, pods and groups share with the one that takes all.
+
+namespace agora::service {
+
+/// Deploys an app, a pod, a group or an array of them. POST only creates.
+http_response deploy_definitions(api_call& call);
+
+/// As api_call::deploy, for a change of one service. With `embed=agora`, a dry
+/// run also answers with the definition as it would be stored.
+http_response deploy_service(
+  api_call& call, service_change change,
+  const std::function<http_response(const change_outcome&)>& accepted);
+
+// The events of an accepted change. Each is defined beside its kind's routes.
+void publish_post(const api_call& call, const std::string& id,
+                  const change_outcome& outcome);
+void publish_pod_event(const api_call& call, const char* type,
+                       const std::string& id);
+void publish_group_change(const api_call& call, const std::string& id,
+                          const change_outcome& outcome);
+
+} // namespace agora::service
