@@ -21,6 +21,11 @@ struct tls_context::loaded {
 
 namespace {
 
+/// A dial to a slow node is left to its thread, whose handshake would crash if
+/// OpenSSL freed its tables at exit. This must be the first call of OpenSSL.
+[[maybe_unused]] const int skips_openssl_cleanup
+  = OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
+
 /// OpenSSL reads from, and writes to, the strings of the current call.
 class openssl_transport final : public tls_transport {
 public:
