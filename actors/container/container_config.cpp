@@ -114,6 +114,23 @@ void join_task_group(const v1::ExecutorInfo& executor,
   own.unconfined |= shared.unconfined;
 }
 
+/// Only ports among its resources count: a task must not probe any others.
+std::set<transport_port> exclusive_ports_of(const v1::TaskInfo& task) {
+  std::set<transport_port> ports;
+  auto amount = resources_from_wire(task.resources());
+  auto own = amount ? amount->ports() : ranges{};
+  for (const auto& port : task.discovery().ports().ports()) {
+    if (port.number() > UINT16_MAX || !own.contains(port.number()))
+      continue;
+    auto number = static_cast<uint16_t>(port.number());
+    if (port.protocol() != "udp")
+      ports.insert({number, false});
+    if (port.protocol().find("udp") != std::string::npos)
+      ports.insert({number, true});
+  }
+  return ports;
+}
+
 } // namespace
 
 bool isolates_all(const v1::FrameworkInfo& framework) {
@@ -136,6 +153,10 @@ container_start configure_task(const v1::FrameworkInfo& framework,
   config.resources
     = resources_of(v1::ExecutorInfo::default_instance(), {&task});
   config.streams = task.streams();
+  if (task.exclusive_ports())
+    config.exclusive_ports = exclusive_ports_of(task);
+  config.reports_waits
+    = is_capable(framework, v1::FrameworkInfo::Capability::LAUNCH_PROGRESS);
   config.wants_isolation = !task.limits().empty();
   if (!group.empty())
     join_task_group(executor, config);

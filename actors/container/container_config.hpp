@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/agent/agent_messages.hpp"
+#include "runtime/process/host_sockets.hpp"
 #include "runtime/validation/container_options.hpp"
 
 #include "agora/v1/frameworks.pb.h"
@@ -43,6 +44,10 @@ struct container_config {
   /// Of a nested container: its files, in its parent's sandbox. Empty for a
   /// session.
   std::string nested_directory;
+  /// Host ports that no process outside of it and its group may hold.
+  std::set<transport_port> exclusive_ports;
+  /// Its owner is told what a slow start waits for.
+  bool reports_waits = false;
 };
 
 /// The container of a command, with the variables that all containers get.

@@ -16,6 +16,8 @@ bool container_machine::is_needed(container_phase phase) const {
       return needs_.sandbox;
     case container_phase::configuring:
       return needs_.config_files;
+    case container_phase::probing:
+      return needs_.free_ports;
     case container_phase::isolating:
       return needs_.host_files;
     default:

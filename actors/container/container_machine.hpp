@@ -13,11 +13,13 @@ namespace agora {
 /// The phases of a container, in order. Those that it does not need are
 /// skipped.
 ///
-///   locking -> provisioning -> preparing -> configuring -> isolating
-///                 |    ^          |            ^               |
-///                pulling       fetching -------+      launching -> running
-///                                                                     v
-///   a failure or a kill, in any phase ----------------> cleaning -> ended
+///   locking -> provisioning -> preparing -> configuring -> probing
+///                 |    ^          |            ^              v
+///                pulling       fetching -------+          isolating
+///                                                             v
+///                                              running <- launching
+///                                                 v
+///   a failure or a kill, in any phase -------> cleaning -> ended
 enum class container_phase : uint8_t {
   created,
   /// It waits for its persistent volumes.
@@ -30,6 +32,8 @@ enum class container_phase : uint8_t {
   fetching,
   /// The files that its command brings are awaited and written.
   configuring,
+  /// Its exclusive ports must be free.
+  probing,
   /// Its network and its files in /etc are made.
   isolating,
   launching,
@@ -46,6 +50,7 @@ struct container_needs {
   /// Isolating, and cleaning.
   bool host_files = false;
   bool config_files = false;
+  bool free_ports = false;
 };
 
 /// Ends the current phase early; its result still comes.

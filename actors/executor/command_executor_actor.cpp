@@ -106,6 +106,8 @@ command_executor(command_executor_self self, agent_actor agent,
       self->state.tasks.place(std::move(where));
     },
     [self](const container_events& news) {
+      for (auto& wait : news.waits)
+        self->state.tasks.container_waits(wait);
       for (auto& event : news.events)
         self->state.tasks.container_changed(event, self->clock().now());
       act(self);

@@ -141,6 +141,13 @@ void command_task_machine::container_changed(const container_event& event,
     event);
 }
 
+void command_task_machine::container_waits(const container_wait& wait) {
+  auto owner = by_container_.find(wait.container);
+  if (owner != by_container_.end()
+      && tasks_.at(owner->second).reported == v1::TASK_STARTING)
+    report(owner->second, v1::TASK_STARTING, wait.text);
+}
+
 void command_task_machine::started(const task_id& id, task& which,
                                    const std::string& address, time_point now) {
   if (which.reported == v1::TASK_STAGING

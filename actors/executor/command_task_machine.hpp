@@ -65,6 +65,9 @@ public:
 
   void container_changed(const container_event& event, time_point now);
 
+  /// Repeats TASK_STARTING, with what the task waits for as its message.
+  void container_waits(const container_wait& wait);
+
   /// Grace periods and completion times that are over.
   void due(time_point now);
 

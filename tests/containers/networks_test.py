@@ -3,6 +3,7 @@
 """Apps and pods with images, volumes and the bridge network."""
 
 import json
+import socket
 import subprocess
 
 from cluster import BIN, eventually, request
@@ -241,6 +242,50 @@ class AppsTest(ContainerTest):
         docker = {"network": "BRIDGE", "portMappings": mappings}
         self.deploy("apps", self.app("both", SERVE, docker=docker))
         eventually(lambda: page(31778))
+
+    def await_reason(self, definition, text):
+        """Deploys an app that cannot start, until `explain` says why."""
+        name = definition["id"]
+        self.marathon("POST", "/v2/apps", definition)
+        eventually(lambda: text in self.agora("explain", "app", f"/{name}"))
+        self.marathon("DELETE", f"/v2/apps/{name}?force=true")
+
+    def test_a_port_of_another_process_is_not_mapped(self):
+        self.enterContext(socket.create_server(("127.0.0.1", 31779)))
+        mappings = [{"containerPort": 80, "hostPort": 31779}]
+        docker = {"network": "BRIDGE", "portMappings": mappings}
+        self.await_reason(
+            self.app("late", docker=docker), "port 31779/tcp is held"
+        )
+
+    def test_a_port_that_a_pod_still_maps_is_not_used(self):
+        endpoint = {"name": "http", "containerPort": 80, "hostPort": 31780}
+        containers = [
+            {
+                "name": script.split()[0],
+                "resources": {"cpus": 0.1, "mem": 32},
+                "exec": {"command": {"shell": script}},
+                "endpoints": endpoints,
+            }
+            for script, endpoints in (("sleep 600", []), ("true", [endpoint]))
+        ]
+        networks = [{"mode": "container/bridge"}]
+        self.deploy(
+            "pods",
+            {"id": "half", "networks": networks, "containers": containers},
+        )
+        self.await_reason(
+            self.app("next", requirePorts=True, ports=[31780]),
+            "port 31780/tcp is still mapped to another pod",
+        )
+
+    def test_explain_names_the_image_that_is_pulled(self):
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        image = f"127.0.0.1:{silent.getsockname()[1]}/web:1"
+        self.await_reason(
+            self.app("slow", docker={"image": image}),
+            f"starting (pulling image {image})",
+        )
 
     def test_local_cluster_leaves_no_network(self):
         self.assertNothingIsLeft()

@@ -3,6 +3,8 @@
 #include "actors/agent/containerizer/container_phases.hpp"
 
 #include "actors/agent/containerizer/container_files.hpp"
+#include "actors/agent/containerizer/exclusive_ports.hpp"
+#include "actors/agent/containerizer/launch_progress.hpp"
 #include "actors/agent/containerizer/process_spec.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
@@ -61,6 +63,8 @@ struct phase_performer {
                        state.options.own_user));
       case container_phase::configuring:
         return configure_container(self, which);
+      case container_phase::probing:
+        return probe_ports(self, which);
       case container_phase::isolating:
         return isolate();
       case container_phase::launching:
@@ -321,9 +325,13 @@ status add_container(containerizer_ptr self, container_start what,
   auto needs_user = what.config && what.command.has_user() && parent != nullptr
                     && is_isolated(self, *parent)
                     && !parent->what.config->options.image.empty();
-  const container_needs needs{
-    !what.volumes.empty(), has_files || needs_user, !what.shares_sandbox,
-    has_files, !what.shares_sandbox && !what.command.files().empty()};
+  const container_needs needs{!what.volumes.empty(),
+                              has_files || needs_user,
+                              !what.shares_sandbox,
+                              has_files,
+                              !what.shares_sandbox
+                                && !what.command.files().empty(),
+                              has_exclusive_ports(self, what)};
   auto refusal = state.options.host && what.config && what.parent.empty()
                    ? state.options.host->check(*what.config)
                    : status{};
@@ -334,6 +342,7 @@ status add_container(containerizer_ptr self, container_start what,
   if (!is_new)
     return fail(errc::already_exists, "container " + id.text() + " exists");
   place->second.on_launched = std::move(on_launched);
+  report_waits(self, place->second);
   if (refusal)
     cannot_start(self, id, refusal);
   else

@@ -15,6 +15,7 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include <chrono>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -38,6 +39,8 @@ struct containerizer_options {
   output_settings output = {};
   /// Null: containers are plain processes.
   std::shared_ptr<container_host> host = {};
+  /// The numeric address at which clients reach the tasks.
+  std::string ip = {};
 };
 
 /// Who works on sandboxes. None waits for another; they may be one actor.
@@ -74,6 +77,15 @@ struct containerizer_state {
     /// It is configuring, and a file's content has not come yet.
     bool awaits_files = false;
     bool rewrites_files = false;
+    /// The inodes of the servers on its exclusive ports that are its own.
+    std::set<uint64_t> own_sockets = {};
+  };
+
+  /// A ports_verify request.
+  struct port_question {
+    container_id container;
+    std::chrono::steady_clock::time_point deadline;
+    caf::typed_response_promise<caf::ok_atom> answer;
   };
 
   containerizer_options options;
@@ -93,6 +105,11 @@ struct containerizer_state {
   std::set<std::filesystem::path> spared;
   clock_jumps jumps;
   volume_locks volumes;
+  bool watches_ports = false;
+  /// The first one is in progress.
+  std::deque<port_question> port_questions;
+  /// The last scan of the ports has failed, and that was logged.
+  bool port_scan_fails = false;
 
   /// For the host's blocking work. A container has one job at a time, so the
   /// agent's limit of tasks bounds each queue.
@@ -101,6 +118,7 @@ struct containerizer_state {
   /// One thread: it orders the set-up of a group before its removal.
   thread_pool group_jobs{1, jobs_limit};
   thread_pool slow_jobs{2, jobs_limit, 10};
+  thread_pool port_jobs{1, jobs_limit};
 };
 
 using containerizer_ptr

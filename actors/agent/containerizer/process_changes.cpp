@@ -3,6 +3,7 @@
 #include "actors/agent/containerizer/process_changes.hpp"
 
 #include "actors/agent/containerizer/container_phases.hpp"
+#include "actors/agent/containerizer/exclusive_ports.hpp"
 #include "actors/agent/containerizer/process_spec.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "runtime/base/text_file.hpp"
@@ -85,6 +86,8 @@ void process_runs(containerizer_ptr self, held_container& which,
                   const process_started& how) {
   auto id = which.what.container;
   which.process = how;
+  if (has_exclusive_ports(self, which.what))
+    watch_ports(self);
   if (how.reattached && has_host_files(self, which.what))
     which.address = self->state.options.host->address_of(id);
   // Its limits may have changed while it was being launched.

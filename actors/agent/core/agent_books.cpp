@@ -5,6 +5,7 @@
 #include "actors/agent/health/task_checks.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "runtime/base/check.hpp"
+#include "runtime/resources/resources_codec.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -30,6 +31,15 @@ void use_mesos_form(const held_task& task, const std::string& ip,
   news.mutable_message()->front() = 'C';
   if (news.reason() == v1::TaskStatus::REASON_COMMAND_EXECUTOR_FAILED)
     news.clear_reason();
+}
+
+ranges ports_of_task(const v1::TaskInfo& task) {
+  if (std::ranges::count(task.resources(), v1::Value::RANGES,
+                         &v1::Resource::type)
+      == 0)
+    return {};
+  auto amount = resources_from_wire(task.resources());
+  return amount ? amount->ports() : ranges{};
 }
 
 } // namespace
@@ -109,6 +119,8 @@ void agent_books::record(held_task& task, v1::TaskStatus news,
   AGORA_CHECK(task.phase != task_phase::storing && !task.ended());
   follow_checks(*this, task, news, out);
   task.latest = news;
+  if (task.ended())
+    freed_ports.add(ports_of_task(task.info));
   out.now.push_back(record_status{task.key.framework, std::move(news)});
 }
 

@@ -9,6 +9,7 @@
 #include "actors/agent/tasks/postponed_launches.hpp"
 #include "actors/agent/tasks/task_table.hpp"
 #include "runtime/base/wall_clock.hpp"
+#include "runtime/resources/port_history.hpp"
 
 #include "agora/checkpoint/records.pb.h"
 #include "agora/session/agent.pb.h"
@@ -50,6 +51,8 @@ struct agent_books {
   /// Launches of tasks whose ids are those of tasks that are to go.
   postponed_launches postponed;
   executor_table executors;
+  /// Kept for the next leader; see freed_port_table.
+  port_history freed_ports;
 
   agent_id id() const {
     return agent_id{identity.agent_id()};

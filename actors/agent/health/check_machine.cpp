@@ -112,6 +112,8 @@ void check_machine::start(checks_start what, time_point now) {
   task.context = std::move(what.context);
   task.network_namespace = std::move(what.network_namespace);
   task.healthy = what.healthy;
+  if (what.exclusive_ports)
+    task.port_owner = task.context.parent;
   task.check_status = std::move(what.check_status);
   auto started = now - what.ran_for;
   auto add = [&](v1::HealthCheck definition, bool decides_health) {
@@ -248,14 +250,19 @@ void check_machine::judge_health(const task_key& key, checked_task& task,
       return !one.decides_health || one.passing == true;
     });
     if (all_pass && std::exchange(task.healthy, true) != true)
-      outputs_.emplace_back(check_report{key, true, {}, {}});
+      outputs_.emplace_back(
+        check_report{key, true, {}, {}, false, task.port_owner});
     return;
   }
   auto limit = which.definition.consecutive_failures();
   auto kill = limit != 0 && which.failures >= limit;
   if (std::exchange(task.healthy, false) != false || kill)
-    outputs_.emplace_back(
-      check_report{key, false, {}, "health check failed: " + failure, kill});
+    outputs_.emplace_back(check_report{key,
+                                       false,
+                                       {},
+                                       "health check failed: " + failure,
+                                       kill,
+                                       task.port_owner});
   if (kill)
     stop(key);
 }
@@ -280,7 +287,8 @@ void check_machine::judge_check(const task_key& key, checked_task& task,
   if (answer.SerializeAsString() == task.check_status.SerializeAsString())
     return;
   task.check_status = answer;
-  outputs_.emplace_back(check_report{key, {}, std::move(answer), result.error});
+  outputs_.emplace_back(check_report{
+    key, {}, std::move(answer), result.error, false, task.port_owner});
 }
 
 } // namespace agora

@@ -61,6 +61,8 @@ private:
     std::optional<bool> healthy;
     v1::CheckStatusInfo check_status;
     std::string network_namespace;
+    /// As in check_report.
+    container_id port_owner;
   };
 
   using check_key = std::pair<task_key, size_t>;

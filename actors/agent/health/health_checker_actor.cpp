@@ -13,6 +13,13 @@ namespace {
 using checker_ptr
   = health_checker_actor::stateful_pointer<health_checker_state>;
 
+constexpr std::chrono::seconds ports_verify_timeout{10};
+
+void send_check_report(checker_ptr self, const check_report& report) {
+  if (auto agent = caf::actor_cast<agent_actor>(self->state.agent))
+    self->send(agent, report);
+}
+
 struct check_performer {
   checker_ptr self;
   health_checker_state& state;
@@ -41,8 +48,21 @@ struct check_performer {
   }
 
   void operator()(check_report& report) const {
-    if (auto agent = caf::actor_cast<agent_actor>(state.agent))
-      self->send(agent, std::move(report));
+    if (report.port_owner.empty())
+      return send_check_report(self, report);
+    // A foreign process may have answered the check. Failures take this way
+    // too, so that they do not overtake a success.
+    self
+      ->request(state.containers, ports_verify_timeout,
+                ports_verify{report.port_owner})
+      .then(
+        [actor = self, report](caf::ok_atom) {
+          send_check_report(actor, report);
+        },
+        [actor = self, report](const caf::error& reason) {
+          if (code_of(reason) != errc::conflict)
+            send_check_report(actor, report);
+        });
   }
 };
 

@@ -75,6 +75,7 @@ void start_checks(agent_books& books, held_task& task,
     start.network_namespace
       = group_directory(books.options.work_dir, config->group) / "net";
   start.ran_for = ran_for;
+  start.exclusive_ports = !config->exclusive_ports.empty();
   if (latest.has_healthy())
     start.healthy = latest.healthy();
   start.check_status = latest.check_status();

@@ -69,6 +69,14 @@ void add_held_tasks(const agent_books& books, session::AttachAgent& attach) {
         ->mutable_latest_status()
         ->set_message(std::move(text));
   }
+  // A restored master has lost the updates that reported these.
+  for (size_t at = 0; at < listed.size(); ++at)
+    if (const auto& latest = listed[at]->latest;
+        latest.has_check_status() && fits(latest.check_status().ByteSizeLong()))
+      *attach.mutable_tasks(static_cast<int>(at))
+         ->mutable_latest_status()
+         ->mutable_check_status()
+        = latest.check_status();
   // Only orphans need it, and there are hardly any: better without than no
   // attach at all.
   for (size_t at = 0; at < listed.size(); ++at)
@@ -101,6 +109,8 @@ session::AttachAgent make_attach(const agent_books& books) {
   attach.set_http_port(books.options.http_address.port);
   attach.set_boot_id(identity.boot_id());
   attach.set_process(books.process_token());
+  const auto& freed = books.freed_ports.ports();
+  attach.mutable_freed_ports()->Assign(freed.begin(), freed.end());
   add_held_tasks(books, attach);
   for (auto& [key, executor] : books.executors.all()) {
     if (executor.kind == executor_kind::command)
@@ -149,6 +159,8 @@ status take_attached(agent_books& books, const session::AgentAttached& answer,
   *identity.mutable_epoch() = answer.epoch();
   *identity.mutable_info() = books.options.info;
   books.store_identity(out);
+  books.freed_ports.add_older(
+    std::vector(answer.freed_ports().begin(), answer.freed_ports().end()));
   std::set<task_key> orphans;
   for (auto& ref : answer.orphans())
     orphans.insert(

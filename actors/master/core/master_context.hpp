@@ -7,6 +7,7 @@
 #include "actors/master/frameworks/framework_book.hpp"
 #include "actors/master/frameworks/status_backlog.hpp"
 #include "actors/master/master_settings.hpp"
+#include "actors/master/offers/freed_port_table.hpp"
 #include "actors/master/offers/launch_overlay.hpp"
 #include "actors/master/offers/offer_book.hpp"
 #include "actors/session/send_backlog.hpp"
@@ -69,6 +70,8 @@ struct master_context {
   /// Of the open sessions of agents and schedulers. Offers, launches and
   /// updates are counted, and wait while their session is full.
   std::map<session_number, send_backlog> sending = {};
+
+  freed_port_table freed_ports = {};
 
   bool is_full(session_number session) const {
     auto found = sending.find(session);

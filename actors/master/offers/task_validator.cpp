@@ -210,6 +210,8 @@ status check_common(const v1::TaskInfo& task, const agent_id& agent,
       return bad;
   if (task.has_streams() && in_custom_executor)
     return fail(errc::invalid_argument, "streams is for commands only");
+  if (task.exclusive_ports() && in_custom_executor)
+    return fail(errc::invalid_argument, "exclusive_ports is for commands only");
   if (auto bad = validate_checks(task, check_command))
     return bad;
   if (task.has_kill_policy() && task.kill_policy().has_grace_period())

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/placement/offer_balance.hpp"
 
+#include "runtime/resources/port_history.hpp"
 #include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
 
@@ -85,7 +86,8 @@ bool ports_fit(const App& app, const std::vector<uint32_t>& ports) {
                             });
 }
 
-offer_balance::offer_balance(const v1::Offer& offer) {
+offer_balance::offer_balance(const v1::Offer& offer)
+  : freed_ports_(offer.freed_ports().begin(), offer.freed_ports().end()) {
   if (auto all = resources_from_wire(offer.resources())) {
     common_ = all->filtered(is_common_property);
     owned_ = all->minus_saturated(common_);
@@ -137,9 +139,7 @@ allotment offer_balance::take(const App& app, const scalar_amounts& needed,
   for (auto& port : made.ports) {
     if (port != 0)
       continue;
-    auto range = free.intervals()[random() % free.intervals().size()];
-    port = static_cast<uint32_t>(range.first
-                                 + random() % (range.last - range.first + 1));
+    port = least_recent_port(free, freed_ports_, random());
     free = free.without(single_port(port));
   }
   made.amount

@@ -52,8 +52,8 @@ public:
 
   shortages missing(const App& app, const scalar_amounts& needed) const;
 
-  /// Takes an instance's resources. Host ports are chosen at random, so that a
-  /// port is not reused while clients still know it.
+  /// Takes an instance's resources. A freed host port is reused last, since
+  /// clients may still know it.
   /// @param kept The instance's earlier ports, which it keeps where it can.
   /// @pre Nothing is missing.
   allotment take(const App& app, const scalar_amounts& needed,
@@ -80,6 +80,7 @@ private:
 
   resources common_;
   resources owned_;
+  std::vector<uint32_t> freed_ports_;
 };
 
 /// The untagged bundle of `needed` and `ports`.

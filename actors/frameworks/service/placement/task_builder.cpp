@@ -212,6 +212,13 @@ void add_ports(v1::TaskInfo& task, const App& app, const InstanceRecord& record,
   }
 }
 
+/// A command such as `docker run -p` has another process listen for it.
+bool wants_exclusive_ports(const Spec& spec, const App& app) {
+  auto shares = app.labels().find("AGORA_SHARED_PORTS");
+  return spec.exclusive_ports()
+         && (shares == app.labels().end() || shares->second != "true");
+}
+
 void add_limits(v1::TaskInfo& task, const ResourceLimits& limits) {
   auto add = [&](const char* name, double limit) {
     (*task.mutable_limits())[name].set_value(
@@ -317,6 +324,7 @@ v1::Offer::Operation build_pod_launch(const Spec& spec,
       build_task(app, instance_id, container.name(), std::move(env), record));
     add_ports(tasks.back(), app, record, first_port,
               container.endpoints_size());
+    tasks.back().set_exclusive_ports(wants_exclusive_ports(spec, app));
     first_port += container.endpoints_size();
     draw_reserved(tasks.back(), pool);
     for (const auto& mount : container.volume_mounts())
@@ -351,6 +359,7 @@ v1::Offer::Operation build_launch(const Spec& spec,
     build_task(spec.app(), instance_id, "_app.1", std::move(more), record));
   task.set_name(reversed_name(spec.app().id()));
   add_ports(task, spec.app(), record, 0, record.ports_size());
+  task.set_exclusive_ports(wants_exclusive_ports(spec, spec.app()));
   if (is_bridged(spec.app()))
     add_network(spec.app(), record.ports(), *task.mutable_container());
   auto pool = amount;

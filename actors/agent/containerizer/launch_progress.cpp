@@ -1,0 +1,73 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/agent/containerizer/launch_progress.hpp"
+
+#include "runtime/base/utf8.hpp"
+
+namespace agora {
+
+namespace {
+
+constexpr std::chrono::seconds wait_report_interval{1};
+
+std::string listed_uris(const v1::CommandInfo& command) {
+  constexpr int listed_limit = 4;
+  constexpr size_t uri_bytes = 200;
+  std::string text;
+  for (int i = 0; i < std::min(command.uris_size(), listed_limit); ++i)
+    text += (i > 0 ? ", " : "")
+            + redacted_url(command.uris(i).value()).substr(0, uri_bytes);
+  if (auto more = command.uris_size() - listed_limit; more > 0)
+    text += " and " + std::to_string(more) + " more";
+  return valid_utf8(text);
+}
+
+/// Empty in the phases that are slow only on a busy agent, to whose work
+/// reports would add.
+std::string wait_text(const held_container& which) {
+  const auto& what = which.what;
+  switch (which.machine.phase()) {
+    case container_phase::locking:
+      return "waiting for a volume that another task still uses";
+    case container_phase::pulling:
+      return "pulling image " + what.config->options.image;
+    case container_phase::preparing:
+    case container_phase::fetching:
+      return what.command.uris().empty()
+               ? ""
+               : "fetching " + listed_uris(what.command);
+    case container_phase::configuring:
+      return which.awaits_files ? "waiting for the contents of its files" : "";
+    case container_phase::isolating:
+      return what.config->options.network == network_mode::host
+               ? ""
+               : "setting up its network";
+    default:
+      return {};
+  }
+}
+
+void report_next_wait(containerizer_ptr self, const container_id& id,
+                      const std::string& last) {
+  auto report = [self, id, last] {
+    const auto* which = find_container(self, id);
+    if (which == nullptr || which->machine.phase() >= container_phase::running)
+      return;
+    auto text = wait_text(*which);
+    if (auto owner = caf::actor_cast<container_owner_actor>(which->owner);
+        owner && text != last)
+      self->send(owner, container_events{{}, {container_wait{id, text}}});
+    report_next_wait(self, id, text);
+  };
+  self->delayed_send(self, wait_report_interval,
+                     actor_continuation{std::move(report)});
+}
+
+} // namespace
+
+void report_waits(containerizer_ptr self, const held_container& which) {
+  if (which.what.config && which.what.config->reports_waits)
+    report_next_wait(self, which.what.container, {});
+}
+
+} // namespace agora

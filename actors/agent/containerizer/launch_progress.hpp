@@ -1,0 +1,14 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/agent/containerizer/container_phases.hpp"
+
+namespace agora {
+
+/// Tells a new container's owner what its start waits for, if its configuration
+/// asks for that. Each report becomes a status update, so a start that takes
+/// under a second has none.
+void report_waits(containerizer_ptr self, const held_container& which);
+
+} // namespace agora

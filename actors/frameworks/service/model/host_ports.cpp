@@ -1,0 +1,50 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/model/host_ports.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace agora::service {
+
+uint32_t live_host_port(const InstanceRecord& record, const Spec& launched,
+                        int index) {
+  const auto& containers = launched.pod().containers();
+  int first = 0;
+  for (int i = 0; i < std::min(containers.size(), record.tasks_size()); ++i) {
+    auto end = first + containers[i].endpoints_size();
+    if (index >= first && index < end
+        && record.tasks(i).state() == v1::TASK_FINISHED)
+      return 0;
+    first = end;
+  }
+  return index < record.ports_size() ? record.ports(index) : 0;
+}
+
+void avoided_agents::note_failure(const App& app, const v1::TaskStatus& update,
+                                  timestamp now) {
+  constexpr size_t agents_limit = 256;
+  constexpr timestamp avoided_for = 600'000;
+  auto is_fixed = [&](const PortDefinition& port) {
+    return app.require_ports() ? port.port() != 0 : port.host_port() != 0;
+  };
+  if ((update.reason() != v1::TaskStatus::REASON_CONTAINER_LAUNCH_FAILED
+       && update.reason() != v1::TaskStatus::REASON_CONTAINER_LIMITATION)
+      || std::ranges::none_of(app.port_definitions(), is_fixed))
+    return;
+  if (until_.size() == agents_limit)
+    until_.erase(std::ranges::min_element(
+      until_, {}, &decltype(until_)::value_type::second));
+  until_[update.agent_id().value()] = now + avoided_for;
+}
+
+bool avoided_agents::contains(const std::string& agent, timestamp now) const {
+  auto found = until_.find(agent);
+  return found != until_.end() && now < found->second;
+}
+
+bool avoided_agents::clear() {
+  return !std::exchange(until_, {}).empty();
+}
+
+} // namespace agora::service

@@ -1,0 +1,37 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/model/service_id.hpp"
+
+#include "agora/service/state.pb.h"
+
+#include <map>
+#include <string>
+
+namespace agora::service {
+
+/// The instance's host port `index`, or 0 if it has none. A pod runs on when
+/// one of its containers has finished, but that container's ports are free for
+/// others.
+/// @param launched The spec that the instance runs.
+uint32_t live_host_port(const InstanceRecord& record, const Spec& launched,
+                        int index);
+
+/// The agents on which a service with fixed host ports could not run. Another
+/// process may hold the port there, so placement tries other agents first.
+class avoided_agents {
+public:
+  void note_failure(const App& app, const v1::TaskStatus& update,
+                    timestamp now);
+
+  bool contains(const std::string& agent, timestamp now) const;
+
+  /// @returns whether there were any.
+  bool clear();
+
+private:
+  std::map<std::string, timestamp> until_;
+};
+
+} // namespace agora::service
