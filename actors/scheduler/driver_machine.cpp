@@ -176,7 +176,8 @@ void driver_machine::on_subscribed(const Event& event, time_point now) {
     return end(fail(errc::conflict, "the master subscribed framework \""
                                       + id.text() + "\" instead of \""
                                       + id_.text() + "\""));
-  if (!options_.key.empty() && !begin_keyed(id, now))
+  if (end_if_restored(event.subscribed().master_info())
+      || (!options_.key.empty() && !begin_keyed(id, now)))
     return;
   if (options_.managed)
     next_heartbeat_ = now + options_.limits.heartbeat_interval;
@@ -321,6 +322,7 @@ status driver_machine::keep(Call call) {
     case Call::DECLINE_INVERSE_OFFERS: // Of offers that are void.
     case Call::WATCH_FRAMEWORKS: // It would have ended with the subscription.
     case Call::LIST_AGENTS:
+    case Call::LIST_ORPHANS:
     case Call::WRITE_FILES: // Their sender repeats them until it has an answer.
     case Call::TEARDOWN:    // Sent again until it is confirmed.
       return {};

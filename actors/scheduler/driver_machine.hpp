@@ -193,6 +193,9 @@ private:
   void on_error(const v1::scheduler::Event& event);
   /// @returns false if the master has ignored the key.
   bool begin_keyed(const framework_id& id, time_point now);
+
+  /// Applies `ends_at_restore`. Returns whether the driver has ended.
+  bool end_if_restored(const v1::MasterInfo& master);
   void beat(time_point now);
   void void_offers();
   /// Sends what waited for the subscription.
@@ -258,6 +261,8 @@ private:
   std::optional<time_point> next_heartbeat_;
   time_point master_heard_;
   bool heartbeat_due_ = false;
+  /// The cluster's, at the last subscription.
+  std::string generation_;
 };
 
 } // namespace agora

@@ -160,6 +160,10 @@ struct driver_options {
   /// `give_up_after`. The scheduler gets HEARTBEAT events, and the driver ends
   /// if it does not handle an event within `limits.handler_timeout`.
   std::optional<managed_identity> managed = {};
+
+  /// Ends the driver when it meets a cluster that was restored from a backup
+  /// since it subscribed. For a scheduler that keeps its stored state in memory.
+  bool ends_at_restore = false;
 };
 
 } // namespace agora

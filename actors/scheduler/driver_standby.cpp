@@ -36,6 +36,15 @@ bool driver_machine::begin_keyed(const framework_id& id, time_point now) {
   return false;
 }
 
+bool driver_machine::end_if_restored(const v1::MasterInfo& master) {
+  // Masters of every version name themselves GENERATION.TERM.
+  auto present = master.id().substr(0, master.id().find('.'));
+  if (std::exchange(generation_, present) != present && was_subscribed_
+      && options_.ends_at_restore)
+    end(fail(errc::stale_epoch, "the cluster was restored from a backup"));
+  return ended_;
+}
+
 void driver_machine::beat(time_point now) {
   if (!next_heartbeat_ || now < *next_heartbeat_)
     return;

@@ -46,6 +46,9 @@ bool has_content(const Call& call) {
       return call.has_remove_child();
     case Call::WRITE_FILES:
       return call.has_write_files();
+    case Call::ADOPT:
+      return call.has_adopt();
+    case Call::LIST_ORPHANS:
     case Call::LIST_AGENTS:
     case Call::WATCH_FRAMEWORKS:
     case Call::TEARDOWN:

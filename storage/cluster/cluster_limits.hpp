@@ -19,11 +19,12 @@ namespace agora {
 /// 8: the maintenance schedule; the ids that Mesos allows.
 /// 9: tokens, secrets, task policies and the audit log.
 /// 10: a large framework ends in several entries.
+/// 11: what is newer than a restored backup; retained volumes.
 ///
 /// What a version has brought is written only once the cluster's own version
 /// (cluster_state::version) has been raised to it by an entry: until then a
 /// member that is older must be able to follow.
-inline constexpr uint32_t cluster_version = 10;
+inline constexpr uint32_t cluster_version = 11;
 
 /// The oldest format that is still understood: data of an older one is refused.
 inline constexpr uint32_t oldest_cluster_version = 2;
@@ -54,6 +55,12 @@ inline constexpr uint32_t security_since_version = 9;
 
 /// From this version on a FrameworkEnded ends at most `ended_per_entry` tasks.
 inline constexpr uint32_t gradual_end_since_version = 10;
+
+/// From this version on the log takes in what is newer than a restored backup.
+inline constexpr uint32_t recovery_since_version = 11;
+
+/// From this version on frameworks may retain and restore volumes.
+inline constexpr uint32_t retention_since_version = 11;
 
 /// Levels of managed frameworks below one that has no parent.
 inline constexpr uint32_t nesting_depth_limit = 8;

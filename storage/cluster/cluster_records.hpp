@@ -244,6 +244,8 @@ struct framework_record {
   std::map<std::string, framework_record*> children;
   /// How many schedulers it has had.
   uint64_t schedulers = 0;
+  /// Those of its tasks that it has yet to adopt after a restore, by id.
+  std::map<std::string, cluster::OrphanState> orphans;
 
   /// Whether it outlives its schedulers by design, and so may store more.
   bool is_long_lived() const {

@@ -35,7 +35,7 @@ protected:
 
   /// The cluster knows its past, and finishes the batch.
   void expect_whole_cluster() {
-    start_master();
+    start_master({"--restore-wait", "0s"});
     EXPECT_THAT(agora({"task", "quick.1"}).out, HasSubstr("finished"));
     EXPECT_THAT(agora({"task", "slow.1"}).out, HasSubstr("running"));
     start_agent("agent");

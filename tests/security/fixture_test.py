@@ -38,7 +38,7 @@ class FixtureTest(unittest.TestCase):
         return (cluster.directory / name).read_text().strip()
 
     def expect_whole(self, cluster):
-        cluster.start("master1")
+        cluster.start("master1", more=["--restore-wait", "0s"])
         master = cluster.http[cluster.leader()]
         for name, status in ("search", 200), ("revoked", 401):
             token = self.read(cluster, f"{name}.token")

@@ -37,7 +37,7 @@ class Stored(ServicesTest):
         backups = sorted(BACKUPS.iterdir())
         self.assertTrue(backups)
         for backup in backups:
-            cluster = Cluster()
+            cluster = Cluster(master_flags=["--restore-wait", "0s"])
             subprocess.run(
                 [BIN / "agorad", "restore", backup, "--advertise",
                  cluster.master_list, "--data",

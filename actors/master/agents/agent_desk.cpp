@@ -4,6 +4,7 @@
 
 #include "actors/master/agents/agent_announcements.hpp"
 #include "actors/master/agents/attachment_sorter.hpp"
+#include "actors/master/offers/operation_handler.hpp"
 #include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/tag_codec.hpp"
@@ -57,6 +58,15 @@ status check_request(const session::AttachAgent& request,
                            + std::to_string(seen.generation + 1) + "'"
                        : ""));
   return {};
+}
+
+/// Whether the agent was admitted before a restore that has lost its record.
+bool is_newer_than_backup(const master_context& context,
+                          const session::AttachAgent& request) {
+  return request.epoch().generation() != 0
+         && request.epoch().generation() < context.own_epoch.generation
+         && !request.agent_id().value().empty()
+         && context.state.find_agent_by_uid(request.uid()) == nullptr;
 }
 
 /// The agent checks that its running tasks fit, but knows no idle reservation.
@@ -123,15 +133,6 @@ agent_desk::agent_desk(master_context& context, offer_desk& offers)
   // nop
 }
 
-void agent_desk::begin() {
-  auto deadline = context_.now + context_.settings.agent_reattach_timeout;
-  context_.state.for_each_agent([&](const agent_record& agent) {
-    if (agent.counted())
-      context_.agents.awaited.set(agent.id, deadline);
-    return true;
-  });
-}
-
 void agent_desk::refuse(session_number session, const status& why) {
   auto& refused = *context_.out.to_agent(session).mutable_refused();
   refused.set_code(to_string(code_of(why)));
@@ -147,6 +148,13 @@ void agent_desk::attach(session_number session, session::AttachAgent& request) {
 void agent_desk::attach_next() {
   while (auto next = line_.next())
     if (defer_if_held(next->session, next->request)) {
+      line_.done();
+    } else if (context_.state.version() < recovery_since_version
+               && is_newer_than_backup(context_, next->request)) {
+      // Without a refusal it dials again soon, when the version is raised.
+      context_.out.close(next->session,
+                         fail(errc::conflict, "the backup lacks this agent; "
+                                              "every master must be upgraded"));
       line_.done();
     } else if (auto bad = propose(next->session, next->request)) {
       refuse(next->session, bad);
@@ -239,7 +247,8 @@ status agent_desk::propose(session_number session,
     return node.error();
   }
   if (known == nullptr) {
-    if (!request.agent_id().value().empty())
+    if (!request.agent_id().value().empty()
+        && !is_newer_than_backup(context_, request))
       return fail(errc::not_found,
                   "agent " + request.agent_id().value()
                     + " is not known to this cluster; if its work "
@@ -247,6 +256,8 @@ status agent_desk::propose(session_number session,
                       "an empty one");
     auto& admitted = *entry.mutable_agent_admitted();
     admitted.set_uid(request.uid());
+    if (!request.agent_id().value().empty())
+      copy_id(admitted.mutable_agent_id(), request.agent_id());
     admitted.set_incarnation(request.incarnation());
     *admitted.mutable_info() = request.info();
     admitted.set_software(request.software());
@@ -336,6 +347,7 @@ void agent_desk::session_lost(session_number session, const status& reason,
 void agent_desk::log_loss(const agent_record& agent, std::string reason,
                           std::chrono::nanoseconds patience) {
   context_.agents.awaited.set(agent.id, context_.now + patience);
+  context_.agents.count_losses(context_.now);
   cluster::Entry entry;
   auto& lost = *entry.mutable_agent_detached();
   lost.mutable_agent_id()->set_value(agent.id.text());
@@ -344,42 +356,6 @@ void agent_desk::log_loss(const agent_record& agent, std::string reason,
     reason.resize(reason_bytes_limit);
   lost.set_reason(std::move(reason));
   context_.out.propose(std::move(entry));
-}
-
-void agent_desk::give_up_overdue() {
-  auto& settings = context_.settings;
-  if (context_.now - rate_second_ >= std::chrono::seconds{1}) {
-    rate_second_ = context_.now;
-    marked_in_second_ = 0;
-  }
-  auto left = settings.unreachable_per_second - marked_in_second_;
-  for (auto& agent : context_.agents.awaited.take_due(context_.now, left)) {
-    ++marked_in_second_;
-    auto* record = context_.state.find_agent(agent);
-    // One that is coming back is not given up: its attachment takes it out of
-    // the queue, or, rejected, puts it back.
-    if (record == nullptr || !record->counted()
-        || attaching_.contains(record->uid))
-      continue;
-    // Nothing puts back who only waits for its turn, and may leave the line.
-    if (line_.has(record->uid)) {
-      context_.agents.awaited.set(agent, context_.now + settings.agent_timeout);
-      continue;
-    }
-    if (record->attached()) {
-      // It was attached to an earlier leader, and never came to this one.
-      cluster::Entry lost;
-      auto& note = *lost.mutable_agent_detached();
-      note.mutable_agent_id()->set_value(agent.text());
-      note.set_incarnation(record->incarnation);
-      note.set_reason("not seen since the master started");
-      context_.out.propose(std::move(lost));
-    }
-    cluster::Entry entry;
-    entry.mutable_agent_unreachable()->mutable_agent_id()->set_value(
-      agent.text());
-    context_.out.propose(std::move(entry));
-  }
 }
 
 void agent_desk::attachment_applied(const applied_entry& applied,
@@ -417,6 +393,7 @@ void agent_desk::welcome(const applied_entry& applied,
   context_.agents.set_keeps_volumes(agent, why.request.keeps_volumes());
   context_.agents.set_http_port(agent, why.request.http_port());
   context_.agents.set_isolation(agent, why.request);
+  context_.agents.count_losses(context_.now);
   // The answer comes before anything else that the agent is told.
   auto at = context_.out.agents[why.session].size();
   context_.out.to_agent(why.session).mutable_attached();
@@ -425,6 +402,7 @@ void agent_desk::welcome(const applied_entry& applied,
         .sort_out();
   auto& answer = *context_.out.agents[why.session][at].mutable_attached();
   answer.mutable_agent_id()->set_value(agent.text());
+  context_.freed_ports.exchange(agent, why.request, answer);
   answer.set_cluster_id(context_.state.cluster_id());
   answer.mutable_epoch()->set_generation(context_.own_epoch.generation);
   answer.mutable_epoch()->set_term(context_.own_epoch.term);
@@ -438,8 +416,7 @@ void agent_desk::welcome(const applied_entry& applied,
   if (total_of(total, converted_part(record->total)) != record->total)
     context_.agents.shrinking[agent] = std::move(total);
   announce_agent(context_, *record);
-  for (const auto& volume : record->destroyed)
-    *context_.out.to_agent(why.session).mutable_remove_volume() = volume;
+  operation_handler{context_}.remove_volumes(agent, record->destroyed);
   condition_changed(agent, why.request.host_condition());
   resources_released(agent);
   if (!context_.open_sessions.contains(why.session))
@@ -458,6 +435,7 @@ void agent_desk::attachment_failed(const std::string& uid) {
                     context_.settings.agent_timeout);
   context_.agents.awaited.set(agent->id,
                               context_.now + context_.settings.agent_timeout);
+  context_.agents.count_losses(context_.now);
 }
 
 void agent_desk::change_applied(const agent_change& change) {
@@ -470,6 +448,7 @@ void agent_desk::change_applied(const agent_change& change) {
                                       "gone"));
   }
   context_.agents.awaited.erase(change.agent);
+  context_.agents.count_losses(context_.now);
   context_.out.allocate(agent_removed{change.agent});
 }
 

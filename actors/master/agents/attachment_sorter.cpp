@@ -76,6 +76,10 @@ void attachment_sorter::take_over(const task_record& task,
   auto& newer = *logged.mutable_status();
   // The agent sends it whole if its framework has not acknowledged it yet.
   newer = brief_status(held.latest_status());
+  if (held.latest_status().has_check_status()) {
+    *newer.mutable_check_status() = held.latest_status().check_status();
+    newer.DiscardUnknownFields();
+  }
   newer.mutable_task_id()->set_value(*task.id);
   newer.mutable_agent_id()->set_value(task.agent->id.text());
   if (task.state == v1::TASK_UNREACHABLE) {
@@ -123,7 +127,12 @@ void attachment_sorter::catch_up(const task_record& task,
   auto& latest = held.latest_status();
   if (is_terminal(latest.state()))
     return;
-  if (latest.has_state() && task.state != latest.state() && !task.terminal())
+  // A restore has lost the updates that were acknowledged after the backup.
+  auto lacks_checks
+    = request_.epoch().generation() < context_.own_epoch.generation
+      && (latest.has_healthy() || latest.has_check_status());
+  if (latest.has_state() && (task.state != latest.state() || lacks_checks)
+      && !task.terminal())
     take_over(task, held);
   // A copy of this agent may have reported its end.
   if (task.kill_requested || task.terminal())

@@ -241,6 +241,9 @@ void master_machine::handle_subscribed(const framework_id& framework,
       return relay_files(context_, framework, *call.mutable_write_files());
     case wire::LIST_AGENTS:
       return listing_.answer(from.session, call.list_agents());
+    case wire::LIST_ORPHANS:
+    case wire::ADOPT:
+      return orphans_.handle(framework, from.session, call);
     case wire::UPDATE_FRAMEWORK:
       return frameworks_.update(framework, from,
                                 *call.mutable_update_framework());
@@ -364,6 +367,7 @@ status master_machine::apply(const log_entry& entry, write_batch& changes) {
       spread(applied, parsed, std::move(why));
       watches_.applied(applied);
       listing_.applied(applied, parsed);
+      orphans_.applied(applied, parsed);
       publish_changes(context_, applied);
       machine_handler{context_}.applied(applied, offers_);
       if (parent)
@@ -400,8 +404,11 @@ void master_machine::spread(const applied_entry& applied,
   for (auto& change : applied.released) {
     context_.out.allocate(used_released{change.framework, change.role,
                                         change.agent, change.amount});
+    context_.freed_ports.add(change.agent, change.amount);
     agents_.resources_released(change.agent);
   }
+  for (auto& agent : applied.evicted_agents)
+    context_.freed_ports.erase(agent);
   if (auto* attach = std::get_if<proposed_attach>(&why))
     agents_.attachment_applied(applied, *attach);
   else if (auto* subscription = std::get_if<proposed_subscription>(&why))

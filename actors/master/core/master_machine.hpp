@@ -13,6 +13,7 @@
 #include "actors/master/offers/offer_desk.hpp"
 #include "actors/master/operator/tool_desk.hpp"
 #include "actors/master/roles/role_handler.hpp"
+#include "actors/master/tasks/orphan_handler.hpp"
 #include "actors/master/tasks/task_desk.hpp"
 
 #include <deque>
@@ -187,6 +188,7 @@ private:
   child_handler children_{context_, frameworks_, roles_};
   watch_handler watches_{context_};
   agent_listing listing_{context_};
+  orphan_handler orphans_{context_, roles_};
   framework_state_desk states_{context_};
   struct own_proposal {
     proposal_context why;

@@ -6,6 +6,7 @@
 #include "actors/master/access/request_access.hpp"
 #include "actors/master/frameworks/mesos_subscription.hpp"
 #include "actors/master/offers/task_validator.hpp"
+#include "actors/master/tasks/orphan_handler.hpp"
 #include "runtime/validation/mesos_rules.hpp"
 #include "storage/cluster/rules/nesting_rules.hpp"
 
@@ -167,6 +168,11 @@ void framework_desk::subscribe(const call_origin& from,
     return context_.out.close(
       session,
       fail(errc::conflict, "the key's last framework is still ending"));
+  // A new framework would take the key from one whose tasks still run.
+  if (!bad && !from.key.empty() && !resolved.has_id()
+      && may_recover_frameworks(context_))
+    return context_.out.close(
+      session, fail(errc::conflict, "the master waits for its agents"));
   if (!bad)
     bad = validate_description(call, resolved, context_);
   if (!bad)
@@ -357,6 +363,8 @@ void framework_desk::send_subscribed(session_number session,
   auto& note = *event.mutable_subscribed();
   note.mutable_framework_id()->set_value(record.id.text());
   note.set_heartbeat_interval_seconds(heartbeat_interval_seconds);
+  if (!is_mesos_compatible(record.info))
+    note.set_generation(context_.own_epoch.generation);
   auto& master = *note.mutable_master_info();
   auto& address = context_.settings.address;
   master.set_id(to_string(context_.own_epoch));

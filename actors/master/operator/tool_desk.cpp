@@ -23,28 +23,6 @@ status may_be_well(const agent_record& agent) {
                   "again; say --force if that is meant");
 }
 
-using orphan_place = std::pair<agent_id, task_key>;
-
-/// Ids have no control characters.
-constexpr char token_separator = '\n';
-
-std::string orphan_token(const agent_id& agent, const task_key& key) {
-  return agent.text() + token_separator + key.framework.text() + token_separator
-         + key.task.text();
-}
-
-/// What a tool made up leads to some place in the list.
-orphan_place parse_orphan_token(const std::string& token) {
-  auto first = std::min(token.find(token_separator), token.size());
-  auto second = std::min(token.find(token_separator, first + 1), token.size());
-  auto part = [&](size_t from, size_t to) {
-    return from < to ? token.substr(from, to - from) : std::string{};
-  };
-  return {agent_id{part(0, first)},
-          {framework_id{part(first + 1, second)},
-           task_id{part(second + 1, token.size())}}};
-}
-
 } // namespace
 
 tool_desk::tool_desk(master_context& context, framework_desk& frameworks,
@@ -124,29 +102,6 @@ void tool_desk::list_offers(session_number session,
   }
 }
 
-void tool_desk::list_orphans(session_number session,
-                             const session::ToolRequest& request) {
-  const auto& query = request.get_orphans();
-  auto& out = *context_.out.to_tool(session, request.id()).mutable_orphans();
-  list_page page{out, query.page(), parse_orphan_token(query.page().after()),
-                 context_.settings};
-  for (auto& [agent, held] : context_.agents.orphans())
-    for (auto& [key, task] : held) {
-      if (page.was_sent({agent, key}))
-        continue;
-      if (page.is_full())
-        return;
-      auto& one = *out.add_orphans();
-      one.mutable_agent_id()->set_value(agent.text());
-      one.mutable_framework_id()->set_value(key.framework.text());
-      one.mutable_task_id()->set_value(key.task.text());
-      one.set_state(task.latest_status().state());
-      one.set_name(task.info().name());
-      *one.mutable_resources() = task.info().resources();
-      page.added(orphan_token(agent, key), one);
-    }
-}
-
 void tool_desk::kill(session_number session,
                      const session::ToolRequest& request) {
   auto& asked = request.kill_task();
@@ -173,63 +128,6 @@ void tool_desk::teardown(session_number session,
                                       proposed_for_tool{session, request.id()},
                                       request.teardown_framework().recursive()))
     failed(session, request.id(), bad);
-}
-
-void tool_desk::resolve_orphan(session_number session,
-                               const session::ToolRequest& request) {
-  auto& asked = request.resolve_orphan();
-  auto agent = id_of<agent_id>(asked.agent_id());
-  task_key key{id_of<framework_id>(asked.framework_id()),
-               id_of<task_id>(asked.task_id())};
-  auto* orphan = context_.agents.find_orphan(agent, key);
-  auto agent_session = context_.agents.session_of(agent);
-  if (orphan == nullptr || !agent_session)
-    return failed(
-      session, request.id(),
-      fail(errc::not_found,
-           "agent " + agent.text() + " holds no orphan " + to_string(key)));
-  if (asked.decision() == session::ResolveOrphan::KILL) {
-    auto& wanted = *context_.out.to_agent(*agent_session).mutable_kill_task();
-    copy_id(wanted.mutable_framework_id(), asked.framework_id());
-    copy_id(wanted.mutable_task_id(), asked.task_id());
-    context_.agents.remove_orphan(agent, key);
-    context_.out.to_tool(session, request.id()).mutable_done();
-    return;
-  }
-  if (asked.decision() != session::ResolveOrphan::ADOPT)
-    return failed(session, request.id(),
-                  fail(errc::invalid_argument, "decision is not set"));
-  cluster::Entry entry;
-  auto& adopted = *entry.mutable_task_adopted();
-  copy_id(adopted.mutable_framework_id(), asked.framework_id());
-  copy_id(adopted.mutable_agent_id(), asked.agent_id());
-  auto& task = *adopted.mutable_task();
-  copy_id(task.mutable_task_id(), asked.task_id());
-  task.set_name(orphan->info().name());
-  task.set_task_info(orphan->info().SerializeAsString());
-  *task.mutable_resources() = orphan->info().resources();
-  if (orphan->info().has_executor()) {
-    copy_id(task.mutable_executor_id(),
-            orphan->info().executor().executor_id());
-    *task.mutable_executor_resources() = orphan->info().executor().resources();
-  }
-  if (orphan->has_launch_id())
-    set_wire(adopted.mutable_launch_id(), launch_id_of(orphan->launch_id()));
-  *adopted.mutable_status() = orphan->latest_status();
-  adopted.mutable_status()->clear_uuid();
-  if (entry.ByteSizeLong() > entry_bytes_limit)
-    return failed(session, request.id(),
-                  fail(errc::too_large, "the task's description and status are "
-                                        "too large for the log"));
-  auto* framework = context_.state.find_framework(key.framework);
-  adopted.set_role(framework != nullptr && framework->info.roles_size() > 0
-                     ? framework->info.roles(0)
-                     : "*");
-  auto demand = can_adopt(context_.state, adopted);
-  if (!demand)
-    return failed(session, request.id(), demand.error());
-  context_.out.propose(std::move(entry),
-                       proposed_for_tool{session, request.id()});
 }
 
 void tool_desk::mark_gone(session_number session,

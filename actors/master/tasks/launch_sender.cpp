@@ -3,6 +3,7 @@
 #include "actors/master/tasks/launch_sender.hpp"
 
 #include "actors/master/access/launch_access.hpp"
+#include "actors/master/tasks/task_origin.hpp"
 #include "storage/cluster/rules/nesting_rules.hpp"
 
 #include <utility>
@@ -104,6 +105,7 @@ size_t launch_sender::add_launch(session_number session,
     if (secrets.ByteSizeLong() > 0)
       *wire.mutable_secrets() = std::move(secrets);
   }
+  stamp_origins(context_, framework, launch);
   for (auto& task : launch.tasks)
     *wire.add_tasks() = std::move(task);
   if (launch.group_executor)

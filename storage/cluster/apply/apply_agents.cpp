@@ -38,8 +38,11 @@ status cluster_applier::on(const cluster::AgentAdmitted& what) {
     attach(*known->second, as_attached, false);
     return {};
   }
-  auto id = agent_id{state_.cluster_id_.substr(0, 8) + "-S"
-                     + std::to_string(state_.next_agent_++)};
+  // An agent that returned after a restore may have the next number.
+  auto id = id_of<agent_id>(what.agent_id());
+  while (id.empty() || state_.agents_.contains(id))
+    id = agent_id{state_.cluster_id_.substr(0, 8) + "-S"
+                  + std::to_string(state_.next_agent_++)};
   auto& created = state_.agents_[id];
   created.id = id;
   created.uid = what.uid();

@@ -44,11 +44,15 @@ framework_record& cluster_applier::framework(const v1::FrameworkID& id) {
 }
 
 framework_record& cluster_applier::create_framework(framework_id id) {
-  auto number = std::to_string(state_.next_framework_++);
-  if (number.size() < 4)
-    number.insert(0, 4 - number.size(), '0');
-  if (id.empty())
-    id = framework_id{state_.cluster_id_.substr(0, 8) + "-" + number};
+  // A framework that returned after a restore may have the next number.
+  const auto is_given = !id.empty();
+  do {
+    auto number = std::to_string(state_.next_framework_++);
+    if (number.size() < 4)
+      number.insert(0, 4 - number.size(), '0');
+    if (!is_given)
+      id = framework_id{state_.cluster_id_.substr(0, 8) + "-" + number};
+  } while (!is_given && state_.frameworks_.contains(id));
   auto& created = state_.frameworks_[id];
   created.id = id;
   created.subscribed_ns = out_.time_ns;

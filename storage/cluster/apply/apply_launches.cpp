@@ -123,6 +123,10 @@ status cluster_applier::on(const cluster::TaskAdopted& what) {
     return std::move(demand.error());
   auto& owner = framework(what.framework_id());
   auto& place = agent(what.agent_id());
+  if (!what.converted().empty())
+    convert(place, *plan_lost_reservations(state_, what));
+  if (what.orphan() != cluster::NO_ORPHAN)
+    owner.orphans[what.task().task_id().value()] = what.orphan();
   start_executors(owner, place, what.role(), *demand);
   auto& task = start_task(owner, place, what.task(), what.role(),
                           std::move(demand->tasks.front()));

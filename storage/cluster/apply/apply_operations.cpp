@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "storage/cluster/apply/cluster_applier.hpp"
 #include "storage/cluster/format/record_codec.hpp"
@@ -21,18 +22,41 @@ std::string operation_uuid(uint64_t generation, uint64_t index, size_t place) {
   return bytes;
 }
 
+session::DestroyedVolume volume_request(const resource_tag& tag,
+                                        uint64_t index) {
+  session::DestroyedVolume volume;
+  volume.set_role(std::string{tag.role()});
+  volume.set_id(tag.volume()->id);
+  volume.set_index(index);
+  return volume;
+}
+
+/// Adds what the agent must do with the data of the operation's volumes.
+void add_volume_requests(const v1::Offer::Operation& operation,
+                         const conversion& step, const framework_id& owner,
+                         uint64_t index,
+                         std::vector<session::DestroyedVolume>& requests) {
+  if (!moves_volumes(operation)
+      && operation.type() != v1::Offer::Operation::DESTROY)
+    return;
+  auto restores = operation.type() == v1::Offer::Operation::RESTORE;
+  for (const auto& tag :
+       volumes_of(restores ? step.converted : step.consumed)) {
+    auto& volume = requests.emplace_back(volume_request(tag, index));
+    if (moves_volumes(operation)) {
+      volume.set_owner(owner.text());
+      volume.set_restores(restores);
+    }
+  }
+}
+
 } // namespace
 
 void cluster_applier::convert(agent_record& place,
                               const agent_conversion& done) {
   place.total = done.total();
-  for (const auto& tag : done.destroyed()) {
-    auto& volume = out_.destroyed.emplace_back();
-    volume.set_role(std::string{tag.role()});
-    volume.set_id(tag.volume()->id);
-    volume.set_index(out_.index);
-    place.destroyed.push_back(volume);
-  }
+  place.destroyed.insert(place.destroyed.end(), out_.destroyed.begin(),
+                         out_.destroyed.end());
   store(place);
 }
 
@@ -40,6 +64,8 @@ status cluster_applier::on(const session::ChangeResources& what) {
   auto done = plan_resource_change(state_, what);
   if (!done)
     return std::move(done.error());
+  for (const auto& tag : done->destroyed())
+    out_.destroyed.push_back(volume_request(tag, out_.index));
   convert(agent(what.agent_id()), *done);
   return {};
 }
@@ -55,11 +81,13 @@ status cluster_applier::apply_operations(const cluster::TasksAccepted& what) {
   auto& place = agent(what.agent_id());
   agent_conversion done{place, state_.limits_};
   std::vector<v1::OperationStatus> finished;
+  std::vector<session::DestroyedVolume> requests;
   std::set<std::string> ids;
   for (const auto& operation : what.operations()) {
     auto step = conversion_of(operation);
     if (auto err = step ? done.apply(*step) : std::move(step.error()))
       return err;
+    add_volume_requests(operation, *step, owner.id, out_.index, requests);
     if (!operation.has_id())
       continue;
     if (auto err
@@ -76,6 +104,7 @@ status cluster_applier::apply_operations(const cluster::TasksAccepted& what) {
     *update.mutable_converted_resources()
       = resources_to_wire(step->converted, {.allocation_role = what.role()});
   }
+  out_.destroyed = std::move(requests);
   convert(place, done);
   for (const auto& update : finished) {
     const auto& id = update.operation_id().value();
@@ -114,7 +143,8 @@ status cluster_applier::on(const cluster::VolumeRemoved& what) {
                     [&](const session::DestroyedVolume& one) {
                       return one.index() == removed.index()
                              && one.role() == removed.role()
-                             && one.id() == removed.id();
+                             && one.id() == removed.id()
+                             && one.restores() == removed.restores();
                     })
       == 0)
     return fail(errc::not_found, "no such volume waits for its removal");

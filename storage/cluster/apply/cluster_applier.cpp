@@ -133,6 +133,10 @@ status cluster_applier::dispatch(const cluster::Entry& entry) {
       return on(entry.machines_changed());
     case cluster::Entry::kAccessChanged:
       return on(entry.access_changed());
+    case cluster::Entry::kOrphanResolved:
+      return on(entry.orphan_resolved());
+    case cluster::Entry::kFrameworkRecovered:
+      return on(entry.framework_recovered());
     case cluster::Entry::ENTRY_NOT_SET:
       break;
   }

@@ -52,6 +52,8 @@ private:
 
   status on(const cluster::TasksAccepted& what);
   status on(const cluster::TaskAdopted& what);
+  status on(const cluster::OrphanResolved& what);
+  status on(const cluster::FrameworkRecovered& what);
 
   status on(const cluster::TasksConfirmedEntry& what);
   status on(const cluster::TaskStatusLogged& what);

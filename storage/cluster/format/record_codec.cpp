@@ -95,6 +95,9 @@ cluster::TaskStateRecord state_to_stored(const task_record& task) {
     to.set_confirmed(true);
   if (task.kill_requested)
     to.set_kill_requested(true);
+  if (auto orphan = task.framework->orphans.find(*task.id);
+      orphan != task.framework->orphans.end())
+    to.set_orphan(orphan->second);
   if (task.kill_policy)
     *to.mutable_kill_policy() = *task.kill_policy;
   if (task.ended_ns != 0)
@@ -309,6 +312,8 @@ status state_from_stored(cluster::TaskStateRecord& from, task_record& to) {
   to.state = from.state();
   to.confirmed = from.confirmed();
   to.kill_requested = from.kill_requested();
+  if (from.orphan() != cluster::NO_ORPHAN)
+    to.framework->orphans[*to.id] = from.orphan();
   to.ended_ns = from.ended_ns();
   to.status = std::move(*from.mutable_status());
   if (from.has_kill_policy())

@@ -79,6 +79,9 @@ uint32_t since_version(cluster::Entry::EntryCase type) {
       return mesos_since_version;
     case cluster::Entry::kAccessChanged:
       return security_since_version;
+    case cluster::Entry::kOrphanResolved:
+    case cluster::Entry::kFrameworkRecovered:
+      return recovery_since_version;
     default:
       return oldest_cluster_version;
   }
@@ -112,6 +115,16 @@ status can_admit(const cluster_state& state,
     return err;
   if (auto* known = state.find_agent_by_uid(agent.uid()))
     return check_comeback(*known, agent.incarnation(), agent.info());
+  if (agent.has_agent_id()) {
+    const auto& id = agent.agent_id().value();
+    if (auto err = check_object_id("agent_id", id))
+      return err;
+    if (!id.starts_with(state.cluster_id().substr(0, 8) + "-S")
+        || state.find_agent(agent_id{id}) != nullptr)
+      return fail(errc::conflict, "agent id " + id
+                                    + " belongs to another agent or cluster; "
+                                      "start it with an empty work directory");
+  }
   auto total = resources_from_wire(agent.info().resources());
   if (!total)
     return std::move(total.error());

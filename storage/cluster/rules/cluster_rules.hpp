@@ -259,4 +259,9 @@ status can_end_executor(const cluster_state& state, const agent_id& agent,
 /// diagram in task_rules.cpp.
 bool may_follow(v1::TaskState from, v1::TaskState to);
 
+/// Whether it runs, and nobody has adopted it since a restore.
+bool is_listed_orphan(const task_record& task);
+
+std::vector<const task_record*> listed_orphans(const cluster_state& state);
+
 } // namespace agora

@@ -4,6 +4,7 @@
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/validation/framework_roles.hpp"
 #include "storage/cluster/rules/cluster_rules.hpp"
+#include "storage/cluster/rules/operation_rules.hpp"
 
 #include <algorithm>
 
@@ -225,7 +226,12 @@ result<launch_demand> can_adopt(const cluster_state& state,
                 "task " + to_string(key) + " has ended");
   cluster::AcceptedLaunch launch;
   *launch.add_tasks() = orphan.task();
-  return can_launch(state, framework, agent, launch);
+  auto reserved = plan_lost_reservations(state, orphan);
+  if (!reserved)
+    return std::move(reserved.error());
+  pending_launches pending;
+  pending.total = &reserved->total();
+  return can_launch(state, framework, agent, launch, pending);
 }
 
 } // namespace agora

@@ -189,4 +189,22 @@ launch_fate fate_of(const cluster_state& state, const task_key& key,
   return launch_fate::unknown;
 }
 
+bool is_listed_orphan(const task_record& task) {
+  auto found = task.framework->orphans.find(*task.id);
+  return found != task.framework->orphans.end()
+         && found->second == cluster::ORPHAN_LISTED && !task.terminal();
+}
+
+std::vector<const task_record*> listed_orphans(const cluster_state& state) {
+  std::vector<const task_record*> all;
+  state.for_each_framework([&](const framework_record& framework) {
+    for (const auto& entry : framework.orphans)
+      if (const auto& task = framework.tasks.at(entry.first);
+          is_listed_orphan(task))
+        all.push_back(&task);
+    return true;
+  });
+  return all;
+}
+
 } // namespace agora

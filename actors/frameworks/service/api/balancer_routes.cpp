@@ -119,6 +119,9 @@ json_array balancer_findings(const service_table& table,
 }
 
 http_response get_catalog(api_call& call) {
+  // Balancers would drop the instances that the backup lacks.
+  if (call.machine.orphans.is_recovering())
+    return unavailable(recovering_text);
   // Balancers would drop the services of all tenants.
   if (call.table().scope.is_root && !call.machine.directory.is_known())
     return unavailable("The master has not listed the tenants yet");

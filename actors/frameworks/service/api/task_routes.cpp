@@ -3,6 +3,7 @@
 #include "actors/frameworks/service/api/app_views.hpp"
 #include "actors/frameworks/service/api/pod_views.hpp"
 #include "actors/frameworks/service/api/route_handlers.hpp"
+#include "actors/frameworks/service/state/orphans.hpp"
 
 #include <algorithm>
 
@@ -73,7 +74,7 @@ http_response kill_and_scale(api_call& call, const kill_list& victims) {
   service_change change;
   for (const auto& [id, instances] : victims) {
     const auto& service = *call.table().find(id);
-    auto spec = *service.target();
+    auto spec = running_version(service).value_or(*service.target());
     call.found.require(!spec.app().numbered() && !spec.app().daemon(), "/scale",
                        "'" + id
                          + "' is numbered or a daemon, so a kill cannot choose "

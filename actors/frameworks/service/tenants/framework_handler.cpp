@@ -117,6 +117,14 @@ void framework_handler::take_result(
     return;
   context_.changed.insert(id);
   auto* service = context_.table.find(id);
+  // After a restore, the master may have had the child before its definition
+  // came. The call has then changed nothing, and has caused no report.
+  if (auto child = context_.table.children.find(id);
+      !told.has_error() && call->second.wanted
+      && child != context_.table.children.end() && !child->second.status
+      && context_.table.groups.at("/").has_restore())
+    context_.commits.call(
+      calls::watch_frameworks(context_.table.scope.is_root));
   if (!told.has_error() || service == nullptr
       || !is_same_child(call->second.wanted,
                         wanted_by(context_.table.effective_spec(*service)))) {

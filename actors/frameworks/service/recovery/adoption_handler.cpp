@@ -1,0 +1,145 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/recovery/adoption_handler.hpp"
+
+#include "actors/frameworks/service/state/orphans.hpp"
+#include "runtime/validation/task_states.hpp"
+
+#include <algorithm>
+
+namespace agora::service {
+
+namespace {
+
+/// Whether the update takes away a working instance that nobody has killed.
+bool is_loss(const instance& which, const v1::TaskStatus& update) {
+  auto state = update.state();
+  // An instance of the backup may have been replaced long ago.
+  auto is_stale
+    = !which.record.orphan() && which.is_unknown() && state != v1::TASK_FAILED;
+  if (is_stale || which.record.stopping() || !which.has_worked())
+    return false;
+  if (state == v1::TASK_KILLED)
+    return which.healthy() == false
+           || (update.has_healthy() && !update.healthy());
+  return is_terminal(state) || state == v1::TASK_UNREACHABLE;
+}
+
+} // namespace
+
+bool adoption_handler::was_changed_since_restore(
+  const service_entry& service) const {
+  const auto* lock = context_.table.lock_of(service);
+  return (lock != nullptr ? lock->record.version()
+                          : service.record.target().version())
+         > context_.table.groups.at("/").restore().version();
+}
+
+bool adoption_handler::fits_definition(const service_entry& service) const {
+  const auto* spec = context_.table.effective_spec(service);
+  if (spec == nullptr)
+    return false;
+  auto is_deploying = context_.table.lock_of(service) != nullptr;
+  return instances_to_keep(service, *spec, is_deploying)
+           <= spec->app().instances()
+         && std::ranges::none_of(service.instances, [&](const auto& entry) {
+              const auto& record = entry.second.record;
+              return record.orphan() && record.config() != spec->config();
+            });
+}
+
+/// Its orphans have ended before it got a definition. Nobody has deleted it, so
+/// their data stay.
+bool adoption_handler::has_only_volumes(const service_entry& service) const {
+  return service.target() == nullptr && !service.record.has_deployment()
+         && !context_.table.reservations_of(service.id).empty();
+}
+
+bool adoption_handler::review(service_entry& service) {
+  if (count_orphans(service) == 0)
+    return has_only_volumes(service);
+  const auto* lock = context_.table.lock_of(service);
+  if (was_changed_since_restore(service)) {
+    // What runs must heal, and be rolled back to, if the new version is bad.
+    if (auto running = running_version(service); running && lock != nullptr)
+      context_.table.set_original(*running,
+                                  service.record.original_claimed_at());
+  } else if (!fits_definition(service)) {
+    // It could never finish, and would lock out the deployment that adopts.
+    if (lock != nullptr && lock->record.step() >= service.record.step())
+      deployments_.cancel(std::string{lock->id},
+                          "its instances are newer than the restored backup");
+    if (std::ranges::any_of(service.instances, &instance::leaving,
+                            &instance_map::value_type::second))
+      deploy_running_version(service.id);
+    return count_orphans(service) > 0;
+  }
+  adopt(service);
+  return false;
+}
+
+void adoption_handler::prepare_healing(service_entry& service,
+                                       const instance& which,
+                                       const v1::TaskStatus& update) {
+  if (is_loss(which, update) && review(service))
+    deploy_running_version(service.id);
+}
+
+void adoption_handler::adopt(service_entry& service) {
+  refusals_.erase(service.id);
+  for (auto& [id, one] : service.instances) {
+    if (!one.record.orphan())
+      continue;
+    one.record.clear_orphan();
+    context_.table.save_instance(id, one);
+    for (const auto& task : one.record.tasks())
+      confirm(task_id_of(id, task));
+  }
+}
+
+void adoption_handler::confirm(const std::string& task) {
+  v1::scheduler::Call call;
+  call.set_type(v1::scheduler::Call::ADOPT);
+  call.mutable_adopt()->mutable_task_id()->set_value(task);
+  context_.commits.call(std::move(call));
+}
+
+void adoption_handler::deploy_running_version(const std::string& id) {
+  auto* service = context_.table.find(id);
+  auto spec = service != nullptr ? running_version(*service) : std::nullopt;
+  if (!spec)
+    return;
+  auto is_mixed
+    = std::ranges::any_of(service->instances, [&](const auto& entry) {
+        return entry.second.record.config() != spec->config();
+      });
+  service_change change;
+  change.force = true;
+  change.services[id] = spec;
+  findings found;
+  auto outcome = deployments_.submit(std::move(change), found);
+  if (!found.errors.empty()) {
+    refusals_[id] = found.errors.front().text;
+    return;
+  }
+  context_.table.set_original(*spec, service->record.claimed_at());
+  adopt(*service);
+  if (is_mixed)
+    deployments_.cancel(outcome.deployment_id,
+                        "an adoption does not replace other versions");
+}
+
+std::string adoption_handler::explain(const service_entry& service) const {
+  if (count_orphans(service) == 0)
+    return has_only_volumes(service)
+             ? "The restored backup lacks its definition. Its volumes are kept "
+               "until it is deployed again."
+             : "";
+  if (auto refusal = refusals_.find(service.id); refusal != refusals_.end())
+    return "Its orphans cannot be adopted: " + refusal->second + ".";
+  return "It has orphans, which are newer than the restored backup. They stay "
+         "routed. To adopt them, deploy their definition or run `agora "
+         "orphans adopt`.";
+}
+
+} // namespace agora::service

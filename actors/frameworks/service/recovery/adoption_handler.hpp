@@ -1,0 +1,50 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/deployment/deployment_handler.hpp"
+
+namespace agora::service {
+
+/// Decides when orphans become ordinary instances: at once if the restored
+/// definition asks for them; otherwise when an operator has chosen a
+/// definition, or when an instance must be replaced.
+class adoption_handler {
+public:
+  adoption_handler(service_context& context, deployment_handler& deployments)
+    : context_(context), deployments_(deployments) {
+    // nop
+  }
+
+  /// Adopts the service's orphans if it may.
+  /// @returns whether the service is on hold: its definition is older than what
+  ///          runs, so nothing of it may be launched, killed or released.
+  bool review(service_entry& service);
+
+  /// Makes what the orphans run the service's definition, and kills nothing.
+  void deploy_running_version(const std::string& id);
+
+  /// Ends the hold of a service that is about to lose an instance, so that it
+  /// heals with the version that runs. Call it before the update is applied.
+  void prepare_healing(service_entry& service, const instance& which,
+                       const v1::TaskStatus& update);
+
+  /// Takes a task off the master's list of orphans.
+  void confirm(const std::string& task);
+
+  /// Why the service is on hold; empty if it is not.
+  std::string explain(const service_entry& service) const;
+
+private:
+  bool was_changed_since_restore(const service_entry& service) const;
+  bool fits_definition(const service_entry& service) const;
+  bool has_only_volumes(const service_entry& service) const;
+  void adopt(service_entry& service);
+
+  service_context& context_;
+  deployment_handler& deployments_;
+  /// By service: why the version that its orphans run was refused.
+  std::map<std::string, std::string> refusals_;
+};
+
+} // namespace agora::service

@@ -1,0 +1,72 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/state/orphans.hpp"
+
+#include <algorithm>
+
+namespace agora::service {
+
+void add_recovery_data(v1::Offer::Operation& launch, const service_table& table,
+                       const Spec& spec, const InstanceRecord& record) {
+  // The master must not refuse a launch for its recovery data.
+  constexpr size_t recovery_bytes_limit = size_t{512} << 10;
+  RecoveryData data;
+  *data.mutable_spec() = spec;
+  *data.mutable_instance() = record;
+  data.set_claimed_at(table.find(spec.app().id())->record.claimed_at());
+  if (record.has_reservation())
+    *data.mutable_reservation() = table.reservations.at(record.reservation());
+  auto& tasks
+    = launch.has_launch()
+        ? *launch.mutable_launch()->mutable_task_infos()
+        : *launch.mutable_launch_group()->mutable_task_group()->mutable_tasks();
+  // Any container of a pod may be the only one that still runs.
+  if (auto bytes = data.SerializeAsString();
+      bytes.size() * tasks.size() <= recovery_bytes_limit)
+    for (auto& task : tasks)
+      task.set_recovery_data(bytes);
+}
+
+size_t count_orphans(const service_entry& service) {
+  return std::ranges::count_if(service.instances, [](const auto& entry) {
+    return entry.second.record.orphan();
+  });
+}
+
+const Spec* orphan_spec(const service_entry& service) {
+  // In an upgrade that was stuck, the routes are those of the old version.
+  std::pair<bool, timestamp> best;
+  if (count_orphans(service) == 0)
+    return nullptr;
+  for (const auto& [id, one] : service.instances)
+    best = std::max(best, std::pair{one.has_worked(), one.record.version()});
+  return service.find_version(best.second);
+}
+
+uint32_t instances_to_keep(const service_entry& service, const Spec& spec,
+                           bool only_own) {
+  uint32_t count = 0;
+  for (const auto& [id, one] : service.instances) {
+    // An orphan has probably replaced an instance whose agent is not back.
+    if (one.record.stopping() || (one.is_unreachable() && !one.record.orphan())
+        || (only_own && one.record.config() != spec.config()))
+      continue;
+    count = spec.app().numbered() ? std::max(count, one.record.number() + 1)
+                                  : count + 1;
+  }
+  return spec.app().daemon() ? 1 : count;
+}
+
+std::optional<Spec> running_version(const service_entry& service) {
+  const auto* found = orphan_spec(service);
+  if (found == nullptr)
+    return std::nullopt;
+  auto spec = *found;
+  spec.mutable_app()->set_instances(instances_to_keep(service, spec));
+  if (spec.has_pod())
+    spec.mutable_pod()->mutable_scaling()->set_instances(
+      spec.app().instances());
+  return spec;
+}
+
+} // namespace agora::service

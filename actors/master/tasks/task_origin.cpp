@@ -1,0 +1,168 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/master/tasks/task_origin.hpp"
+
+#include "actors/master/access/cluster_authority.hpp"
+#include "runtime/resources/reservations.hpp"
+#include "runtime/resources/resources_codec.hpp"
+#include "runtime/resources/role_name.hpp"
+#include "runtime/security/crypto.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace agora {
+
+namespace {
+
+/// Empty on a cluster without security.
+std::string sign_origin(const master_context& context, const agent_id& agent,
+                        const task_key& key, const std::string& recovery_data,
+                        const std::string& facts) {
+  const auto& authority = context.settings.authority;
+  if (!authority)
+    return {};
+  std::string digests;
+  for (const auto* part : {&agent.text(), &key.framework.text(),
+                           &key.task.text(), &recovery_data, &facts})
+    digests += sha256_of(*part);
+  return hmac_sha256(hmac_sha256(authority->key().token_key(), "task origin"),
+                     digests);
+}
+
+void add_frameworks(const cluster_state& state, const framework_record& last,
+                    cluster::TaskOrigin::Facts& facts) {
+  if (last.lineage)
+    add_frameworks(
+      state,
+      *state.find_framework(id_of<framework_id>(last.lineage->parent_id())),
+      facts);
+  // Any other would end at its failover timeout, and its tasks with it.
+  if (!last.is_long_lived())
+    return;
+  auto& added = *facts.add_frameworks();
+  *added.mutable_info() = last.info;
+  // A root may have one of these for each of its many tenants.
+  auto& roles = *added.mutable_info()->mutable_roles();
+  roles.erase(std::remove_if(roles.begin(), roles.end(), is_scheduler_role),
+              roles.end());
+  added.set_key(last.key);
+  if (last.lineage)
+    *added.mutable_lineage() = *last.lineage;
+}
+
+std::string reservation_key(const v1::Resource& part) {
+  return part.reservations().empty()
+           ? std::string{}
+           : part.reservations().rbegin()->SerializeAsString();
+}
+
+/// The agent's total has the whole of each reservation, and each volume as it
+/// was created rather than as this task mounts it.
+void add_reservations(const task_record& task,
+                      cluster::TaskOrigin::Facts& facts) {
+  std::set<std::string> used;
+  for (const auto& part : resources_to_wire(converted_part(task.amount)))
+    used.insert(reservation_key(part));
+  for (auto& part : resources_to_wire(converted_part(task.agent->total)))
+    if (used.contains(reservation_key(part)))
+      *facts.add_converted() = std::move(part);
+}
+
+cluster::TaskOrigin::Facts facts_of(const cluster_state& state,
+                                    const task_record& task,
+                                    const proposed_launch& launch) {
+  cluster::TaskOrigin::Facts facts;
+  facts.set_role(task.role.text());
+  add_frameworks(state, *task.framework, facts);
+  if (launch.group_executor)
+    *facts.mutable_group_executor() = *launch.group_executor;
+  if (task.amount.has_reservations())
+    add_reservations(task, facts);
+  return facts;
+}
+
+} // namespace
+
+void stamp_origins(const master_context& context, const framework_id& framework,
+                   proposed_launch& launch) {
+  for (auto& info : launch.tasks) {
+    info.clear_origin();
+    if (!info.has_recovery_data())
+      continue;
+    const task_key key{framework, id_of<task_id>(info.task_id())};
+    const auto* task = context.state.find_task(key);
+    if (task == nullptr)
+      continue;
+    cluster::TaskOrigin origin;
+    origin.set_facts(
+      facts_of(context.state, *task, launch).SerializeAsString());
+    origin.set_signature(sign_origin(context, task->agent->id, key,
+                                     info.recovery_data(), origin.facts()));
+    info.set_origin(origin.SerializeAsString());
+  }
+}
+
+std::optional<cluster::TaskOrigin::Facts>
+read_origin(const master_context& context, const agent_id& agent,
+            const session::HeldTask& held) {
+  cluster::TaskOrigin origin;
+  cluster::TaskOrigin::Facts facts;
+  if (!held.info().has_origin() || !origin.ParseFromString(held.info().origin())
+      || origin.facts().size() > 2 * description_bytes_limit
+      || !facts.ParseFromString(origin.facts()))
+    return std::nullopt;
+  auto expected = sign_origin(
+    context, agent,
+    {id_of<framework_id>(held.framework_id()), id_of<task_id>(held.task_id())},
+    held.info().recovery_data(), origin.facts());
+  if (!expected.empty() && !is_same_secret(expected, origin.signature()))
+    return std::nullopt;
+  return facts;
+}
+
+result<cluster::Entry> make_adoption(const master_context& context,
+                                     const agent_id& agent,
+                                     const session::HeldTask& held,
+                                     cluster::OrphanState state) {
+  auto origin = read_origin(context, agent, held);
+  auto facts = origin.value_or(cluster::TaskOrigin::Facts{});
+  auto info = held.info();
+  info.clear_origin();
+  if (!origin)
+    info.clear_recovery_data();
+  cluster::Entry entry;
+  auto& adopted = *entry.mutable_task_adopted();
+  copy_id(adopted.mutable_framework_id(), held.framework_id());
+  adopted.mutable_agent_id()->set_value(agent.text());
+  auto& task = *adopted.mutable_task();
+  copy_id(task.mutable_task_id(), held.task_id());
+  task.set_name(info.name());
+  task.set_task_info(info.SerializeAsString());
+  *task.mutable_resources() = info.resources();
+  if (const auto& executor
+      = info.has_executor() ? info.executor() : facts.group_executor();
+      executor.has_executor_id()) {
+    copy_id(task.mutable_executor_id(), executor.executor_id());
+    *task.mutable_executor_resources() = executor.resources();
+  }
+  if (held.has_launch_id())
+    set_wire(adopted.mutable_launch_id(), launch_id_of(held.launch_id()));
+  *adopted.mutable_status() = held.latest_status();
+  adopted.mutable_status()->clear_uuid();
+  const auto* framework
+    = context.state.find_framework(id_of<framework_id>(held.framework_id()));
+  adopted.set_role(origin ? facts.role() : "*");
+  if (!origin && framework != nullptr && framework->info.roles_size() > 0)
+    adopted.set_role(framework->info.roles(0));
+  if (context.state.version() >= recovery_since_version) {
+    adopted.set_orphan(state);
+    *adopted.mutable_converted() = facts.converted();
+  }
+  if (entry.ByteSizeLong() > entry_bytes_limit)
+    return fail(errc::too_large,
+                "the task's description and status are too large for the log");
+  return entry;
+}
+
+} // namespace agora

@@ -1,0 +1,27 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/master/core/master_context.hpp"
+
+// A backup lacks the tasks that are launched after it. So each task with
+// `recovery_data` takes to its agent what the log knows about it.
+
+namespace agora {
+
+/// Sets `origin` in the tasks of a committed launch.
+void stamp_origins(const master_context& context, const framework_id& framework,
+                   proposed_launch& launch);
+
+/// Nothing if the task has no origin, or this cluster has not signed it.
+std::optional<cluster::TaskOrigin::Facts>
+read_origin(const master_context& context, const agent_id& agent,
+            const session::HeldTask& held);
+
+/// The entry that takes an orphan into the log. Fails with errc::too_large.
+result<cluster::Entry> make_adoption(const master_context& context,
+                                     const agent_id& agent,
+                                     const session::HeldTask& held,
+                                     cluster::OrphanState state);
+
+} // namespace agora
