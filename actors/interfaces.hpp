@@ -213,6 +213,9 @@ using containerizer_actor = caf::typed_actor<
   // From the agent, for a tool. Fails: not_found, already_exists, conflict,
   // invalid_argument, limit_reached, launch_failed.
   caf::replies_to<session::ContainerRequest>::with<session::ContainerList>,
+  // From the health checker; answered in order. Fails: conflict, and then the
+  // container is killed.
+  caf::replies_to<ports_verify>::with<caf::ok_atom>,
   // From its worker threads.
   caf::reacts_to<actor_continuation>,
   // From the agent, for a tool. Fails: not_found, invalid_argument (path leads
@@ -223,6 +226,7 @@ using containerizer_actor = caf::typed_actor<
   caf::replies_to<sandbox_write>::with<caf::ok_atom>,
   // From the agent. Fails: io_failed.
   caf::replies_to<volume_remove>::with<caf::ok_atom>,
+  caf::replies_to<volume_restore>::with<caf::ok_atom>,
   // From the launcher's thread.
   caf::reacts_to<process_event>,
   // INTERNAL: look for old sandboxes.
@@ -242,6 +246,7 @@ using sandbox_keeper_actor = caf::typed_actor<
   caf::replies_to<sandbox_list>::with<sandbox_inventory>,
   // From the containerizer. Fails: io_failed.
   caf::replies_to<volume_remove>::with<caf::ok_atom>,
+  caf::replies_to<volume_restore>::with<caf::ok_atom>,
   // From the containerizer. What fails is logged.
   caf::reacts_to<volumes_purge>, caf::reacts_to<sandbox_remove>,
   caf::reacts_to<sandboxes_idle>>;

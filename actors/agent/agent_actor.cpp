@@ -217,6 +217,8 @@ void handle_master(agent_ptr self, session::MasterMessage& what) {
     state.owners.note(what.run_tasks().framework());
   if (code == message::kRemoveVolume)
     remove_destroyed_volume(self, what.remove_volume());
+  if (code == message::kMoveVolume)
+    remove_destroyed_volume(self, what.move_volume());
   if (code == message::kWriteFiles)
     write_task_files(self, *what.mutable_write_files());
   if (code == message::kResendStatuses)
@@ -359,6 +361,7 @@ void spawn_children(agent_ptr self) {
   with.clock = state.seams.clock;
   with.output = options.output;
   with.host = state.seams.containers;
+  with.ip = options.ip;
   sandbox_keepers keepers;
   keepers.maker = keeper();
   keepers.fetcher = state.seams.file_threads ? keeper() : keepers.maker;

@@ -87,6 +87,11 @@ struct container_resize {
   container_config_ptr config;
 };
 
+/// Asks whether a running container's exclusive ports are still its own.
+struct ports_verify {
+  container_id container;
+};
+
 /// From a worker thread: what its actor is to do next.
 struct actor_continuation {
   std::function<void()> run;
@@ -155,11 +160,25 @@ struct sandbox_prepare {
 /// Takes a destroyed volume out of its place, durably. Its data goes later.
 struct volume_remove {
   std::filesystem::path directory;
+  /// If set, the data is retained for this framework, from `now` on.
+  std::string owner = {};
+  std::chrono::system_clock::time_point now = {};
+};
+
+/// Puts the data that the framework `owner` has retained back in its place.
+struct volume_restore {
+  std::filesystem::path directory;
+  std::string owner;
 };
 
 /// Deletes the data of the volumes that were removed.
 struct volumes_purge {
   std::filesystem::path root;
+  /// Whether a volume that was retained at that time goes too. If null, all
+  /// retained volumes stay.
+  std::function<bool(std::chrono::system_clock::time_point)> is_expired = {};
+  /// The others go, oldest first, while the disk is at least this full.
+  double disk_limit = 1;
 };
 
 /// What is left for the fetcher once local files are copied: downloads and
@@ -232,9 +251,17 @@ struct container_exited {
 using container_event
   = std::variant<container_started, container_failed, container_exited>;
 
+/// A container is slow to start.
+struct container_wait {
+  container_id container;
+  /// "pulling image nginx:1.27".
+  std::string text;
+};
+
 /// What has become of one or more containers, in order.
 struct container_events {
   std::vector<container_event> events;
+  std::vector<container_wait> waits = {};
 };
 
 // -- built-in executors -------------------------------------------------------
@@ -275,6 +302,7 @@ struct checks_start {
   v1::CheckStatusInfo check_status;
   /// The file of the task's network namespace; empty on the host network.
   std::string network_namespace = {};
+  bool exclusive_ports = false;
 };
 
 struct checks_stop {
@@ -298,6 +326,8 @@ struct check_report {
   std::string message;
   /// A health check has failed too often in a row.
   bool kill = false;
+  /// If set, the report counts only if this container's ports are its own.
+  container_id port_owner = {};
 };
 
 // -- status streams -----------------------------------------------------------
@@ -390,6 +420,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::container_start)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::container_reattach)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::container_signal)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::container_resize)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::ports_verify)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::actor_continuation)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::containers_forget)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::containers_known)
@@ -402,6 +433,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::sandbox_list)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::sandbox_remove)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::sandboxes_idle)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::volume_remove)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::volume_restore)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::volumes_purge)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::process_event)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::container_events)

@@ -88,6 +88,9 @@ struct sandbox_gc_settings {
   double disk_headroom = 0.1;
   /// Between two looks.
   std::chrono::seconds interval{60};
+  /// How long retained volumes are kept. On a full disk they go after the
+  /// sandboxes.
+  std::chrono::seconds volume_retention{std::chrono::hours{24}};
 };
 
 /// How tasks' URIs are downloaded and their archives extracted.

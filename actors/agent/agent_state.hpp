@@ -133,7 +133,8 @@ void audit_on_agent(agent_ptr self, const principal_ptr& who,
 void answer_tool(agent_ptr self, session_number number,
                  session::ToolRequests& requests);
 
-/// Removes a destroyed volume, and tells the master once that is durable.
+/// Removes, retains or restores a volume's data, and tells the master once that
+/// is durable.
 void remove_destroyed_volume(agent_ptr self,
                              const session::DestroyedVolume& volume);
 

@@ -138,8 +138,10 @@ result<conversion> conversion_of(const v1::Offer::Operation& operation) {
     case wire_operation::UNRESERVE:
       return reversed(reserving(operation.unreserve().resources()));
     case wire_operation::CREATE:
+    case wire_operation::RESTORE:
       return creating(operation.create().volumes());
     case wire_operation::DESTROY:
+    case wire_operation::RETAIN:
       return reversed(creating(operation.destroy().volumes()));
     case wire_operation::GROW_VOLUME:
       return growing(operation.grow_volume());
@@ -154,15 +156,16 @@ v1::Offer::Operation make_operation(v1::Offer::Operation::Type type,
                                     const resources& what) {
   wire_operation made;
   made.set_type(type);
-  auto* list = type == wire_operation::RESERVE
-                 ? made.mutable_reserve()->mutable_resources()
-               : type == wire_operation::UNRESERVE
-                 ? made.mutable_unreserve()->mutable_resources()
-               : type == wire_operation::CREATE
-                 ? made.mutable_create()->mutable_volumes()
-               : type == wire_operation::DESTROY
-                 ? made.mutable_destroy()->mutable_volumes()
-                 : nullptr;
+  auto* list
+    = type == wire_operation::RESERVE
+        ? made.mutable_reserve()->mutable_resources()
+      : type == wire_operation::UNRESERVE
+        ? made.mutable_unreserve()->mutable_resources()
+      : type == wire_operation::CREATE || type == wire_operation::RESTORE
+        ? made.mutable_create()->mutable_volumes()
+      : type == wire_operation::DESTROY || type == wire_operation::RETAIN
+        ? made.mutable_destroy()->mutable_volumes()
+        : nullptr;
   AGORA_CHECK(list != nullptr);
   *list = resources_to_wire(what);
   return made;

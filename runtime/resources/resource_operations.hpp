@@ -15,11 +15,17 @@ struct conversion {
   resources converted;
 };
 
-/// Reads a RESERVE, UNRESERVE, CREATE, DESTROY, GROW_VOLUME or SHRINK_VOLUME.
+/// Reads an operation on reservations or persistent volumes.
 /// Fails with invalid_resources or invalid_argument if it is wrong in itself.
 result<conversion> conversion_of(const v1::Offer::Operation& operation);
 
-/// A RESERVE, UNRESERVE, CREATE or DESTROY of `what`.
+/// Whether it is a RETAIN or a RESTORE.
+inline bool moves_volumes(const v1::Offer::Operation& operation) {
+  return operation.type() == v1::Offer::Operation::RETAIN
+         || operation.type() == v1::Offer::Operation::RESTORE;
+}
+
+/// A RESERVE, UNRESERVE, CREATE, DESTROY, RETAIN or RESTORE of `what`.
 v1::Offer::Operation make_operation(v1::Offer::Operation::Type type,
                                     const resources& what);
 

@@ -77,6 +77,9 @@ std::string java_library_beside(const std::filesystem::path& program) {
 result<agent_options> make_options(const agent_node_settings& settings,
                                    const std::filesystem::path& work_dir,
                                    uint16_t port) {
+  // The service framework forgets a deleted app after that time.
+  if (settings.gc.volume_retention > std::chrono::days{30})
+    return fail(errc::invalid_config, "volume-retention: at most 30d");
   auto headroom = settings.gc.disk_headroom;
   if (!(headroom >= 0 && headroom <= 1))
     return fail(errc::invalid_config,
@@ -121,6 +124,9 @@ result<agent_options> make_options(const agent_node_settings& settings,
   options.gc = settings.gc;
   options.gc.interval = std::clamp(settings.gc.age, std::chrono::seconds{1},
                                    settings.gc.interval);
+  if (settings.gc.volume_retention.count() > 0)
+    options.gc.interval
+      = std::min(options.gc.interval, settings.gc.volume_retention);
   spdlog::info("agent offers resources=\"{}\"", to_string(*offered));
   return options;
 }
@@ -305,6 +311,8 @@ void add_agent_options(command& cmd, agent_node_settings& settings) {
              "how long sandboxes of ended tasks are kept");
   cmd.option("--sandbox-disk-headroom", settings.gc.disk_headroom,
              "fraction of the disk to keep free by removing them earlier");
+  cmd.option("--volume-retention", settings.gc.volume_retention,
+             "how long a deleted app's volumes are kept; less on a full disk");
   cmd.option("--fetcher-cache-size", settings.fetcher_cache,
              "disk space for each user's cached downloads; 0: no cache");
   add_isolation_options(cmd, settings.isolation);

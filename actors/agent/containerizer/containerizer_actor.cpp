@@ -7,6 +7,7 @@
 #include "actors/agent/containerizer/container_requests.hpp"
 #include "actors/agent/containerizer/disk_cleanup.hpp"
 #include "actors/agent/containerizer/disk_limits.hpp"
+#include "actors/agent/containerizer/exclusive_ports.hpp"
 #include "actors/agent/containerizer/process_changes.hpp"
 #include "actors/agent/containerizer/process_spec.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
@@ -131,6 +132,9 @@ containerizer(self_ptr self, containerizer_options options,
     [self](const session::ContainerRequest& request) {
       return answer_container_request(self, request);
     },
+    [self](const ports_verify& what) {
+      return verify_ports(self, what.container);
+    },
     [](const actor_continuation& next) {
       next.run();
     },
@@ -142,6 +146,9 @@ containerizer(self_ptr self, containerizer_options options,
     },
     [self](const volume_remove& what) {
       return destroy_volume(self, what);
+    },
+    [self](volume_restore& what) {
+      return self->delegate(self->state.keepers.maker, std::move(what));
     },
     [self](const process_event& event) {
       process_changed(self, event);

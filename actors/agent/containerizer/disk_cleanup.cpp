@@ -20,6 +20,18 @@ void purge_destroyed_volumes(containerizer_ptr self) {
              volumes_purge{volume_root(self->state.options.work_dir)});
 }
 
+void purge_retained_volumes(containerizer_ptr self, wall_time now) {
+  const auto& options = self->state.options;
+  auto is_expired
+    = [jumps = self->state.jumps,
+       oldest = now - options.gc.volume_retention](wall_time since) {
+        return jumps.corrected(since) <= oldest;
+      };
+  self->send(self->state.keepers.janitor,
+             volumes_purge{volume_root(options.work_dir), is_expired,
+                           1.0 - options.gc.disk_headroom});
+}
+
 void spare_sandboxes_in_use(containerizer_state& state) {
   for (auto& [id, which] : state.containers)
     state.spared.insert(which.what.sandbox.filename());
@@ -55,6 +67,8 @@ void collect_garbage(containerizer_ptr self, sandbox_inventory inventory) {
                           state.options.gc, now);
   if (!garbage.sandboxes.empty() || !garbage.expendable.empty())
     self->send(state.keepers.janitor, std::move(garbage));
+  // On a full disk, old logs must go before data does.
+  purge_retained_volumes(self, now);
 }
 
 } // namespace
@@ -74,9 +88,14 @@ destroy_volume(containerizer_ptr self, const volume_remove& what) {
         answer.deliver(fail(errc::conflict, "a task still uses it"));
         return;
       }
+      const auto& options = self->state.options;
+      auto removal = what;
+      removal.now = options.clock();
+      if (options.gc.volume_retention.count() == 0)
+        removal.owner.clear();
       self
-        ->request(self->state.keepers.maker, self->state.options.file_timeout,
-                  what)
+        ->request(self->state.keepers.maker, options.file_timeout,
+                  std::move(removal))
         .then(
           [self, answer, remover](caf::ok_atom done) mutable {
             self->state.volumes.release(remover);

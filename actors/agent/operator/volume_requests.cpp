@@ -11,26 +11,35 @@ void remove_destroyed_volume(agent_ptr self,
                              const session::DestroyedVolume& volume) {
   // Longer than the containerizer waits for the disk.
   constexpr std::chrono::seconds removal_timeout{900};
-  const auto& work_dir = self->state.books->options.work_dir;
-  self
-    ->request(
-      self->state.containers, removal_timeout,
-      volume_remove{volume_directory(work_dir, volume.role(), volume.id())})
-    .then(
-      [self, volume](caf::ok_atom) {
-        spdlog::info("volume removed role={} volume={}", volume.role(),
-                     volume.id());
-        session::AgentMessage message;
-        *message.mutable_volume_removed() = volume;
-        agent_effects effects;
-        effects.now.emplace_back(tell_master{std::move(message)});
-        perform(self, std::move(effects));
-      },
-      [volume](const caf::error& reason) {
-        spdlog::error("volume not removed; it is tried again when the agent "
-                      "restarts role={} volume={} reason={}",
-                      volume.role(), volume.id(), describe(reason));
-      });
+  const auto* done = volume.restores()    ? "restored"
+                     : volume.has_owner() ? "retained"
+                                          : "removed";
+  auto ask = [&](auto request) {
+    self->request(self->state.containers, removal_timeout, std::move(request))
+      .then(
+        [self, volume, done](caf::ok_atom) {
+          // Only the keeper knows whether there was data to restore.
+          if (!volume.restores())
+            spdlog::info("volume {} role={} volume={}", done, volume.role(),
+                         volume.id());
+          session::AgentMessage message;
+          *message.mutable_volume_removed() = volume;
+          agent_effects effects;
+          effects.now.emplace_back(tell_master{std::move(message)});
+          perform(self, std::move(effects));
+        },
+        [volume, done](const caf::error& reason) {
+          spdlog::error("volume not {}; it is tried again when the agent "
+                        "restarts role={} volume={} reason={}",
+                        done, volume.role(), volume.id(), describe(reason));
+        });
+  };
+  auto directory = volume_directory(self->state.books->options.work_dir,
+                                    volume.role(), volume.id());
+  if (volume.restores())
+    ask(volume_restore{directory, volume.owner()});
+  else
+    ask(volume_remove{directory, volume.owner()});
 }
 
 } // namespace agora

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/sandbox/command_files.hpp"
 #include "actors/agent/sandbox/config_files.hpp"
+#include "actors/agent/sandbox/retained_volumes.hpp"
 #include "actors/agent/sandbox/rotated_logs.hpp"
 #include "actors/agent/sandbox/sandbox_files.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
@@ -131,6 +132,9 @@ public:
     }
     if (auto err = make_sandbox(what.sandbox, user))
       return err;
+    for (const auto& volume : what.volumes)
+      if (auto err = reclaim_volume(volume.directory, what.sandbox))
+        return err;
     if (auto err = link_volumes(what, user))
       return err;
     if (!plan->copies.empty()) {

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/sandbox/sandbox_keeper_actor.hpp"
 
+#include "actors/agent/sandbox/retained_volumes.hpp"
 #include "actors/agent/sandbox/sandbox_collection.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
 
@@ -42,11 +43,19 @@ sandbox_keeper_actor::behavior_type sandbox_keeper(
       return answer(self->state.files->list(what.root));
     },
     [](const volume_remove& what) -> caf::result<caf::ok_atom> {
-      if (auto err = remove_volume(what.directory))
+      if (auto err = what.owner.empty() ? remove_volume(what.directory)
+                                        : retain_volume(what))
         return err;
       return caf::ok_atom::value;
     },
-    [](const volumes_purge& what) {
+    [](const volume_restore& what) -> caf::result<caf::ok_atom> {
+      if (auto err = restore_volume(what))
+        return err;
+      return caf::ok_atom::value;
+    },
+    [self](const volumes_purge& what) {
+      if (what.is_expired)
+        expire_volumes(*self->state.files, what);
       if (auto err = purge_volumes(what.root))
         spdlog::warn("destroyed volume not deleted reason={}", describe(err));
     },

@@ -77,9 +77,14 @@ status link_volumes(const sandbox_prepare& what,
                     const std::optional<user_ids>& user) {
   if (what.volumes.empty())
     return {};
-  for (const auto& volume : what.volumes)
+  for (const auto& volume : what.volumes) {
+    if (what.command.needs_volume_data()
+        && ::access(volume.directory.c_str(), F_OK) != 0)
+      return fail(errc::not_found, "the agent no longer has the data of volume "
+                                     + volume.directory.filename().string());
     if (auto err = make_volume(volume, user))
       return err;
+  }
   thread_rights rights;
   if (user)
     if (auto err = rights.take(*user))
@@ -96,25 +101,39 @@ status link_volumes(const sandbox_prepare& what,
   return {};
 }
 
+status move_volume(const std::filesystem::path& from,
+                   const std::filesystem::path& to) {
+  struct stat info {};
+  if (::lstat(from.c_str(), &info) != 0)
+    return errno == ENOENT ? status{}
+                           : volume_error("look at volume", from, errno);
+  auto parent = to.parent_path();
+  if (auto code = make_directories(parent, 0700))
+    return volume_error("make", parent, code.value());
+  // Renaming a directory needs the right to write in it.
+  if (S_ISDIR(info.st_mode))
+    ::chmod(from.c_str(), info.st_mode | S_IRWXU);
+  if (std::rename(from.c_str(), to.c_str()) != 0)
+    return volume_error("move volume", from, errno);
+  for (const auto& changed : {parent.parent_path(), parent, from.parent_path()})
+    if (auto err = sync_entries(changed))
+      return err;
+  return {};
+}
+
 status remove_volume(const std::filesystem::path& directory) {
   struct stat info {};
   if (::lstat(directory.c_str(), &info) != 0)
     return errno == ENOENT ? status{}
                            : volume_error("look at volume", directory, errno);
-  auto trash = directory.parent_path().parent_path() / trash_element;
-  if (auto code = make_directories(trash, 0700))
-    return volume_error("make", trash, code.value());
-  // Renaming a directory needs the right to write in it.
-  if (S_ISDIR(info.st_mode))
-    ::chmod(directory.c_str(), S_IRWXU);
-  if (std::rename(directory.c_str(),
-                  (trash / std::to_string(info.st_ino)).c_str())
-      != 0)
-    return volume_error("remove volume", directory, errno);
-  return sync_entries(directory.parent_path());
+  return move_volume(directory, directory.parent_path().parent_path()
+                                  / trash_element
+                                  / std::to_string(info.st_ino));
 }
 
 status purge_volumes(const std::filesystem::path& root) {
+  // On a full disk it could not be made when it is needed.
+  ::mkdir((root / trash_element).c_str(), 0700);
   auto trash = open_directory(root / trash_element, O_NOFOLLOW);
   status failed;
   std::error_code code;

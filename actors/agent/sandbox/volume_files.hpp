@@ -22,9 +22,16 @@ std::filesystem::path volume_directory(const std::filesystem::path& work_dir,
 
 /// Makes each volume's directory if this is its first use, gives it to `user`,
 /// and links it into the sandbox. A shared one stays with its first user.
-/// @returns errc::io_failed, naming the volume.
+/// @returns errc::io_failed, or errc::not_found if the command needs data that
+/// is not there; both name the volume.
 status link_volumes(const sandbox_prepare& what,
                     const std::optional<user_ids>& user);
+
+/// Renames a volume's directory, durably. Missing directories above `to` are
+/// made for the agent's user alone. A volume that is not there is no error.
+/// @returns errc::io_failed.
+status move_volume(const std::filesystem::path& from,
+                   const std::filesystem::path& to);
 
 /// Moves the volume to the trash, durably. One that is not there is no error.
 /// @returns errc::io_failed.

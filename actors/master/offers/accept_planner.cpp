@@ -87,7 +87,8 @@ private:
 
   status check_operation_room(const v1::Offer::Operation& operation) const {
     auto bytes = operation.ByteSizeLong();
-    if (state_.version() < sharing_since_version)
+    if (state_.version() < (moves_volumes(operation) ? retention_since_version
+                                                     : sharing_since_version))
       return fail(errc::version_mismatch,
                   "every master must be upgraded first");
     if (attempts_ > operations_per_entry || plan_.parts.size() > 1

@@ -84,16 +84,22 @@ void operation_handler::reconcile(
 
 void operation_handler::remove_volumes(
   const agent_id& agent, const std::vector<session::DestroyedVolume>& volumes) {
-  if (auto session = context_.agents.session_of(agent))
-    for (const auto& volume : volumes)
-      *context_.out.to_agent(*session).mutable_remove_volume() = volume;
+  auto session = context_.agents.session_of(agent);
+  if (!session)
+    return;
+  for (const auto& volume : volumes) {
+    auto& message = context_.out.to_agent(*session);
+    *(volume.has_owner() ? message.mutable_move_volume()
+                         : message.mutable_remove_volume())
+      = volume;
+  }
 }
 
 void operation_handler::volume_removed(const agent_id& agent,
                                        const session::DestroyedVolume& volume) {
   for (const auto& known : context_.state.find_agent(agent)->destroyed) {
     if (known.index() != volume.index() || known.role() != volume.role()
-        || known.id() != volume.id())
+        || known.id() != volume.id() || known.restores() != volume.restores())
       continue;
     cluster::Entry entry;
     entry.mutable_volume_removed()->mutable_agent_id()->set_value(agent.text());

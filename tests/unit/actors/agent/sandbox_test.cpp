@@ -3,6 +3,7 @@
 #include "actors/agent/containerizer/process_limits.hpp"
 #include "actors/agent/containerizer/process_spec.hpp"
 #include "actors/agent/sandbox/command_files.hpp"
+#include "actors/agent/sandbox/retained_volumes.hpp"
 #include "actors/agent/sandbox/sandbox_files.hpp"
 #include "actors/agent/sandbox/sandbox_gc_policy.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
@@ -42,6 +43,22 @@ TEST(SandboxLayoutTest, IdsBecomeNamesThatLeadNowhereElse) {
   auto b = path_element(std::string(5000, 'x') + "b");
   EXPECT_LE(a.size(), path_element_bytes);
   EXPECT_NE(a, b);
+}
+
+TEST(RetainedVolumeTest, OnlyItsFrameworkAndRoleGetItBack) {
+  const scratch_directory root;
+  const fs::path volume = root.file("alpha/v");
+  fs::create_directories(volume / "data");
+  // A master repeats a request whose answer was lost.
+  for (auto now : {1h, 2h})
+    ASSERT_FALSE(retain_volume({volume, "first", wall_time{now}}));
+  ASSERT_FALSE(restore_volume({volume, "second"}));
+  ASSERT_FALSE(restore_volume({root.file("bravo/v"), "first"}));
+  EXPECT_FALSE(fs::exists(volume) || fs::exists(root.file("bravo/v")));
+  for (int round = 0; round < 2; ++round) {
+    ASSERT_FALSE(restore_volume({volume, "first"}));
+    EXPECT_TRUE(fs::exists(volume / "data"));
+  }
 }
 
 TEST(SandboxGcTest, DefaultsKeepTwoDayOldSandboxOnADiskWithRoom) {

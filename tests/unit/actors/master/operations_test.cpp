@@ -181,6 +181,23 @@ TEST_F(OperationsTest, AnAgentThatWasAwayRemovesWhatWasDestroyed) {
   EXPECT_EQ(change(agent, operation::CREATE, volume("v")), "");
 }
 
+TEST_F(OperationsTest, RestoreIsRefusedUntilTheAgentHasRetainedTheData) {
+  create(volume("v"));
+  EXPECT_THAT(change(agent, operation::RETAIN, volume("v")),
+              testing::HasSubstr("only a framework"));
+  accept(db, {make_operation(operation::RETAIN, volume("v"))});
+  bench.lose(agent.session);
+  agent = attach("a1", machine);
+  session::AgentMessage moved;
+  *moved.mutable_volume_removed() = told.back().move_volume();
+  EXPECT_NE(moved.volume_removed().owner(), "");
+  accept(db, {named("r", operation::RESTORE, volume("v"))});
+  EXPECT_THAT(outcomes(db), one_with("has yet to remove its data"));
+  bench.from_agent(agent.session, moved);
+  accept(db, {named("r", operation::RESTORE, volume("v"))});
+  EXPECT_EQ(outcomes(db), words{"r FINISHED"});
+}
+
 TEST_F(OperationsTest, AnOperatorsChangeFollowsALaunchThatIsInFlight) {
   bench.hold_log = true;
   launch(db, "t", "cpus:3");

@@ -1,0 +1,120 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/agent/sandbox/retained_volumes.hpp"
+
+#include "actors/agent/sandbox/sandbox_layout.hpp"
+#include "actors/agent/sandbox/volume_files.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include <charconv>
+#include <map>
+
+namespace agora {
+
+namespace {
+
+/// No role has such a directory: path_element escapes a leading dot.
+constexpr auto retained_prefix = ".retained.";
+
+using retained_by_time = std::multimap<wall_time, std::filesystem::path>;
+
+std::filesystem::path retained_directory(const std::filesystem::path& volume) {
+  auto role = volume.parent_path();
+  return role.parent_path() / (retained_prefix + role.filename().string());
+}
+
+/// With the framework, because a later tenant may get the same role.
+/// @param owner The framework's id as a path_element.
+std::string retained_name(const std::filesystem::path& volume,
+                          const std::string& owner) {
+  return "." + path_element(owner + "/" + volume.filename().string());
+}
+
+/// @param name If not empty, only those with this retained_name.
+retained_by_time list_retained(const std::filesystem::path& directory,
+                               const std::string& name, std::error_code& code) {
+  retained_by_time found;
+  for (std::filesystem::directory_iterator at{directory, code};
+       !code && at != std::filesystem::directory_iterator{};
+       at.increment(code)) {
+    auto text = at->path().filename().string();
+    uint32_t seconds = 0;
+    auto read
+      = std::from_chars(text.data(), text.data() + text.size(), seconds);
+    if (read.ec == std::errc{} && (name.empty() || name == read.ptr))
+      found.emplace(wall_time{std::chrono::seconds{seconds}}, at->path());
+  }
+  return found;
+}
+
+status take_back(const std::filesystem::path& volume,
+                 const std::string& owner) {
+  std::error_code code;
+  if (std::filesystem::exists(volume, code))
+    return {};
+  auto found = list_retained(retained_directory(volume),
+                             retained_name(volume, owner), code);
+  if (code && code != std::errc::no_such_file_or_directory)
+    return fail(errc::io_failed,
+                "cannot list retained volumes: " + code.message());
+  if (found.empty())
+    return {};
+  auto err = move_volume(found.rbegin()->second, volume);
+  if (!err)
+    spdlog::info("volume restored path={}", volume.string());
+  return err;
+}
+
+} // namespace
+
+status retain_volume(const volume_remove& what) {
+  auto since
+    = std::chrono::ceil<std::chrono::seconds>(what.now.time_since_epoch());
+  return move_volume(
+    what.directory,
+    retained_directory(what.directory)
+      / (std::to_string(since.count())
+         + retained_name(what.directory, path_element(what.owner))));
+}
+
+status restore_volume(const volume_restore& what) {
+  return take_back(what.directory, path_element(what.owner));
+}
+
+status reclaim_volume(const std::filesystem::path& directory,
+                      const std::filesystem::path& sandbox) {
+  auto framework = sandbox.parent_path().parent_path();
+  return take_back(directory, framework.filename());
+}
+
+size_t expire_volumes(sandbox_files& files, const volumes_purge& what) {
+  retained_by_time all;
+  std::error_code code;
+  std::error_code ignored;
+  for (std::filesystem::directory_iterator at{what.root, code};
+       !code && at != std::filesystem::directory_iterator{}; at.increment(code))
+    if (at->path().filename().string().starts_with(retained_prefix))
+      all.merge(list_retained(at->path(), {}, ignored));
+  size_t deleted = 0;
+  for (const auto& [since, path] : all) {
+    auto is_early = !what.is_expired(since);
+    if (is_early && files.disk_used(what.root) < what.disk_limit)
+      break;
+    // Through the trash, so that a restore gets all of the data or none.
+    auto err = remove_volume(path);
+    if (!err)
+      err = purge_volumes(what.root);
+    if (err) {
+      spdlog::warn("retained volume not deleted reason={}", describe(err));
+      continue;
+    }
+    ++deleted;
+    spdlog::log(is_early ? spdlog::level::warn : spdlog::level::info,
+                "retained volume deleted path={} for_disk_space={}",
+                path.string(), is_early);
+  }
+  return deleted;
+}
+
+} // namespace agora
