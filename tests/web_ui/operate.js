@@ -20,7 +20,7 @@ const pod = {id: "/shop/cache", containers: [{name: "main",
 
 inBrowser(async ({page, role, see, follow, step}) => {
   const dialog = page.getByRole("dialog");
-  const editor = role("textbox", "Definition in JSON");
+  const editor = role("textbox", "Definition in JSON or YAML");
   const state = (name) => see(name, page.locator(".heading .badge"));
   const click = (name) => role("button", name).click();
   const confirm = async (name) => {
@@ -214,6 +214,13 @@ inBrowser(async ({page, role, see, follow, step}) => {
     await confirm("Delete");
     await role("link", "cache").waitFor();
     assert.strictEqual(await role("link", "web").count(), 0);
+  });
+  await step("restore", async () => {
+    await follow("Deleted apps");
+    await click("Restore");
+    await confirm("Restore");
+    await follow("Apps");
+    await role("link", "web").waitFor();
   });
   await step("stale data is marked", async () => {
     kill(standby);

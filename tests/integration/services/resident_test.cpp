@@ -11,6 +11,7 @@ using testing::HasSubstr;
 class ResidentTest : public ServicesTest {
 protected:
   void SetUp() override {
+    agent_flags.insert(agent_flags.end(), {"--volume-retention", "0s"});
     ServicesTest::SetUp();
     auto deployed = deploy(redis(64));
     ASSERT_EQ(deployed.code, 0) << deployed.err;

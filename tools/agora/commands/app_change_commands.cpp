@@ -1,11 +1,14 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/model/definition_kind.hpp"
+#include "actors/frameworks/service/model/service_id.hpp"
 #include "runtime/base/await_condition.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/yaml/yaml_reader.hpp"
 #include "tools/agora/client/services_client.hpp"
 #include "tools/agora/commands/app_commands.hpp"
+#include "tools/agora/output/history_views.hpp"
 #include "tools/agora/output/service_views.hpp"
 
 #include <algorithm>
@@ -90,6 +93,77 @@ bool is_pod(const json_value& found) {
   return !found["spec"].is_null();
 }
 
+/// Marathon's route wherever it has one, which older schedulers serve too.
+std::string deployment_route(const json_value& definition) {
+  using service::definition_kind;
+  using service::kind_of_definition;
+  if (definition.is<json_array>())
+    return std::ranges::all_of(definition.items(),
+                               [](const auto& item) {
+                                 return kind_of_definition(item)
+                                        == definition_kind::app;
+                               })
+             ? "/v2/apps?partialUpdate=false"
+             : "/agora/definitions";
+  auto kind = kind_of_definition(definition);
+  if (kind == definition_kind::group)
+    return "/v2/groups";
+  // In a URL, the ".." of an id would lead to another route.
+  app_settings named;
+  named.id = service::resolve_id(definition["id"].text())
+               .value_or(definition["id"].text());
+  return kind == definition_kind::pod
+           ? "/v2/pods" + named.path()
+           : "/v2/apps" + named.path() + "?partialUpdate=false";
+}
+
+std::string dry_run_view(const json_value& plan, const view_style& style) {
+  auto volumes = lost_volumes_view(plan["deletes"].items(), style);
+  return plan_view(plan, style)
+         + (volumes.empty() ? ""
+                            : "\n" + volumes
+                                + "`agora app restore` brings the data back "
+                                  "while the agents retain it.\n");
+}
+
+/// Shows what a change would delete, if anything, and asks.
+status check_deletions_confirmed(services_client& api,
+                                 const tool_settings& tool, const char* method,
+                                 const std::string& path,
+                                 const json_value& body) {
+  auto plan = api.ask(method, path + "&dryRun=true&embed=agora", body);
+  if (!plan)
+    return plan.error();
+  size_t count = 0;
+  for (const auto& step : plan->body["steps"].items())
+    for (const auto& one : step["actions"].items())
+      count += one["action"].text().starts_with("Stop") ? 1 : 0;
+  if (count == 0)
+    return {};
+  std::fputs(dry_run_view(plan->body, style_of(tool)).c_str(), stderr);
+  return check_confirmed(tool, "Delete " + std::to_string(count)
+                                 + (count == 1 ? " app?" : " apps?"));
+}
+
+/// A list of one {id, volumes}: those that the wipe at `path` would destroy.
+result<json_array> plan_wipe(services_client& api, const app_settings& app,
+                             const std::string& path) {
+  if (auto tried = api.ask("DELETE", path + "&dryRun=true"); !tried)
+    return tried.error();
+  auto all = api.get("/agora/volumes" + app.path());
+  // An older scheduler cannot list them, which must not prevent a wipe.
+  if (!all && !app.dry_run && code_of(all.error()) == errc::not_found)
+    return json_array{};
+  if (!all)
+    return all.error();
+  auto volumes = (*all)["volumes"].items();
+  std::erase_if(volumes, [&](const json_value& one) {
+    return !app.instance.starts_with(one["instance"].text())
+           && !app.instance.starts_with(one["reservation"].text());
+  });
+  return json_array(1, all->set("volumes", std::move(volumes)));
+}
+
 } // namespace
 
 result<json_value> read_definition_file(const std::string& file) {
@@ -97,11 +171,9 @@ result<json_value> read_definition_file(const std::string& file) {
   auto text = read_text_file(file, file_bytes);
   if (!text)
     return fail(errc::io_failed, text_of(text.error()));
-  auto start = trim_blanks(*text);
-  auto is_json = !file.ends_with(".yaml") && !file.ends_with(".yml")
-                 && (file.ends_with(".json") || start.starts_with('{')
-                     || start.starts_with('['));
-  auto parsed = is_json ? parse_json(*text) : parse_yaml(*text);
+  auto is_yaml = file.ends_with(".yaml") || file.ends_with(".yml")
+                 || (!file.ends_with(".json") && looks_like_yaml(*text));
+  auto parsed = is_yaml ? parse_yaml(*text) : parse_authored_json(*text);
   if (!parsed)
     return fail(errc::malformed_message, file + ": " + text_of(parsed.error()));
   // The output of GET /v2/apps/ID and of `agora app show`.
@@ -118,7 +190,14 @@ tool_exit send_change(services_client& api, const tool_settings& tool,
                       std::string path, const json_value& body,
                       const std::string& done) {
   path += path.find('?') == std::string::npos ? "?" : "&";
-  path += "force=" + to_json(app.force) + "&dryRun=" + to_json(app.dry_run);
+  path += "force=" + to_json(app.force);
+  auto may_delete
+    = path.starts_with("/agora/definitions") || path.starts_with("/v2/groups")
+      || (path.starts_with("/v2/") && method == std::string_view{"DELETE"});
+  if (may_delete && !app.dry_run && asks_first(tool))
+    if (auto refused = check_deletions_confirmed(api, tool, method, path, body))
+      return report(refused);
+  path += app.dry_run ? "&dryRun=true&embed=agora" : "&dryRun=false";
   if (app.rollback_after)
     path += "&rollbackAfter="
             + to_json(static_cast<double>(app.rollback_after->count()) / 1000);
@@ -127,7 +206,7 @@ tool_exit send_change(services_client& api, const tool_settings& tool,
     return report(answer.error());
   if (app.dry_run)
     return tool.json() ? print_json(answer->body)
-                       : print_text(plan_view(answer->body, style_of(tool)));
+                       : print_text(dry_run_view(answer->body, style_of(tool)));
   if (!app.wait)
     return tool.json()
              ? print_json(json_object{{"deploymentId", answer->deployment},
@@ -140,25 +219,12 @@ tool_exit send_change(services_client& api, const tool_settings& tool,
 }
 
 tool_exit deploy_app(const tool_settings& tool, const app_settings& app) {
-  auto read = read_definition_file(app.file);
-  if (!read)
-    return report(read.error());
-  const auto& definition = *read;
-  auto has = [&](const char* key) {
-    return !definition[key].is_null();
-  };
+  auto definition = read_definition_file(app.file);
+  if (!definition)
+    return report(definition.error());
   services_client api{tool, app.services};
-  auto named = app;
-  named.id = definition["id"].text();
-  if (has("containers"))
-    return send_change(api, tool, app, "PUT", "/v2/pods" + named.path(),
-                       definition);
-  if (has("apps") || has("groups") || has("pods"))
-    return send_change(api, tool, app, "PUT", "/v2/groups", definition);
-  auto path
-    = definition.is<json_array>() ? "/v2/apps" : "/v2/apps" + named.path();
-  return send_change(api, tool, app, "PUT", path + "?partialUpdate=false",
-                     definition);
+  return send_change(api, tool, app, "PUT", deployment_route(*definition),
+                     *definition);
 }
 
 tool_exit scale_app(const tool_settings& tool, const app_settings& app) {
@@ -177,31 +243,6 @@ tool_exit scale_app(const tool_settings& tool, const app_settings& app) {
 tool_exit restart_app(const tool_settings& tool, const app_settings& app) {
   services_client api{tool, app.services};
   return send_change(api, tool, app, "POST", "/agora/restart" + app.path());
-}
-
-tool_exit roll_back_app(const tool_settings& tool, const app_settings& app) {
-  services_client api{tool, app.services};
-  auto found = find_app_or_pod(api, app);
-  if (!found)
-    return report(found.error());
-  auto path = (is_pod(*found) ? "/v2/pods" : "/v2/apps") + app.path();
-  auto listed = api.get(path + (is_pod(*found) ? "::versions" : "/versions"));
-  if (!listed)
-    return report(listed.error());
-  const auto& versions
-    = (is_pod(*found) ? *listed : (*listed)["versions"]).items();
-  if (app.version.empty() && versions.size() < 2)
-    return report(fail(errc::conflict, app.id + " has no earlier version"));
-  auto version = app.version.empty() ? versions[1].text() : app.version;
-  // A deployment that is stuck is the usual reason for a rollback.
-  auto forced = app;
-  forced.force = true;
-  if (!is_pod(*found))
-    return send_change(api, tool, forced, "PUT", path,
-                       json_object{{"version", version}});
-  auto earlier = api.get(path + "::versions/" + percent_encode(version));
-  return earlier ? send_change(api, tool, forced, "PUT", path, *earlier)
-                 : report(earlier.error());
 }
 
 tool_exit destroy_app(const tool_settings& tool, const app_settings& app) {
@@ -231,8 +272,21 @@ tool_exit wipe_instance(const tool_settings& tool, const app_settings& app) {
     return report(fail(errc::invalid_config, "INSTANCE is empty"));
   auto path = is_pod(*found) ? "/v2/pods" + app.path() + "::instances/"
                              : "/v2/apps" + app.path() + "/tasks/";
-  auto answer
-    = api.ask("DELETE", path + percent_encode(app.instance) + "?wipe=true");
+  path += percent_encode(app.instance) + "?wipe=true";
+  if (app.dry_run || asks_first(tool)) {
+    auto lost = plan_wipe(api, app, path);
+    if (!lost)
+      return report(lost.error());
+    auto text
+      = lost_volumes_view(*lost, style_of(tool)) + "A wipe cannot be undone.\n";
+    if (app.dry_run)
+      return tool.json() ? print_json(json_object{{"wipes", *lost}})
+                         : print_text(text);
+    std::fputs(text.c_str(), stderr);
+    if (auto refused = check_confirmed(tool, "Wipe " + app.instance + "?"))
+      return report(refused);
+  }
+  auto answer = api.ask("DELETE", path);
   if (!answer)
     return report(answer.error());
   return tool.json()

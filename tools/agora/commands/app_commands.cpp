@@ -63,18 +63,30 @@ void add_app_commands(command& line, command& explain,
     .argument("INSTANCES", app.instances, "how many");
   changes(of_app(add(apps, "restart", restart_app,
                      "Replaces all instances, as an upgrade does.")));
+  of_app(add(apps, "versions", list_versions,
+             "Lists the versions, and what each one changed."));
   changes(of_app(add(apps, "rollback", roll_back_app,
                      "Returns to the version before the present one.")))
-    .option("--to", app.version, "return to this version instead");
+    .option("--to", app.version,
+            "return to this version instead; previous-config: the last one "
+            "that differs in more than scale");
   changes(
     of_app(
       add(apps, "destroy", destroy_app,
           "Stops all instances, and deletes the definition and its volumes.")))
     .flag("--group", app.group, "ID is a group: destroy all that it holds");
-  of_app(add(apps, "wipe", wipe_instance,
-             "Replaces a resident instance, and destroys its volumes."))
-    .argument("INSTANCE", app.instance,
-              "the id of its task, instance or reservation");
+  add(apps, "deleted", list_deleted_apps, "Lists the deleted apps and pods.");
+  changes(
+    of_app(add(apps, "restore", restore_app,
+               "Brings back a deleted app, pod or group, with its data.")))
+    .option("--deleted-at", app.version,
+            "undo this deletion instead of the last");
+  auto& wipe = of_app(
+    add(apps, "wipe", wipe_instance,
+        "Replaces a resident instance, and destroys its volumes for good."));
+  wipe.flag("--dry-run", app.dry_run, "show the volumes, and change nothing");
+  wipe.argument("INSTANCE", app.instance,
+                "the id of its task, instance or reservation");
   auto& logs = of_app(add(apps, "logs", show_app_logs,
                           "Copies what the instances have written."));
   logs.flag("-f,--follow", app.follow, "go on while they run");

@@ -64,9 +64,14 @@ tool_exit send_change(services_client& api, const tool_settings& tool,
 tool_exit deploy_app(const tool_settings& tool, const app_settings& app);
 tool_exit scale_app(const tool_settings& tool, const app_settings& app);
 tool_exit restart_app(const tool_settings& tool, const app_settings& app);
-tool_exit roll_back_app(const tool_settings& tool, const app_settings& app);
 tool_exit destroy_app(const tool_settings& tool, const app_settings& app);
 tool_exit wipe_instance(const tool_settings& tool, const app_settings& app);
+
+// app_history_commands.cpp
+tool_exit list_versions(const tool_settings& tool, const app_settings& app);
+tool_exit roll_back_app(const tool_settings& tool, const app_settings& app);
+tool_exit list_deleted_apps(const tool_settings& tool, const app_settings& app);
+tool_exit restore_app(const tool_settings& tool, const app_settings& app);
 
 // app_inspect_commands.cpp
 tool_exit list_apps(const tool_settings& tool, const app_settings& app);

@@ -48,6 +48,10 @@ tool_exit teardown_framework(const tool_settings& settings,
       || (subtree.frameworks_size() == 1 && is_tenant(*found)))
     if (auto refused = announce_removal(settings, subtree, recursive))
       return report(refused);
+  if (auto refused = check_confirmed(
+        settings, "End framework " + found->info().name()
+                    + " with its tasks and its stored state, for good?"))
+    return report(refused);
   session::ToolRequest request;
   request.mutable_teardown_framework()->set_recursive(recursive);
   *request.mutable_teardown_framework()->mutable_framework_id()
@@ -66,6 +70,10 @@ tool_exit mark_agent_gone(const tool_settings& settings,
     return report(found.error());
   auto& id = found->info().id();
   auto tasks = std::to_string(found->tasks());
+  if (auto refused = check_confirmed(
+        settings, "Write off the agent on " + found->info().hostname()
+                    + " with its tasks and volumes, for good?"))
+    return report(refused);
   session::ToolRequest request;
   *request.mutable_mark_agent_gone()->mutable_agent_id() = id;
   request.mutable_mark_agent_gone()->set_force(force);

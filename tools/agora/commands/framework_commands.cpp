@@ -39,6 +39,10 @@ tool_exit remove_child(const nesting_request& asked, const std::string& kind) {
   if (asked.app.dry_run)
     return asked.tool.json() ? print_json(tree_json(child->subtree))
                              : tool_exit::ok;
+  if (auto refused = check_confirmed(
+        asked.tool, "Remove " + kind + " " + asked.path()
+                      + " with its tasks and its stored state, for good?"))
+    return report(refused);
   // A deployment that is stuck is a usual reason for a removal.
   child->in_parent.force = true;
   child->in_parent.wait = !asked.what.no_wait;

@@ -311,10 +311,13 @@ tool_exit destroy_volume(const tool_settings& tool,
                          const sharing_settings& what) {
   return resource_request{tool, what}.run(
     "destroyed volume " + what.volume,
-    [](resource_request& change) -> result<wire_operation> {
+    [&](resource_request& change) -> result<wire_operation> {
       auto volume = change.find_volume();
       if (!volume)
         return std::move(volume.error());
+      if (auto refused = check_confirmed(tool, "Destroy volume " + what.volume
+                                                 + " with its data, for good?"))
+        return refused;
       wire_operation operation;
       operation.set_type(wire_operation::DESTROY);
       *operation.mutable_destroy()->add_volumes() = std::move(*volume);

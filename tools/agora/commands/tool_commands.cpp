@@ -36,6 +36,8 @@ tool_commands::tool_commands() {
   line.option("--ca-file", settings.ca_file, "ca.pem of a secure cluster");
   line.option("--token-file", settings.token_file,
               "file with a token, in place of AGORA_TOKEN");
+  line.flag("-y,--yes", settings.yes,
+            "on a terminal, do not ask before data is destroyed");
   line.version("agora " AGORA_VERSION);
   add_inspection();
   add_state();
@@ -172,14 +174,14 @@ void tool_commands::add_changes() {
   });
 
   auto& orphans = line.subcommand(
-    "orphans", "Lists tasks that an agent holds and the log does not know.");
+    "orphans", "Lists tasks that are newer than a restored backup.");
   act(orphans, [this] {
     return show_orphans(settings);
   });
   act(orphans.subcommand("list", "Lists them."), [this] {
     return show_orphans(settings);
   });
-  auto& adopt = orphans.subcommand("adopt", "Takes one into the log.");
+  auto& adopt = orphans.subcommand("adopt", "Gives one back to its framework.");
   adopt.argument("ID", id, "the task's id, or the beginning or end of it");
   act(adopt, [this] {
     return resolve_orphan(settings, id, session::ResolveOrphan::ADOPT);

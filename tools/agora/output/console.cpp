@@ -2,12 +2,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/output/console.hpp"
 
+#include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/wall_clock.hpp"
 #include "runtime/json/json_codec.hpp"
 
 #include <cstdio>
 #include <cstdlib>
+#include <iostream>
 #include <unistd.h>
 
 namespace agora {
@@ -40,6 +42,26 @@ tool_exit print_text(const std::string& text) {
       || std::fflush(stdout) != 0)
     return report(fail(errc::io_failed, "cannot write to standard output"));
   return tool_exit::ok;
+}
+
+bool asks_first(const tool_settings& settings) {
+  // An interactive shell makes a command the leader of the foreground process
+  // group. In a script it is not, so a script never waits for an answer.
+  return !settings.yes && tcgetpgrp(STDIN_FILENO) == getpid()
+         && isatty(STDOUT_FILENO) == 1 && isatty(STDERR_FILENO) == 1;
+}
+
+status check_confirmed(const tool_settings& settings,
+                       const std::string& question) {
+  if (!asks_first(settings))
+    return {};
+  std::fprintf(stderr, "%s [y/N] ", printable(question).c_str());
+  std::string line;
+  std::getline(std::cin, line);
+  auto answer = ascii_lower(trim_blanks(line));
+  return answer == "y" || answer == "yes"
+           ? status{}
+           : fail(errc::conflict, "not confirmed; nothing was changed");
 }
 
 tool_exit report(const status& why) {

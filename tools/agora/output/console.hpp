@@ -43,6 +43,8 @@ struct tool_settings {
   /// For a secure cluster.
   std::string ca_file = {};
   std::string token_file = {};
+  /// Commands that destroy data do not ask.
+  bool yes = false;
 
   bool json() const {
     return output == "json";
@@ -58,6 +60,15 @@ tool_exit print_json(const google::protobuf::Message& answer);
 
 /// Prints text for people.
 tool_exit print_text(const std::string& text);
+
+/// Whether a command must ask before it destroys data: without --yes, and only
+/// if it was typed at a terminal, so that scripts keep working.
+bool asks_first(const tool_settings& settings);
+
+/// Asks `question` if asks_first().
+/// @returns errc::conflict unless the answer is yes.
+status check_confirmed(const tool_settings& settings,
+                       const std::string& question);
 
 /// Prints "agora: ..." on standard error; returns the exit code for `why`.
 tool_exit report(const status& why);

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/api_call.hpp"
 
+#include "actors/frameworks/service/api/route_handlers.hpp"
 #include "runtime/base/text_file.hpp"
 
 #include <algorithm>
@@ -33,7 +34,7 @@ bool api_call::wants_text() const {
 http_response api_call::deploy(
   service_change change,
   const std::function<http_response(const change_outcome&)>& accepted) {
-  change.force = flag("force");
+  change.force = change.force || flag("force");
   auto dry_run = change.dry_run = flag("dryRun");
   if (auto text = parameter("rollbackAfter"); !text.empty()) {
     double seconds = 0;
@@ -47,8 +48,12 @@ http_response api_call::deploy(
   auto outcome = machine.deployments.submit(std::move(change), found);
   if (!found.errors.empty())
     return invalid();
-  if (dry_run)
-    return json_response(json_object{{"steps", write_steps(outcome.steps)}});
+  if (dry_run) {
+    json_value plan = json_object{{"steps", write_steps(outcome.steps)}};
+    if (embeds("agora"))
+      plan.set("deletes", deletions_of(table(), outcome.steps));
+    return json_response(plan);
+  }
   if (!outcome.locked_by.empty())
     return json_response(
       json_object{

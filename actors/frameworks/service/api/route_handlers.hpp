@@ -84,6 +84,21 @@ http_response remove_framework(api_call& call);
 http_response create_tenant(api_call& call);
 http_response update_tenant(api_call& call);
 
+// deletion_routes.cpp
+http_response list_volumes(api_call& call);
+http_response list_deleted(api_call& call);
+http_response restore_deleted(api_call& call);
+
+/// The services that a planned change would delete, with their volumes.
+json_array deletions_of(const service_table& table,
+                        const deployment_steps& steps);
+
+/// The 404 for an app, which says if it can be restored.
+http_response explain_missing(const api_call& call);
+
+/// How far the restore of a reservation is; empty if there is none.
+std::string explain_restore(const api_call& call, const std::string& id);
+
 // explain_route.cpp
 http_response explain_service(api_call& call);
 

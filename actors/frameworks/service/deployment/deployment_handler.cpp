@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/deployment/deployment_handler.hpp"
 
+#include "actors/frameworks/service/deployment/restore_planner.hpp"
+
 #include <algorithm>
 
 namespace agora::service {
@@ -62,6 +64,9 @@ change_outcome deployment_handler::deploy(service_change change,
   if (!outcome.locked_by.empty() && !change.force)
     return outcome;
   outcome.deployment_id = context_.new_uuid();
+  remember_groups(table, change, outcome.version);
+  if (change.before_apply)
+    change.before_apply();
   context_.commits.atomically([&] {
     for (const auto& id : outcome.locked_by)
       cancel(id, reason);

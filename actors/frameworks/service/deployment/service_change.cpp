@@ -6,9 +6,11 @@
 #include "actors/frameworks/service/deployment/port_assigner.hpp"
 #include "actors/frameworks/service/deployment/rollout_planner.hpp"
 #include "actors/frameworks/service/deployment/scope_rules.hpp"
+#include "actors/frameworks/service/model/capacity.hpp"
 #include "actors/frameworks/service/model/extension_codec.hpp"
 #include "actors/frameworks/service/model/framework_codec.hpp"
 #include "actors/frameworks/service/model/volume_codec.hpp"
+#include "actors/frameworks/service/state/orphans.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 
@@ -17,22 +19,6 @@
 namespace agora::service {
 
 namespace {
-
-bool is_same_config(const Spec& left, const Spec& right) {
-  auto scaled = right;
-  set_instances(scaled, left.app().instances());
-  // Quota and timeouts change without a new scheduler.
-  if (is_framework(left.app()) && is_framework(right.app()))
-    *scaled.mutable_app()->mutable_failover() = left.app().failover();
-  if (left.app().has_tenant() && right.app().has_tenant()) {
-    *scaled.mutable_app()->mutable_tenant() = left.app().tenant();
-    scaled.mutable_app()->mutable_tenant()->set_service_ports(
-      right.app().tenant().service_ports());
-  }
-  using google::protobuf::util::MessageDifferencer;
-  return MessageDifferencer::Equivalent(left.app(), scaled.app())
-         && MessageDifferencer::Equivalent(left.pod(), scaled.pod());
-}
 
 void stamp(Spec& spec, const service_entry* service, bool restart,
            timestamp version) {
@@ -47,6 +33,12 @@ void stamp(Spec& spec, const service_entry* service, bool restart,
                         && is_same_config(service->record.original(), spec)
                       ? service->record.original().config()
                       : version);
+  // Only a changed definition gets the check, so a deployment tries it first.
+  const auto* earlier = is_same || service == nullptr
+                          ? before
+                          : service->find_config(spec.config());
+  if (earlier != nullptr || spec.config() == version)
+    spec.set_exclusive_ports(earlier == nullptr || earlier->exclusive_ports());
   spec.set_version(version);
   spec.set_scaled_at(version);
   spec.set_configured_at(before != nullptr && before->config() == spec.config()
@@ -63,7 +55,7 @@ bool changes_nothing(const service_table& table, const std::string& id,
     return before == nullptr && !spec;
   const auto& service = *table.find(id);
   return is_same_target(*before, *spec) && table.lock_of(service) == nullptr
-         && plan_service(before, service, true, now).converged;
+         && plan_service(final_goal(service), service, now).converged;
 }
 
 bool will_exist(const service_change& change, const service_table& table,
@@ -148,6 +140,24 @@ std::string action_name(const Spec* original, const Spec* target) {
   return (original->config() == target->config() ? "Scale" : "Restart") + kind;
 }
 
+bool is_same_config(const Spec& left, const Spec& right) {
+  auto scaled = right;
+  set_instances(scaled, left.app().instances());
+  // Quota and timeouts change without a new scheduler.
+  if (is_framework(left.app()) && is_framework(right.app()))
+    *scaled.mutable_app()->mutable_failover() = left.app().failover();
+  if (left.app().has_tenant() && right.app().has_tenant()) {
+    *scaled.mutable_app()->mutable_tenant() = left.app().tenant();
+    scaled.mutable_app()->mutable_tenant()->set_service_ports(
+      right.app().tenant().service_ports());
+  }
+  using google::protobuf::util::MessageDifferencer;
+  // Equivalent() takes an unset minReadySeconds for its default.
+  return trial_of(left) == trial_of(right)
+         && MessageDifferencer::Equivalent(left.app(), scaled.app())
+         && MessageDifferencer::Equivalent(left.pod(), scaled.pod());
+}
+
 bool is_same_target(const Spec& left, const Spec& right) {
   using google::protobuf::util::MessageDifferencer;
   return left.config() == right.config()
@@ -171,16 +181,30 @@ void prepare_change(service_change& change, const service_table& table,
       continue;
     }
     fit_into_scope(*spec, table, found);
-    ports.check_labels(spec->app(), table.target_of(id), found);
+    // After a restore, a change starts from the version that orphans run.
+    const auto* service = table.find(id);
+    const auto* running = service != nullptr ? orphan_spec(*service) : nullptr;
+    const auto* present = running != nullptr ? running : table.target_of(id);
+    ports.check_labels(spec->app(), present, found);
     auto asked_ports = spec->app().tenant().service_ports();
     if (!spec->has_pod())
-      ports.assign(*spec->mutable_app(), table.target_of(id), found);
+      ports.assign(*spec->mutable_app(), present, found);
     // A tenant keeps its ports in a rollback, and must restart to learn them.
     if (spec->app().tenant().service_ports() != asked_ports)
       spec->clear_config();
-    const auto* service = table.find(id);
     const auto* before
       = service != nullptr ? &service->last_spec().app() : nullptr;
+    if (running != nullptr) {
+      before = &running->app();
+      if (is_same_config(*running, *spec))
+        spec->set_config(running->config());
+      // A scale or a restart must not bring back the backup's version.
+      const auto* restored = service->target();
+      found.require(!change.restart
+                      && (restored == nullptr || is_same_config(*running, *spec)
+                          || !is_same_config(*restored, *spec)),
+                    "/id", adopt_first_text(id));
+    }
     if (before != nullptr)
       validate_resident_change(*before, spec->app(), found);
     validate_extension_change(before, spec->app(), found);

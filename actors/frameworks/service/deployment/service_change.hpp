@@ -24,6 +24,8 @@ struct service_change {
   timestamp rollback_after = 0;
   /// It may delete managed frameworks, which ends their tasks.
   bool removes_frameworks = false;
+  /// Runs once the change is accepted. What it writes is stored first.
+  std::function<void()> before_apply = {};
 };
 
 struct planned_action {
@@ -36,6 +38,9 @@ using deployment_steps = std::vector<std::vector<planned_action>>;
 
 /// What going from `original` to `target` is called; either may be null.
 std::string action_name(const Spec* original, const Spec* target);
+
+/// Whether the instances of one need no restart to become those of the other.
+bool is_same_config(const Spec& left, const Spec& right);
 
 /// Whether two specs with configurations ask for the same instances.
 bool is_same_target(const Spec& left, const Spec& right);

@@ -24,6 +24,10 @@ constexpr timestamp offer_gap = 60'000;
 /// Shorter than the pause between two offers of a declined agent.
 constexpr timestamp partial_timeout = 3'000;
 
+/// The master refuses a RETAIN until all masters are upgraded, and a RESTORE
+/// until the agent has confirmed the RETAIN. It then offers the agent at once.
+constexpr timestamp volume_retry_pause = 1'000;
+
 /// Keeps an ACCEPT below the master's limits.
 constexpr size_t release_operations_limit = 32;
 
@@ -39,8 +43,14 @@ void reservation_handler::resume() {
     if (record.state() == ReservationRecord::RELEASING) {
       releasing_.try_emplace(id);
       waiting_.insert(id);
+    } else if (record.restoring() && record.resources().empty()) {
+      restoring_.insert(id);
     }
   }
+  // A crash has cut their restore short.
+  for (const auto& id : std::set{restoring_})
+    if (context_.table.find(parse_task_id(id).service) == nullptr)
+      retain(id);
 }
 
 void reservation_handler::save(const std::string& id) {
@@ -53,6 +63,8 @@ void reservation_handler::save(const std::string& id) {
 void reservation_handler::forget(const std::string& id) {
   waiting_.erase(id);
   releasing_.erase(id);
+  restoring_.erase(id);
+  retry_at_.erase(id);
   partial_since_.erase(id);
   lacking_volumes_.erase(id);
   context_.table.reservations.erase(id);
@@ -90,10 +102,19 @@ void reservation_handler::confirm(const v1::OperationStatus& update) {
   }
 }
 
+void reservation_handler::confirm_release(const std::string& id) {
+  auto found = context_.table.reservations.find(id);
+  if (found == context_.table.reservations.end()
+      || found->second.state() == ReservationRecord::RELEASING)
+    forget(id);
+  else // Its service was restored meanwhile.
+    restore(id, found->second);
+}
+
 void reservation_handler::take_status(const v1::OperationStatus& update) {
   auto name = parse_task_id(update.operation_id().value());
   if (update.state() == v1::OPERATION_FINISHED && name.task == release_name)
-    forget(name.instance);
+    confirm_release(name.instance);
   else if (update.state() == v1::OPERATION_FINISHED)
     confirm(update);
   if (update.has_uuid())
@@ -118,7 +139,13 @@ bool reservation_handler::take_update(const v1::TaskStatus& update) {
     = is_probe && update.state() == v1::TASK_UNKNOWN
       && update.agent_id().value() == record.place().agent_id().value();
   if (update.state() == v1::TASK_GONE_BY_OPERATOR || is_forgotten) {
-    forget(id);
+    // Whoever asked for the data must not get a new, empty volume instead.
+    if (record.restoring() && record.state() != ReservationRecord::RELEASING) {
+      lacking_volumes_.insert(id);
+      restoring_.erase(id);
+    } else {
+      forget(id);
+    }
   } else if (update.state() == v1::TASK_ERROR && id == name.instance
              && !record.resources().empty()) {
     // Nothing ever ran on it, and its volumes may not have been made.
@@ -138,7 +165,7 @@ size_t reservation_handler::review(const service_entry& service,
     // If the RESERVE finishes after all, confirm() hears of it.
     if (!record.planned().empty() && !is_in_use(record)) {
       record.clear_planned();
-      if (record.resources().empty()) {
+      if (record.resources().empty() && !record.restoring()) {
         forget(id);
         continue;
       }
@@ -146,6 +173,11 @@ size_t reservation_handler::review(const service_entry& service,
     }
     if (record.state() == ReservationRecord::RELEASING)
       continue;
+    if (record.restoring() && !record.resources().empty() && is_in_use(record)
+        && service.instances.at(record.instance()).is_running()) {
+      record.clear_restoring();
+      save(id);
+    }
     (record.state() == ReservationRecord::ACTIVE ? active : suspended)
       .push_back(id);
     waiting_.erase(id);
@@ -212,7 +244,7 @@ size_t reservation_handler::room_of(const service_entry& service,
          - std::min<size_t>(kept, spec.app().instances());
 }
 
-void reservation_handler::release(const std::string& id) {
+void reservation_handler::release(const std::string& id, bool retains) {
   auto found = context_.table.reservations.find(id);
   if (found == context_.table.reservations.end())
     return;
@@ -220,9 +252,64 @@ void reservation_handler::release(const std::string& id) {
       && !is_in_use(found->second))
     return forget(id);
   found->second.set_state(ReservationRecord::RELEASING);
+  found->second.set_retains(retains);
+  restoring_.erase(id);
+  retry_at_.erase(id);
   releasing_.try_emplace(id);
   waiting_.insert(id);
   save(id);
+}
+
+void reservation_handler::retain(const std::string& id) {
+  if (!releasing_.contains(id))
+    release(id, true);
+}
+
+void reservation_handler::restore(const std::string& id,
+                                  const ReservationRecord& kept) {
+  auto& record = context_.table.reservations[id] = kept;
+  record.set_restoring(true);
+  record.clear_resources();
+  record.clear_planned();
+  releasing_.erase(id);
+  retry_at_.erase(id);
+  restoring_.insert(id);
+  save(id);
+}
+
+bool reservation_handler::take_attempt(const std::string& id) {
+  auto& retry_at = retry_at_[id];
+  if (context_.now < retry_at)
+    return false;
+  retry_at = context_.now + volume_retry_pause;
+  return true;
+}
+
+std::vector<v1::Offer::Operation>
+reservation_handler::take_restores(const v1::Offer& offer,
+                                   const std::map<std::string, resources>& own,
+                                   offer_balance& balance) {
+  std::vector<v1::Offer::Operation> operations;
+  std::erase_if(restoring_, [&](const std::string& id) {
+    auto& record = context_.table.reservations.at(id);
+    if (record.place().agent_id().value() != offer.agent_id().value()
+        || record.role() != offer.allocation_info().role())
+      return false;
+    auto parts = own.contains(id) ? own.at(id) : resources{};
+    if (!volumes_of(parts).empty()) {
+      *record.mutable_resources() = resources_to_wire(parts);
+      save(id);
+      return true;
+    }
+    const auto* spec = context_.table.target_of(parse_task_id(id).service);
+    if (spec != nullptr && operations.size() < release_operations_limit
+        && take_attempt(id))
+      for (auto& operation :
+           plan_volume_restore(*spec, offer, id, parts, balance))
+        operations.push_back(std::move(operation));
+    return false;
+  });
+  return operations;
 }
 
 void reservation_handler::drop_partial(const v1::Offer& offer,
@@ -262,7 +349,10 @@ std::vector<v1::Offer::Operation> reservation_handler::take_releases(
             && (found->second.state() != ReservationRecord::RELEASING
                 || is_in_use(found->second))))
       continue;
-    for (auto& operation : plan_release(parts))
+    auto retains = found != records.end() && found->second.retains();
+    if (retains && !take_attempt(id))
+      continue;
+    for (auto& operation : plan_release(parts, retains))
       operations.push_back(std::move(operation));
     if (found != records.end())
       operations.back().mutable_id()->set_value(id + "." + release_name);
@@ -289,6 +379,8 @@ std::set<std::string> reservation_handler::releasing_roles() const {
     if (const auto& record = context_.table.reservations.at(entry.first);
         !is_in_use(record))
       roles.insert(record.role());
+  for (const auto& id : restoring_)
+    roles.insert(context_.table.reservations.at(id).role());
   return roles;
 }
 

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/frameworks/service/placement/offer_balance.hpp"
 #include "actors/frameworks/service/state/service_context.hpp"
 #include "runtime/resources/resources.hpp"
 
@@ -22,6 +23,8 @@ namespace agora::service {
 ///     (planned) --RESERVE finished--> ACTIVE <--scaling--> SUSPENDED
 ///         |                             '--wipe, or service deleted--.
 ///         '--launch dropped--> (erased) <--UNRESERVE finished-- RELEASING
+///
+/// A restore makes an erased or RELEASING one what it was before the deletion.
 class reservation_handler {
 public:
   explicit reservation_handler(service_context& context) : context_(context) {
@@ -55,7 +58,21 @@ public:
 
   /// Has its volumes destroyed and its resources unreserved, as soon as no
   /// instance runs on it.
-  void release(const std::string& id);
+  /// @param retains The agent keeps the data for a restore.
+  void release(const std::string& id, bool retains = false);
+
+  /// Releases one of a deleted service. A wipe that has begun stays final.
+  void retain(const std::string& id);
+
+  /// Brings back a reservation of a deleted service.
+  void restore(const std::string& id, const ReservationRecord& kept);
+
+  /// The operations that restore volumes on an offer's agent. They do not wait
+  /// for a launch, or the data of a suspended instance would expire.
+  std::vector<v1::Offer::Operation>
+  take_restores(const v1::Offer& offer,
+                const std::map<std::string, resources>& own,
+                offer_balance& balance);
 
   /// Takes out of `own` the idle reservations that an offer has only in part: a
   /// pod's resources come back container by container. A difference that lasts
@@ -70,7 +87,7 @@ public:
   take_releases(const v1::Offer& offer,
                 const std::map<std::string, resources>& own);
 
-  /// The roles in which releases wait for an offer.
+  /// The roles in which releases or restores wait for an offer.
   std::set<std::string> releasing_roles() const;
 
   /// Asks the master whether the agents that are waited for are gone.
@@ -82,7 +99,8 @@ public:
 
   bool is_in_use(const ReservationRecord& record) const;
 
-  /// Whether its agent was last offered without one of its volumes.
+  /// Whether its agent was last offered without one of its volumes, or is gone
+  /// with those that were to be restored.
   bool lacks_volumes(const std::string& id) const {
     return lacking_volumes_.contains(id);
   }
@@ -90,6 +108,10 @@ public:
 private:
   /// A RESERVE has finished.
   void confirm(const v1::OperationStatus& update);
+  /// An UNRESERVE has finished.
+  void confirm_release(const std::string& id);
+  /// Whether a RETAIN or RESTORE may be sent now; if so, the next must wait.
+  bool take_attempt(const std::string& id);
   void save(const std::string& id);
   void forget(const std::string& id);
 
@@ -105,6 +127,9 @@ private:
   std::map<std::string, offer_span> releasing_;
   std::map<std::string, timestamp> partial_since_;
   std::set<std::string> lacking_volumes_;
+  /// Restored, and not yet offered with their volumes.
+  std::set<std::string> restoring_;
+  std::map<std::string, timestamp> retry_at_;
   timestamp ask_at_ = 0;
 };
 

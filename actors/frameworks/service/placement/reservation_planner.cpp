@@ -50,13 +50,12 @@ wire_operation reserve_as(const std::string& id, const resources& amount) {
   return operation;
 }
 
-} // namespace
-
-std::optional<reservation_plan>
-plan_new_reservation(const resident_request& request, offer_balance& balance) {
-  const auto& app = request.spec.app();
-  auto own = reservation_for(request.offer, request.instance_id);
-  auto left = balance;
+/// The volumes of the reservation `id`; nothing if `left` lacks the disk.
+std::optional<resources> take_volumes(const Spec& spec, const v1::Offer& offer,
+                                      const std::string& id,
+                                      offer_balance& left) {
+  const auto& app = spec.app();
+  auto own = reservation_for(offer, id);
   resources volumes;
   for (int i = 0; i < app.container().volumes_size(); ++i) {
     const auto& wanted = app.container().volumes(i);
@@ -66,21 +65,32 @@ plan_new_reservation(const resident_request& request, offer_balance& balance) {
     if (!source)
       return std::nullopt;
     // The containers of a pod may all mount one volume.
-    const persistent_volume volume{volume_id_of(request.instance_id, i), size,
-                                   wanted.container_path(),
-                                   request.spec.has_pod()};
+    const persistent_volume volume{volume_id_of(id, i), size,
+                                   wanted.container_path(), spec.has_pod()};
     volumes += *resources::of(
       "disk", size, resource_tag{source->refined(own).reservations(), volume});
   }
-  if (left.missing(app, scalars_of(request.spec)).any())
+  return volumes;
+}
+
+} // namespace
+
+std::optional<reservation_plan>
+plan_new_reservation(const resident_request& request, offer_balance& balance) {
+  const auto& app = request.spec.app();
+  auto own = reservation_for(request.offer, request.instance_id);
+  auto left = balance;
+  auto volumes
+    = take_volumes(request.spec, request.offer, request.instance_id, left);
+  if (!volumes || left.missing(app, scalars_of(request.spec)).any())
     return std::nullopt;
   reservation_plan plan{
     left.take(app, scalars_of(request.spec), request.random), {}};
   plan.given.amount = refined_by(plan.given.amount, own);
-  plan.given.amount += volumes;
+  plan.given.amount += *volumes;
   plan.operations
     = {reserve_as(request.instance_id, stripped(plan.given.amount, 0)),
-       make_operation(wire_operation::CREATE, volumes)};
+       make_operation(wire_operation::CREATE, *volumes)};
   balance = std::move(left);
   return plan;
 }
@@ -116,6 +126,35 @@ std::optional<reservation_plan> plan_return(const resident_request& request,
   return plan;
 }
 
+std::vector<v1::Offer::Operation> plan_volume_restore(const Spec& spec,
+                                                      const v1::Offer& offer,
+                                                      const std::string& id,
+                                                      const resources& parts,
+                                                      offer_balance& balance) {
+  auto left = balance;
+  left.add(stripped(parts, 1));
+  auto volumes = take_volumes(spec, offer, id, left);
+  if (!volumes)
+    return {};
+  std::vector<wire_operation> operations;
+  if (!parts.empty())
+    operations.push_back(make_operation(wire_operation::UNRESERVE, parts));
+  operations.push_back(
+    make_operation(wire_operation::RESERVE, stripped(*volumes, 0)));
+  operations.push_back(make_operation(wire_operation::RESTORE, *volumes));
+  balance = std::move(left);
+  return operations;
+}
+
+void require_volume_data(v1::Offer::Operation& launch) {
+  auto& tasks
+    = launch.has_launch()
+        ? *launch.mutable_launch()->mutable_task_infos()
+        : *launch.mutable_launch_group()->mutable_task_group()->mutable_tasks();
+  for (auto& task : tasks)
+    task.mutable_command()->set_needs_volume_data(true);
+}
+
 std::string reservation_id_of(const resource_tag& tag) {
   for (const auto& [key, value] : tag.reservations().back().labels)
     if (key == reservation_label)
@@ -140,10 +179,12 @@ own_reservations(const v1::Offer& offer, const offer_balance& balance) {
   return found;
 }
 
-std::vector<v1::Offer::Operation> plan_release(const resources& parts) {
+std::vector<v1::Offer::Operation> plan_release(const resources& parts,
+                                               bool retains) {
   std::vector<wire_operation> operations;
   if (auto volumes = only_volumes(parts); !volumes.empty())
-    operations.push_back(make_operation(wire_operation::DESTROY, volumes));
+    operations.push_back(make_operation(
+      retains ? wire_operation::RETAIN : wire_operation::DESTROY, volumes));
   operations.push_back(
     make_operation(wire_operation::UNRESERVE, stripped(parts, 0)));
   return operations;

@@ -41,6 +41,19 @@ std::optional<reservation_plan> plan_return(const resident_request& request,
                                             const resources& parts,
                                             offer_balance& balance);
 
+/// Reserves disk for the retained volumes of the reservation `id`, and restores
+/// them. plan_return adds the rest at the first launch. Empty if they do not
+/// fit.
+/// @param parts What a failed attempt has left of the reservation: no volumes.
+std::vector<v1::Offer::Operation> plan_volume_restore(const Spec& spec,
+                                                      const v1::Offer& offer,
+                                                      const std::string& id,
+                                                      const resources& parts,
+                                                      offer_balance& balance);
+
+/// Has the tasks of a launch fail rather than start on new, empty volumes.
+void require_volume_data(v1::Offer::Operation& launch);
+
 /// The id in the labels of a reservation that this framework made.
 std::string reservation_id_of(const resource_tag& tag);
 
@@ -48,7 +61,8 @@ std::string reservation_id_of(const resource_tag& tag);
 std::map<std::string, resources> own_reservations(const v1::Offer& offer,
                                                   const offer_balance& balance);
 
-/// Destroys the volumes among `parts`, and unreserves all.
-std::vector<v1::Offer::Operation> plan_release(const resources& parts);
+/// Destroys or retains the volumes among `parts`, and unreserves all.
+std::vector<v1::Offer::Operation> plan_release(const resources& parts,
+                                               bool retains);
 
 } // namespace agora::service

@@ -78,6 +78,11 @@ tool_exit change_secret(access_call& call,
   }
   if (!role)
     return report(role.error());
+  if (!value)
+    if (auto refused
+        = check_confirmed(call.tool, "Remove secret " + call.with.name
+                                       + " of role " + *role + ", for good?"))
+      return report(refused);
   session::ToolRequest request;
   auto& secret = *request.mutable_set_secret();
   secret.set_role(*role);

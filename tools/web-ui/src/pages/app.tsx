@@ -12,6 +12,7 @@ import {Table} from "../parts/table";
 import {Badge, Bar, Card, currentTab, Facts, Heading, Lines, Loaded, Pairs,
   Tabs} from "../parts/widgets";
 import {link, serviceInUrl, serviceLink} from "../route";
+import {LostVolumes} from "./deleted";
 import {Versions} from "./versions";
 
 async function scale(app: Service, force: string, instances: number) {
@@ -49,6 +50,7 @@ function Actions({app}: {app: Service}) {
       }}>
       <p>This ends {counted(tasks.length, "task")}, and deletes the definition
         with its versions and persistent volumes.</p>
+      <LostVolumes app={app}/>
       <Ending tasks={tasks}/>
     </Action>
   </>;

@@ -8,6 +8,7 @@ import {Indented, Table} from "../parts/table";
 import {Badge, Bar, Card, Choice, Filter, Heading, Loaded, Warnings}
   from "../parts/widgets";
 import {link, parameter, serviceLink} from "../route";
+import {DeletedApps} from "./deleted";
 
 /** An app, or a tenant or a group with the sums of its apps. */
 interface Row {
@@ -86,12 +87,18 @@ export function TenantChoice({frameworks = []}: {frameworks?: Framework[]}) {
 }
 
 export function Apps() {
+  return parameter("deleted") ? <DeletedApps/> : <PresentApps/>;
+}
+
+function PresentApps() {
   const framework = parameter("framework");
   const live = useServices(framework);
   const hasScheduler = live.data?.frameworks.some((one) => one.serves_apps);
   const {operate} = usePermissions();
   return <>
     <Heading title="Apps">
+      {hasScheduler && <a class="button"
+        href={link("apps", {framework, deleted: "true"})}>Deleted apps</a>}
       {operate && hasScheduler && <a class="button primary"
         href={link("edit", {framework})}>Create app</a>}
     </Heading>

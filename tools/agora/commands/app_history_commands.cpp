@@ -1,0 +1,141 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/base/utf8.hpp"
+#include "tools/agora/client/services_client.hpp"
+#include "tools/agora/commands/app_commands.hpp"
+#include "tools/agora/output/history_views.hpp"
+
+#include <algorithm>
+#include <cstdio>
+
+namespace agora {
+
+namespace {
+
+constexpr auto previous_config = "previous-config";
+
+struct app_history {
+  bool of_pod = false;
+  /// Of the app or pod in the API.
+  std::string path;
+  /// Newest first, and not empty.
+  json_array definitions;
+};
+
+result<app_history> fetch_history(services_client& api,
+                                  const app_settings& app) {
+  auto found = find_app_or_pod(api, app);
+  if (!found)
+    return found.error();
+  app_history history;
+  history.of_pod = !(*found)["spec"].is_null();
+  history.path = (history.of_pod ? "/v2/pods" : "/v2/apps") + app.path();
+  auto versions = history.path + (history.of_pod ? "::versions" : "/versions");
+  auto listed = api.get(versions);
+  if (!listed)
+    return listed.error();
+  for (const auto& version :
+       (history.of_pod ? *listed : (*listed)["versions"]).items()) {
+    auto definition = api.get(versions + "/" + percent_encode(version.text())
+                              + "?embed=agora");
+    if (!definition)
+      return definition.error();
+    history.definitions.push_back(std::move(*definition));
+  }
+  if (history.definitions.empty())
+    return fail(errc::not_found, app.id + " has no versions");
+  return history;
+}
+
+/// The definition that `--to` means.
+result<json_value> rollback_target(services_client& api,
+                                   const app_history& history,
+                                   const app_settings& app) {
+  const auto& all = history.definitions;
+  if (!app.version.empty() && app.version != previous_config)
+    return api.get(history.path
+                   + (history.of_pod ? "::versions/" : "/versions/")
+                   + percent_encode(app.version) + "?embed=agora");
+  for (size_t i = 1; i < all.size(); ++i)
+    if (app.version.empty() || changes_config(changes_between(all[i], all[0])))
+      return all[i];
+  return fail(errc::conflict,
+              app.id + " has no earlier "
+                + (app.version.empty() ? "version" : "configuration"));
+}
+
+/// On standard error, because scripts read the deployment's id from the output.
+void announce_rollback(const json_array& all, const json_value& target) {
+  auto changes = changes_between(all[0], target);
+  auto text
+    = "Back to version " + printable(target["version"].text())
+      + (changes.empty() ? ", which has the same definition.\n" : ":\n");
+  for (const auto& one : changes)
+    text += "  " + printable(change_text(one)) + "\n";
+  auto has_other_config = std::ranges::any_of(all, [&](const json_value& one) {
+    return changes_config(changes_between(all[0], one));
+  });
+  if (!changes_config(changes) && has_other_config)
+    text
+      += std::string{changes.empty() ? ""
+                                     : "This only undoes a change of scale. "}
+         + "`--to previous-config` returns to the previous configuration.\n";
+  std::fputs(text.c_str(), stderr);
+}
+
+} // namespace
+
+tool_exit list_versions(const tool_settings& tool, const app_settings& app) {
+  services_client api{tool, app.services};
+  auto history = fetch_history(api, app);
+  if (!history)
+    return report(history.error());
+  const auto& all = history->definitions;
+  json_array versions;
+  for (size_t i = 0; i < all.size(); ++i) {
+    auto& one
+      = versions.emplace_back(json_object{{"version", all[i]["version"]}});
+    if (i + 1 < all.size())
+      one.set("changes", changes_between(all[i + 1], all[i]));
+  }
+  return tool.json() ? print_json(json_object{{"versions", versions}})
+                     : print_text(history_view(versions, style_of(tool)));
+}
+
+tool_exit roll_back_app(const tool_settings& tool, const app_settings& app) {
+  services_client api{tool, app.services};
+  auto history = fetch_history(api, app);
+  if (!history)
+    return report(history.error());
+  auto target = rollback_target(api, *history, app);
+  if (!target)
+    return report(target.error());
+  announce_rollback(history->definitions, *target);
+  // A deployment that is stuck is the usual reason for a rollback.
+  auto forced = app;
+  forced.force = true;
+  const json_value version = json_object{{"version", (*target)["version"]}};
+  return send_change(api, tool, forced, "PUT", history->path,
+                     history->of_pod ? *target : version);
+}
+
+tool_exit list_deleted_apps(const tool_settings& tool,
+                            const app_settings& app) {
+  auto listed = services_client{tool, app.services}.get("/agora/deleted");
+  if (!listed)
+    return report(listed.error());
+  return tool.json() ? print_json(*listed)
+                     : print_text(deleted_view((*listed)["deleted"].items(),
+                                               style_of(tool)));
+}
+
+tool_exit restore_app(const tool_settings& tool, const app_settings& app) {
+  if (app.id.empty())
+    return report(fail(errc::invalid_config, "ID is empty"));
+  services_client api{tool, app.services};
+  return send_change(api, tool, app, "POST",
+                     "/agora/restore" + app.path()
+                       + "?deletedAt=" + percent_encode(app.version));
+}
+
+} // namespace agora

@@ -1,0 +1,115 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agora/output/history_views.hpp"
+
+#include "tools/agora/output/human.hpp"
+#include "tools/agora/output/table.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace agora {
+
+namespace {
+
+void add_differences(const std::string& key, const json_value& from,
+                     const json_value& to, json_array& changes) {
+  // The API adds these, or derives them from other keys.
+  if (key == "version" || key == "versionInfo" || key == "ports"
+      || key == "uris")
+    return;
+  if (from.is<json_object>() && to.is<json_object>()) {
+    auto prefix = key.empty() ? key : key + ".";
+    std::set<std::string> names;
+    for (const auto* side : {&from, &to})
+      for (const auto& member : side->members())
+        names.insert(member.first);
+    for (const auto& name : names)
+      add_differences(prefix + name, from[name], to[name], changes);
+  } else if (!from.items().empty()
+             && from.items().size() == to.items().size()) {
+    for (size_t i = 0; i < from.items().size(); ++i)
+      add_differences(key + "[" + std::to_string(i) + "]", from.items()[i],
+                      to.items()[i], changes);
+  } else if (to_json(from) != to_json(to)) {
+    changes.emplace_back(json_object{{"key", key}, {"from", from}, {"to", to}});
+  }
+}
+
+std::string volumes_size_text(const json_array& volumes) {
+  double bytes = 0;
+  for (const auto& volume : volumes)
+    bytes += volume["bytes"].number();
+  return human_mib(bytes / 1024 / 1024);
+}
+
+} // namespace
+
+json_array changes_between(const json_value& before, const json_value& after) {
+  json_array changes;
+  add_differences({}, before, after, changes);
+  return changes;
+}
+
+bool changes_config(const json_array& changes) {
+  return std::ranges::any_of(changes, [](const json_value& change) {
+    const auto& key = change["key"].text();
+    return key != "instances" && key != "scaling.instances";
+  });
+}
+
+std::string change_text(const json_value& change) {
+  auto shown = [](const json_value& value) {
+    return value.is_null() ? "unset" : to_json(value);
+  };
+  return change["key"].text() + ": " + shown(change["from"]) + " -> "
+         + shown(change["to"]);
+}
+
+std::string history_view(const json_array& versions, const view_style& style) {
+  table rows{{{"VERSION"}, {"CHANGE"}}};
+  for (const auto& one : versions) {
+    auto name = one["version"].text();
+    if (one["changes"].items().empty())
+      rows.add({name, table_cell{one["changes"].is_null()
+                                   ? "the oldest version that is kept"
+                                   : "the same definition, as after a restart",
+                                 tone::dim}});
+    for (const auto& change : one["changes"].items())
+      rows.add({std::exchange(name, {}), change_text(change)});
+  }
+  return rows.render(style.colour);
+}
+
+std::string lost_volumes_view(const json_array& services,
+                              const view_style& style) {
+  table rows{{{"APP"}, {"PATH"}, {"SIZE", true}, {"HOST"}, {"VOLUME"}}};
+  json_array all;
+  for (const auto& one : services) {
+    for (const auto& volume : one["volumes"].items()) {
+      all.push_back(volume);
+      rows.add({one["id"].text(), volume["containerPath"].text(),
+                volumes_size_text(json_array(1, volume)), volume["host"].text(),
+                volume["persistenceId"].text()});
+    }
+  }
+  if (all.empty())
+    return {};
+  return rows.render(style.colour) + "This deletes "
+         + std::to_string(all.size())
+         + (all.size() == 1 ? " volume of " : " volumes, in all ")
+         + volumes_size_text(all) + ".\n";
+}
+
+std::string deleted_view(const json_array& deleted, const view_style& style) {
+  table rows{{{"ID"}, {"DELETED AT"}, {"VOLUMES", true}, {"SIZE", true}}};
+  for (const auto& one : deleted) {
+    const auto& volumes = one["volumes"].items();
+    rows.add({one["id"].text(), one["deletedAt"].text(),
+              std::to_string(volumes.size()),
+              volumes.empty() ? "-" : volumes_size_text(volumes)});
+  }
+  return rows.empty() ? "no deleted apps\n" : rows.render(style.colour);
+}
+
+} // namespace agora
