@@ -56,6 +56,9 @@ struct server {
   std::string address;
   uint16_t port = 0;
   uint32_t weight = 0;
+  /// Whether HAProxy checks it. It would dial a port that nothing listens on
+  /// for ever, such as a worker's default port, or one of an emulated agent.
+  bool is_checked = false;
 
   /// "10.0.0.1:80" or "[::1]:80".
   std::string endpoint() const;

@@ -10,7 +10,7 @@ namespace {
 
 /// After these, an unreachable instance counts as ended, because whatever opens
 /// its port later may be another program.
-constexpr uint64_t refusals_limit = 3;
+constexpr uint64_t refusals_limit = 30;
 
 /// A refusal comes from a live machine whose agent is restarting.
 bool is_silence(probe_outcome outcome) {
@@ -92,7 +92,10 @@ bool check_table::fails_checks(const checked_agent& agent,
     case probe_outcome::unknown:
       return one.is_silent;
     case probe_outcome::hung:
-      return machine == probe_outcome::hung;
+      // In a long freeze, the probes fill the agent's backlog.
+      return machine == probe_outcome::hung
+             || (machine == probe_outcome::no_connection && agent.has_answered
+                 && one.is_silent);
     case probe_outcome::refused:
       return one.is_unreachable;
     case probe_outcome::no_connection:

@@ -15,9 +15,10 @@ namespace {
 constexpr std::string_view backup_suffix = "-backup";
 
 // Two failed connections in a row take a server out, and only then is it
-// checked often. So idle servers cost nothing, and a new one is up at once.
+// checked often. A much longer interval overflows when HAProxy spreads the
+// first checks, which then run all at once.
 constexpr std::string_view check_arguments
-  = "check inter 24h fastinter 250ms downinter 250ms rise 1 fall 1 "
+  = "check inter 60s fastinter 250ms downinter 250ms rise 1 fall 1 "
     "observe layer4 error-limit 2 on-error mark-down";
 
 } // namespace
@@ -25,10 +26,12 @@ constexpr std::string_view check_arguments
 std::map<std::string, server> servers_with_backup(const backend& one) {
   auto all = one.servers;
   auto first = std::ranges::find_if(all, [](const auto& entry) {
-    return entry.second.weight > 0;
+    return entry.second.is_checked && entry.second.weight > 0;
   });
-  if (first != all.end())
-    all.emplace(first->first + std::string{backup_suffix}, first->second);
+  if (first != all.end()) {
+    auto& copy = all[first->first + std::string{backup_suffix}] = first->second;
+    copy.is_checked = false;
+  }
   return all;
 }
 
@@ -39,7 +42,8 @@ std::string original_server(const std::string& name) {
 std::string server_arguments(const std::string& name, const server& where) {
   return fmt::format("{} weight {} {}", where.endpoint(), where.weight,
                      name.ends_with(backup_suffix) ? "backup"
-                                                   : check_arguments);
+                     : where.is_checked            ? check_arguments
+                                                   : "");
 }
 
 void plan_servers(const std::string& backend_name, const backend& wanted,
@@ -64,7 +68,7 @@ void plan_servers(const std::string& backend_name, const backend& wanted,
     if (is_new && wanted.routing.settings.sticky
         && wanted.routing.settings.is_http)
       commands.push_back("enable dynamic-cookie backend " + backend_name);
-    if (!known.is_enabled && !name.ends_with(backup_suffix))
+    if (!known.is_enabled && where.is_checked)
       commands.push_back("enable health " + path);
     if (!known.is_enabled)
       commands.push_back(fmt::format("set server {} state ready", path));

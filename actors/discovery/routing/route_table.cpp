@@ -114,7 +114,8 @@ void add_servers(const catalog::Service& service, int index, uint32_t weight,
         && index < one.ports_size() && one.ports(index) > 0
         && one.ports(index) <= UINT16_MAX)
       into.servers[server_name(one.id())]
-        = {one.address(), static_cast<uint16_t>(one.ports(index)), weight};
+        = {one.address(), static_cast<uint16_t>(one.ports(index)), weight,
+           into.routing.settings.is_http && one.agent_port() != 0};
 }
 
 /// What keeps instances from being routed, with the first host of each cause.

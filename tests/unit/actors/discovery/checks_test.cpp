@@ -78,6 +78,8 @@ protected:
 TEST_F(ChecksTest, ProbesNoInstanceWhileItsAgentAnswers) {
   EXPECT_EQ(routed_with({{1, hung}}), both);
   EXPECT_EQ(probed, (port_set{101, 102}));
+  for (const auto& entry : first_pool->backends.begin()->second.servers)
+    EXPECT_FALSE(entry.second.is_checked) << "a TCP port may be unused";
 }
 
 TEST_F(ChecksTest, DeadOrFrozenMachineLeavesWithinFiveSecondsAndReturns) {
@@ -91,6 +93,12 @@ TEST_F(ChecksTest, FailedOrFirewalledAgentTakesNoInstanceOut) {
   EXPECT_EQ(routed_with({{101, hung}}), both);
   EXPECT_EQ(routed_with({{101, refused}, {1, hung}}), both);
   EXPECT_EQ(routed_with({{101, no_connection}, {1, hung}}), both);
+}
+
+TEST_F(ChecksTest, FrozenMachineStaysOutWhenItsBacklogIsFull) {
+  routed_with({});
+  routed_with({{101, hung}, {1, hung}});
+  EXPECT_EQ(routed_with({{101, no_connection}, {1, hung}}), second);
 }
 
 TEST_F(ChecksTest, LastReadyInstancesStay) {
@@ -124,6 +132,9 @@ TEST_F(ChecksTest, UnreachableInstanceIsRoutedIfItWasReadyAndUntilItEnds) {
   lose_first();
   EXPECT_EQ(routed_with({{101, no_connection}}), both);
   EXPECT_EQ(routed_with({{1, refused}}), second);
+  EXPECT_EQ(routed_with({}), both) << "it has only reopened its port";
+  for (int i = 0; i < 7; ++i)
+    routed_with({{1, refused}});
   EXPECT_EQ(routed_with({}), second) << "another program has its port";
   service.mutable_instances(0)->set_state(catalog::Instance::READY);
   EXPECT_EQ(routed_with({}), both);

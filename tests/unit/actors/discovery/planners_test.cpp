@@ -11,7 +11,8 @@ namespace {
 TEST(ServerPlanner, EnablesBeforeItDisablesAndRepeatsNothing) {
   live_servers live{{"a", {{"10.0.0.1", 1, 100}}},
                     {"b", {{"10.0.0.1", 2, 100}, false}}};
-  const backend wanted{{}, {{"b", {"10.0.0.1", 2, 5}}, {"c", {"::1", 3, 100}}}};
+  const backend wanted{
+    {}, {{"b", {"10.0.0.1", 2, 5, true}}, {"c", {"::1", 3, 100, true}}}};
   std::vector<std::string> commands;
   for (int round = 0; round < 2; ++round)
     plan_servers("x", wanted, live, commands);
