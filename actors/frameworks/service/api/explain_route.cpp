@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/route_handlers.hpp"
 #include "actors/frameworks/service/placement/constraint_matcher.hpp"
+#include "actors/frameworks/service/state/orphans.hpp"
 
 #include <algorithm>
 
@@ -328,6 +329,9 @@ http_response explain_service(api_call& call) {
                                 : service->record.target().app().instances(),
                 "instance")
       + " available.";
+  if (auto orphans = count_orphans(*service); orphans > 0)
+    summary = counted(service->instances.size(), "instance") + ", including "
+              + counted(orphans, "orphan") + ".";
   return json_response(
     json_object{{"id", service->id},
                 {"summary", summary},

@@ -111,9 +111,12 @@ std::optional<catalog::Service> catalog_entry(const service_table& table,
   catalog::Service entry;
   auto& definition = *entry.mutable_definition();
   definition.set_id(service.id);
-  definition.set_claimed_at(spec != service.target()
-                              ? service.record.original_claimed_at()
-                              : service.record.claimed_at());
+  const auto& record = service.record;
+  auto is_superseded = record.has_target()
+                       && spec->version() < record.target().version()
+                       && record.original_claimed_at() != 0;
+  definition.set_claimed_at(is_superseded ? record.original_claimed_at()
+                                          : record.claimed_at());
   describe_for_routing(*spec, definition);
   if (auto rule = table.rules.find(service.id); rule != table.rules.end()) {
     definition.set_rule(rule->second.acl());

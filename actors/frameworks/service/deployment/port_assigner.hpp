@@ -34,6 +34,8 @@ private:
   /// What ports are chosen from.
   ranges pool_;
   ranges of_tenants_;
+  /// Kept for the definitions that will adopt them.
+  std::set<uint32_t> of_orphans_;
   std::set<uint32_t> named_;
   uint64_t next_ = 0;
 };

@@ -127,12 +127,14 @@ int constraint_matcher::first_violated(const v1::Offer& offer) const {
 }
 
 crowding constraint_matcher::crowding_at(const v1::Offer& offer) const {
+  size_t rank = 0;
   crowding found{
-    0, count_in(by_agent_, offer.agent_id().value()),
+    {},
+    count_in(by_agent_, offer.agent_id().value()),
     count_in(by_zone_, offer.domain().fault_domain().zone().name())};
   for (const auto& one : rules_)
     if (one.constraint->operator_() == Constraint::GROUP_BY)
-      found.in_groups += count_in(
+      found.in_groups.at(std::exchange(rank, 1)) += count_in(
         one.counts, field_of(offer, one.constraint->field_name()).value_or(""));
   return found;
 }

@@ -14,8 +14,8 @@ namespace agora::service {
 
 /// The instances that a new one would share its place with. Less is better.
 struct crowding {
-  /// Summed over the GROUP_BY constraints.
-  size_t in_groups = 0;
+  /// Of the first GROUP_BY, and summed over the others.
+  std::array<size_t, 2> in_groups{};
   size_t on_agent = 0;
   size_t in_zone = 0;
 

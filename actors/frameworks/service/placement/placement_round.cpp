@@ -143,7 +143,7 @@ bool placement_round::should_defer(contender& who) {
   // The role "*" has no quota, so a small batch has all agents that are free.
   auto may_be_partial = who.demand.role != "*" || offers.size() >= full_batch;
   if (app.daemon() || who.least == crowding{}
-      || (!may_be_partial && who.least.in_groups == 0))
+      || (!may_be_partial && who.least.in_groups == crowding{}.in_groups))
     return false;
   auto& survey = who.demand.survey;
   if (!std::exchange(who.is_surveyed, true))
