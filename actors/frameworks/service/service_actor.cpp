@@ -237,8 +237,10 @@ service_actor::behavior_type service_scheduler(scheduler_ptr self,
       if (role.what == scheduler_role::kind::standby)
         spdlog::info("scheduler standing by active={}",
                      role.holder.webui_url());
-      if (role.what != scheduler_role::kind::active)
+      if (role.what != scheduler_role::kind::active) {
         self->state.machine->frameworks.disconnected();
+        self->state.machine->balancers.suspend();
+      }
       self->state.api->set_role(std::move(role));
     },
     [self](caf::tick_atom) {

@@ -29,7 +29,6 @@ void service_machine::begin() {
     context.changed.insert(entry.first);
   orphans.resume();
   deployments.resume();
-  balancers.resume();
   reservations.resume();
   subscribed();
 }
@@ -37,6 +36,7 @@ void service_machine::begin() {
 void service_machine::subscribed() {
   launches.resubscribed();
   frameworks.subscribed();
+  balancers.resume();
   unconfirmed_drains_.merge(std::exchange(drains_, {}));
   // Finds tasks whose instance was forgotten before their kill was sent.
   context.commits.call(calls::reconcile());
@@ -203,7 +203,8 @@ void service_machine::converge(service_entry& service) {
     return;
   if (adoptions.review(service)) {
     launches.set_demands(service.id, {}, 0, 0);
-    wake(service, instances.finish_drains(service));
+    if (!balancers.is_suspended())
+      wake(service, instances.finish_drains(service));
     return wake(service, files.review(service));
   }
   using allowed = framework_handler::verdict::kind;
@@ -223,7 +224,8 @@ void service_machine::converge(service_entry& service) {
   plan.converged = plan.converged || verdict.what == allowed::ended;
   for (const auto& id : plan.kill)
     instances.stop(service, id);
-  wake(service, instances.finish_drains(service));
+  if (!balancers.is_suspended())
+    wake(service, instances.finish_drains(service));
   wake(service, review_trials(context, service));
   queue_launches(service, plan);
   wake(service, files.review(service));

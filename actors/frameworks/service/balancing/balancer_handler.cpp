@@ -7,6 +7,15 @@
 namespace agora::service {
 
 void balancer_handler::resume() {
+  constexpr timestamp reconnect_time = 5'000;
+  is_suspended_ = false;
+  auto until = context_.now + std::min(reconnect_time, context_.drain_timeout);
+  for (auto& [id, service] : context_.table.services)
+    for (auto& entry : service.instances)
+      if (auto& record = entry.second.record; record.has_drain_until()) {
+        record.set_drain_until(std::max(record.drain_until(), until));
+        context_.changed.insert(id);
+      }
   for (auto& entry : context_.table.balancers)
     entry.second.expires_at = context_.now + lease;
 }
@@ -72,7 +81,7 @@ void balancer_handler::remove(const std::string& name) {
 void balancer_handler::expire() {
   std::vector<std::string> overdue;
   for (const auto& [name, one] : context_.table.balancers)
-    if (one.expires_at <= context_.now)
+    if (!is_suspended_ && one.expires_at <= context_.now)
       overdue.push_back(name);
   for (const auto& name : overdue)
     remove(name);
@@ -82,7 +91,7 @@ std::optional<timestamp> balancer_handler::next_deadline() const {
   std::optional<timestamp> next;
   for (const auto& entry : context_.table.balancers)
     next = std::min(entry.second.expires_at, next.value_or(INT64_MAX));
-  return next;
+  return is_suspended_ ? std::nullopt : next;
 }
 
 } // namespace agora::service

@@ -18,7 +18,18 @@ public:
     // nop
   }
 
-  /// After loading: gives each stored balancer a new lease.
+  /// Without a master, the scheduler refuses reports. No lease and no drain
+  /// may run out then, or kills would stop waiting for a working balancer.
+  void suspend() {
+    is_suspended_ = true;
+  }
+
+  bool is_suspended() const {
+    return is_suspended_;
+  }
+
+  /// After each subscription: gives each balancer a new lease, and the time to
+  /// hear of the drains that are open.
   void resume();
 
   /// Registers the balancer if it is new.
@@ -42,6 +53,7 @@ public:
 
 private:
   service_context& context_;
+  bool is_suspended_ = false;
 };
 
 } // namespace agora::service

@@ -8,6 +8,30 @@
 
 namespace agora::service {
 
+namespace {
+
+/// How many instances an upgrade keeps on the agents that are present. If an
+/// agent is briefly away while its instance is down, that one still counts as
+/// down, or each restart of an agent would cost another working instance.
+size_t minimum_present(const App& app, const instance_map& instances,
+                       const daemon_agents& agents) {
+  size_t away = 0;
+  size_t serving = 0;
+  for (const auto& [id, one] : instances) {
+    const auto& agent = one.record.agent_id();
+    if (agents.matching.contains(agent) || agents.excluded.contains(agent)
+        || one.is_unreachable() || one.leaving)
+      continue;
+    ++away;
+    serving += one.is_proven() ? 1 : 0;
+  }
+  auto present = agents.matching.size();
+  return std::max(capacity_of(app, present).minimum,
+                  excess(capacity_of(app, present + away).minimum, serving));
+}
+
+} // namespace
+
 rollout_plan plan_daemon(const service_goal& goal,
                          const service_entry& service) {
   rollout_plan plan;
@@ -40,7 +64,14 @@ rollout_plan plan_daemon(const service_goal& goal,
     else
       (one.is_proven() ? replaceable : recovering).push_back(id);
   }
-  auto minimum = capacity_of(spec.app(), plan.wanted).minimum;
+  auto minimum
+    = minimum_present(spec.app(), service.instances, *service.agents);
+  // A version that only fails gets no further agent when its own go away.
+  // Failures from before a rollback to it do not count.
+  if (service.failure.config() == spec.config()
+      && service.failure.delayed_until() >= spec.configured_at()
+      && plan.available == 0)
+    minimum = std::max(minimum, replaceable.size());
   // Those that are not available go first.
   std::ranges::move(recovering, std::back_inserter(replaceable));
   while (all_confirmed && !replaceable.empty()

@@ -12,6 +12,7 @@ namespace agora::service {
 namespace {
 
 /// Nothing replaces the instance of a daemon app, so only time ends its wait.
+/// If it were forgotten, its agent would run two when it returns.
 constexpr timestamp daemon_expunge_delay = 86'400'000;
 
 /// Bounds the instances that stay, for each wanted one. Both versions of an
@@ -26,11 +27,10 @@ bool keeps_place(const service_entry& service) {
          && (service.target() != nullptr || !is_resident(app));
 }
 
-timestamp expunge_delay(const App& app, const instance& one) {
+timestamp expunge_delay(const App& app) {
   auto delay
     = milliseconds_of(app.unreachable_strategy().expunge_after_seconds());
-  return app.daemon() && one.may_serve() ? std::max(delay, daemon_expunge_delay)
-                                         : delay;
+  return app.daemon() ? std::max(delay, daemon_expunge_delay) : delay;
 }
 
 } // namespace
@@ -51,8 +51,8 @@ expunge_plan plan_expunges(const service_goal& goal,
     auto at = one.record.unreachable_at();
     if (stops ? is_exclusive(app) : one.is_active(strategy, now))
       at += milliseconds_of(strategy.inactive_after_seconds());
-    else if (!stops)
-      at += expunge_delay(app, one);
+    else if (!stops || (app.daemon() && goal.target() != nullptr))
+      at += expunge_delay(app);
     if (at > now)
       plan.next = std::min(at, plan.next.value_or(at));
     else if (one.may_serve() && !app.daemon() && !app.has_failover())
