@@ -46,6 +46,16 @@ add_test(NAME service_simulation.tenants
   COMMAND service_simulation --profile tenants --seeds ${tenant_seeds})
 add_test(NAME service_simulation.serving
   COMMAND service_simulation --profile serving --seeds ${tenant_seeds})
+# Seeds that once failed.
+foreach(case frozen_agent_on_trial:243 daemon_without_agents:299
+             resident_port_names:446)
+  string(REPLACE ":" ";" case ${case})
+  list(POP_FRONT case name seed)
+  add_test(NAME service_simulation.${name}
+    COMMAND service_simulation --profile serving --seeds ${seed})
+  set_tests_properties(service_simulation.${name} PROPERTIES
+    TIMEOUT 300 LABELS simulation)
+endforeach()
 set_tests_properties(cluster_simulation service_simulation
   service_simulation.serving service_simulation.tenants PROPERTIES
   TIMEOUT 300 LABELS simulation)

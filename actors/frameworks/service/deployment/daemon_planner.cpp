@@ -81,8 +81,11 @@ rollout_plan plan_daemon(const service_goal& goal,
   }
   plan.heal = goal.old_missing;
   plan.launch = service.vacant_agents().size() - plan.heal;
-  plan.converged
-    = all_confirmed && plan.outdated == 0 && plan.available == plan.wanted;
+  // While all of its agents are away, nothing has tried the target.
+  auto is_untried
+    = plan.wanted == 0 && goal.old() != nullptr && !service.instances.empty();
+  plan.converged = !is_untried && all_confirmed && plan.outdated == 0
+                   && plan.available == plan.wanted;
   return plan;
 }
 

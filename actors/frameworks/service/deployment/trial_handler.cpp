@@ -23,6 +23,15 @@ timestamp trial_end(const InstanceRecord& record) {
   return start + record.trial();
 }
 
+void send_probe(service_context& context, const InstanceRecord& record,
+                const std::string& task, uint64_t request) {
+  v1::WriteFiles call;
+  call.mutable_agent_id()->set_value(record.agent_id());
+  call.mutable_task_id()->set_value(task);
+  call.set_request(request);
+  context.commits.call(calls::write_files(std::move(call)));
+}
+
 } // namespace
 
 std::optional<timestamp> review_trials(service_context& context,
@@ -38,11 +47,7 @@ std::optional<timestamp> review_trials(service_context& context,
     auto end = trial_end(one.record);
     one.probe_at = std::max(one.probe_at, end);
     if (one.probe_at <= context.now) {
-      v1::WriteFiles call;
-      call.mutable_agent_id()->set_value(one.record.agent_id());
-      call.mutable_task_id()->set_value(task_id_of(id, *task));
-      call.set_request(end);
-      context.commits.call(calls::write_files(std::move(call)));
+      send_probe(context, one.record, task_id_of(id, *task), end);
       one.probe_at = context.now + trial_probe_pause;
     }
     next = std::min(one.probe_at, next.value_or(one.probe_at));
@@ -58,8 +63,15 @@ void take_trial_answer(service_context& context,
     return;
   auto& one = service->instances.at(name.instance);
   if (!one.record.has_trial() || !one.is_available()
-      || answer.request() != static_cast<uint64_t>(trial_end(one.record))
+
       || answer.error().find(ended_task_error) != std::string::npos)
+    return;
+  // An agent that was frozen may answer before it has noticed an exit, so it is
+  // asked a second time.
+  auto first = static_cast<uint64_t>(trial_end(one.record));
+  if (answer.request() == first)
+    send_probe(context, one.record, answer.task_id().value(), ~first);
+  if (answer.request() != ~first)
     return;
   one.record.clear_trial();
   context.table.save_instance(name.instance, one);

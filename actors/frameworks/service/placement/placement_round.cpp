@@ -43,6 +43,26 @@ task_variables scheduler_variables(const service_context& context,
   return made;
 }
 
+/// Reorders a reservation's host ports so that each stays with its name. Peers
+/// and outdated routes would otherwise reach another port of the instance.
+void follow_port_names(const App& before, const App& after,
+                       ReservationRecord& record) {
+  auto defined = before.port_definitions();
+  if (defined.size() != record.ports_size())
+    return;
+  for (int i = 0; i < std::min(defined.size(), after.port_definitions_size());
+       ++i) {
+    const auto& name = after.port_definitions(i).name();
+    auto at
+      = static_cast<int>(std::ranges::find(defined, name, &PortDefinition::name)
+                         - defined.begin());
+    if (name.empty() || at == defined.size())
+      continue;
+    defined.SwapElements(i, at);
+    record.mutable_ports()->SwapElements(i, at);
+  }
+}
+
 /// An agent that has not even ended the last scheduler may be cut off.
 bool has_last_scheduler(const contender& who, const v1::Offer& offer) {
   return is_framework(who.spec.app())
@@ -172,7 +192,9 @@ bool placement_round::try_return(contender& who, open_offer& on) {
       continue;
     auto id = new_id(who);
     const resident_request request{who.spec, *on.offer, id, context_.random};
-    const auto& record = context_.table.reservations.at(*idle);
+    auto record = context_.table.reservations.at(*idle);
+    if (const auto* last = who.service.find_config(record.config()))
+      follow_port_names(last->app(), who.spec.app(), record);
     if (auto plan
         = plan_return(request, *idle, record, parts->second, on.balance)) {
       who.constraints.place(*on.offer, who.service.instances[id].record);

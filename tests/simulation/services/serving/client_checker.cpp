@@ -27,8 +27,12 @@ size_t client_checker::count_answering(const served_app& app) {
       = processes_.connect(server.address, server.port).process;
     if (process == nullptr)
       continue;
+    // A resident instance keeps its ports, so a stale route leads to its
+    // successor.
+    auto may_be_bad
+      = app.kind == app_kind::resident && sim_.now() < stale_until;
     if (process->version.kind != app.kind || process->port != server.port
-        || process->version.quality != version_quality::good)
+        || (process->version.quality != version_quality::good && !may_be_bad))
       sim_.violated("wrong answer: a request for " + app.id() + " reaches "
                     + process->task + " at " + server.endpoint());
     ++answering;

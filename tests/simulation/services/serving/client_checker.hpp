@@ -40,6 +40,9 @@ public:
 
   std::map<app_kind, app_promise> promises;
 
+  /// Until then, the routes may be those of a discovery that was stopped.
+  world::time_point stale_until{};
+
 private:
   void tick();
   void send_request(const served_app& app);

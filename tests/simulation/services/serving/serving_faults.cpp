@@ -229,6 +229,7 @@ void serving_faults::crash_instances() {
 
 void serving_faults::outdate_routes() {
   parts_.discovery.is_stopped = true;
+  parts_.clients.stale_until = sim_.now() + 20s;
   crash_some_processes();
   // Shorter than its lease, after which kills no longer wait for it.
   pass(5s, 15s);
