@@ -69,8 +69,15 @@ void leader_search::not_reached(status reason) {
 
 void leader_search::too_slow() {
   ++timeouts_;
-  note(fail(errc::timeout, to_string(next_) + " did not answer in time"), true);
+  // An earlier answer says more than this timeout.
+  if (const auto* last = last_attempt(next_); last == nullptr || last->reason)
+    note(fail(errc::timeout, to_string(next_) + " did not answer in time"),
+         true);
+  // If a follower has named it, it may also be the next of the list.
+  auto slow = next_;
   take_turn();
+  if (next_ == slow)
+    take_turn();
 }
 
 void leader_search::not_leader(std::string_view leader) {
