@@ -22,6 +22,8 @@ inline constexpr std::array known_variables = std::to_array<std::string_view>({
   "AGORA_MESOS_LISTEN",
   "AGORA_WORKER_THREADS",
   "AGORA_WORK_DIR",
+  "AGORA_VOLUME_RETENTION",
+  "AGORA_YES",
   // security
   "AGORA_ALLOW_PLAINTEXT",
   "AGORA_CA_FILE",
@@ -60,6 +62,7 @@ inline constexpr std::array known_variables = std::to_array<std::string_view>({
   "AGORA_OFFER_TIMEOUT",
   "AGORA_PEERS",
   "AGORA_RESTORED",
+  "AGORA_RESTORE_WAIT",
   "AGORA_UNREACHABLE_PER_SECOND",
   "AGORA_WRITE_BUFFER",
   // agorad agent
