@@ -141,7 +141,7 @@ class Restore(ServicesTest):
         catalog = json.loads(request(self.discovery, "/catalog").data)
         return {(service["name"], port["servicePort"], one["instance"],
                  one["port"])
-                for service in catalog["services"]
+                for service in catalog.get("services", [])
                 if not service["id"].startswith(("/team", "/frameworks"))
                 for port in service["ports"] for one in port["endpoints"]}
 

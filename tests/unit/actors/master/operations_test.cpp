@@ -194,6 +194,7 @@ TEST_F(OperationsTest, RestoreIsRefusedUntilTheAgentHasRetainedTheData) {
   accept(db, {named("r", operation::RESTORE, volume("v"))});
   EXPECT_THAT(outcomes(db), one_with("has yet to remove its data"));
   bench.from_agent(agent.session, moved);
+  bench.advance(6s);
   accept(db, {named("r", operation::RESTORE, volume("v"))});
   EXPECT_EQ(outcomes(db), words{"r FINISHED"});
 }

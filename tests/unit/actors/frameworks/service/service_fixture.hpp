@@ -132,6 +132,7 @@ protected:
           until = std::max(until, one.probe_at);
     auto waits = until > now;
     pass(until - now);
+    commit();
     return waits;
   }
 
