@@ -22,6 +22,7 @@ struct transport_port {
   uint16_t number = 0;
   bool is_udp = false;
 
+  // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 misreads this.
   auto operator<=>(const transport_port&) const = default;
 };
 

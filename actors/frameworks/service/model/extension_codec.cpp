@@ -6,6 +6,7 @@
 #include "actors/frameworks/service/model/definition_codec.hpp"
 #include "actors/frameworks/service/model/definition_values.hpp"
 #include "actors/frameworks/service/model/framework_codec.hpp"
+#include "actors/frameworks/service/model/service_id.hpp"
 #include "actors/frameworks/service/model/text_template.hpp"
 #include "actors/frameworks/service/model/volume_codec.hpp"
 #include "runtime/base/words.hpp"

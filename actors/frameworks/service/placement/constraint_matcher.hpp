@@ -19,6 +19,7 @@ struct crowding {
   size_t on_agent = 0;
   size_t in_zone = 0;
 
+  // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 misreads this.
   auto operator<=>(const crowding&) const = default;
 };
 

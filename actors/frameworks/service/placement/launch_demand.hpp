@@ -28,6 +28,7 @@ struct demand_key {
   /// It is for the version that a running upgrade replaces.
   bool is_old = false;
 
+  // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 misreads this.
   auto operator<=>(const demand_key&) const = default;
 };
 
