@@ -108,7 +108,7 @@ class OneMachine(unittest.TestCase):
             zsh -c '_describe() { print ${${(P)2}%%:*} }
               words=(agorad agent --isolation "") CURRENT=4
               autoload _agorad; _agorad'
-            """), "deploy destroy\n--dry-run\nauto strict none\n")
+            """), "deploy destroy deleted\n--dry-run\nauto strict none\n")
         shell("echo 'bootstrap = true' >>/etc/agora/master.conf\n"
               "systemctl start agora-master agora-agent\n"
               + until("agora run -- true"))

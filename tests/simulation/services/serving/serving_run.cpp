@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/simulation/services/serving/serving_run.hpp"
 
+#include "actors/scheduler/managed_scheduler.hpp"
 #include "runtime/resources/attributes.hpp"
 #include "tests/simulation/services/await.hpp"
 #include "tests/simulation/services/serving/app_owner.hpp"
