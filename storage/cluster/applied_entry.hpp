@@ -102,11 +102,13 @@ struct task_acknowledged {
   std::string uuid;
 };
 
-/// The framework wants the task's end.
+/// A kill of the task is in the log.
 struct kill_requested {
   task_key key;
   agent_id agent;
   std::optional<v1::KillPolicy> policy;
+  /// False if the task was being killed already.
+  bool is_first = false;
 };
 
 /// A custom executor began, or ceased, to hold resources.

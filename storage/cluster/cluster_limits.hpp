@@ -20,11 +20,12 @@ namespace agora {
 /// 9: tokens, secrets, task policies and the audit log.
 /// 10: a large framework ends in several entries.
 /// 11: what is newer than a restored backup; retained volumes.
+/// 12: the cause of a kill.
 ///
 /// What a version has brought is written only once the cluster's own version
 /// (cluster_state::version) has been raised to it by an entry: until then a
 /// member that is older must be able to follow.
-inline constexpr uint32_t cluster_version = 11;
+inline constexpr uint32_t cluster_version = 12;
 
 /// The oldest format that is still understood: data of an older one is refused.
 inline constexpr uint32_t oldest_cluster_version = 2;
@@ -61,6 +62,12 @@ inline constexpr uint32_t recovery_since_version = 11;
 
 /// From this version on frameworks may retain and restore volumes.
 inline constexpr uint32_t retention_since_version = 11;
+
+/// From this version on a kill has a cause.
+inline constexpr uint32_t kill_cause_since_version = 12;
+
+/// A longer name of a kill's requester is cut.
+inline constexpr size_t kill_requester_bytes = 64;
 
 /// Levels of managed frameworks below one that has no parent.
 inline constexpr uint32_t nesting_depth_limit = 8;

@@ -104,6 +104,8 @@ struct task_record {
   std::shared_ptr<task_group> group;
   /// Null if the kill did not come with one.
   std::unique_ptr<const v1::KillPolicy> kill_policy;
+  /// Of its first kill. Null if that was logged before cluster version 12.
+  std::unique_ptr<const session::KillCause> kill_cause;
 
   task_key key() const;
 

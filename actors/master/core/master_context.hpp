@@ -14,6 +14,7 @@
 #include "runtime/base/wall_clock.hpp"
 #include "storage/cluster/cluster_state.hpp"
 
+#include <array>
 #include <chrono>
 #include <map>
 #include <set>
@@ -56,6 +57,9 @@ struct master_context {
 
   /// The tasks that have ended under this leader.
   task_counts ended_tasks = {};
+
+  /// How many tasks this leader has begun to kill, by KillCause::Kind.
+  std::array<uint64_t, session::KillCause::Kind_ARRAYSIZE> kills = {};
 
   /// The sessions that watch the cluster, and the ids of their requests.
   std::map<session_number, uint64_t> watchers = {};

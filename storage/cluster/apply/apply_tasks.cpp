@@ -115,12 +115,18 @@ status cluster_applier::on(const cluster::KillRequested& what) {
     return err;
   auto* task = find_task(what.framework_id(), what.task_id());
   AGORA_CHECK(task != nullptr);
+  auto is_first = !task->kill_requested;
   task->kill_requested = true;
+  // An older member ignores the cause, and must reach the same state.
+  if (is_first && what.has_cause()
+      && state_.version_ >= kill_cause_since_version)
+    task->kill_cause = std::make_unique<session::KillCause>(what.cause());
   // A later request may have more, or less, patience; one that does not say
   // keeps what was said.
   if (what.has_kill_policy())
     task->kill_policy = std::make_unique<v1::KillPolicy>(what.kill_policy());
-  out_.kill = kill_requested{std::move(key), task->agent->id, std::nullopt};
+  out_.kill
+    = kill_requested{std::move(key), task->agent->id, std::nullopt, is_first};
   if (task->kill_policy)
     out_.kill->policy = *task->kill_policy;
   store_state(*task);

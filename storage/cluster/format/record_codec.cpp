@@ -100,6 +100,8 @@ cluster::TaskStateRecord state_to_stored(const task_record& task) {
     to.set_orphan(orphan->second);
   if (task.kill_policy)
     *to.mutable_kill_policy() = *task.kill_policy;
+  if (task.kill_cause)
+    *to.mutable_kill_cause() = *task.kill_cause;
   if (task.ended_ns != 0)
     to.set_ended_ns(task.ended_ns);
   return to;
@@ -148,6 +150,8 @@ cluster::TaskRecord ended_to_stored(const task_record& task,
   to.set_kill_requested(task.kill_requested);
   if (task.kill_policy)
     *to.mutable_kill_policy() = *task.kill_policy;
+  if (task.kill_cause)
+    *to.mutable_kill_cause() = *task.kill_cause;
   to.set_ended_ns(task.ended_ns);
   to.set_acknowledged(true);
   to.set_end_number(end_number);
@@ -318,6 +322,8 @@ status state_from_stored(cluster::TaskStateRecord& from, task_record& to) {
   to.status = std::move(*from.mutable_status());
   if (from.has_kill_policy())
     to.kill_policy = std::make_unique<v1::KillPolicy>(from.kill_policy());
+  if (from.has_kill_cause())
+    to.kill_cause = std::make_unique<session::KillCause>(from.kill_cause());
   return {};
 }
 
