@@ -25,10 +25,8 @@ void schedule_tick(self_ptr self) {
     return;
   auto at
     = std::max(*deadline, state.last_tick + allocation_limits::tick_spacing);
-  if (!state.ticks.empty() && *state.ticks.begin() <= at)
-    return;
-  state.ticks.insert(at);
-  self->scheduled_send(self, at, caf::tick_atom::value);
+  if (state.timer.arm(at))
+    self->scheduled_send(self, at, caf::tick_atom::value);
 }
 
 /// The master takes so many in one turn: whoever subscribes to a large cluster
@@ -79,8 +77,7 @@ allocator_actor::behavior_type allocator(self_ptr self,
     [self](caf::tick_atom) {
       auto& state = self->state;
       state.last_tick = self->clock().now();
-      state.ticks.erase(state.ticks.begin(),
-                        state.ticks.upper_bound(state.last_tick));
+      state.timer.fired(state.last_tick);
       plan(self);
     },
   };

@@ -4,11 +4,10 @@
 
 #include "actors/allocator/allocation_planner.hpp"
 #include "actors/interfaces.hpp"
+#include "runtime/base/wakeup_timer.hpp"
 
 #include <caf/actor_addr.hpp>
 #include <caf/typed_event_based_actor.hpp>
-
-#include <set>
 
 namespace agora {
 
@@ -23,9 +22,7 @@ struct allocator_state {
   /// Weak: the master holds the allocator, and a cycle would keep both alive.
   caf::actor_addr master;
 
-  /// When ticks of our own will arrive. They cannot be called back, so none is
-  /// sent while an earlier one is under way.
-  std::set<allocation_planner::time_point> ticks;
+  wakeup_timer timer;
 
   /// When a tick last made a plan.
   allocation_planner::time_point last_tick;

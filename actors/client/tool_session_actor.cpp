@@ -24,10 +24,8 @@ void schedule_tick(tool_session_self self) {
   for (auto& one : state.waiting)
     if (!earliest || one.deadline < *earliest)
       earliest = one.deadline;
-  if (!earliest || (state.tick_at && *state.tick_at <= *earliest))
-    return;
-  state.tick_at = earliest;
-  self->scheduled_send(self, *earliest, caf::tick_atom::value);
+  if (state.timer.arm(earliest))
+    self->scheduled_send(self, *earliest, caf::tick_atom::value);
 }
 
 /// A connector that has brought what it was spawned for, or will not.
@@ -229,7 +227,7 @@ void not_reached(tool_session_self self, const dial_failed& failed) {
 void tick(tool_session_self self) {
   auto& state = self->state;
   auto now = self->clock().now();
-  state.tick_at.reset();
+  state.timer.fired(now);
   give_up_late(self, now);
   if (state.close_at && *state.close_at <= now)
     close_if_idle(self);

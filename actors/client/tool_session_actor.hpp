@@ -4,6 +4,7 @@
 
 #include "actors/client/leader_search.hpp"
 #include "actors/interfaces.hpp"
+#include "runtime/base/wakeup_timer.hpp"
 #include "runtime/messaging/address.hpp"
 #include "runtime/messaging/tcp_link_actor.hpp"
 
@@ -85,8 +86,7 @@ struct tool_session_state {
   std::map<uint64_t, question> asked;
   /// Not sent yet, or answered by masters that do not lead.
   std::vector<question> waiting;
-  /// When the earliest tick that is under way comes.
-  std::optional<time_point> tick_at;
+  wakeup_timer timer;
 };
 
 /// @param user Ends this actor when it ends.

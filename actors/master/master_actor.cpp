@@ -129,11 +129,9 @@ bool is_current_plan(master_ptr self) {
 
 void tick(master_ptr self) {
   auto* leading = self->state.leading.get();
-  // An earlier leadership's, or replaced by an earlier one that has come.
-  if (leading == nullptr || !leading->tick_at
-      || self->clock().now() < *leading->tick_at)
+  // The tick may be from an earlier leadership.
+  if (leading == nullptr || !leading->timer.fired(self->clock().now()))
     return;
-  leading->tick_at.reset();
   machine_at_now(self).tick();
   schedule_flush(self);
 }

@@ -8,6 +8,7 @@
 #include "actors/master/leadership/master_standing.hpp"
 #include "actors/master/leadership/waiting_reads.hpp"
 #include "actors/session/peer.hpp"
+#include "runtime/base/wakeup_timer.hpp"
 #include "runtime/base/wall_clock.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
@@ -73,8 +74,7 @@ struct master_leadership {
   time_point proposing_since;
   /// Whether it has no room, and is to be asked again soon.
   bool retrying = false;
-  /// When the next tick comes, if one is on its way.
-  std::optional<time_point> tick_at;
+  wakeup_timer timer;
   /// Of tools and frameworks: wait for their read barriers.
   waiting_reads reads;
 };

@@ -32,10 +32,8 @@ void schedule_tick(master_ptr self) {
   if (!next)
     return;
   auto at = std::max(*next, self->clock().now() + master_tick_pause);
-  if (leading.tick_at && *leading.tick_at <= at)
-    return;
-  leading.tick_at = at;
-  self->scheduled_send(self, at, caf::tick_atom::value);
+  if (leading.timer.arm(at))
+    self->scheduled_send(self, at, caf::tick_atom::value);
 }
 
 template <class Body, class Message, class Slot>
