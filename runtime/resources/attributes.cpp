@@ -2,7 +2,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/resources/attributes.hpp"
 
-#include "runtime/base/utf8.hpp"
 #include "runtime/resources/text_reader.hpp"
 
 #include <algorithm>
@@ -84,42 +83,6 @@ result<ranges> ranges_of(const v1::Attribute& from) {
   return ranges::from_overlapping(std::move(list));
 }
 
-/// Whether `text`, standing for a name or value, reads back as it is.
-bool is_token(std::string_view text, std::string_view forbidden) {
-  text_reader reader{text, errc::invalid_argument};
-  return !text.empty() && text.size() <= attribute_bytes_limit
-         && text.find_first_of(forbidden) == std::string_view::npos
-         && is_utf8(text) && reader.until({}) == text;
-}
-
-/// What is wrong with the value of `from`, or null.
-const char* wrong_value(const v1::Attribute& from) {
-  switch (from.type()) {
-    case v1::Value::SCALAR:
-      if (!from.has_scalar() || !std::isfinite(from.scalar().value())
-          || std::signbit(from.scalar().value()))
-        return "needs a scalar that is finite and not negative";
-      return nullptr;
-    case v1::Value::RANGES:
-      if (!from.has_ranges() || !ranges_of(from))
-        return "needs ranges that are not inverted, nor too many";
-      return nullptr;
-    case v1::Value::TEXT: {
-      auto& text = from.text().value();
-      if (!is_token(text, "[]{};\n"))
-        return "needs a text that is UTF-8, not empty nor too long, with no "
-               "space at "
-               "its ends and none of []{};";
-      auto number = parse_decimal(text);
-      if (number && !std::signbit(*number))
-        return "has a number as its text";
-      return nullptr;
-    }
-    default:
-      return "cannot be a set";
-  }
-}
-
 /// The shortest digits that read back as the same number, without exponent
 /// where people would not write one.
 std::string shown_number(double value) {
@@ -147,30 +110,6 @@ result<wire_attributes> parse_attributes(std::string_view text) {
       return err;
   }
   return list;
-}
-
-status check_attributes(const wire_attributes& list) {
-  if (static_cast<size_t>(list.size()) > attributes_limit)
-    return fail(errc::invalid_argument, "more than "
-                                          + std::to_string(attributes_limit)
-                                          + " attributes");
-  for (int i = 0; i < list.size(); ++i) {
-    auto& item = list.Get(i);
-    auto place = "attributes[" + std::to_string(i) + "]";
-    if (!is_token(item.name(), ":;\n"))
-      return fail(
-        errc::invalid_argument,
-        place
-          + ": needs a name that is UTF-8, not empty nor too long, with "
-            "no space at its ends and none of :;");
-    if (!item.has_type())
-      return fail(errc::invalid_argument,
-                  place + " " + quoted(item.name()) + ": has no type");
-    if (auto wrong = wrong_value(item))
-      return fail(errc::invalid_argument,
-                  place + " " + quoted(item.name()) + ": " + wrong);
-  }
-  return {};
 }
 
 std::string to_string(const wire_attributes& list) {

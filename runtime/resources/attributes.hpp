@@ -28,12 +28,7 @@ inline constexpr size_t attribute_bytes_limit = 1024;
 /// is misplaced, or they are too many. Sets are no values of attributes.
 result<wire_attributes> parse_attributes(std::string_view text);
 
-/// Fails with invalid_argument, naming the attribute, unless parse_attributes
-/// could have made each of `list`. For lists that came from elsewhere.
-status check_attributes(const wire_attributes& list);
-
-/// The same form, in the order of `list`, which must have passed
-/// check_attributes.
+/// The same form, in the order of `list`.
 std::string to_string(const wire_attributes& list);
 
 /// Reads a fault domain, `REGION/ZONE`. Fails with invalid_config.

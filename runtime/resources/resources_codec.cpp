@@ -126,20 +126,6 @@ result<resources> resources_from_wire(const wire_resources& list) {
   return sum;
 }
 
-result<std::string> allocation_role_of(const wire_resources& list) {
-  std::string role;
-  for (int i = 0; i < list.size(); ++i) {
-    auto& item = list.Get(i).allocation_info().role();
-    if (i == 0)
-      role = item;
-    else if (item != role)
-      return fail(errc::invalid_resources,
-                  shown(list, i)
-                    + ": is allocated to another role than those before it");
-  }
-  return role;
-}
-
 wire_resources resources_to_wire(const resources& what, wire_form form) {
   wire_resources list;
   list.Reserve(static_cast<int>(what.size()));

@@ -18,8 +18,8 @@ using wire_resources = google::protobuf::RepeatedPtrField<v1::Resource>;
 /// Resources that one message from outside may list; several may have one name.
 inline constexpr size_t wire_resources_limit = 1024;
 
-/// Adds up what `list` has, and ignores to whom it is allocated: see
-/// allocation_role_of. Fails with invalid_resources, naming the resource, if
+/// Adds up what `list` has, and ignores to whom it is allocated. Fails with
+/// invalid_resources, naming the resource, if
 /// - there are more than wire_resources_limit;
 /// - the value is missing, negative, above the limit of an agent, inverted,
 ///   overlapping or there twice, or of a kind that resources do not have;
@@ -27,10 +27,6 @@ inline constexpr size_t wire_resources_limit = 1024;
 /// - it is revocable, of a resource provider, or a disk with a source: these
 ///   are not supported yet.
 result<resources> resources_from_wire(const wire_resources& list);
-
-/// The role that all of `list` is allocated to; empty if to none. Fails with
-/// invalid_resources if it is not one and the same for all.
-result<std::string> allocation_role_of(const wire_resources& list);
 
 /// How resources_to_wire writes each resource.
 struct wire_form {

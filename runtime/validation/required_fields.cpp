@@ -256,14 +256,6 @@ private:
 
 } // namespace
 
-std::optional<std::string> first_missing_field(const pb::Message& msg) {
-  auto demands = table().of(msg.GetDescriptor());
-  walker walk;
-  if (demands == nullptr || !walk.finds(msg, *demands, 1))
-    return std::nullopt;
-  return std::move(walk.path);
-}
-
 status check_required(const pb::Message& msg, std::string_view what) {
   auto demands = table().of(msg.GetDescriptor());
   walker walk;

@@ -37,16 +37,6 @@ std::optional<head> head_at(std::string_view file, size_t at) {
 
 } // namespace
 
-std::string journal_head(uint64_t number, std::string_view payload) {
-  std::string bytes;
-  bytes.reserve(journal_record::head_bytes);
-  append_little_endian(bytes, crc32c({payload}));
-  append_little_endian(bytes, static_cast<uint32_t>(payload.size()));
-  append_little_endian(bytes, number);
-  append_little_endian(bytes, crc32c({bytes}));
-  return bytes;
-}
-
 std::optional<journal_record> journal_records::record_at(size_t at) const {
   auto found = head_at(file_, at);
   auto begin = at + journal_record::head_bytes;

@@ -27,9 +27,6 @@ struct journal_record {
   static constexpr size_t head_bytes = 20;
 };
 
-/// What comes before `payload`.
-std::string journal_head(uint64_t number, std::string_view payload);
-
 /// Reads the records of one file.
 class journal_records {
 public:

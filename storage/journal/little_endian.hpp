@@ -4,17 +4,9 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <string>
 #include <string_view>
 
 namespace agora {
-
-/// Appends `number` in as many bytes as its type has, the lowest first.
-template <class Number>
-void append_little_endian(std::string& to, Number number) {
-  for (size_t i = 0; i < sizeof number; ++i)
-    to.push_back(static_cast<char>(number >> 8 * i));
-}
 
 /// @pre `from` has all of its bytes.
 template <class Number>

@@ -16,16 +16,6 @@ constexpr size_t head_bytes = 1 + 2 * sizeof(uint32_t);
 
 } // namespace
 
-void encode_batch(const write_batch& batch, std::string& to) {
-  for (auto& one : batch.operations()) {
-    to.push_back(static_cast<char>(one.what));
-    append_little_endian(to, static_cast<uint32_t>(one.key.size()));
-    append_little_endian(to, static_cast<uint32_t>(one.value.size()));
-    to += one.key;
-    to += one.value;
-  }
-}
-
 std::optional<write_batch> decode_batch(std::string_view bytes) {
   using kind = write_operation::kind;
   write_batch batch;

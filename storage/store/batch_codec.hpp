@@ -10,12 +10,9 @@
 
 namespace agora {
 
-/// Appends the changes of `batch` to `to`, as a journal holds them: of each its
-/// kind in one byte, the sizes of key and value in four each, lowest byte
-/// first, and both.
-void encode_batch(const write_batch& batch, std::string& to);
-
-/// The changes in `bytes`, in their order; nothing if these are no changes.
+/// The changes in a journal's record, in their order; nothing if it is
+/// malformed. Each has its kind in one byte, the sizes of key and value in four
+/// each, lowest byte first, and then both.
 std::optional<write_batch> decode_batch(std::string_view bytes);
 
 } // namespace agora

@@ -7,6 +7,7 @@
 #include "storage/journal/journal_records.hpp"
 #include "storage/store/batch_codec.hpp"
 #include "tests/fuzz/fuzz_target.hpp"
+#include "tests/support/journal_writer.hpp"
 
 namespace {
 

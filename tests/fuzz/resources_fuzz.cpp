@@ -48,8 +48,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (auto setting = parse_resources_setting(text))
     check_amount(setting->value);
   if (auto attributes = parse_attributes(text)) {
-    AGORA_CHECK(!check_attributes(*attributes));
-    AGORA_CHECK(parse_attributes(to_string(*attributes)).engaged());
+    auto again = parse_attributes(to_string(*attributes));
+    AGORA_CHECK(again && to_string(*again) == to_string(*attributes));
   }
   google::protobuf::RepeatedPtrField<v1::Resource> wire;
   for (auto rest = text; !rest.empty() && wire.size() < 10;)

@@ -146,8 +146,6 @@ private:
   result<load_worker> start_worker(const std::string& name,
                                    uint32_t connections);
   status order(std::vector<load_worker>& workers, const Order& what);
-  status wait_for_answers(std::vector<load_worker>& workers,
-                          const std::string& what);
   /// Reads reports for a moment. Fails if a process has ended, or at a signal.
   status look();
   load_settings settings_;

@@ -27,7 +27,6 @@ TEST(Attributes, ReadsEveryKind) {
   EXPECT_EQ(list->Get(2).ShortDebugString(),
             "name: \"level\" type: SCALAR scalar { value: 3.5 }");
   EXPECT_EQ(list->Get(3).ranges().range_size(), 2);
-  EXPECT_FALSE(check_attributes(*list));
   EXPECT_EQ(to_string(*list), "rack:r1;ssd:true;level:3.5;ports:[1-2,4-9]");
 }
 
@@ -37,7 +36,6 @@ TEST(Attributes, WhatIsNoPositiveNumberIsText) {
   for (auto& item : *list)
     EXPECT_EQ(item.type(), v1::Value::TEXT) << item.name();
   EXPECT_EQ(list->Get(4).text().value(), "http://h:80/x y");
-  EXPECT_FALSE(check_attributes(*list));
 }
 
 TEST(Attributes, LinesAndSpaceSeparate) {
@@ -72,43 +70,6 @@ TEST(Attributes, AreFew) {
     text += "a" + std::to_string(i) + ":1;";
   EXPECT_EQ(refusal(text), "accepted");
   EXPECT_NE(refusal(text + "b:1"), "accepted");
-}
-
-TEST(Attributes, ChecksWhatCameFromElsewhere) {
-  auto refused = [](auto change) {
-    auto list = *parse_attributes("a:1;b:x;c:[1-2]");
-    change(list);
-    return static_cast<bool>(check_attributes(list));
-  };
-  EXPECT_FALSE(refused([](auto&) {}));
-  EXPECT_TRUE(refused([](auto& l) {
-    l.Mutable(0)->clear_name();
-  }));
-  EXPECT_TRUE(refused([](auto& l) {
-    l.Mutable(0)->set_name("x:y");
-  }));
-  EXPECT_TRUE(refused([](auto& l) {
-    l.Mutable(0)->clear_type();
-  }));
-  EXPECT_TRUE(refused([](auto& l) {
-    l.Mutable(0)->clear_scalar();
-  }));
-  EXPECT_TRUE(refused([](auto& l) {
-    l.Mutable(0)->mutable_scalar()->set_value(
-      std::numeric_limits<double>::infinity());
-  }));
-  EXPECT_TRUE(refused([](auto& l) {
-    l.Mutable(0)->set_type(v1::Value::SET);
-  }));
-  EXPECT_TRUE(refused([](auto& l) {
-    l.Mutable(1)->mutable_text()->set_value("a;b");
-  }));
-  EXPECT_TRUE(refused([](auto& l) {
-    l.Mutable(1)->mutable_text()->set_value("7");
-  }));
-  EXPECT_TRUE(refused([](auto& l) {
-    l.Mutable(2)->mutable_ranges()->mutable_range(0)->set_begin(9);
-  }));
 }
 
 } // namespace

@@ -60,7 +60,6 @@ TEST(ResourcesCodec, WritesWhatClientsRead) {
   EXPECT_EQ(list.Get(2).ShortDebugString(),
             "name: \"zones\" type: SET set { item: \"a\" item: \"b\" } "
             "allocation_info { role: \"dev\" }");
-  EXPECT_EQ(allocation_role_of(list), "dev");
   EXPECT_EQ(resources_from_wire(list), what);
 }
 
@@ -72,18 +71,6 @@ TEST(ResourcesCodec, WritesTheOldRoleOnlyIfAsked) {
   EXPECT_EQ(list.Get(0).ShortDebugString(),
             "name: \"cpus\" type: SCALAR scalar { value: 1 } role: \"*\"");
   EXPECT_EQ(resources_from_wire(list), what);
-}
-
-TEST(ResourcesCodec, AllocationIsToOneRole) {
-  auto list = resources_to_wire(*parse_resources("cpus:1;mem:1"),
-                                {.allocation_role = "dev"});
-  list.Mutable(1)->mutable_allocation_info()->set_role("ops");
-  EXPECT_EQ(allocation_role_of(list).error(), errc::invalid_resources);
-  list.Mutable(1)->clear_allocation_info();
-  EXPECT_EQ(allocation_role_of(list).error(), errc::invalid_resources);
-  list.Mutable(0)->clear_allocation_info();
-  EXPECT_EQ(allocation_role_of(list), "");
-  EXPECT_EQ(allocation_role_of({}), "");
 }
 
 TEST(ResourcesCodec, RefusesAmountsThatAreNone) {

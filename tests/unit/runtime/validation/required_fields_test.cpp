@@ -7,10 +7,21 @@
 
 #include <gtest/gtest.h>
 
+#include <optional>
 #include <string>
 
 namespace agora {
 namespace {
+
+/// The path that check_required names.
+std::optional<std::string>
+first_missing_field(const google::protobuf::Message& msg) {
+  auto error = check_required(msg, "");
+  if (!error)
+    return std::nullopt;
+  auto text = text_of(error).substr(2);
+  return text.substr(0, text.rfind(" is missing"));
+}
 
 /// A chain of containers of which only the innermost may lack its value.
 v1::ContainerID nested_container(int depth, bool innermost_is_set) {

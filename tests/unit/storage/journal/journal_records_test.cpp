@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "storage/journal/journal_records.hpp"
 
+#include "tests/support/journal_writer.hpp"
+
 #include <gtest/gtest.h>
 
 #include <algorithm>

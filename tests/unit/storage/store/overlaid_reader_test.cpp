@@ -3,6 +3,7 @@
 #include "storage/store/batch_codec.hpp"
 #include "storage/store/memory_store.hpp"
 #include "storage/store/overlaid_reader.hpp"
+#include "tests/support/journal_writer.hpp"
 
 #include <gtest/gtest.h>
 
