@@ -9,9 +9,9 @@ agora_library(runtime/http_client
   DEPENDS agora::runtime_base CURL::libcurl Threads::Threads)
 
 agora_library(runtime/http_server
-  SOURCES connection_authentication.cpp http_connection.cpp http_server.cpp
-          request_authentication.cpp request_guard.cpp response_compression.cpp
-          route_pattern.cpp
+  SOURCES connection_authentication.cpp http_connection.cpp http_proxy.cpp
+          http_server.cpp request_authentication.cpp request_guard.cpp
+          response_compression.cpp route_pattern.cpp
   DEPENDS agora::runtime_http_client agora::runtime_security Boost::headers
           spdlog::spdlog ZLIB::ZLIB)
 

@@ -42,6 +42,8 @@ public:
     set(CURLOPT_HTTPHEADER, headers_.get());
     set(CURLOPT_WRITEFUNCTION, on_body);
     set(CURLOPT_WRITEDATA, this);
+    if (!options_.request_target.empty())
+      set(CURLOPT_REQUEST_TARGET, options_.request_target.c_str());
     if (!options_.unix_socket.empty())
       set(CURLOPT_UNIX_SOCKET_PATH, options_.unix_socket.c_str());
     if (!options_.network_namespace.empty()) {

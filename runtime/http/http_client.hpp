@@ -47,6 +47,8 @@ struct http_client_options {
   /// errc::timeout: another server has taken over, so this one is not just
   /// slow.
   std::function<bool()> is_replaced = {};
+  /// If set, it is sent in place of the URL's path and query.
+  std::string request_target = {};
 };
 
 /// Blocks until the exchange is over.

@@ -269,6 +269,9 @@ void http_connection::dispatch() {
     request.headers.emplace_back(field.name_string(), field.value());
   if (auto foreign = check_request_origin(request, server_.options))
     return refuse(403, text_of(foreign));
+  // A ping of the server itself (RFC 9110, 9.3.7), as http_proxy sends it.
+  if (request.method == "OPTIONS" && request.target == "*")
+    return respond({});
   awaited_ = ++requests_;
   expire_after(server_.options.reply_timeout);
   server_.handle(std::move(request),

@@ -50,6 +50,13 @@ std::string_view field_value(const http_fields& fields, std::string_view name) {
   return {};
 }
 
+void keep_fields(http_fields& fields,
+                 std::initializer_list<std::string_view> names) {
+  std::erase_if(fields, [&](const auto& field) {
+    return std::ranges::count(names, ascii_lower(field.first)) == 0;
+  });
+}
+
 std::optional<http_target> parse_target(std::string_view target) {
   auto path = percent_decode(take_until(target, '?'), false);
   if (!path)

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <initializer_list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -38,6 +39,10 @@ struct http_response {
 
 /// The first value under `name`, whatever its case; empty if there is none.
 std::string_view field_value(const http_fields& fields, std::string_view name);
+
+/// Removes all fields but those with these lower-case names.
+void keep_fields(http_fields& fields,
+                 std::initializer_list<std::string_view> names);
 
 /// A request's target, split and percent-decoded.
 struct http_target {
