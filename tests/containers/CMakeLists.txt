@@ -9,5 +9,5 @@ foreach(suite exec images limits networks)
   set_tests_properties(containers.${suite} PROPERTIES
     TIMEOUT ${timeout} LABELS integration RESOURCE_LOCK default_host_ports
     SKIP_REGULAR_EXPRESSION "OK \\(skipped"
-    ENVIRONMENT "AGORA_BIN_DIR=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/mesos_api")
+    ENVIRONMENT "AGORA_BIN_DIR=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support")
 endforeach()

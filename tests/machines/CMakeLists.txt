@@ -13,4 +13,4 @@ endforeach()
 math(EXPR timeout "300 * ${AGORA_TEST_PATIENCE}")
 set_tests_properties(machines.rolling_restart machines.silent machines.verdict
   PROPERTIES TIMEOUT ${timeout} LABELS integration SKIP_RETURN_CODE 77
-  ENVIRONMENT "AGORA_BIN_DIR=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=../mesos_api")
+  ENVIRONMENT "AGORA_BIN_DIR=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=../support")

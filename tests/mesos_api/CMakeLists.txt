@@ -7,5 +7,5 @@ foreach(suite agent backpressure operator scheduler)
   math(EXPR timeout "180 * ${AGORA_TEST_PATIENCE}")
   set_tests_properties(mesos_api.${suite} PROPERTIES
     TIMEOUT ${timeout} LABELS integration
-    ENVIRONMENT "AGORA_BIN_DIR=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
+    ENVIRONMENT "AGORA_BIN_DIR=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=../support")
 endforeach()

@@ -7,5 +7,5 @@ foreach(suite certificates fixture migration routes secrets tenants tokens)
   math(EXPR timeout "240 * ${AGORA_TEST_PATIENCE}")
   set_tests_properties(security.${suite} PROPERTIES
     TIMEOUT ${timeout} LABELS integration RESOURCE_LOCK default_host_ports
-    ENVIRONMENT "AGORA_BIN_DIR=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=../mesos_api:../containers")
+    ENVIRONMENT "AGORA_BIN_DIR=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=../support:../containers")
 endforeach()

@@ -7,5 +7,5 @@ foreach(suite agent_loss deletion restore definitions dns ports proxies readers 
   math(EXPR timeout "240 * ${AGORA_TEST_PATIENCE}")
   set_tests_properties(services.${suite} PROPERTIES
     TIMEOUT ${timeout} LABELS integration RESOURCE_LOCK default_host_ports
-    ENVIRONMENT "AGORA_BIN_DIR=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=../mesos_api")
+    ENVIRONMENT "AGORA_BIN_DIR=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=../support")
 endforeach()

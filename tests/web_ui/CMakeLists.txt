@@ -8,5 +8,5 @@ if(AGORA_WEB_UI)
   math(EXPR timeout "180 * ${AGORA_TEST_PATIENCE}")
   set_tests_properties(web_ui.api PROPERTIES
     TIMEOUT ${timeout} LABELS integration RESOURCE_LOCK default_host_ports
-    ENVIRONMENT "AGORA_BIN_DIR=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=../mesos_api:../security")
+    ENVIRONMENT "AGORA_BIN_DIR=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=../support:../security")
 endif()

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
-"""A cluster of real processes on loopback, for tests of Mesos' APIs.
+"""A cluster of real processes on loopback.
 
 The programs are those in AGORA_BIN_DIR. With SECURE_CLUSTER=1, clusters are
 secure by default, and their tasks run as the user of the tests.
