@@ -28,6 +28,9 @@ struct daemon_agents {
   std::set<std::string> excluded;
   /// The matching ones that the old version of an upgrade cannot use.
   std::set<std::string> only_for_target;
+  /// An instance has ended on an agent that is in neither set, so that agent
+  /// may have returned since the master listed them.
+  bool is_outdated = false;
 };
 
 /// An app or a pod, with its instances.
