@@ -19,7 +19,9 @@ option(AGORA_FUZZ "Build the fuzz targets with libFuzzer" OFF)
 option(AGORA_JEMALLOC "Let the nodes allocate memory with jemalloc" ON)
 set(AGORA_TEST_PATIENCE 1 CACHE STRING
     "How many times as long as usual a test may take: sanitized ones are slow")
-option(AGORA_WARNINGS_AS_ERRORS "Treat compiler warnings as errors" ON)
+option(AGORA_WARNINGS_AS_ERRORS "Treat compiler warnings as errors"
+       ${PROJECT_IS_TOP_LEVEL})
+option(AGORA_COVERAGE "Count the lines of the libraries that run; needs clang" OFF)
 
 find_package(Threads REQUIRED)
 find_package(Protobuf REQUIRED)
@@ -33,6 +35,8 @@ find_package(RapidJSON REQUIRED)
 # libmesos.so links the drivers' libraries. For all targets alike, because they
 # share a precompiled header.
 add_compile_options(-fPIC -fno-semantic-interposition)
+# Each library that a program loads in vain delays its start.
+add_link_options(LINKER:--as-needed)
 
 include(AgoraTargets)
 include(AgoraBuildPools)

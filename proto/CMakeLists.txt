@@ -29,17 +29,20 @@ function(agora_proto_library name)
   # Generated files share most of their headers and templates, so unity units
   # halve their build.
   set_target_properties(agora_${name} PROPERTIES
-    UNITY_BUILD_BATCH_SIZE 9
+    UNITY_BUILD_BATCH_SIZE 18
     UNITY_BUILD_UNIQUE_ID AGORA_PROTO_FILE
     UNITY_BUILD_CODE_BEFORE_INCLUDE "${rename_statics}")
 endfunction()
 
 file(GLOB_RECURSE files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.proto)
-file(GLOB operator_files ${CMAKE_CURRENT_SOURCE_DIR}/agora/v1/operator/*.proto)
-list(REMOVE_ITEM files ${operator_files})
-agora_proto_library(proto ${files})
 
-# Only the HTTP API needs these, so frameworks do not link them.
-agora_proto_library(operator_proto ${operator_files})
-target_link_libraries(agora_operator_proto PUBLIC agora_proto)
-target_compile_options(agora_operator_proto PRIVATE ${AGORA_COLD_CODE})
+# The kernel needs none of these, so frameworks do not link them.
+foreach(folder load service v1/operator)
+  cmake_path(GET folder FILENAME name)
+  file(GLOB part ${CMAKE_CURRENT_SOURCE_DIR}/agora/${folder}/*.proto)
+  list(REMOVE_ITEM files ${part})
+  agora_proto_library(${name}_proto ${part})
+  target_link_libraries(agora_${name}_proto PUBLIC agora_proto)
+  target_compile_options(agora_${name}_proto PRIVATE ${AGORA_COLD_CODE})
+endforeach()
+agora_proto_library(proto ${files})

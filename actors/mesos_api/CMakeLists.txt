@@ -18,5 +18,5 @@ agora_library(actors/mesos_api ACTORS
           web/forwarder.cpp web/summaries.cpp web/task_summaries.cpp
           web/usage_history.cpp web/web_api.cpp
   DEPENDS agora::actors_agent_sandbox agora::actors_mesos_protocol
-          agora::runtime_messaging agora::storage_log)
+          agora::runtime_messaging agora::service_proto agora::storage_log)
 target_compile_options(agora_actors_mesos_api PRIVATE ${AGORA_COLD_CODE})

@@ -18,3 +18,4 @@ endif()
 add_test(NAME log_simulation COMMAND log_simulation --seeds ${seeds})
 set_tests_properties(log_simulation PROPERTIES
   TIMEOUT 300 LABELS simulation)
+agora_use_pch(log_simulation)

@@ -5,7 +5,8 @@
 agora_library(tools/agora_load_model
   SOURCES emulation/emulated_processes.cpp emulation/latency_histogram.cpp
           emulation/load_book.cpp emulation/load_totals.cpp
-  DEPENDS agora::actors_scheduler agora::runtime_process agora::storage_store)
+  DEPENDS agora::actors_scheduler agora::load_proto agora::runtime_process
+          agora::storage_store)
 
 # The agents and frameworks that are emulated.
 agora_library(tools/agora_load_emulation ACTORS
@@ -17,7 +18,7 @@ agora_library(tools/agora_load_emulation ACTORS
 
 add_subdirectory(log)
 
-agora_program(agora-load
+agora_program(agora-load ACTORS
   SOURCES cluster/child_program.cpp cluster/core_split.cpp cluster/line_pipe.cpp
           cluster/load_cluster.cpp cluster/load_credentials.cpp
           cluster/own_masters.cpp cluster/process_usage.cpp

@@ -53,3 +53,4 @@ foreach(cold agora agora_tools_agora_client agora_tools_agora_commands
              agora_tools_agora_views)
   target_compile_options(${cold} PRIVATE ${AGORA_COLD_CODE})
 endforeach()
+agora_use_pch(agora)

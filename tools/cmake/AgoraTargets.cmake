@@ -11,22 +11,43 @@ target_compile_options(agora_compile_options INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor
   $<$<BOOL:${AGORA_WARNINGS_AS_ERRORS}>:-Werror>)
 
+set(clang $<CXX_COMPILER_ID:Clang>)
+
+# Whatever uses a precompiled header needs the flags that it was built with, but
+# not the libraries.
+add_library(agora_pch_flags INTERFACE)
+target_compile_definitions(agora_pch_flags INTERFACE
+  $<TARGET_PROPERTY:spdlog::spdlog,INTERFACE_COMPILE_DEFINITIONS>)
+target_include_directories(agora_pch_flags SYSTEM INTERFACE
+  ${PROJECT_BINARY_DIR}/proto)
+
 # agora_precompiled_header(<target> <header> <library>...)
 function(agora_precompiled_header name header)
   add_library(${name} OBJECT ${PROJECT_SOURCE_DIR}/tools/cmake/pch.cpp)
   target_precompile_headers(${name} PRIVATE
     ${PROJECT_SOURCE_DIR}/tools/cmake/${header})
-  target_link_libraries(${name} PRIVATE agora_compile_options CAF::core
-                        spdlog::spdlog protobuf::libprotobuf ${ARGN})
+  target_link_libraries(${name} PRIVATE agora_compile_options agora::proto
+                        CAF::core spdlog::spdlog ${ARGN})
+  # Without timestamps, ccache recognizes a header that was built again.
+  target_compile_options(${name} PRIVATE
+    "$<${clang}:SHELL:-Xclang -fno-pch-timestamp>")
 endfunction()
 
-# A file with an actor takes 8 to 18 s to compile without it, and about half
-# with it.
+# Parsing CAF and the generated messages takes 10 s for each unit without it.
 agora_precompiled_header(agora_pch pch.hpp)
 
-# For code whose speed does not matter. Not -O0: the linker keeps one copy of
-# each inline function, and a program's hot code might get the slow one.
+function(agora_use_pch name)
+  target_precompile_headers(${name} REUSE_FROM agora_pch)
+  target_link_libraries(${name} PRIVATE $<BUILD_INTERFACE:agora_pch_flags>)
+endfunction()
+
+# For code whose speed does not matter. Most of the optimizer's time goes into
+# what it has inlined. Not -O0: the linker keeps one copy of each inline
+# function, and a program's hot code might get the slow one.
 set(AGORA_COLD_CODE $<$<CONFIG:Release>:-O1>)
+foreach(threshold inline inlinehint)
+  list(APPEND AGORA_COLD_CODE "$<${clang}:SHELL:-mllvm -${threshold}-threshold=25>")
+endforeach()
 
 # agora_test_code(<target>): compiles a program of the tests without
 # optimisation, and with the tests' precompiled header.
@@ -51,7 +72,7 @@ endif()
 # agora_library(<folder/name> [ACTORS] SOURCES... [DEPENDS...])
 #
 # Creates target agora_<folder>_<name> with alias agora::<folder>_<name>.
-# ACTORS: the sources include CAF's heavy headers and use the precompiled one.
+# ACTORS: the sources define actors, which take much memory to compile.
 function(agora_library name)
   cmake_parse_arguments(arg "ACTORS" "" "SOURCES;DEPENDS" ${ARGN})
   string(REPLACE "/" "_" target ${name})
@@ -64,8 +85,14 @@ function(agora_library name)
   target_compile_features(agora_${target} PUBLIC cxx_std_20)
   target_link_libraries(agora_${target} PUBLIC ${arg_DEPENDS}
                         PRIVATE $<BUILD_INTERFACE:agora_compile_options>)
+  agora_use_pch(agora_${target})
+  if(AGORA_COVERAGE AND NOT name MATCHES "^tests/")
+    # Programs write their counts only where LLVM_PROFILE_FILE says.
+    target_compile_options(agora_${target} PRIVATE
+      -fprofile-instr-generate=/dev/null -fcoverage-mapping)
+    target_link_options(agora_${target} INTERFACE -fprofile-instr-generate)
+  endif()
   if(arg_ACTORS)
-    target_precompile_headers(agora_${target} REUSE_FROM agora_pch)
     set_target_properties(agora_${target} PROPERTIES JOB_POOL_COMPILE heavy)
   endif()
 endfunction()
@@ -90,14 +117,13 @@ function(agora_test_program name)
     RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
 endfunction()
 
-# agora_test(<name> [OPTIMIZED] [INTEGRATION] SOURCES... [DEPENDS...] [TIMEOUT s])
+# agora_test(<name> [INTEGRATION] SOURCES... [DEPENDS...] [TIMEOUT s])
 #
 # A GoogleTest program whose cases ctest knows one by one. INTEGRATION tests
 # start real processes: they get the label "integration" and the path of the
-# programs in AGORA_BIN_DIR. OPTIMIZED is for those that run longer than they
-# compile.
+# programs in AGORA_BIN_DIR.
 function(agora_test name)
-  cmake_parse_arguments(arg "OPTIMIZED;INTEGRATION" "TIMEOUT" "SOURCES;DEPENDS" ${ARGN})
+  cmake_parse_arguments(arg "INTEGRATION" "TIMEOUT" "SOURCES;DEPENDS" ${ARGN})
   if(NOT arg_TIMEOUT)
     set(arg_TIMEOUT 60)
   endif()
@@ -108,11 +134,7 @@ function(agora_test name)
   target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(${name} PRIVATE ${arg_DEPENDS} agora_compile_options
                         GTest::gmock GTest::gtest_main)
-  if(arg_OPTIMIZED)
-    target_compile_options(${name} PRIVATE ${AGORA_COLD_CODE})
-  else()
-    agora_test_code(${name})
-  endif()
+  agora_test_code(${name})
   if(arg_INTEGRATION)
     set(label integration)
   else()
@@ -135,8 +157,8 @@ function(agora_benchmark name)
   target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(${name} PRIVATE ${arg_DEPENDS} agora_compile_options
                         benchmark::benchmark_main)
+  agora_use_pch(${name})
   if(arg_ACTORS)
-    target_precompile_headers(${name} REUSE_FROM agora_pch)
     set_target_properties(${name} PROPERTIES JOB_POOL_COMPILE heavy)
   endif()
   add_test(NAME benchmark.${name}

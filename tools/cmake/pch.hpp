@@ -2,6 +2,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+// The kernel's messages. Those of frameworks change too often to be here.
+#include "agora/cluster/entries.pb.h"
+#include "agora/session/agent.pb.h"
+#include "agora/session/executor.pb.h"
+#include "agora/session/replica.pb.h"
+#include "agora/session/scheduler.pb.h"
+#include "agora/session/tool.pb.h"
+
 #include <caf/all.hpp>
 #include <google/protobuf/message.h>
 #include <spdlog/spdlog.h>
@@ -9,11 +17,25 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <deque>
+#include <filesystem>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <random>
+#include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <variant>
 #include <vector>
+
+// libfmt has this function, but until version 10 its header does not say so,
+// and each unit that logs would compile all of the formatting code.
+#if FMT_VERSION / 10000 == 9 && defined(FMT_SHARED)
+extern template void fmt::detail::vformat_to(fmt::detail::buffer<char>&,
+                                             fmt::string_view, fmt::format_args,
+                                             fmt::detail::locale_ref);
+#endif

@@ -3,5 +3,5 @@
 agora_test(load_integration_test INTEGRATION
   TIMEOUT 240
   SOURCES agora_load_test.cpp
-  DEPENDS agora::proto agora::runtime_base agora::runtime_json)
+  DEPENDS agora::load_proto agora::runtime_base agora::runtime_json)
 add_dependencies(load_integration_test agora-load agora-shim agorad)
