@@ -2,9 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/agent/agent_messages.hpp"
+#include "actors/agent_messages.hpp"
 #include "actors/local_messages.hpp"
-#include "actors/scheduler/framework_state.hpp"
+#include "actors/state_messages.hpp"
 #include "runtime/messaging/proto_inspect.hpp"
 #include "runtime/messaging/session_frame.hpp"
 
@@ -287,7 +287,7 @@ using agent_actor = caf::typed_actor<
   caf::reacts_to<session_number, session::ExecutorToAgent>,
   caf::reacts_to<session_number, session::ToolRequests>,
   // From built-in executors.
-  caf::reacts_to<v1::executor::Call>,
+  caf::reacts_to<v1::executor::Call>, caf::reacts_to<task_unstarted>,
   // From the containerizer: of custom executors' processes.
   caf::reacts_to<container_events>,
   // From a status stream.
@@ -314,8 +314,8 @@ using executor_actor = caf::typed_actor<
 
 /// COMMAND EXECUTOR: the built-in executor: runs commands, alone or in groups.
 using command_executor_actor = executor_actor::extend<
-  // From the agent, before the task's LAUNCH.
-  caf::reacts_to<task_place>,
+  // From the agent, in place of LAUNCH and LAUNCH_GROUP.
+  caf::reacts_to<tasks_launch>,
   // From the containerizer.
   caf::reacts_to<container_events>,
   // INTERNAL: a grace period or a completion time is over.

@@ -11,6 +11,7 @@
 #include "actors/agent/sandbox/sandbox_keeper_actor.hpp"
 #include "actors/agent/tasks/kill_tasks.hpp"
 #include "actors/agent/tasks/run_tasks.hpp"
+#include "actors/agent/tasks/start_tasks.hpp"
 #include "actors/agent/tasks/task_files.hpp"
 #include "actors/agent/tasks/task_statuses.hpp"
 #include "actors/session/session_actor.hpp"
@@ -435,6 +436,13 @@ agent_actor::behavior_type agent(agent_ptr self, agent_options options,
         take_update(books, key,
                     std::move(*call.mutable_update()->mutable_status()), now,
                     out);
+      });
+    },
+    [self](const task_unstarted& news) {
+      decide(self, [&](agent_books& books, moment, agent_effects& out) {
+        auto task = books.tasks.find(news.task);
+        if (task != nullptr && task->phase == task_phase::launched)
+          restart_unstarted(books, *task, out);
       });
     },
     [self](const container_events& news) {

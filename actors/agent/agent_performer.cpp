@@ -90,8 +90,8 @@ struct performer {
       *state.events[executor->session].add_events() = std::move(what.event);
   }
 
-  void operator()(place_task& what) {
-    self->send(state.executors.at(what.executor), std::move(what.place));
+  void operator()(hand_tasks& what) {
+    self->send(state.executors.at(what.executor), std::move(what.launch));
   }
 
   void operator()(spawn_executor& what) {

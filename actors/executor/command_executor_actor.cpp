@@ -15,6 +15,12 @@ namespace {
 using command_executor_self
   = command_executor_actor::stateful_pointer<command_executor_state>;
 
+template <class Message>
+void tell_agent(command_executor_self self, Message message) {
+  if (auto agent = caf::actor_cast<agent_actor>(self->state.agent))
+    self->send(agent, std::move(message));
+}
+
 void report(command_executor_self self, v1::TaskStatus news) {
   auto& state = self->state;
   v1::executor::Call call;
@@ -22,17 +28,7 @@ void report(command_executor_self self, v1::TaskStatus news) {
   *call.mutable_framework_id() = state.framework;
   *call.mutable_executor_id() = state.executor;
   *call.mutable_update()->mutable_status() = std::move(news);
-  if (auto agent = caf::actor_cast<agent_actor>(state.agent))
-    self->send(agent, std::move(call));
-}
-
-void schedule_tick(command_executor_self self) {
-  auto& state = self->state;
-  auto deadline = state.tasks.next_deadline();
-  if (!deadline || (state.tick_at && *state.tick_at <= *deadline))
-    return;
-  state.tick_at = deadline;
-  self->scheduled_send(self, *deadline, caf::tick_atom::value);
+  tell_agent(self, std::move(call));
 }
 
 /// Does what the tasks want.
@@ -45,13 +41,16 @@ void act(command_executor_self self) {
         using what_type = std::decay_t<decltype(what)>;
         if constexpr (std::is_same_v<what_type, v1::TaskStatus>)
           report(self, std::move(what));
+        else if constexpr (std::is_same_v<what_type, task_unstarted>)
+          tell_agent(self, std::move(what));
         else if constexpr (std::is_same_v<what_type, container_signal>)
           self->send(state.containers, std::move(what));
         else
           self->send(state.containers, std::move(what), me);
       },
       output);
-  schedule_tick(self);
+  if (auto deadline = state.tasks.next_deadline(); state.timer.arm(deadline))
+    self->scheduled_send(self, *deadline, caf::tick_atom::value);
 }
 
 void handle(command_executor_self self, const v1::executor::Event& event) {
@@ -63,12 +62,6 @@ void handle(command_executor_self self, const v1::executor::Event& event) {
       state.framework = event.subscribed().executor_info().framework_id();
       state.executor = event.subscribed().executor_info().executor_id();
       state.tasks.subscribed(event.subscribed());
-      break;
-    case event_type::LAUNCH:
-      state.tasks.launch(event.launch().task());
-      break;
-    case event_type::LAUNCH_GROUP:
-      state.tasks.launch_group(event.launch_group().task_group());
       break;
     case event_type::KILL: {
       auto& policy = event.kill().kill_policy();
@@ -102,8 +95,10 @@ command_executor(command_executor_self self, agent_actor agent,
     [self](const v1::executor::Event& event) {
       handle(self, event);
     },
-    [self](task_place& where) {
-      self->state.tasks.place(std::move(where));
+    [self](const tasks_launch& order) {
+      for (auto& task : order.tasks)
+        self->state.tasks.launch(task);
+      act(self);
     },
     [self](const container_events& news) {
       for (auto& wait : news.waits)
@@ -113,7 +108,7 @@ command_executor(command_executor_self self, agent_actor agent,
       act(self);
     },
     [self](caf::tick_atom) {
-      self->state.tick_at.reset();
+      self->state.timer.fired(self->clock().now());
       self->state.tasks.due(self->clock().now());
       act(self);
     },

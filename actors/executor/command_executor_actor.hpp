@@ -4,11 +4,11 @@
 
 #include "actors/executor/command_task_machine.hpp"
 #include "actors/interfaces.hpp"
+#include "runtime/base/wakeup_timer.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 
 #include <chrono>
-#include <optional>
 
 namespace agora {
 
@@ -23,8 +23,7 @@ struct command_executor_state {
   containerizer_actor containers;
   /// Of a kill that names none.
   std::chrono::milliseconds kill_grace{};
-  /// When the earliest tick that is under way comes.
-  std::optional<command_task_machine::time_point> tick_at;
+  wakeup_timer timer;
 };
 
 /// COMMAND EXECUTOR: the built-in executor.

@@ -34,23 +34,11 @@ void command_task_machine::subscribed(
     });
 }
 
-void command_task_machine::place(task_place where) {
-  auto id = where.task;
-  places_.insert_or_assign(std::move(id), std::move(where));
-}
-
-void command_task_machine::launch_group(const v1::TaskGroupInfo& group) {
-  for (auto& info : group.tasks())
-    launch(info);
-}
-
-void command_task_machine::launch(const v1::TaskInfo& info) {
+void command_task_machine::launch(const task_launch& where) {
+  auto& info = where.info;
   auto id = id_of<task_id>(info.task_id());
-  auto found = places_.find(id);
-  if (found == places_.end() || tasks_.contains(id))
+  if (tasks_.contains(id))
     return;
-  auto where = std::move(found->second);
-  places_.erase(found);
   auto& fresh = tasks_[id];
   fresh.container = where.container;
   fresh.group = where.group;
@@ -180,13 +168,11 @@ void command_task_machine::failed(const task_id& id, task& which,
     news.set_state(v1::TASK_KILLED);
     news.set_reason(v1::TaskStatus::REASON_TASK_KILLED_DURING_LAUNCH);
   } else if (how.never_started) {
-    // The agent starts it anew.
-    news.set_state(v1::TASK_STAGING);
-    news.mutable_task_id()->set_value(id.text());
+    outputs_.push_back(
+      task_unstarted{{id_of<framework_id>(executor_.framework_id()), id}});
     set_deadline(id, which, std::nullopt);
     by_container_.erase(which.container);
     tasks_.erase(task_id{id});
-    outputs_.push_back(std::move(news));
     return;
   } else {
     news.set_state(v1::TASK_FAILED);

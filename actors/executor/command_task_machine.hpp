@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/agent/agent_messages.hpp"
+#include "actors/agent_messages.hpp"
 
 #include "agora/v1/executor/executor.pb.h"
 #include "agora/v1/tasks.pb.h"
@@ -25,8 +25,9 @@ inline constexpr std::chrono::seconds group_kill_grace{5};
 
 /// What the built-in executor wants: report a state, or have something done to
 /// a container.
-using command_output = std::variant<v1::TaskStatus, container_start,
-                                    container_reattach, container_signal>;
+using command_output
+  = std::variant<v1::TaskStatus, task_unstarted, container_start,
+                 container_reattach, container_signal>;
 
 /// The tasks of one built-in executor, each a command in a container.
 ///
@@ -47,13 +48,8 @@ public:
   /// What all tasks have in common.
   void subscribed(const v1::executor::Event::Subscribed& event);
 
-  /// Where the task runs that is launched next.
-  void place(task_place where);
-
-  /// Ignored for a task that runs or was not placed. What group a task is of,
-  /// its place says.
-  void launch(const v1::TaskInfo& task);
-  void launch_group(const v1::TaskGroupInfo& group);
+  /// Ignored for a task that runs.
+  void launch(const task_launch& where);
 
   /// SIGTERM now, SIGKILL after the grace period. A second kill may bring that
   /// forward. Ignored for unknown tasks.
@@ -117,7 +113,6 @@ private:
   v1::ExecutorInfo executor_;
   std::string agent_;
   bool tells_killing_ = false;
-  std::unordered_map<task_id, task_place> places_;
   task_map tasks_;
   std::unordered_map<container_id, task_id> by_container_;
   std::set<std::pair<time_point, task_id>> deadlines_;

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/agent/agent_messages.hpp"
+#include "actors/agent_messages.hpp"
 #include "actors/local_messages.hpp"
 #include "runtime/base/ids.hpp"
 #include "storage/store/write_batch.hpp"
@@ -50,10 +50,10 @@ struct tell_executor {
   v1::executor::Event event;
 };
 
-/// Tell a built-in executor where the task of the next LAUNCH runs.
-struct place_task {
+/// Hand tasks to a built-in executor.
+struct hand_tasks {
   executor_key executor;
-  task_place place;
+  tasks_launch launch;
 };
 
 /// Start a built-in executor and tell it that it is SUBSCRIBED.
@@ -106,7 +106,7 @@ struct dial_masters {};
 
 using agent_effect
   = std::variant<tell_master, record_status, acknowledge_status, release_status,
-                 tell_executor, place_task, spawn_executor, stop_executor,
+                 tell_executor, hand_tasks, spawn_executor, stop_executor,
                  start_process, reattach_process, signal_process,
                  forget_containers, know_containers, close_session, start_tasks,
                  drop_framework, dial_masters, checks_start, checks_stop,

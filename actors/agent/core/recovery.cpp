@@ -116,30 +116,16 @@ std::chrono::nanoseconds time_since(const held_task& task, moment now) {
     static_cast<int64_t>(std::clamp(seconds, 0.0, longest) * 1e9)};
 }
 
-/// The groups of recovered tasks, which their executors get as a whole.
-using group_launches
-  = std::map<std::pair<executor_key, uint64_t>, v1::executor::Event>;
+using group_launches = std::map<executor_key, tasks_launch>;
 
 void resume_in_built_in(agent_books& books, held_task& task,
                         group_launches& groups, moment now,
                         agent_effects& out) {
   auto& executor = built_in_for(books, task, out);
   task.phase = task_phase::launched;
-  out.now.push_back(
-    place_task{executor.key,
-               {task.key.task, task.container, task.sandbox, true,
-                task.latest.state(), task.group, time_since(task, now)}});
-  if (task.group != 0) {
-    auto& event = groups[{executor.key, task.group}];
-    event.set_type(v1::executor::Event::LAUNCH_GROUP);
-    *event.mutable_launch_group()->mutable_task_group()->add_tasks()
-      = task.info;
-    return;
-  }
-  v1::executor::Event event;
-  event.set_type(v1::executor::Event::LAUNCH);
-  *event.mutable_launch()->mutable_task() = task.info;
-  out.now.push_back(tell_executor{executor.key, std::move(event)});
+  groups[executor.key].tasks.push_back({task.info, task.container, task.sandbox,
+                                        true, task.latest.state(), task.group,
+                                        time_since(task, now)});
 }
 
 void recover_task(agent_books& books, held_task& task, bool rebooted,
@@ -225,8 +211,8 @@ void recover_agent(agent_books& books, agent_checkpoint stored,
   group_launches groups;
   for (auto& key : order)
     recover_task(books, *books.tasks.find(key), rebooted, groups, now, out);
-  for (auto& [key, event] : groups)
-    out.now.push_back(tell_executor{key.first, std::move(event)});
+  for (auto& [key, launch] : groups)
+    out.now.push_back(hand_tasks{key, std::move(launch)});
   for (auto& key : order) {
     auto& task = *books.tasks.find(key);
     auto executor = books.executors.find(task.executor);

@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/agent/agent_messages.hpp"
 #include "actors/agent/agent_options.hpp"
+#include "actors/agent_messages.hpp"
 #include "runtime/base/wall_clock.hpp"
 
 #include <filesystem>

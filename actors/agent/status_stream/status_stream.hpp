@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/agent/agent_messages.hpp"
+#include "actors/agent_messages.hpp"
 #include "runtime/base/ids.hpp"
 
 #include "agora/checkpoint/records.pb.h"

@@ -20,18 +20,18 @@ void launch(agent_books& books, held_executor& executor,
   if (!std::exchange(executor.used, true) && !executor.built_in())
     out.batch.put(books.keys.executor(executor.key),
                   executor.to_checkpoint().SerializeAsString());
-  for (auto task : tasks) {
+  for (auto task : tasks)
     task->phase = task_phase::launched;
-    if (executor.built_in())
-      out.now.push_back(place_task{executor.key,
-                                   {task->key.task,
-                                    task->container,
-                                    task->sandbox,
-                                    false,
-                                    v1::TASK_STAGING,
-                                    task->group,
-                                    {},
-                                    task->secrets}});
+  if (executor.built_in()) {
+    tasks_launch order;
+    for (auto task : tasks)
+      order.tasks.push_back({.info = task->info,
+                             .container = task->container,
+                             .sandbox = task->sandbox,
+                             .group = task->group,
+                             .secrets = task->secrets});
+    out.now.push_back(hand_tasks{executor.key, std::move(order)});
+    return;
   }
   v1::executor::Event event;
   if (tasks.front()->group == 0) {

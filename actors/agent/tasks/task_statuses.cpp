@@ -111,11 +111,6 @@ bool take_update(agent_books& books, const executor_key& from,
   auto mine = task != nullptr && task->executor == from
               && task->phase == task_phase::launched;
   auto executor = books.executors.find(from);
-  if (mine && news.state() == v1::TASK_STAGING && executor != nullptr
-      && executor->built_in()) {
-    restart_unstarted(books, *task, out);
-    return true;
-  }
   if (!mine || !news.has_state() || !is_executor_state(news.state())) {
     acknowledge(books, from, id, news.uuid(), out);
     return false;

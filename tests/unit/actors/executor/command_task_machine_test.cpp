@@ -37,20 +37,16 @@ protected:
     machine_.subscribed(event);
   }
 
-  void place(const std::string& id, bool reattach = false,
-             v1::TaskState reported = v1::TASK_STAGING, uint64_t group = 0,
-             std::chrono::nanoseconds ran_for = {}) {
-    machine_.place({task_id{id}, container_id{"c-" + id}, "/sandbox/" + id,
-                    reattach, reported, group, ran_for});
+  void launch(const v1::TaskInfo& info, bool reattach = false,
+              v1::TaskState reported = v1::TASK_STAGING, uint64_t group = 0,
+              std::chrono::nanoseconds ran_for = {}) {
+    auto& id = info.task_id().value();
+    machine_.launch({info, container_id{"c-" + id}, "/sandbox/" + id, reattach,
+                     reported, group, ran_for});
   }
 
-  void place_in_group(const std::string& id, uint64_t group) {
-    place(id, false, v1::TASK_STAGING, group);
-  }
-
-  void launch(const std::string& id) {
-    place(id);
-    machine_.launch(task(id));
+  void launch(const std::string& id, uint64_t group = 0) {
+    launch(task(id), false, v1::TASK_STAGING, group);
   }
 
   void started(const std::string& id) {
@@ -82,6 +78,9 @@ protected:
         last_start_ = *start;
       } else if (auto reattach = std::get_if<container_reattach>(&output)) {
         texts.push_back("reattach " + reattach->container.text());
+      } else if (auto back = std::get_if<task_unstarted>(&output)) {
+        texts.push_back("unstarted " + back->task.framework.text() + "/"
+                        + back->task.task.text());
       } else {
         auto& signal = std::get<container_signal>(output);
         texts.push_back((signal.mode == kill_mode::kill ? "kill " : "term ")
@@ -110,10 +109,9 @@ TEST_F(CommandTaskMachineTest, StartingThenRunningThenFinished) {
 }
 
 TEST_F(CommandTaskMachineTest, CommandsOwnUserWins) {
-  place("t");
   auto info = task("t");
   info.mutable_command()->set_user("alice");
-  machine_.launch(info);
+  launch(info);
   outputs();
   EXPECT_EQ(last_start_.user, "alice");
 }
@@ -189,11 +187,10 @@ TEST_F(CommandTaskMachineTest, KillDuringTheLaunchIsAKill) {
 }
 
 TEST_F(CommandTaskMachineTest, CompletionTimeEndsTheTaskAsAFailure) {
-  place("t");
   auto info = task("t");
   info.mutable_max_completion_time()->set_nanoseconds(
     std::chrono::nanoseconds{3s}.count());
-  machine_.launch(info);
+  launch(info);
   started("t");
   outputs();
   machine_.due(now_ + 3s);
@@ -205,8 +202,7 @@ TEST_F(CommandTaskMachineTest, CompletionTimeEndsTheTaskAsAFailure) {
 }
 
 TEST_F(CommandTaskMachineTest, ReattachedTaskReportsOnlyWhatIsNew) {
-  place("t", true, v1::TASK_RUNNING);
-  machine_.launch(task("t"));
+  launch(task("t"), true, v1::TASK_RUNNING);
   EXPECT_EQ(outputs(), strings{"reattach c-t"});
   started("t");
   EXPECT_EQ(outputs(), strings{});
@@ -215,24 +211,18 @@ TEST_F(CommandTaskMachineTest, ReattachedTaskReportsOnlyWhatIsNew) {
 }
 
 TEST_F(CommandTaskMachineTest, TaskThatWasNeverStartedGoesBackToTheAgent) {
-  place("t", true);
-  machine_.launch(task("t"));
+  launch(task("t"), true);
   failed("t", false, true);
-  outputs();
-  EXPECT_EQ(last_.state(), v1::TASK_STAGING);
+  EXPECT_EQ(outputs(), (strings{"reattach c-t", "unstarted f/t"}));
   EXPECT_EQ(machine_.size(), 0u);
   launch("t");
   EXPECT_EQ(outputs(), (strings{"t:TASK_STARTING", "start c-t"}));
 }
 
 TEST_F(CommandTaskMachineTest, GroupIsKilledWhenOneFails) {
-  place_in_group("a", 1);
-  place_in_group("b", 1);
+  launch("a", 1);
+  launch("b", 1);
   launch("loner");
-  v1::TaskGroupInfo group;
-  *group.add_tasks() = task("a");
-  *group.add_tasks() = task("b");
-  machine_.launch_group(group);
   started("a");
   started("b");
   outputs();
@@ -244,45 +234,36 @@ TEST_F(CommandTaskMachineTest, GroupIsKilledWhenOneFails) {
 }
 
 TEST_F(CommandTaskMachineTest, GroupGoesOnWhenOneFinishes) {
-  place_in_group("a", 1);
-  place_in_group("b", 1);
-  v1::TaskGroupInfo group;
-  *group.add_tasks() = task("a");
-  *group.add_tasks() = task("b");
-  machine_.launch_group(group);
+  launch("a", 1);
+  launch("b", 1);
   outputs();
   exited("a", exit_status::make_exited(0));
   EXPECT_EQ(outputs(), strings{"a:TASK_FINISHED"});
 }
 
 TEST_F(CommandTaskMachineTest, GroupIsTheAgentsNumberNotTheLaunch) {
-  place_in_group("a", 7);
-  machine_.launch(task("a"));
-  place_in_group("b", 7);
-  machine_.launch(task("b"));
-  place_in_group("c", 8);
-  machine_.launch(task("c"));
+  launch("a", 7);
+  launch("b", 7);
+  launch("c", 8);
   outputs();
   exited("b", exit_status::make_exited(1));
   EXPECT_EQ(outputs(), (strings{"b:TASK_FAILED", "term c-a"}));
 }
 
 TEST_F(CommandTaskMachineTest, CompletionTimeCountsFromTheFirstStart) {
-  place("t", true, v1::TASK_RUNNING, 0, 2s);
   auto info = task("t");
   info.mutable_max_completion_time()->set_nanoseconds(
     std::chrono::nanoseconds{3s}.count());
-  machine_.launch(info);
+  launch(info, true, v1::TASK_RUNNING, 0, 2s);
   started("t");
   EXPECT_EQ(machine_.next_deadline(), now_ + 1s);
 }
 
 TEST_F(CommandTaskMachineTest, CompletionTimeThatIsLongOverIsOverNow) {
-  place("t", true, v1::TASK_RUNNING, 0, 2h);
   auto info = task("t");
   info.mutable_max_completion_time()->set_nanoseconds(
     std::chrono::nanoseconds{3s}.count());
-  machine_.launch(info);
+  launch(info, true, v1::TASK_RUNNING, 0, 2h);
   started("t");
   EXPECT_EQ(machine_.next_deadline(), now_);
 }
