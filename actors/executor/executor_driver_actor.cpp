@@ -95,10 +95,8 @@ void check_end(driver_self self) {
     return;
   }
   auto deadline = state.machine->deadline();
-  if (!deadline || (state.tick_at && *state.tick_at <= *deadline))
-    return;
-  state.tick_at = deadline;
-  self->scheduled_send(self, *deadline, caf::tick_atom::value);
+  if (state.timer.arm(deadline))
+    self->scheduled_send(self, *deadline, caf::tick_atom::value);
 }
 
 session::OpenSession introduction(const executor_driver_options& options) {
@@ -211,7 +209,7 @@ executor_driver(driver_self self, executor_driver_options options,
                    describe(news.reason));
     },
     [self](caf::tick_atom) {
-      self->state.tick_at.reset();
+      self->state.timer.fired(self->clock().now());
       check_end(self);
     },
   };

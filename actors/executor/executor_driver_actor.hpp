@@ -4,6 +4,7 @@
 
 #include "actors/executor/executor_driver_machine.hpp"
 #include "actors/interfaces.hpp"
+#include "runtime/base/wakeup_timer.hpp"
 #include "runtime/messaging/address.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
@@ -56,7 +57,7 @@ struct executor_driver_state {
   connector_actor connector;
   session_actor session;
   session_number number = 0;
-  std::optional<executor_driver_machine::time_point> tick_at;
+  wakeup_timer timer;
 };
 
 /// EXECUTOR DRIVER.

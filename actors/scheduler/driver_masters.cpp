@@ -6,34 +6,10 @@
 
 #include <algorithm>
 #include <utility>
-#include <vector>
 
 namespace agora {
 
 namespace {
-
-void dial_learned(framework_driver_ptr self,
-                  std::vector<node_address> addresses) {
-  auto& state = self->state;
-  if (addresses.empty())
-    return;
-  for (auto& address : addresses)
-    spdlog::info("master learned address={}", to_string(address));
-  state.known.dialed(state.connect(self->system(), framework_driver_actor{self},
-                                   std::move(addresses)));
-}
-
-void learn_masters(framework_driver_ptr self, session_number number,
-                   const session::Leadership& what) {
-  auto& state = self->state;
-  if (!state.connect || !state.masters.contains(number))
-    return;
-  auto news = state.known.said(what, state.leaders.chosen().has_value(),
-                               number == state.number);
-  for (auto& connector : news.end)
-    self->send_exit(connector, caf::exit_reason::user_shutdown);
-  dial_learned(self, std::move(news.dial));
-}
 
 /// Sees to it that the machine works with the master that leads, if there is
 /// one, and with no other. The sessions to the others stay open, and idle.
@@ -42,43 +18,24 @@ void follow_leader(framework_driver_ptr self) {
   if (state.machine->ended())
     return;
   auto now = self->clock().now();
-  auto& leader = state.leaders.chosen();
-  auto stays = leader ? leader->number == state.number
-                          && leader->leads_with == state.leads_with
-                      : state.number == 0;
-  if (!stays) {
-    state.session = nullptr;
-    state.number = 0;
+  auto& masters = state.masters;
+  if (masters.follow()) {
     state.backlog = {};
     state.machine->session_down(now);
-    if (leader) {
-      spdlog::info("leader found epoch={}", to_string(leader->leads_with));
-      state.session = state.masters.at(leader->number).session;
-      state.number = leader->number;
-      state.leads_with = leader->leads_with;
+    if (masters.to_leader()) {
+      spdlog::info("leader found epoch={}",
+                   to_string(masters.leader().leads_with));
       state.machine->session_up(now);
     }
   }
-  // Others have named whom while one led that leads no more.
-  if (!leader && state.connect)
-    dial_learned(self, state.known.leader_lost());
-  state.machine->leaderless(leader ? 0 : state.masters.size(), now);
-}
-
-void warn_if_outdated(framework_driver_ptr self, session_number number,
-                      epoch claimed) {
-  auto& leaders = self->state.leaders;
-  if (leaders.outdated(number))
-    spdlog::warn(
-      "master ignored: it leads with an old epoch epoch={} newest={}",
-      to_string(claimed), to_string(leaders.newest()));
+  state.machine->leaderless(masters.to_leader() ? 0 : masters.size(), now);
 }
 
 /// Whether there is a session to a master of this driver's cluster.
 bool has_own_masters(const framework_driver_state& state) {
-  return std::any_of(state.masters.begin(), state.masters.end(),
+  return std::any_of(state.clusters.begin(), state.clusters.end(),
                      [&](auto& one) {
-                       return one.second.cluster == state.cluster;
+                       return one.second == state.cluster;
                      });
 }
 
@@ -103,9 +60,7 @@ bool follow_cluster(framework_driver_ptr self, const std::string& cluster) {
   state.cluster = cluster;
   dial_foreign_again(self); // Some may be of this one.
   // Who is left belongs to none yet, and so does not lead.
-  state.leaders = {};
-  for (auto& [number, master] : state.masters)
-    state.leaders.opened(number, {}, self->clock().now());
+  state.masters.forget_epochs(self->clock().now());
   return true;
 }
 
@@ -139,29 +94,21 @@ void master_up(framework_driver_ptr self, const session_up& news,
   // be dialed again and again.
   if (!follow_cluster(self, news.peer_cluster))
     return ignore_foreign(self, news.number, session, news.peer_cluster);
-  if (!state.leaders.opened(news.number, news.peer_epoch,
-                            self->clock().now())) {
-    self->send(session, session_close{fail(errc::limit_reached,
-                                           "this framework is told of too many "
-                                           "masters")});
+  if (!state.masters.opened(news, session, self->clock().now()))
     return;
-  }
   spdlog::info("session open cluster={}", news.peer_cluster);
-  state.masters.emplace(news.number, driver_master{session, news.peer_cluster});
-  warn_if_outdated(self, news.number, news.peer_epoch);
+  state.clusters.emplace(news.number, news.peer_cluster);
   follow_leader(self);
 }
 
 void master_down(framework_driver_ptr self, const session_down& news) {
   auto& state = self->state;
   state.foreign.erase(news.number);
-  if (state.masters.erase(news.number) == 0)
+  if (state.clusters.erase(news.number) == 0)
     return;
-  // Who is not reached now is said once more.
-  state.unreached.clear();
-  state.leaders.closed(news.number, self->clock().now());
-  spdlog::log(news.number == state.number ? spdlog::level::warn
-                                          : spdlog::level::info,
+  state.masters.closed(news.number, self->clock().now());
+  auto was_leader = news.number == state.masters.leader().number;
+  spdlog::log(was_leader ? spdlog::level::warn : spdlog::level::info,
               "session lost reason=\"{}\"", text_of(news.reason));
   follow_leader(self);
   await_own_masters(self);
@@ -178,37 +125,23 @@ void reconsider_foreign(framework_driver_ptr self) {
 void master_said(framework_driver_ptr self, session_number number,
                  const session::Leadership& what) {
   auto& state = self->state;
-  auto found = state.masters.find(number);
-  if (found == state.masters.end())
+  auto found = state.clusters.find(number);
+  if (found == state.clusters.end())
     return;
   auto now = self->clock().now();
   // It belonged to none when the session was opened.
-  if (found->second.cluster.empty()) {
+  if (found->second.empty()) {
     if (!follow_cluster(self, what.cluster_id())) {
-      ignore_foreign(self, number, found->second.session, what.cluster_id());
-      state.masters.erase(found);
-      state.leaders.closed(number, now);
+      ignore_foreign(self, number, state.masters.find(number),
+                     what.cluster_id());
+      state.clusters.erase(found);
+      state.masters.closed(number, now);
       return follow_leader(self);
     }
-    found->second.cluster = what.cluster_id();
+    found->second = what.cluster_id();
   }
-  epoch claimed{what.epoch().generation(), what.epoch().term()};
-  if (state.leaders.said(number, what.leads(), claimed, now)) {
-    warn_if_outdated(self, number, claimed);
-    follow_leader(self);
-  }
-  learn_masters(self, number, what);
-}
-
-void master_not_reached(framework_driver_ptr self, const dial_failed& news) {
-  auto& state = self->state;
-  auto first = state.unreached.insert(news.address).second;
-  spdlog::log(first ? spdlog::level::warn : spdlog::level::info,
-              "master not reached, trying on address={} reason=\"{}\"",
-              news.address, text_of(news.reason));
-  // One of several may be away.
-  if (state.masters.empty())
-    state.machine->dial_failed(news.reason, self->clock().now());
+  state.masters.said(number, what, now);
+  follow_leader(self);
 }
 
 } // namespace agora

@@ -28,6 +28,4 @@ void master_said(framework_driver_ptr self, session_number number,
 /// was ignored is dialed again, and then says anew what it is.
 void reconsider_foreign(framework_driver_ptr self);
 
-void master_not_reached(framework_driver_ptr self, const dial_failed& news);
-
 } // namespace agora

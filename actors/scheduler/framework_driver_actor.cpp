@@ -35,28 +35,28 @@ void proceed(self_ptr self);
 
 void probe_session(self_ptr self) {
   auto& state = self->state;
-  if (!state.session || !state.backlog.take_probe())
+  auto leader = state.masters.to_leader();
+  if (!leader || !state.backlog.take_probe())
     return;
-  await_drain(self, state.session,
-              [self, number = state.number, since = state.leads_with] {
-                if (self->state.number != number
-                    || self->state.leads_with > since)
-                  return;
-                self->state.backlog.drained();
-                probe_session(self);
-                proceed(self);
-              });
+  await_drain(self, leader, [self, asked = state.masters.leader()] {
+    if (self->state.masters.leader() != asked)
+      return;
+    self->state.backlog.drained();
+    probe_session(self);
+    proceed(self);
+  });
 }
 
 void flush(self_ptr self) {
   auto& state = self->state;
   state.flush_scheduled = false;
-  if (!state.session)
+  auto leader = state.masters.to_leader();
+  if (!leader)
     return;
-  auto send = [self](session::SchedulerToMaster& body) {
+  auto send = [&](session::SchedulerToMaster& body) {
     auto wire = body.SerializeAsString();
     self->state.backlog.add(wire.size() + send_backlog::body_weight);
-    self->send(self->state.session, session_body{std::move(wire)});
+    self->send(leader, session_body{std::move(wire)});
     body.Clear();
   };
   session::SchedulerToMaster body;
@@ -91,17 +91,14 @@ void flush(self_ptr self) {
 void schedule_tick(self_ptr self) {
   auto& state = self->state;
   auto at = state.machine->next_wakeup();
-  auto complaint = state.leaders.complaint_due();
-  for (auto& other : {complaint, state.desk->next_wakeup()})
+  for (auto& other : {state.masters.next_deadline(), state.desk->next_wakeup()})
     if (other && (!at || *other < *at))
       at = other;
   if (!at)
     return;
   auto due = std::max(*at, self->clock().now());
-  if (state.tick_at && *state.tick_at <= due)
-    return;
-  state.tick_at = due;
-  self->scheduled_send(self, due, caf::tick_atom::value);
+  if (state.timer.arm(due))
+    self->scheduled_send(self, due, caf::tick_atom::value);
 }
 
 void quit(self_ptr self);
@@ -197,8 +194,7 @@ void quit(self_ptr self) {
     self->send_exit(scheduler, caf::exit_reason::user_shutdown);
   }
   flush(self); // Its last calls, such as SUPPRESS before it leaves.
-  state.session = nullptr;
-  state.masters.clear();
+  state.masters = {};
   self->quit(std::move(reason));
 }
 
@@ -210,8 +206,9 @@ void proceed(self_ptr self) {
     state.on_role(state.scheduler, *role);
   take_events(self, nullptr);
   hand_over_waiting(self);
-  if (auto reason = state.machine->take_close(); reason && state.session)
-    self->send(state.session, session_close{std::move(*reason)});
+  if (auto reason = state.machine->take_close())
+    if (auto leader = state.masters.to_leader())
+      self->send(leader, session_close{std::move(*reason)});
   if (state.machine->ended()) {
     end_desk(self);
     if (state.handed == 0 || !state.scheduler)
@@ -366,11 +363,8 @@ caf::result<T> then_proceed(self_ptr self, caf::result<T> answer) {
 void tick(self_ptr self) {
   auto& state = self->state;
   auto now = self->clock().now();
-  if (state.tick_at && *state.tick_at <= now)
-    state.tick_at.reset();
-  if (state.leaders.take_complaint(now))
-    spdlog::warn("masters are reached, but none leads: no quorum? sessions={}",
-                 state.leaders.open());
+  state.timer.fired(now);
+  state.masters.due(now);
   reconsider_foreign(self);
   state.machine->tick(now);
   state.desk->tick(now);
@@ -385,11 +379,11 @@ complete_driver_actor::behavior_type
 framework_driver(self_ptr self, driver_options options,
                  scheduler_factory factory, connect_function connect) {
   begin(self, std::move(options), factory);
-  auto& state = self->state;
-  state.connect = std::move(connect);
-  if (state.connect)
-    state.known.told(
-      state.connect(self->system(), framework_driver_actor{self}, {}));
+  if (connect)
+    self->state.masters.start([self, connect](std::vector<node_address> named) {
+      return connect(self->system(), framework_driver_actor{self},
+                     std::move(named));
+    });
   return {
     [self](fetch_state& what) {
       return then_proceed(self, self->state.desk->fetch(self, what));
@@ -430,12 +424,15 @@ framework_driver(self_ptr self, driver_options options,
         master_said(self, number, events.leadership());
         proceed(self);
       }
-      if (number != self->state.number)
+      if (number != self->state.masters.leader().number)
         return caf::unit;
       return receive(self, events);
     },
     [self](const dial_failed& failed) {
-      master_not_reached(self, failed);
+      self->state.masters.not_reached(failed);
+      // One of several may be away.
+      if (self->state.masters.size() == 0)
+        self->state.machine->dial_failed(failed.reason, self->clock().now());
       proceed(self);
     },
     [self](caf::tick_atom) {

@@ -5,10 +5,10 @@
 #include "actors/interfaces.hpp"
 #include "actors/scheduler/driver_machine.hpp"
 #include "actors/scheduler/state_desk.hpp"
-#include "actors/session/known_masters.hpp"
-#include "actors/session/leader_choice.hpp"
+#include "actors/session/master_sessions.hpp"
 #include "actors/session/send_backlog.hpp"
 #include "runtime/base/compact_queue.hpp"
+#include "runtime/base/wakeup_timer.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 
@@ -16,7 +16,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 
 namespace agora {
@@ -33,13 +32,6 @@ using scheduler_factory = std::function<scheduler_actor(
 using connect_function = std::function<std::vector<dialed_node>(
   caf::actor_system& system, const framework_driver_actor& driver,
   std::vector<node_address> named)>;
-
-/// A master that a driver has a session with.
-struct driver_master {
-  session_actor session;
-  /// Empty as long as it belongs to none.
-  std::string cluster;
-};
 
 struct framework_driver_state {
   static inline const char* name = "framework-driver";
@@ -60,24 +52,16 @@ struct framework_driver_state {
   framework_id kept_id;
   decltype(driver_options::on_role) on_role;
   scheduler_actor scheduler;
-  connect_function connect;
-  known_masters known;
-  std::map<session_number, driver_master> masters;
+  master_sessions masters;
+  /// The cluster of each of them; empty as long as it belongs to none.
+  std::map<session_number, std::string> clusters;
   /// Sessions to masters of other clusters, which are ignored.
   std::map<session_number, session_actor> foreign;
   /// When the last master of its own was lost.
   std::chrono::steady_clock::time_point own_lost;
-  leader_choice leaders;
-  /// The cluster that `leaders` knows epochs of.
+  /// The cluster that `masters` knows epochs of.
   std::string cluster;
-  /// Masters of which it was said that they are not reached, since a session
-  /// was lost the last time.
-  std::set<std::string> unreached;
-  /// The session to the master that leads; null and 0: none.
-  session_actor session;
-  session_number number = 0;
-  epoch leads_with;
-  /// While that session is full, the scheduler gets no events.
+  /// While the leader's session is full, the scheduler gets no events.
   send_backlog backlog;
   struct waiting_event {
     v1::scheduler::Event event;
@@ -93,8 +77,7 @@ struct framework_driver_state {
   /// Events that it has handled in time.
   uint64_t handled = 0;
   bool flush_scheduled = false;
-  /// The earliest tick under way.
-  std::optional<driver_machine::time_point> tick_at;
+  wakeup_timer timer;
 };
 
 /// FRAMEWORK DRIVER: see actors/interfaces.hpp. Spawns its scheduler, and ends

@@ -2,6 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 agora_library(actors/session ACTORS
   SOURCES connector_actor.cpp dial_backoff.cpp known_masters.cpp leader_choice.cpp
-          session_actor.cpp session_machine.cpp
+          master_sessions.cpp session_actor.cpp session_machine.cpp
   DEPENDS agora::runtime_messaging agora::runtime_resources
           agora::storage_store agora::storage_log)

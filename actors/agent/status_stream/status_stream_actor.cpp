@@ -26,10 +26,8 @@ void report(self_ptr self, stream_report news) {
 void schedule_tick(self_ptr self) {
   auto& state = self->state;
   auto deadline = state.stream->next_deadline();
-  if (!deadline || (state.tick_at && *state.tick_at <= *deadline))
-    return;
-  state.tick_at = deadline;
-  self->scheduled_send(self, *deadline, caf::tick_atom::value);
+  if (state.timer.arm(deadline))
+    self->scheduled_send(self, *deadline, caf::tick_atom::value);
 }
 
 /// Sends what is due, together with `news`.
@@ -136,7 +134,7 @@ status_stream_behavior(self_ptr self, status_stream_options options,
       report_due(self);
     },
     [self](caf::tick_atom) {
-      self->state.tick_at.reset();
+      self->state.timer.fired(self->clock().now());
       report_due(self);
     },
   };

@@ -5,6 +5,7 @@
 #include "actors/agent/checkpoint/checkpoint_keys.hpp"
 #include "actors/agent/status_stream/status_stream.hpp"
 #include "actors/interfaces.hpp"
+#include "runtime/base/wakeup_timer.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 
@@ -32,8 +33,7 @@ struct status_stream_state {
   std::chrono::milliseconds patience{};
   /// Gets the reports. Held weakly: it holds its streams.
   caf::actor_addr agent;
-  /// When the tick that is under way comes.
-  std::optional<status_stream::time_point> tick_at;
+  wakeup_timer timer;
 };
 
 /// STATUS STREAM of one framework.
