@@ -11,7 +11,7 @@ agora_library(tools/agora_views
           output/short_id.cpp output/table.cpp output/views.cpp
   DEPENDS agora::proto agora::runtime_base agora::runtime_json
           agora::runtime_messaging agora::runtime_resources
-          agora::runtime_validation)
+          agora::runtime_calendar agora::runtime_validation)
 
 agora_library(tools/agora_client ACTORS
   SOURCES client/cluster_client.cpp

@@ -3,7 +3,7 @@
 # Discovery shares these.
 agora_library(actors/frameworks/service_names
   SOURCES model/routing_rule.cpp model/service_id.cpp
-  DEPENDS agora::runtime_base agora::service_proto)
+  DEPENDS agora::runtime_base agora::runtime_calendar agora::service_proto)
 
 agora_library(actors/frameworks/service_model ACTORS
   SOURCES model/app_codec.cpp model/app_validator.cpp model/container_codec.cpp

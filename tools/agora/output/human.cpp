@@ -2,12 +2,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/output/human.hpp"
 
+#include "runtime/calendar/utc_time.hpp"
 #include "runtime/resources/tag_codec.hpp"
 
 #include <array>
 #include <cmath>
 #include <cstdio>
-#include <ctime>
 
 namespace agora {
 
@@ -83,12 +83,8 @@ std::string human_age(int64_t then_ns, int64_t now_ns) {
 std::string human_time(int64_t ns) {
   if (ns == 0)
     return "-";
-  auto seconds = static_cast<std::time_t>(ns / 1'000'000'000);
-  std::tm parts{};
-  gmtime_r(&seconds, &parts);
-  std::array<char, 32> text{};
-  std::strftime(text.data(), text.size(), "%Y-%m-%d %H:%M:%SZ", &parts);
-  return text.data();
+  return format_utc("%Y-%m-%d %H:%M:%SZ",
+                    std::chrono::milliseconds{ns / 1'000'000});
 }
 
 std::string human_number(double value) {

@@ -2,10 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/model/service_id.hpp"
 
+#include "runtime/calendar/utc_time.hpp"
+
 #include <algorithm>
 #include <array>
-#include <cstdio>
-#include <ctime>
 
 namespace agora::service {
 
@@ -29,31 +29,12 @@ bool is_host_name(std::string_view name) {
 } // namespace
 
 std::string format_time(timestamp time) {
-  const time_t seconds = time / 1000;
-  tm parts{};
-  ::gmtime_r(&seconds, &parts);
-  std::array<char, 32> text{};
-  std::strftime(text.data(), text.size(), "%FT%T.", &parts);
-  return text.data() + std::to_string(1000 + time % 1000).substr(1) + "Z";
+  return format_utc("%Y-%m-%dT%H:%M:%E3SZ", std::chrono::milliseconds{time});
 }
 
 std::optional<timestamp> parse_time(const std::string& text) {
-  tm parts{};
-  const auto* rest = ::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S", &parts);
-  if (rest == nullptr)
-    return std::nullopt;
-  std::string_view zone = rest;
-  timestamp time = ::timegm(&parts) * 1000;
-  if (zone.starts_with('.')) {
-    zone.remove_prefix(1);
-    for (timestamp unit = 100;
-         !zone.empty() && zone[0] >= '0' && zone[0] <= '9';
-         unit /= 10, zone.remove_prefix(1))
-      time += (zone[0] - '0') * unit;
-  }
-  if (zone != "Z" && zone != "+00:00")
-    return std::nullopt;
-  return time;
+  auto time = parse_utc(text);
+  return time ? std::optional{time->count()} : std::nullopt;
 }
 
 std::optional<std::string> resolve_id(std::string_view id,
