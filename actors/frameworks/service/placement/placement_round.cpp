@@ -252,7 +252,7 @@ void placement_round::launch_resident(contender& who, open_offer& on,
     who.service.instances[id].record.set_number(record.number());
   on.add_operations(std::move(plan.operations));
   launch(who, on, id, plan.given);
-  if (record.restoring())
+  if (record.restoring() || record.expects_data())
     require_volume_data(on.launches.back());
 }
 

@@ -139,7 +139,7 @@ bool reservation_handler::take_update(const v1::TaskStatus& update) {
     = is_probe && update.state() == v1::TASK_UNKNOWN
       && update.agent_id().value() == record.place().agent_id().value();
   if (update.state() == v1::TASK_GONE_BY_OPERATOR || is_forgotten) {
-    // Whoever asked for the data must not get a new, empty volume instead.
+    // A restored instance must not start on new, empty volumes.
     if (record.restoring() && record.state() != ReservationRecord::RELEASING) {
       lacking_volumes_.insert(id);
       restoring_.erase(id);
