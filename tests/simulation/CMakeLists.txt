@@ -48,7 +48,8 @@ add_test(NAME service_simulation.serving
   COMMAND service_simulation --profile serving --seeds ${tenant_seeds})
 # Seeds that once failed.
 foreach(case frozen_agent_on_trial:243 daemon_without_agents:299
-             resident_port_names:446)
+             resident_port_names:446 crash_before_bad_version:1286
+             drain_before_scale_up:2434 daemon_agents_return:3649)
   string(REPLACE ":" ";" case ${case})
   list(POP_FRONT case name seed)
   add_test(NAME service_simulation.${name}

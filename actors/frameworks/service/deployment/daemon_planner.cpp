@@ -43,7 +43,8 @@ rollout_plan plan_daemon(const service_goal& goal,
   const auto& spec = *goal.target();
   std::vector<std::string> replaceable;
   std::vector<std::string> recovering;
-  auto all_confirmed = true;
+  // An agent that is missing from the list would lower the minimum.
+  auto all_confirmed = !service.agents->is_outdated;
   for (const auto& [id, one] : service.instances) {
     const auto& agent = one.record.agent_id();
     auto is_excluded = excluded.contains(agent);

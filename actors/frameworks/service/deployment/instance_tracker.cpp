@@ -170,8 +170,12 @@ void instance_tracker::apply(service_entry& service, const task_name& name,
   auto resend_kill = (!std::exchange(which.confirmed, true) || has_returned)
                      && record.stopping();
   if (std::ranges::all_of(record.tasks(), has_ended,
-                          &InstanceRecord::Task::state))
+                          &InstanceRecord::Task::state)) {
+    if (service.agents && !service.agents->matching.contains(record.agent_id())
+        && !service.agents->excluded.contains(record.agent_id()))
+      service.agents->is_outdated = true;
     return context_.table.erase_instance(service, name.instance);
+  }
 
   if (record.SerializeAsString() != before)
     context_.table.save_instance(name.instance, which);
@@ -285,13 +289,20 @@ void instance_tracker::record_failure(service_entry& service,
   failure.set_version(record.version());
   failure.set_at(context_.now);
   const auto* spec = context_.table.effective_spec(service);
-  if (spec != nullptr && spec->config() == record.config())
+  auto worked_for = [&](timestamp least) {
+    return instance{record}.has_worked()
+           && context_.now - record.started_at() >= least;
+  };
+  if (spec != nullptr && spec->config() == record.config()) {
     extend_delay(failure, *spec, record, context_.now);
-  else if (const auto* old = service.old_spec();
-           old != nullptr && old->config() == record.config()
-           && (!instance{record}.has_worked()
-               || context_.now - record.started_at() < healed_run))
+    // A first deployment has no trial, so its instances "work" at once.
+    if (worked_for(milliseconds_of(spec->app().min_ready_seconds())))
+      failure.set_worked_config(record.config());
+  } else if (const auto* old = service.old_spec();
+             old != nullptr && old->config() == record.config()
+             && !worked_for(healed_run)) {
     extend_delay(service.old_failure, *old, record, context_.now);
+  }
   context_.table.save_failure(service);
 }
 

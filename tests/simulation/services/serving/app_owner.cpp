@@ -141,7 +141,7 @@ std::string app_owner::unsettled() {
 
 void app_owner::promise_all() {
   for (auto& [kind, promise] : clients_.promises) {
-    promise = {promise.app, promise.app.instances};
+    promise = {promise.app, promise.app.instances, promise.app.instances};
     for (const auto* process : processes_.running(kind))
       promise.kept.insert(process->task);
   }

@@ -12,6 +12,8 @@ struct app_promise {
   served_app app;
   /// So many instances answer through the proxy, less those in `harmed`.
   size_t minimum = 0;
+  /// How many ran when it last settled.
+  size_t settled = 0;
   /// The tasks that a fault of their own or of their machine has hit.
   std::set<std::string> harmed = {};
   /// The tasks that nothing gives a reason to stop.

@@ -246,6 +246,9 @@ void serving_faults::drain_agent() {
           : std::min(promise.minimum, promise.app.upgrade_minimum());
     if (kind == app_kind::daemon)
       --promise.minimum;
+    // It stops before it moves, perhaps ahead of a scale-up.
+    if (kind == app_kind::numbered)
+      promise.minimum = std::min(promise.minimum, promise.settled - 1);
   }
   operator_.drain_some_agent(10min);
   pass(5s, 20s);

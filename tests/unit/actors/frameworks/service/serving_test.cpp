@@ -131,6 +131,22 @@ TEST_F(ServingTest, AFinishedUpgradeStaysWhileItsGroupIsStuck) {
   EXPECT_EQ(count_by(command_of), (counts{{"v2", 1}}));
 }
 
+TEST_F(ServingTest, AVersionThatCrashedJustBeforeABadOneHeals) {
+  update(start(), v1::TASK_FAILED);
+  put("/web", "'cmd':'v2','cpus':99");
+  pass(5'000);
+  offer();
+  EXPECT_EQ(count_by(command_of), (counts{{"v1", 1}}));
+}
+
+TEST_F(ServingTest, AVersionThatNeverWorkedIsNotRevived) {
+  put("/web", "'cmd':'v1'");
+  update(run_next(), v1::TASK_FAILED);
+  put("/web", "'cmd':'v2','cpus':99");
+  pass(5'000);
+  EXPECT_THAT(offer(), IsEmpty());
+}
+
 TEST_F(ServingTest, AStoppedVersionIsNotRevivedByAForcedChange) {
   auto old = start();
   put("/web", "'instances':0");
