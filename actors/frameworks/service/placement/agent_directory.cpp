@@ -39,12 +39,11 @@ void agent_directory::review(service_entry& service, const Spec* spec) {
     return;
   }
   // A list from an earlier time of polling may be outdated.
-  if (daemons_.empty()) {
-    agents_.reset();
-    revision_.reset();
-    ask_at_ = 0;
-  }
+  if (daemons_.empty())
+    forget_list();
   auto& matched = daemons_[service.id];
+  if (matched && agents_ && service.agents && service.agents->is_outdated)
+    forget_list();
   if (!agents_ || std::exchange(matched, spec->config()) == spec->config())
     return;
   const constraint_matcher constraints{*spec, context_, service};
@@ -58,6 +57,12 @@ void agent_directory::review(service_entry& service, const Spec* spec) {
   for (const auto& id : sets.matching)
     if (earlier.first_violated(agents_->at(id)) >= 0)
       sets.only_for_target.insert(id);
+}
+
+void agent_directory::forget_list() {
+  agents_.reset();
+  revision_.reset();
+  ask_at_ = 0;
 }
 
 void agent_directory::agents_changed() {
