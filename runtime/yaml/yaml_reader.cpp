@@ -64,7 +64,8 @@ void restore_final_breaks(std::string_view source, std::string& scalar) {
 /// text that yaml-cpp would pass over, which would lose part of a definition.
 class yaml_builder : public YAML::EventHandler {
 public:
-  explicit yaml_builder(std::string_view text) : text_(text) {
+  yaml_builder(std::string_view text, size_t bytes_limit)
+    : text_(text), bytes_limit_(bytes_limit) {
     // nop
   }
 
@@ -213,9 +214,8 @@ private:
 
   /// Aliases can make a small file expand without bound.
   void count(size_t bytes, size_t at) {
-    constexpr size_t bytes_limit = size_t{64} << 20;
     bytes_ += bytes;
-    if (bytes_ > bytes_limit)
+    if (bytes_ > bytes_limit_)
       throw yaml_mistake{at, too_large};
   }
 
@@ -247,7 +247,7 @@ private:
     add(std::move(whole), closed.anchor);
   }
 
-  json_object members_of(std::vector<node>& parts) const {
+  json_object members_of(std::vector<node>& parts) {
     json_object members;
     std::vector<const node*> merged;
     for (size_t i = 0; i + 1 < parts.size(); i += 2) {
@@ -267,12 +267,12 @@ private:
   }
 
   /// A map's own keys win, then its last `<<`, and there the first of a list.
-  static void merge(const std::vector<const node*>& merged,
-                    json_object& members) {
+  void merge(const std::vector<const node*>& merged, json_object& members) {
     std::set<std::string> names;
     for (const auto& member : members)
       names.insert(member.first);
     for (auto at = merged.rbegin(); at != merged.rend(); ++at) {
+      count((*at)->bytes, (*at)->offset);
       const auto& value = (*at)->value;
       for (const auto& map :
            value.is<json_array>() ? value.items() : json_array(1, value)) {
@@ -288,6 +288,7 @@ private:
   }
 
   std::string_view text_;
+  size_t bytes_limit_;
   json_array documents_;
   std::vector<collection> open_;
   std::map<YAML::anchor_t, node> anchors_;
@@ -360,10 +361,10 @@ status explain(std::string_view text, const YAML::Exception& thrown,
 
 } // namespace
 
-result<json_value> parse_yaml(const std::string& text) {
+result<json_value> parse_yaml(const std::string& text, size_t bytes_limit) {
   if (auto bad = check_characters(text))
     return bad;
-  yaml_builder builder{text};
+  yaml_builder builder{text, bytes_limit};
   try {
     std::istringstream input{text};
     YAML::Parser parser{input};

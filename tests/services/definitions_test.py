@@ -186,7 +186,9 @@ class Definitions(DefinitionTest):
     def test_yaml_has_limits(self):
         aliases = "a0: &a0 x\n" + "".join(
             f"a{i + 1}: &a{i + 1} [*a{i}, *a{i}]\n" for i in range(40))
-        for text in aliases, "a: " + "[" * 10_000:
+        # Each level copies all that is below it.
+        merges = "a: " + "{<<: " * 50 + f"{{b: {[1] * 10_000}}}" + "}" * 50
+        for text in aliases, merges, "a: " + "[" * 10_000:
             self.assertIn("too large", self.dry_run(text).json["details"])
         self.assertEqual(self.dry_run(APP + "#" * 300_000).status, 413)
 

@@ -11,6 +11,7 @@ namespace agora::service {
 std::optional<http_response> parse_request_body(api_call& call) {
   // YAML is slow to parse, and the scheduler does nothing else meanwhile.
   constexpr size_t yaml_bytes_limit = size_t{128} << 10;
+  constexpr size_t expanded_bytes_limit = size_t{16} << 20;
   auto text = decode_text(call.request.body);
   // Only a type that names YAML is trusted: clients send others by default.
   auto type = ascii_lower(field_value(call.request.headers, "Content-Type"));
@@ -20,7 +21,7 @@ std::optional<http_response> parse_request_body(api_call& call) {
     return message_response(
       413, "YAML may have 128 KiB; send JSON, or use `agora app deploy`");
   auto body = !text     ? text.error()
-              : is_yaml ? parse_yaml(*text)
+              : is_yaml ? parse_yaml(*text, expanded_bytes_limit)
                         : parse_authored_json(*text);
   if (!body)
     return json_response(
