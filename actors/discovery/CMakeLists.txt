@@ -20,6 +20,7 @@ agora_library(actors/discovery_decisions ACTORS
           pool.cpp routing/app_routes.cpp routing/claim_table.cpp
           routing/port_labels.cpp routing/route_table.cpp
           source/source_follower.cpp checks/check_table.cpp
+          catalog/unlisted_instances.cpp
   DEPENDS agora::actors_frameworks_service_names agora::proto
           agora::runtime_http_client agora::runtime_json
           agora::runtime_messaging)

@@ -155,6 +155,14 @@ std::set<std::string> discovery_machine::take_checked_changes() {
   names.merge(checks_.take_changed());
   for (const auto& name : names) {
     auto service = catalog_.find(name);
+    if (service)
+      for (const auto& one : service->instances())
+        if (one.is_unlisted() && checks_.has_ended(name, one.id()))
+          catalog_.forget(name, one.id());
+    if (service != catalog_.find(name)) {
+      service = catalog_.find(name);
+      checks_.put(name, service);
+    }
     auto is_outdated = [&](const catalog::Instance& one) {
       return one.is_silent() != checks_.is_silent(name, one.id());
     };

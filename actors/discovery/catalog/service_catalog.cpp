@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/discovery/catalog/service_catalog.hpp"
 
+#include "actors/discovery/catalog/unlisted_instances.hpp"
 #include "actors/frameworks/service/model/service_id.hpp"
 
 #include <algorithm>
@@ -70,18 +71,50 @@ void service_catalog::set(const std::string& name, service_ptr service) {
     services_.erase(name);
 }
 
+void service_catalog::update(const std::string& name,
+                             std::optional<catalog::Service> listed,
+                             uint64_t generation) {
+  if (auto before = find(name)) {
+    generation = std::max(generation, before->generation());
+    listed = add_unlisted(std::move(listed), *before, generation);
+  }
+  if (!listed)
+    return set(name, nullptr);
+  if (generation > 1)
+    listed->set_generation(generation);
+  put(std::move(*listed));
+}
+
+void service_catalog::forget(const std::string& name, const std::string& id) {
+  auto rest = *find(name);
+  auto listed = listed_part(rest);
+  rest.mutable_instances()->erase(
+    std::ranges::find(rest.instances(), id, &catalog::Instance::id));
+  put(std::move(rest));
+  update(name, listed.has_definition() ? std::optional{listed} : std::nullopt,
+         1);
+}
+
 void service_catalog::replace(catalog::Snapshot snapshot) {
   std::set<std::string> stale;
-  for (const auto& [name, service] : services_)
-    if (service->framework() == snapshot.framework())
-      stale.insert(name);
+  for (const auto& [name, service] : services_) {
+    if (service->framework() != snapshot.framework())
+      continue;
+    stale.insert(name);
+    if (snapshot.generation() > service->generation())
+      restored_ = snapshot.generation();
+  }
+  auto generation
+    = snapshot.has_generation() ? snapshot.generation() : restored_;
+  generations_[snapshot.framework()] = generation;
   for (auto& service : *snapshot.mutable_services()) {
     service.set_framework(snapshot.framework());
-    stale.erase(name_of(service));
-    put(std::move(service));
+    auto name = name_of(service);
+    stale.erase(name);
+    update(name, std::move(service), generation);
   }
   for (const auto& name : stale)
-    set(name, nullptr);
+    update(name, std::nullopt, generation);
 }
 
 void service_catalog::apply(const std::string& framework,
@@ -92,7 +125,8 @@ void service_catalog::apply(const std::string& framework,
       set(name_of(*before), nullptr);
     return;
   }
-  const auto& old = before ? *before : catalog::Service::default_instance();
+  const auto& old
+    = before ? listed_part(*before) : catalog::Service::default_instance();
   std::map<std::string_view, const catalog::Instance*> instances;
   for (const auto* list : {&old.instances(), &change.instances()})
     for (const auto& one : *list)
@@ -105,7 +139,7 @@ void service_catalog::apply(const std::string& framework,
     = change.has_definition() ? change.definition() : old.definition();
   for (const auto& entry : instances)
     *after.add_instances() = *entry.second;
-  put(std::move(after));
+  update(framework + change.id(), std::move(after), generations_[framework]);
 }
 
 void service_catalog::keep_only(const std::set<std::string>& frameworks) {
@@ -114,7 +148,10 @@ void service_catalog::keep_only(const std::set<std::string>& frameworks) {
     if (!frameworks.contains(service->framework()))
       stale.push_back(name);
   for (const auto& name : stale)
-    set(name, nullptr);
+    update(name, std::nullopt, restored_);
+  std::erase_if(generations_, [&](const auto& entry) {
+    return !frameworks.contains(entry.first);
+  });
 }
 
 service_ptr service_catalog::find(const std::string& name) const {

@@ -23,13 +23,17 @@ public:
   /// without an address keeps the one that it had.
   void put(catalog::Service service);
 
-  /// Replaces all services of the snapshot's framework.
+  /// Replaces all services of the snapshot's framework, but for their unlisted
+  /// instances.
   void replace(catalog::Snapshot snapshot);
 
   void apply(const std::string& framework, const catalog::Change& change);
 
   /// Removes the services of all other frameworks.
   void keep_only(const std::set<std::string>& frameworks);
+
+  /// Removes an unlisted instance of the service `name`.
+  void forget(const std::string& name, const std::string& id);
 
   /// Null if there is none.
   service_ptr find(const std::string& name) const;
@@ -57,6 +61,9 @@ public:
   json_value view(std::string_view since) const;
 
 private:
+  /// Takes what a framework says of a service; nothing if it does not list it.
+  void update(const std::string& name, std::optional<catalog::Service> listed,
+              uint64_t generation);
   void set(const std::string& name, service_ptr service);
   std::optional<std::set<std::string>>
   changed_after(std::string_view since) const;
@@ -67,6 +74,11 @@ private:
   /// The names of the newest changes, the last of which has `revision_`.
   std::deque<std::string> history_;
   uint64_t revision_ = 0;
+  /// That of each framework's last snapshot.
+  std::map<std::string, uint64_t> generations_;
+  /// The generation of the last restore that a snapshot has revealed. It stands
+  /// in for tenants that the backup lacks, which send no snapshot.
+  uint64_t restored_ = 1;
   size_t ready_instances_ = 0;
 };
 

@@ -11,12 +11,16 @@ namespace {
 /// After these, an unreachable instance counts as ended, because whatever opens
 /// its port later may be another program.
 constexpr uint64_t refusals_limit = 30;
+/// About an hour of probes that get no connection.
+constexpr uint64_t timeouts_limit = 2'000;
 
 /// A refusal comes from a live machine whose agent is restarting.
 bool is_silence(probe_outcome outcome) {
   return outcome == probe_outcome::hung
          || outcome == probe_outcome::no_connection;
 }
+
+} // namespace
 
 std::vector<uint16_t> tcp_ports_of(const catalog::Definition& app,
                                    const catalog::Instance& one) {
@@ -27,8 +31,6 @@ std::vector<uint16_t> tcp_ports_of(const catalog::Definition& app,
       ports.push_back(static_cast<uint16_t>(one.ports(i)));
   return ports;
 }
-
-} // namespace
 
 void check_table::put(const std::string& name, const service_ptr& service) {
   const auto& listed
@@ -167,6 +169,19 @@ bool check_table::is_silent(const std::string& name,
               .is_silent;
 }
 
+bool check_table::has_ended(const std::string& name,
+                            const std::string& id) const {
+  auto places = places_.find(name);
+  return places != places_.end() && places->second.contains(id)
+         && agents_.at(places->second.at(id))
+              .instances.at({name, id})
+              .probed.has_ended();
+}
+
+bool check_table::target::has_ended() const {
+  return refusals >= refusals_limit || timeouts >= timeouts_limit;
+}
+
 std::vector<probe> check_table::take_probes(steady_time now) {
   if (now < round_at_)
     return {};
@@ -228,8 +243,13 @@ void check_table::take_result(const probe_result& ended) {
   if (probed.open != ended.id)
     return;
   probed.open = 0;
+  auto had_ended = probed.has_ended();
   probed.refusals
     = ended.outcome == probe_outcome::refused ? probed.refusals + 1 : 0;
+  probed.timeouts
+    = ended.outcome == probe_outcome::no_connection ? probed.timeouts + 1 : 0;
+  if (!had_ended && probed.has_ended() && &probed != &agent.probed)
+    changed_.insert(key.first);
   if (std::exchange(probed.last, ended.outcome) != ended.outcome)
     outdated_.insert(place.first);
   agent.has_answered |= agent.probed.last == probe_outcome::answered;

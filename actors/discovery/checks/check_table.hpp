@@ -10,6 +10,10 @@
 
 namespace agora::discovery {
 
+/// The ports by which an instance can be probed.
+std::vector<uint16_t> tcp_ports_of(const catalog::Definition& app,
+                                   const catalog::Instance& one);
+
 /// Decides what to probe, and which instances are silent. No clock, no I/O.
 ///
 /// It probes each agent, and an instance only while its agent is silent or the
@@ -38,10 +42,13 @@ public:
   /// The next round; unset while there is nothing to check.
   std::optional<steady_time> next_deadline() const;
 
-  /// The services in which is_silent() has changed since the last call.
+  /// The services in which is_silent() or has_ended() has changed.
   std::set<std::string> take_changed();
 
   bool is_silent(const std::string& name, const std::string& id) const;
+
+  /// Whether it has failed its probes for so long that it is taken for dead.
+  bool has_ended(const std::string& name, const std::string& id) const;
 
 private:
   /// The address, and the agent's port or 0.
@@ -58,6 +65,9 @@ private:
     uint64_t open = 0;
     /// In a row.
     uint64_t refusals = 0;
+    uint64_t timeouts = 0;
+
+    bool has_ended() const;
   };
 
   struct checked_instance {

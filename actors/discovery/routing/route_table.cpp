@@ -131,6 +131,11 @@ std::vector<std::string> instance_notes(const catalog::Service& service) {
       one != all.end())
     notes.push_back("an instance on " + quoted_excerpt(one->host())
                     + " does not answer");
+  if (auto one = std::ranges::find_if(all, &catalog::Instance::is_unlisted);
+      one != all.end())
+    notes.push_back(
+      "an instance on " + quoted_excerpt(one->host())
+      + " is unknown since the restore, and is routed while it answers");
   return notes;
 }
 

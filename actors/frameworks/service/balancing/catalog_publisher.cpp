@@ -222,6 +222,7 @@ catalog::Snapshot catalog_publisher::snapshot() {
   });
   if (!tenants_.items().empty())
     *all.mutable_tenants() = tenants_;
+  all.set_generation(context_.table.groups.at("/").restore().generation());
   is_active_ = true;
   all.set_sequence(sequence_);
   return all;

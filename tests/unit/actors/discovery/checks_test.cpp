@@ -33,6 +33,7 @@ protected:
   port_set routed_with(std::map<uint16_t, probe_outcome> faults) {
     source_update update;
     auto& all = update.snapshot.emplace();
+    all.set_generation(generation);
     all.set_framework("f");
     *all.add_services() = service;
     *all.add_services() = other;
@@ -72,6 +73,7 @@ protected:
   std::multimap<steady_time, probe_result> open;
   port_set probed;
   pool_ptr first_pool;
+  uint64_t generation = 1;
   steady_time now;
 };
 
@@ -99,6 +101,51 @@ TEST_F(ChecksTest, FrozenMachineStaysOutWhenItsBacklogIsFull) {
   routed_with({});
   routed_with({{101, hung}, {1, hung}});
   EXPECT_EQ(routed_with({{101, no_connection}, {1, hung}}), second);
+}
+
+TEST_F(ChecksTest, InstanceThatARestoreLosesIsRoutedUntilItEnds) {
+  routed_with({});
+  ++generation;
+  service.mutable_instances()->DeleteSubrange(0, 1);
+  service.mutable_definition()->mutable_ports(0)->set_service_port(81);
+  auto service_port = [&] {
+    return machine.services().find("f/a")->definition().ports(0).service_port();
+  };
+  EXPECT_EQ(routed_with({}), both);
+  EXPECT_EQ(routed_with({{1, no_connection}, {101, no_connection}}), second);
+  EXPECT_EQ(routed_with({}), both);
+  EXPECT_EQ(service_port(), 80U);
+  for (int i = 0; i < 7; ++i)
+    EXPECT_EQ(routed_with({{1, refused}}), second);
+  EXPECT_EQ(routed_with({}), second);
+  EXPECT_EQ(service_port(), 81U);
+}
+
+TEST_F(ChecksTest, UnlistedInstanceFollowsALaterDefinitionByPortName) {
+  auto& ports = *service.mutable_definition()->mutable_ports();
+  ports[0].set_name("web");
+  routed_with({});
+  ++generation;
+  service.clear_instances();
+  routed_with({});
+  ports[0].set_name("admin");
+  ports.Add()->set_name("web");
+  routed_with({});
+  auto kept = machine.services().find("f/a")->instances(1).ports();
+  EXPECT_EQ(kept[0], 0U);
+  EXPECT_EQ(kept[1], 2U);
+}
+
+TEST_F(ChecksTest, InstanceThatIsListedAgainEndsWhenItsFrameworkSaysSo) {
+  routed_with({});
+  ++generation;
+  auto whole = service;
+  service.clear_instances();
+  routed_with({});
+  service = whole;
+  routed_with({});
+  service.mutable_instances()->DeleteSubrange(0, 1);
+  EXPECT_EQ(routed_with({}), second);
 }
 
 TEST_F(ChecksTest, LastReadyInstancesStay) {
