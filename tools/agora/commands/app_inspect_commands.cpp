@@ -8,6 +8,7 @@
 #include "tools/agora/commands/app_commands.hpp"
 #include "tools/agora/commands/inspect_commands.hpp"
 #include "tools/agora/output/endpoint_views.hpp"
+#include "tools/agora/output/human.hpp"
 #include "tools/agora/output/service_views.hpp"
 
 #include <algorithm>
@@ -70,6 +71,26 @@ void add_master_reasons(const tool_settings& tool, json_value& explanation) {
   }
   explanation.set("reasons", std::move(reasons))
     .set("agents", std::move(agents));
+}
+
+/// A scheduler hears nothing of missing agents while the leader suspects a
+/// partition, and counts their instances as available.
+void add_partition(const tool_settings& tool, json_value& explanation) {
+  session::ToolRequest request;
+  request.mutable_get_status();
+  auto answer
+    = cluster_client{tool.masters, std::min(tool.timeout, answer_from_memory)}
+        .ask(std::move(request));
+  if (!answer || !answer->status().has_partition_wait_ns())
+    return;
+  auto reasons = explanation["reasons"].items();
+  reasons.emplace_back(
+    "The master suspects a partition: most agents are missing. Instances on "
+    "them count as available, and are not replaced for "
+    + human_duration(
+      std::chrono::nanoseconds{answer->status().partition_wait_ns()})
+    + ". If a machine is lost for good, see `agora gone`.");
+  explanation.set("reasons", std::move(reasons));
 }
 
 /// Adds the last lines that the task under suspicion has written.
@@ -276,8 +297,10 @@ result<json_value> explanation_of(services_client& api,
 
 tool_exit explain_app(const tool_settings& tool, const app_settings& app) {
   services_client api{tool, app.services};
-  return show_answer(tool, explanation_of(api, tool, app.path()),
-                     explanation_view);
+  auto explanation = explanation_of(api, tool, app.path());
+  if (explanation)
+    add_partition(tool, *explanation);
+  return show_answer(tool, explanation, explanation_view);
 }
 
 tool_exit show_deployments(const tool_settings& tool, const app_settings& app) {

@@ -83,7 +83,7 @@ std::string history_view(const json_array& versions, const view_style& style) {
 
 std::string lost_volumes_view(const json_array& services,
                               const view_style& style) {
-  table rows{{{"APP"}, {"PATH"}, {"SIZE", true}, {"HOST"}, {"VOLUME"}}};
+  table rows{{{"APP"}, {"PATH"}, {"CAPACITY", true}, {"HOST"}, {"VOLUME"}}};
   json_array all;
   for (const auto& one : services) {
     for (const auto& volume : one["volumes"].items()) {
@@ -98,11 +98,12 @@ std::string lost_volumes_view(const json_array& services,
   return rows.render(style.colour) + "This deletes "
          + std::to_string(all.size())
          + (all.size() == 1 ? " volume of " : " volumes, in all ")
-         + volumes_size_text(all) + ".\n";
+         + volumes_size_text(all)
+         + " as declared; the files were not measured.\n";
 }
 
 std::string deleted_view(const json_array& deleted, const view_style& style) {
-  table rows{{{"ID"}, {"DELETED AT"}, {"VOLUMES", true}, {"SIZE", true}}};
+  table rows{{{"ID"}, {"DELETED AT"}, {"VOLUMES", true}, {"CAPACITY", true}}};
   for (const auto& one : deleted) {
     const auto& volumes = one["volumes"].items();
     rows.add({one["id"].text(), one["deletedAt"].text(),
