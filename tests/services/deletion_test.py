@@ -178,14 +178,15 @@ class Restore(DeletionTest):
         self.app("wipe", "/db", task["id"])
         self.await_logs(["start"], ["start"])
 
-    def test_a_backup_from_before_the_deletion_finds_the_data(self):
-        self.start(agent_flags=ROOMY)
+    def restore_an_earlier_backup(self, retention, retained):
+        self.start(agent_flags=(*ROOMY, "--volume-retention", retention),
+                   master_flags=("--restore-wait", "1s"))
         self.deploy("/db", **DB)
         self.await_logs(["start"])
         backup = self.cluster.directory / "backup"
         self.cluster.agora("backup", backup)
         self.app("destroy", "/db", "--wait")
-        self.await_logs([], ["start"])
+        self.await_logs([], retained)
         self.cluster.kill("master1")
         data = self.cluster.directory / "master1/data"
         shutil.rmtree(data)
@@ -193,7 +194,18 @@ class Restore(DeletionTest):
                         "--advertise", self.cluster.master_list], check=True)
         self.cluster.start("master1")
         self.restart("services")
+
+    def test_a_backup_from_before_the_deletion_finds_the_data(self):
+        self.restore_an_earlier_backup("1h", ["start"])
         self.await_logs(["start start"])
+
+    def test_a_backup_does_not_replace_expired_data_by_empty_volumes(self):
+        self.restore_an_earlier_backup("0s", [])
+        eventually(lambda: self.logs() or "app wipe" in self.explain("/db"))
+        self.assertEqual(self.logs(), [])
+        [deleted] = self.app_json("destroy", "/db", "--dry-run")["deletes"]
+        self.app("wipe", "/db", deleted["volumes"][0]["reservation"])
+        self.await_logs(["start"])
 
     def test_a_full_disk_ends_the_retention(self):
         self.start(agent_flags=(
@@ -278,7 +290,7 @@ class Commands(DeletionTest):
             self.assertEqual(code, 1, shown)
             self.assertIn("[y/N] agora: not confirmed", shown)
             if command[0] == "app":
-                self.assertIn("1 volume of 3 MiB", shown)
+                self.assertIn("1 volume of 3 MiB as declared", shown)
         self.assertEqual(self.tasks("/shop/db")[0]["id"], task["id"])
         for run in (("y", "app", "deploy", file), ("n", "app", "deploy", file),
                     ("n", "app", "destroy", "/web", "--yes")):

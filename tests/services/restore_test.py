@@ -30,6 +30,8 @@ AT_MOST_ONE = {
     "upgradeStrategy": {"minimumHealthCapacity": 0, "maximumOverCapacity": 0}}
 CHECKED = {"healthChecks": [
     {"protocol": "COMMAND", "command": "true", "delaySeconds": 0}]}
+LISTENS = {"cmd": f"exec {sys.executable} -m http.server $PORT0", "mem": 64,
+           "healthChecks": [{"protocol": "TCP", "intervalSeconds": 0.2}]}
 
 
 def served(path):
@@ -109,14 +111,15 @@ class Restore(ServicesTest):
         cluster.start("master1")
         cluster.leader()
 
-    def restore(self):
+    def restore(self, late=None):
         """The schedulers meet the restored master before any agent does."""
         for agent in self.cluster.agents:
             self.cluster.kill(agent)
         self.restore_master()
         eventually(lambda: b"restored from a backup"
                    in request(self.services, "/agora/catalog").data)
-        for count, agent in enumerate(reversed(self.cluster.agents), 1):
+        punctual = [one for one in self.cluster.agents if one != late]
+        for count, agent in enumerate(reversed(punctual), 1):
             self.cluster.start(agent)
             eventually(
                 lambda: self.cluster.metric("master/slaves_active") == count)
@@ -137,12 +140,13 @@ class Restore(ServicesTest):
             self.cluster.start(node)
 
     def routes(self):
-        """What the balancers get, without the tenants' schedulers."""
+        """What the balancers get, without tenants' schedulers and /deleted."""
         catalog = json.loads(request(self.discovery, "/catalog").data)
         return {(service["name"], port["servicePort"], one["instance"],
                  one["port"])
                 for service in catalog.get("services", [])
-                if not service["id"].startswith(("/team", "/frameworks"))
+                if not service["id"].startswith(
+                    ("/team", "/frameworks", "/deleted"))
                 for port in service["ports"] for one in port["endpoints"]}
 
     @contextlib.contextmanager
@@ -320,6 +324,81 @@ class Restore(ServicesTest):
                 self.await_balancer(f"/tenants/{tenant}")
                 self.apply(web, tenant=tenant)
             self.await_orphans()
+
+    def test_orphans_that_the_scheduler_cannot_list_stay_routed(self):
+        self.start_cluster()
+        self.start_services()
+        self.apply(app("deleted", cpus=3, **RESIDENT))
+        self.agora("backup", self.backup)
+        self.agora("app", "destroy", "/deleted", "--wait")
+        large = {"id": "large", "containers": [
+            {"name": f"c{i}", "resources": {"cpus": 0.01, "mem": 64},
+             "exec": {"command": {"shell": f"{SLEEP} #{'x' * 14_000}"}}}
+            for i in range(7)]}
+        large["containers"][0].update(
+            endpoints=[{"name": "a", "hostPort": 0}],
+            healthCheck={"tcp": {"endpoint": "a"}, "delaySeconds": 0,
+                         "intervalSeconds": 1},
+            exec={"command": {
+                "shell": LISTENS["cmd"].replace("PORT0", "ENDPOINT_A")}})
+        self.apply(app("crowded", cpus=3, **LISTENS), large)
+        with self.unchanged_routes(2):
+            self.restore()
+            self.restart("services", "discovery")
+            self.await_balancer()
+        for orphan in self.orphans():
+            self.agora("orphans", "kill", orphan)
+        eventually(lambda: not self.routes())
+
+    def test_a_late_agent_loses_nothing_and_doubles_nothing(self):
+        self.start_cluster()
+        self.start_services()
+        strict = {**AT_MOST_ONE, "unreachableStrategy": "disabled", **LISTENS}
+        loose = {**AT_MOST_ONE, "portDefinitions": []}
+        self.apply(app("strict", **strict), app("stopped", **strict),
+                   app("loose", **loose))
+        self.agora("backup", self.backup)
+        self.join()
+        late = {"constraints": [["joined", "IS", "late"]]}
+        self.apply(app("strict", **strict, **late),
+                   app("stopped", **strict, instances=0),
+                   app("loose", **loose, **late),
+                   app("web", instances=2, **LISTENS))
+
+        def ids(name):
+            return {one["id"] for one in self.tasks(name)}
+        before = {name: ids(name) for name in ("/strict", "/loose", "/web")}
+        with self.unchanged_routes(3):
+            self.restore(late="agent2")
+            self.agora("orphans", "adopt", self.orphan_of("web"))
+            self.await_orphans()
+            eventually(lambda: ids("/loose"))
+            self.restart("services")
+            self.assertEqual(ids("/strict"), set())
+            self.assertIn("allows no extra", self.explain("/strict"))
+            self.cluster.start("agent2")
+            self.await_orphans("loose", "strict", "web")
+            eventually(lambda: {name: ids(name) for name in before} == before)
+            self.assertIn("It has orphans", self.explain("/web"))
+        self.agora("app", "scale", "/stopped", "1", "--wait")
+        self.assertEqual(len(ids("/stopped")), 1)
+
+    def test_a_later_tenant_on_a_late_agent_stays_routed(self):
+        self.start_cluster(secure=True)
+        self.start_services("--root")
+        self.agora("backup", self.backup)
+        self.join()
+        self.agora("tenant", "create", "team")
+        self.apply(app("web", constraints=[["joined", "IS", "late"]],
+                       **LISTENS), tenant="team")
+        with self.unchanged_routes(1):
+            self.restore(late="agent2")
+            self.restart("services", "discovery")
+            self.await_balancer()
+            self.cluster.start("agent2")
+            eventually(lambda: "web.instance" in self.agora("orphans"))
+            self.agora("tenant", "create", "team")
+            self.await_balancer("/tenants/team")
 
     def write_backup(self, file):
         self.start_cluster()

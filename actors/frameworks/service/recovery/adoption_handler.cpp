@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/recovery/adoption_handler.hpp"
 
+#include "actors/frameworks/service/model/capacity.hpp"
+#include "actors/frameworks/service/model/volume_codec.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
 #include "runtime/validation/task_states.hpp"
 
@@ -35,6 +37,14 @@ bool adoption_handler::was_changed_since_restore(
          > context_.table.groups.at("/").restore().version();
 }
 
+bool adoption_handler::has_chosen_definition(
+  const service_entry& service) const {
+  return was_changed_since_restore(service)
+         && (service.target() == nullptr
+             || service.target()->version()
+                  != service.record.adopted_version());
+}
+
 bool adoption_handler::fits_definition(const service_entry& service) const {
   const auto* spec = context_.table.effective_spec(service);
   if (spec == nullptr)
@@ -55,20 +65,53 @@ bool adoption_handler::has_only_volumes(const service_entry& service) const {
          && !context_.table.reservations_of(service.id).empty();
 }
 
+/// It could never finish, and would lock out the deployment that ends the hold.
+void adoption_handler::cancel_restored_deployment(
+  const service_entry& service) {
+  if (const auto* lock = context_.table.lock_of(service);
+      lock != nullptr && lock->record.step() >= service.record.step())
+    deployments_.cancel(std::string{lock->id},
+                        "its instances are newer than the restored backup");
+}
+
+void adoption_handler::await_orphans(service_entry& service) {
+  // A resident instance is bound to its volumes, and so to a known agent.
+  if (const auto* spec = service.target();
+      spec == nullptr || !waits_for_unreachable(spec->app())
+      || is_resident(spec->app()))
+    return;
+  service.record.set_awaits_orphans(true);
+  context_.table.save_service(service);
+}
+
+bool adoption_handler::still_awaits_orphans(service_entry& service) {
+  if (!service.record.awaits_orphans())
+    return false;
+  if (service.instances.size() < service.record.target().app().instances()
+      && !was_changed_since_restore(service)) {
+    cancel_restored_deployment(service);
+    return true;
+  }
+  service.record.clear_awaits_orphans();
+  context_.table.save_service(service);
+  return false;
+}
+
 bool adoption_handler::review(service_entry& service) {
+  return still_awaits_orphans(service) || review_orphans(service);
+}
+
+bool adoption_handler::review_orphans(service_entry& service) {
   if (count_orphans(service) == 0)
     return has_only_volumes(service);
   const auto* lock = context_.table.lock_of(service);
-  if (was_changed_since_restore(service)) {
+  if (has_chosen_definition(service)) {
     // What runs must heal, and be rolled back to, if the new version is bad.
     if (auto running = running_version(service); running && lock != nullptr)
       context_.table.set_original(*running,
                                   service.record.original_claimed_at());
   } else if (!fits_definition(service)) {
-    // It could never finish, and would lock out the deployment that adopts.
-    if (lock != nullptr && lock->record.step() >= service.record.step())
-      deployments_.cancel(std::string{lock->id},
-                          "its instances are newer than the restored backup");
+    cancel_restored_deployment(service);
     if (std::ranges::any_of(service.instances, &instance::leaving,
                             &instance_map::value_type::second))
       deploy_running_version(service.id);
@@ -81,7 +124,8 @@ bool adoption_handler::review(service_entry& service) {
 void adoption_handler::prepare_healing(service_entry& service,
                                        const instance& which,
                                        const v1::TaskStatus& update) {
-  if (is_loss(which, update) && review(service))
+  if (is_loss(which, update) && !service.record.awaits_orphans()
+      && review_orphans(service))
     deploy_running_version(service.id);
 }
 
@@ -122,6 +166,7 @@ void adoption_handler::deploy_running_version(const std::string& id) {
     refusals_[id] = found.errors.front().text;
     return;
   }
+  service->record.set_adopted_version(outcome.version);
   context_.table.set_original(*spec, service->record.claimed_at());
   adopt(*service);
   if (is_mixed)
@@ -130,6 +175,16 @@ void adoption_handler::deploy_running_version(const std::string& id) {
 }
 
 std::string adoption_handler::explain(const service_entry& service) const {
+  if (service.record.awaits_orphans())
+    return "It allows no extra instance, and one that the restored backup "
+           "lacks may still run. If none does, deploy or scale it to launch "
+           "again.";
+  if (service.failure.message().find("no longer has the data")
+        != std::string::npos
+      && context_.table.groups.at("/").has_restore()
+      && service.instances.size() < service.record.target().app().instances())
+    return "The data of a volume is gone; `agora app wipe` starts its instance "
+           "with empty volumes.";
   if (count_orphans(service) == 0)
     return has_only_volumes(service)
              ? "The restored backup lacks its definition. Its volumes are kept "

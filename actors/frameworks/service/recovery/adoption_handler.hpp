@@ -29,13 +29,24 @@ public:
   void prepare_healing(service_entry& service, const instance& which,
                        const v1::TaskStatus& update);
 
+  /// An instance that the backup lacks may run on a missing agent. If the
+  /// service must never have an extra one, this holds it until all are found.
+  void await_orphans(service_entry& service);
+
+  /// Whether a user has defined or deleted it since the restore. An adoption
+  /// does not count, because it misses the orphans of late agents.
+  bool has_chosen_definition(const service_entry& service) const;
+
   /// Takes a task off the master's list of orphans.
   void confirm(const std::string& task);
 
-  /// Why the service is on hold; empty if it is not.
+  /// Why a restore keeps the service from launching; empty if it does not.
   std::string explain(const service_entry& service) const;
 
 private:
+  bool review_orphans(service_entry& service);
+  bool still_awaits_orphans(service_entry& service);
+  void cancel_restored_deployment(const service_entry& service);
   bool was_changed_since_restore(const service_entry& service) const;
   bool fits_definition(const service_entry& service) const;
   bool has_only_volumes(const service_entry& service) const;

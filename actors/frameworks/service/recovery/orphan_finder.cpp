@@ -2,10 +2,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/recovery/orphan_finder.hpp"
 
+#include "actors/frameworks/service/model/capacity.hpp"
 #include "actors/frameworks/service/model/framework_codec.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace agora::service {
 
@@ -14,6 +16,12 @@ namespace {
 constexpr timestamp recovery_poll_interval = 250;
 /// Agents send further ones again.
 constexpr size_t deferred_updates_limit = 100'000;
+
+/// Whether the task ended at an unknown time, and so may have a successor.
+bool has_vanished(const v1::TaskStatus& update) {
+  return update.state() == v1::TASK_DROPPED || update.state() == v1::TASK_LOST
+         || update.state() == v1::TASK_UNKNOWN;
+}
 
 } // namespace
 
@@ -32,6 +40,19 @@ void orphan_finder::resume() {
     running.record.clear_deadline();
     context_.table.save_deployment(running);
   }
+  for (auto& [id, record] : context_.table.reservations) {
+    record.set_expects_data(!record.resources().empty());
+    context_.table.save_reservation(id);
+  }
+  for (auto& [id, service] : context_.table.services)
+    if (service.instances.size() < service.record.target().app().instances())
+      adoptions_.await_orphans(service);
+}
+
+bool orphan_finder::predates_restore(const instance& which) const {
+  // A generation is the time of its restore.
+  return generation_ > 1
+         && std::cmp_less(which.record.staged_at(), generation_);
 }
 
 bool orphan_finder::is_recovering() const {
@@ -65,6 +86,8 @@ instance* orphan_finder::find_instance(const task_name& name) const {
 bool orphan_finder::defer(const v1::TaskStatus& update) {
   auto name = parse_task_id(update.task_id().value());
   const auto* which = find_instance(name);
+  if (which != nullptr && predates_restore(*which) && has_vanished(update))
+    adoptions_.await_orphans(*context_.table.find(name.service));
   if (which != nullptr && generation_ > 1 && !is_recovering())
     adoptions_.prepare_healing(*context_.table.find(name.service), *which,
                                update);
@@ -167,7 +190,24 @@ void orphan_finder::rebuild(const task_name& name, RecoveryData data) {
     data.mutable_reservation()->set_config(record.config());
     rebuild_reservation(record.reservation(), data.reservation());
   }
-  table.find(name.service)->instances[name.instance].record = std::move(record);
+  auto& service = *table.find(name.service);
+  stop_replacement(service, record);
+  service.instances[name.instance].record = std::move(record);
+}
+
+/// The orphan of a late agent takes its place back in an exclusive service,
+/// because a hold would keep both instances running.
+void orphan_finder::stop_replacement(service_entry& service,
+                                     const InstanceRecord& orphan) {
+  const auto& app = service.record.target().app();
+  if (service.target() == nullptr || !is_exclusive(app)
+      || adoptions_.has_chosen_definition(service)
+      || (!app.numbered() && service.instances.size() < app.instances()))
+    return;
+  for (const auto& [id, one] : service.instances)
+    if (!predates_restore(one) && !one.record.stopping()
+        && one.record.number() == orphan.number())
+      return instances_.stop(service, id);
 }
 
 void orphan_finder::rebuild_reservation(const std::string& id,

@@ -70,6 +70,8 @@ private:
   /// @returns its instance; null if that has ended, or cannot be rebuilt.
   const instance* take_orphan(const page::Orphan& orphan);
   void rebuild(const task_name& name, RecoveryData data);
+  void stop_replacement(service_entry& service, const InstanceRecord& orphan);
+  bool predates_restore(const instance& which) const;
   void rebuild_reservation(const std::string& id, ReservationRecord record);
   void finish(const listing& done);
   void track(const v1::TaskStatus& update);

@@ -48,8 +48,10 @@ void note_succession(service_entry& service, const Spec& next,
   const auto* old = service.old_spec();
   auto works = has_worked(service, present);
   if (old == nullptr || (works && !has_worked(service, *old))) {
+    // A crash just before the upgrade does not make a version a bad one.
     auto is_down
-      = !works && (interrupted || service.failure.config() == present.config());
+      = !works && service.failure.worked_config() != present.config()
+        && (interrupted || service.failure.config() == present.config());
     old = is_down ? nullptr : service.target();
     record.set_original_claimed_at(record.claimed_at());
   }
@@ -263,7 +265,7 @@ void service_table::finish_upgrade(service_entry& service) {
   account(service, -1);
   service.record.set_old_version(0);
   account(service, 1);
-  commits_.write("service" + service.id, service.record.SerializeAsString());
+  save_service(service);
 }
 
 void service_table::add_version(const Spec& spec) {
@@ -287,6 +289,10 @@ void service_table::set_original(const Spec& spec, timestamp claimed_at) {
   if (service.target() == nullptr)
     service.record.set_claimed_at(claimed_at);
   account(service, 1);
+  save_service(service);
+}
+
+void service_table::save_service(const service_entry& service) {
   commits_.write("service" + service.id, service.record.SerializeAsString());
 }
 

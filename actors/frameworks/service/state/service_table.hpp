@@ -174,6 +174,7 @@ public:
   /// @pre It has no target and no instances.
   void erase_service(const std::string& id);
 
+  void save_service(const service_entry& service);
   void save_instance(const std::string& id, const instance& which);
   void erase_instance(service_entry& service, const std::string& id);
   void save_failure(const service_entry& service);
