@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/spawn_agent.hpp"
 
-#include "actors/agent/agent_actor.hpp"
+#include "actors/agent/actor/agent_actor.hpp"
 #include "actors/agent/checkpoint/checkpoint_writer_actor.hpp"
 #include "actors/agent/core/resource_fit.hpp"
 #include "actors/agent/host/host_check.hpp"

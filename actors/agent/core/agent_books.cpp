@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/core/agent_books.hpp"
 
-#include "actors/agent/health/task_checks.hpp"
+#include "actors/agent/core/task_checks.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "runtime/base/check.hpp"
 #include "runtime/resources/resources_codec.hpp"
@@ -124,6 +124,19 @@ void agent_books::record(held_task& task, v1::TaskStatus news,
   out.now.push_back(record_status{task.key.framework, std::move(news)});
 }
 
+void agent_books::place(held_task& task) {
+  task.container = next_container();
+  task.sandbox = sandbox_path(*this, task.key.framework, task.key.task.text(),
+                              task.container);
+}
+
+void agent_books::place(held_executor& executor) {
+  executor.container = next_container();
+  executor.sandbox
+    = sandbox_path(*this, executor.key.framework, executor.key.executor.text(),
+                   executor.container);
+}
+
 bool agent_books::capable(const framework_id& framework,
                           v1::FrameworkInfo::Capability::Type what) const {
   auto found = frameworks.find(framework);
@@ -142,6 +155,12 @@ void agent_books::drop_if_unused(const framework_id& framework,
 
 void agent_books::store_identity(agent_effects& out) const {
   out.batch.put(keys.identity(), identity.SerializeAsString());
+}
+
+void agent_books::store(const held_executor& executor,
+                        agent_effects& out) const {
+  out.batch.put(keys.executor(executor.key),
+                executor.to_checkpoint().SerializeAsString());
 }
 
 void agent_books::store_change(const held_task& task,

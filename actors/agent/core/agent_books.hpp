@@ -5,9 +5,9 @@
 #include "actors/agent/agent_options.hpp"
 #include "actors/agent/checkpoint/checkpoint_keys.hpp"
 #include "actors/agent/core/agent_effects.hpp"
-#include "actors/agent/executors/executor_table.hpp"
-#include "actors/agent/tasks/postponed_launches.hpp"
-#include "actors/agent/tasks/task_table.hpp"
+#include "actors/agent/core/executor_table.hpp"
+#include "actors/agent/core/postponed_launches.hpp"
+#include "actors/agent/core/task_table.hpp"
 #include "runtime/base/wall_clock.hpp"
 #include "runtime/resources/port_history.hpp"
 
@@ -36,10 +36,8 @@ inline constexpr std::chrono::hours longest_grace{24 * 30};
 bool has_capability(const v1::FrameworkInfo& framework,
                     v1::FrameworkInfo::Capability::Type what);
 
-/// Everything that an agent knows. The decisions are functions beside it, one
-/// file a story: attachment, run_tasks, kill_tasks, task_statuses,
-/// executor_lifecycle, recovery. Each takes the books, an input and the time,
-/// changes the books and adds to the effects.
+/// Everything that an agent knows. agent_machine owns it, and lends it to the
+/// decisions of launch/, tasks/ and executors/.
 struct agent_books {
   agent_books(agent_options with, std::string random);
 
@@ -90,6 +88,16 @@ struct agent_books {
   /// @pre The task's checkpoint is on disk, and it has not ended.
   void record(held_task& task, v1::TaskStatus news, agent_effects& out);
 
+  /// Records a terminal status that the agent itself gives.
+  void end(held_task& task, v1::TaskState state, v1::TaskStatus::Reason reason,
+           std::string text, moment now, agent_effects& out) {
+    record(task, make_status(task, state, reason, std::move(text), now), out);
+  }
+
+  /// Gives a task or a custom executor a new container and sandbox.
+  void place(held_task& task);
+  void place(held_executor& executor);
+
   /// Whether the framework has the capability.
   bool capable(const framework_id& id,
                v1::FrameworkInfo::Capability::Type what) const;
@@ -98,6 +106,7 @@ struct agent_books {
   void drop_if_unused(const framework_id& id, agent_effects& out);
 
   void store_identity(agent_effects& out) const;
+  void store(const held_executor& executor, agent_effects& out) const;
 
   /// Stores what has changed of a task whose checkpoint is written, or about to
   /// be. Many may change together, so that takes few bytes each.

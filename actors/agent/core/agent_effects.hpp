@@ -66,25 +66,6 @@ struct stop_executor {
   executor_key executor;
 };
 
-/// Start, re-attach, signal or forget a custom executor's process.
-struct start_process {
-  container_start what;
-};
-struct reattach_process {
-  container_reattach what;
-};
-struct signal_process {
-  container_signal what;
-};
-struct forget_containers {
-  containers_forget what;
-};
-
-/// Only these containers are wanted; once, after a start.
-struct know_containers {
-  containers_known what;
-};
-
 /// End a session whose peer may not have it.
 struct close_session {
   session_number session = 0;
@@ -107,10 +88,12 @@ struct dial_masters {};
 using agent_effect
   = std::variant<tell_master, record_status, acknowledge_status, release_status,
                  tell_executor, hand_tasks, spawn_executor, stop_executor,
-                 start_process, reattach_process, signal_process,
-                 forget_containers, know_containers, close_session, start_tasks,
-                 drop_framework, dial_masters, checks_start, checks_stop,
-                 container_resize>;
+                 close_session, start_tasks, drop_framework, dial_masters,
+                 // For the health checker.
+                 checks_start, checks_stop,
+                 // For the containerizer.
+                 container_start, container_reattach, container_signal,
+                 container_resize, containers_forget, containers_known>;
 
 /// Collects what decisions want.
 struct agent_effects {

@@ -2,15 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/executors/executor_lifecycle.hpp"
 
-#include "actors/agent/executors/executor_contract.hpp"
-#include "actors/agent/tasks/kill_tasks.hpp"
-#include "actors/agent/tasks/run_tasks.hpp"
-#include "actors/agent/tasks/start_tasks.hpp"
-#include "actors/agent/tasks/task_statuses.hpp"
+#include "actors/agent/core/executor_contract.hpp"
+#include "actors/container/container_config.hpp"
 
 #include <algorithm>
-#include <set>
-#include <type_traits>
 #include <utility>
 
 namespace agora {
@@ -30,105 +25,100 @@ void tell_ended(const held_executor& executor, agent_effects& out) {
   out.stored.push_back(tell_master{std::move(message)});
 }
 
-/// Its process is over, and its last words have come: its tasks end with it.
-void executor_over(agent_books& books, const executor_key& key, moment now,
-                   agent_effects& out) {
-  auto executor = books.executors.find(key);
-  auto text
-    = executor->end_text.empty() ? "the executor ended" : executor->end_text;
-  for (auto task : books.tasks.of_executor(key)) {
-    if (task->ended() || task->phase == task_phase::storing)
-      continue;
-    auto killed = task->kill_requested_ns != 0;
-    books.record(*task,
-                 books.make_status(*task,
-                                   killed ? v1::TASK_KILLED : v1::TASK_FAILED,
-                                   executor->end_reason, text, now),
-                 out);
+/// As waitpid gives it; -1 if nobody saw it.
+int32_t wait_status_of(const exit_status& how) {
+  switch (how.how) {
+    case exit_status::kind::exited:
+      return how.code * 256;
+    case exit_status::kind::signaled:
+      return how.signal + (how.core_dumped ? 128 : 0);
+    default:
+      return -1;
   }
-  tell_ended(*executor, out);
-  if (executor->session != 0)
-    out.now.push_back(close_session{
-      executor->session, fail(errc::shutting_down, "the executor has ended")});
-  out.batch.erase(books.keys.executor(key));
-  out.stored.push_back(
-    forget_containers{containers_forget{{executor->container}, {}}});
-  books.executors.erase(key);
-  books.drop_if_unused(key.framework, out);
 }
 
-void kill_process(held_executor& executor, agent_effects& out) {
-  out.now.push_back(signal_process{{executor.container, kill_mode::kill}});
-  executor.phase = executor_phase::ending;
-  executor.deadline.reset();
-}
-
-/// The LAUNCH of these was lost: the executor does not know them.
-void launch_again(agent_books& books, const executor_key& key,
-                  const v1::executor::Call::Subscribe& claim, moment now,
-                  agent_effects& out) {
-  std::set<std::string> known;
-  for (auto& task : claim.unacknowledged_tasks())
-    known.insert(task.task_id().value());
-  for (auto task : books.tasks.of_executor(key))
-    if (task->phase == task_phase::launched
-        && task->latest.state() == v1::TASK_STAGING
-        && !known.contains(task->key.task.text())) {
-      task->phase = task_phase::waiting;
-      if (task->kill_requested_ns != 0)
-        kill_undelivered(books, *task, now, out);
-    }
-}
-
-/// The agent process before this one has stored the executor and not started
-/// it: this one does, in a new container, since the old one's key is used up.
-/// @returns false if no task needs the executor any more.
-bool start_anew(agent_books& books, held_executor& executor, moment now,
-                agent_effects& out) {
-  auto needed = false;
-  for (auto task : books.tasks.of_executor(executor.key)) {
-    if (task->ended())
-      continue;
-    if (task->phase != task_phase::storing && task->kill_requested_ns != 0)
-      kill_undelivered(books, *task, now, out);
-    else
-      needed = true;
+/// Gives a custom executor's container room for its tasks.
+void resize_executor(agent_books& books, held_executor& executor,
+                     agent_effects& out) {
+  if (!executor.wants_isolation.value_or(true)
+      && books.options.isolation.mode() != "strict")
+    return;
+  auto config = executor_process(books, executor).config;
+  const auto& limits = config->resources;
+  if (executor.memory_limit != limits.memory_limit
+      || executor.disk_limit != limits.disk) {
+    executor.memory_limit = limits.memory_limit;
+    executor.disk_limit = limits.disk;
+    books.store(executor, out);
   }
-  if (!needed)
-    return false;
-  auto& key = executor.key;
-  out.stored.push_back(
-    forget_containers{containers_forget{{executor.container}, {}}});
-  executor.container = books.next_container();
-  executor.sandbox = sandbox_path(books, key.framework, key.executor.text(),
-                                  executor.container);
-  executor.recovered = false;
-  executor.has_token = books.options.guard != nullptr;
-  executor.wants_isolation
-    = executor_process(books, executor).config->wants_isolation;
-  executor.deadline.reset();
-  out.batch.put(books.keys.executor(key),
-                executor.to_checkpoint().SerializeAsString());
-  for (auto task : books.tasks.of_executor(key)) {
-    if (task->ended())
-      continue;
-    if (task->phase == task_phase::launched)
-      task->phase = task_phase::waiting;
-    task->container = executor.container;
-    task->sandbox = executor.sandbox;
-    books.store_change(*task, out);
-  }
-  out.stored.push_back(start_process{executor_process(books, executor)});
-  return true;
+  out.now.push_back(container_resize{executor.container, std::move(config)});
 }
 
 } // namespace
 
-status executor_subscribed(agent_books& books, session_number session,
-                           v1::executor::Call& call, moment now,
-                           agent_effects& out) {
-  executor_key key{id_of<framework_id>(call.framework_id()),
-                   id_of<executor_id>(call.executor_id())};
+held_executor& ensure_executor(agent_books& books, const executor_key& key,
+                               executor_kind kind, const v1::ExecutorInfo* info,
+                               const secrets_ptr& secrets, agent_effects& out) {
+  if (auto known = books.executors.find(key))
+    return *known;
+  held_executor fresh;
+  fresh.key = key;
+  fresh.kind = kind;
+  if (info != nullptr)
+    fresh.info = *info;
+  fresh.info.mutable_framework_id()->set_value(key.framework.text());
+  fresh.info.mutable_executor_id()->set_value(key.executor.text());
+  if (fresh.built_in()) {
+    fresh.phase = executor_phase::subscribed;
+  } else {
+    fresh.has_token = books.options.guard != nullptr;
+    fresh.secrets = secrets;
+    books.place(fresh);
+  }
+  if (kind != executor_kind::command)
+    books.store(fresh, out);
+  return books.executors.insert(std::move(fresh));
+}
+
+void start_executor(agent_books& books, held_executor& executor,
+                    agent_effects& out) {
+  if (executor.asked)
+    return;
+  executor.asked = true;
+  if (executor.built_in())
+    out.now.push_back(spawn_executor{executor.key});
+  else {
+    auto start = executor_process(books, executor);
+    executor.wants_isolation = start.config->wants_isolation;
+    out.now.push_back(std::move(start));
+  }
+}
+
+void restart_executor(agent_books& books, held_executor& executor,
+                      agent_effects& out) {
+  out.stored.push_back(containers_forget{{executor.container}, {}});
+  books.place(executor);
+  executor.recovered = false;
+  executor.has_token = books.options.guard != nullptr;
+  executor.end_text.clear();
+  executor.deadline.reset();
+  auto start = executor_process(books, executor);
+  executor.wants_isolation = start.config->wants_isolation;
+  books.store(executor, out);
+  out.stored.push_back(std::move(start));
+}
+
+void prepare_for_tasks(agent_books& books, held_executor& executor,
+                       agent_effects& out) {
+  if (executor.built_in())
+    return;
+  resize_executor(books, executor, out);
+  if (!std::exchange(executor.used, true))
+    books.store(executor, out);
+}
+
+status executor_subscribed(agent_books& books, const executor_key& key,
+                           session_number session, agent_effects& out) {
   auto executor = books.executors.find(key);
   if (executor == nullptr || executor->built_in())
     return fail(errc::not_found, "this agent runs no executor '"
@@ -137,8 +127,7 @@ status executor_subscribed(agent_books& books, session_number session,
   // Its last words are welcome.
   auto shut_down = executor->phase == executor_phase::ending
                    && executor->shutdown_requested_ns != 0;
-  if ((executor->phase == executor_phase::ending && !shut_down)
-      || executor->phase == executor_phase::draining)
+  if (!executor->takes_tasks() && !shut_down)
     return fail(errc::conflict,
                 "executor '" + key.executor.text() + "' is to end");
   if (executor->session != 0 && executor->session != session)
@@ -151,158 +140,162 @@ status executor_subscribed(agent_books& books, session_number session,
     executor->deadline.reset();
   }
   out.now.push_back(tell_executor{key, subscribed_event(books, *executor)});
-  auto& claim = *call.mutable_subscribe();
-  for (auto& update : *claim.mutable_unacknowledged_updates())
-    take_update(books, key, std::move(*update.mutable_status()), now, out);
-  if (shut_down) {
-    v1::executor::Event event;
-    event.set_type(v1::executor::Event::SHUTDOWN);
-    out.now.push_back(tell_executor{key, std::move(event)});
-    return {};
-  }
-  launch_again(books, key, claim, now, out);
-  for (auto task : books.tasks.of_executor(key))
-    if (task->phase == task_phase::launched && !task->ended()
-        && task->kill_requested_ns != 0)
-      out.now.push_back(tell_executor{key, kill_event(*task, now)});
-  launch_waiting(books, *executor, out);
-  // All that it was started for was killed meanwhile: it would wait for ever.
-  auto tasks = books.tasks.of_executor(key);
-  auto is_needed = std::any_of(tasks.begin(), tasks.end(), [](auto task) {
-    return !task->ended();
-  });
-  if (!executor->used && !is_needed)
-    shutdown_executor(books, key, now, out);
   return {};
 }
 
-void executor_session_lost(agent_books& books, session_number session,
-                           moment now, agent_effects& out) {
-  auto executor = books.executors.by_session(session);
-  if (executor == nullptr)
-    return;
-  executor->session = 0;
-  if (executor->phase == executor_phase::draining) {
-    auto key = executor->key;
-    executor_over(books, key, now, out);
-  } else if (executor->phase == executor_phase::subscribed) {
-    executor->phase = executor_phase::disconnected;
-    executor->deadline
+executor_outcome executor_session_lost(const agent_books& books,
+                                       held_executor& executor, moment now) {
+  executor.session = 0;
+  if (executor.phase == executor_phase::draining)
+    return executor_outcome::ended;
+  if (executor.phase == executor_phase::subscribed) {
+    executor.phase = executor_phase::disconnected;
+    executor.deadline
       = now.steady + books.options.timeouts.executor_registration;
   }
+  return executor_outcome::none;
 }
 
-void executor_process_changed(agent_books& books, const container_event& what,
-                              moment now, agent_effects& out) {
-  std::visit(
-    [&](auto& event) {
-      using event_type = std::decay_t<decltype(event)>;
-      auto executor = books.executors.by_container(event.container);
-      if (executor == nullptr)
-        return;
-      if constexpr (std::is_same_v<event_type, container_started>) {
-        if (executor->phase == executor_phase::starting && !event.reattached)
-          executor->deadline
-            = now.steady + books.options.timeouts.executor_registration;
-      } else if constexpr (std::is_same_v<event_type, container_failed>) {
-        if (event.never_started && !event.cancelled
-            && executor->phase == executor_phase::starting
-            && start_anew(books, *executor, now, out))
-          return;
-        executor->wait_status = -1;
-        if (executor->end_text.empty())
-          executor->end_text = event.text;
-        if (!event.cancelled && !event.never_started)
-          executor->end_reason = v1::TaskStatus::REASON_CONTAINER_LAUNCH_FAILED;
-        auto key = executor->key;
-        executor_over(books, key, now, out);
-      } else {
-        executor->wait_status = wait_status_of(event.status);
-        auto how = "the executor " + to_string(event.status);
-        if (event.limit) {
-          how += ": " + event.limit_text;
-          executor->end_reason = *event.limit;
-        }
-        executor->end_text
-          = executor->end_text.empty() ? how : executor->end_text + "; " + how;
-        executor->phase = executor_phase::draining;
-        executor->deadline = now.steady + books.options.timeouts.executor_drain;
-        if (executor->session == 0) {
-          auto key = executor->key;
-          executor_over(books, key, now, out);
-        }
-      }
-    },
-    what);
-}
-
-void executors_due(agent_books& books, moment now, agent_effects& out) {
-  for (auto& key : books.executors.due(now.steady)) {
-    auto& executor = *books.executors.find(key);
-    switch (executor.phase) {
-      case executor_phase::starting:
-        executor.end_reason
-          = executor.recovered
-              ? v1::TaskStatus::REASON_EXECUTOR_REREGISTRATION_TIMEOUT
-              : v1::TaskStatus::REASON_EXECUTOR_REGISTRATION_TIMEOUT;
-        executor.end_text
-          = executor.recovered
-              ? "the executor did not come back after the agent's restart"
-              : "the executor did not register in time";
-        kill_process(executor, out);
-        break;
-      case executor_phase::disconnected:
-        executor.end_reason
-          = v1::TaskStatus::REASON_EXECUTOR_REREGISTRATION_TIMEOUT;
-        executor.end_text = "the executor lost its agent and did not return";
-        kill_process(executor, out);
-        break;
-      case executor_phase::ending:
-        if (executor.asked)
-          kill_process(executor, out);
-        else
-          executor_over(books, key, now, out);
-        break;
-      case executor_phase::draining:
-        executor_over(books, key, now, out);
-        break;
-      case executor_phase::subscribed:
-        executor.deadline.reset();
-        break;
-    }
+executor_outcome executor_process_changed(const agent_books& books,
+                                          held_executor& executor,
+                                          const container_event& event,
+                                          moment now) {
+  auto& timeouts = books.options.timeouts;
+  auto is_starting = executor.phase == executor_phase::starting;
+  if (auto started = std::get_if<container_started>(&event)) {
+    if (is_starting && !started->reattached)
+      executor.deadline = now.steady + timeouts.executor_registration;
+    return executor_outcome::none;
   }
+  if (auto failed = std::get_if<container_failed>(&event)) {
+    executor.wait_status = -1;
+    if (executor.end_text.empty())
+      executor.end_text = failed->text;
+    if (!failed->cancelled && !failed->never_started)
+      executor.end_reason = v1::TaskStatus::REASON_CONTAINER_LAUNCH_FAILED;
+    return is_starting && failed->never_started && !failed->cancelled
+             ? executor_outcome::unstarted
+             : executor_outcome::ended;
+  }
+  auto& exited = std::get<container_exited>(event);
+  executor.wait_status = wait_status_of(exited.status);
+  if (!executor.end_text.empty())
+    executor.end_text += "; ";
+  executor.end_text += "the executor " + to_string(exited.status);
+  if (exited.limit) {
+    executor.end_text += ": " + exited.limit_text;
+    executor.end_reason = *exited.limit;
+  }
+  executor.phase = executor_phase::draining;
+  executor.deadline = now.steady + timeouts.executor_drain;
+  return executor.session == 0 ? executor_outcome::ended
+                               : executor_outcome::none;
+}
+
+executor_outcome executor_due(held_executor& executor, agent_effects& out) {
+  executor.deadline.reset();
+  switch (executor.phase) {
+    case executor_phase::starting:
+      executor.end_reason
+        = executor.recovered
+            ? v1::TaskStatus::REASON_EXECUTOR_REREGISTRATION_TIMEOUT
+            : v1::TaskStatus::REASON_EXECUTOR_REGISTRATION_TIMEOUT;
+      executor.end_text
+        = executor.recovered
+            ? "the executor did not come back after the agent's restart"
+            : "the executor did not register in time";
+      break;
+    case executor_phase::disconnected:
+      executor.end_reason
+        = v1::TaskStatus::REASON_EXECUTOR_REREGISTRATION_TIMEOUT;
+      executor.end_text = "the executor lost its agent and did not return";
+      break;
+    case executor_phase::ending:
+      if (executor.asked)
+        break;
+      return executor_outcome::ended;
+    case executor_phase::draining:
+      return executor_outcome::ended;
+    case executor_phase::subscribed:
+      return executor_outcome::none;
+  }
+  out.now.push_back(container_signal{executor.container, kill_mode::kill});
+  executor.phase = executor_phase::ending;
+  return executor_outcome::none;
+}
+
+void tell_shutdown(const executor_key& key, agent_effects& out) {
+  v1::executor::Event event;
+  event.set_type(v1::executor::Event::SHUTDOWN);
+  out.now.push_back(tell_executor{key, std::move(event)});
+}
+
+void begin_shutdown(agent_books& books, held_executor& executor, moment now,
+                    agent_effects& out) {
+  if (executor.built_in() && executor.asked)
+    tell_shutdown(executor.key, out);
+  if (executor.built_in() || !executor.takes_tasks())
+    return;
+  if (executor.reachable())
+    tell_shutdown(executor.key, out);
+  else
+    out.now.push_back(
+      container_signal{executor.container, kill_mode::terminate});
+  executor.shutdown_requested_ns = to_nanoseconds(now.wall);
+  books.store(executor, out);
+  begin_end(books, executor, now);
+}
+
+void begin_end(const agent_books& books, held_executor& executor, moment now) {
+  auto grace = shutdown_grace(books, executor);
+  auto passed = std::chrono::nanoseconds{to_nanoseconds(now.wall)
+                                         - executor.shutdown_requested_ns};
+  auto left = std::clamp(grace - passed, std::chrono::nanoseconds{0}, grace);
+  executor.phase = executor_phase::ending;
+  executor.end_text = "the executor was shut down";
+  executor.deadline
+    = now.steady
+      + std::chrono::duration_cast<std::chrono::steady_clock::duration>(left);
+}
+
+void remove_executor(agent_books& books, const held_executor& executor,
+                     agent_effects& out) {
+  auto key = executor.key;
+  if (executor.kind != executor_kind::command) {
+    tell_ended(executor, out);
+    out.batch.erase(books.keys.executor(key));
+  }
+  if (executor.session != 0)
+    out.now.push_back(close_session{
+      executor.session, fail(errc::shutting_down, "the executor has ended")});
+  auto is_custom = !executor.built_in();
+  if (is_custom)
+    out.stored.push_back(containers_forget{{executor.container}, {}});
+  else if (executor.asked)
+    out.now.push_back(stop_executor{key});
+  books.executors.erase(key);
+  if (is_custom)
+    books.drop_if_unused(key.framework, out);
 }
 
 void end_group_executor(agent_books& books, const executor_key& key,
                         agent_effects& out) {
-  auto tasks = books.tasks.of_executor(key);
-  auto busy = std::any_of(tasks.begin(), tasks.end(), [](auto task) {
-    return !task->ended();
-  });
   auto executor = books.executors.find(key);
-  if (busy || executor == nullptr)
+  if (executor == nullptr || !books.tasks.unended_of(key).empty())
     return;
   executor->end_text = "all its tasks have ended";
-  tell_ended(*executor, out);
-  if (executor->asked)
-    out.now.push_back(stop_executor{key});
-  out.batch.erase(books.keys.executor(key));
-  books.executors.erase(key);
+  remove_executor(books, *executor, out);
 }
 
 void end_unneeded_executor(agent_books& books, const executor_key& key,
-                           moment now, agent_effects& out) {
+                           agent_effects& out) {
   auto executor = books.executors.find(key);
-  if (executor == nullptr || executor->built_in() || executor->asked)
-    return;
-  auto tasks = books.tasks.of_executor(key);
-  if (std::any_of(tasks.begin(), tasks.end(), [](auto task) {
-        return !task->ended();
-      }))
+  if (executor == nullptr || executor->built_in() || executor->asked
+      || !books.tasks.unended_of(key).empty())
     return;
   executor->wait_status = -1;
   executor->end_text = "no task needs it any more";
-  executor_over(books, key, now, out);
+  remove_executor(books, *executor, out);
 }
 
 void tell_absent(const agent_books& books, const executor_key& key,
@@ -314,17 +307,6 @@ void tell_absent(const agent_books& books, const executor_key& key,
   never.wait_status = -1;
   never.end_text = "it was not started";
   tell_ended(never, out);
-}
-
-int32_t wait_status_of(const exit_status& how) {
-  switch (how.how) {
-    case exit_status::kind::exited:
-      return how.code * 256;
-    case exit_status::kind::signaled:
-      return how.signal + (how.core_dumped ? 128 : 0);
-    default:
-      return -1;
-  }
 }
 
 } // namespace agora

@@ -4,31 +4,67 @@
 
 #include "actors/agent/core/agent_books.hpp"
 
-#include "agora/v1/executor/executor.pb.h"
-
-#include <string>
+#include <cstdint>
 
 namespace agora {
 
-/// A custom executor subscribes, for the first time or again: it gets
-/// SUBSCRIBED, its unacknowledged updates are taken, and it is sent what it
-/// has not got: waiting tasks, tasks whose LAUNCH was lost, kills; or, if it
-/// was told to end, SHUTDOWN once more.
+/// What an event means for a custom executor's tasks. The functions here change
+/// no task: agent_machine routes the outcome.
+enum class executor_outcome : uint8_t {
+  none,
+  /// Its process is over, and no more updates can come.
+  ended,
+  /// The earlier agent process stored it but never started it.
+  unstarted,
+};
+
+/// Finds the executor, or adds it. `info` is null for plain commands.
+held_executor& ensure_executor(agent_books& books, const executor_key& key,
+                               executor_kind kind, const v1::ExecutorInfo* info,
+                               const secrets_ptr& secrets, agent_effects& out);
+
+/// Starts its actor or its process, once.
+void start_executor(agent_books& books, held_executor& executor,
+                    agent_effects& out);
+
+/// Starts an unstarted executor in a new container: the old id is used up.
+void restart_executor(agent_books& books, held_executor& executor,
+                      agent_effects& out);
+
+/// Called before tasks are handed over: a custom executor's container grows.
+void prepare_for_tasks(agent_books& books, held_executor& executor,
+                       agent_effects& out);
+
+/// A custom executor subscribes, for the first time or again.
 /// @returns errc::not_found, errc::conflict: the session is of no use.
-status executor_subscribed(agent_books& books, session_number session,
-                           v1::executor::Call& call, moment now,
-                           agent_effects& out);
+status executor_subscribed(agent_books& books, const executor_key& key,
+                           session_number session, agent_effects& out);
 
-/// An executor's session is over.
-void executor_session_lost(agent_books& books, session_number session,
-                           moment now, agent_effects& out);
+executor_outcome executor_session_lost(const agent_books& books,
+                                       held_executor& executor, moment now);
 
-/// What has become of a custom executor's process.
-void executor_process_changed(agent_books& books, const container_event& what,
-                              moment now, agent_effects& out);
+executor_outcome executor_process_changed(const agent_books& books,
+                                          held_executor& executor,
+                                          const container_event& event,
+                                          moment now);
 
-/// Executors that took too long to register, to come back or to end.
-void executors_due(agent_books& books, moment now, agent_effects& out);
+/// The executor took too long to register, to come back or to end.
+executor_outcome executor_due(held_executor& executor, agent_effects& out);
+
+void tell_shutdown(const executor_key& key, agent_effects& out);
+
+/// SHUTDOWN first; what is left after the grace period is killed. The wish is
+/// stored, so that it outlives this process.
+void begin_shutdown(agent_books& books, held_executor& executor, moment now,
+                    agent_effects& out);
+
+/// A custom executor was told to end, now or by an earlier agent process: it
+/// has what is left of its grace period.
+void begin_end(const agent_books& books, held_executor& executor, moment now);
+
+/// Tells the master of its end, and destroys `executor`.
+void remove_executor(agent_books& books, const held_executor& executor,
+                     agent_effects& out);
 
 /// Ends the built-in executor of a group if all its tasks have ended.
 void end_group_executor(agent_books& books, const executor_key& key,
@@ -36,14 +72,11 @@ void end_group_executor(agent_books& books, const executor_key& key,
 
 /// Ends a custom executor that was never started if all its tasks have ended.
 void end_unneeded_executor(agent_books& books, const executor_key& key,
-                           moment now, agent_effects& out);
+                           agent_effects& out);
 
 /// Tells the master, whose log counts what the executor of a launch uses, that
 /// it does not run here, unless it does.
 void tell_absent(const agent_books& books, const executor_key& key,
                  agent_effects& out);
-
-/// The wait status of `how`, as waitpid gives it; -1 if nobody saw it.
-int32_t wait_status_of(const exit_status& how);
 
 } // namespace agora

@@ -2,8 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/tasks/kill_tasks.hpp"
 
-#include "actors/agent/executors/executor_contract.hpp"
-#include "actors/agent/tasks/run_tasks.hpp"
+#include "actors/agent/core/executor_contract.hpp"
 #include "actors/executor/command_task_machine.hpp"
 
 #include <algorithm>
@@ -20,6 +19,32 @@ std::optional<int64_t> grace_of(const v1::KillPolicy& policy) {
     return std::nullopt;
   return std::min(policy.grace_period().nanoseconds(),
                   std::chrono::nanoseconds{longest_grace}.count());
+}
+
+/// Keeps a kill for a launch that is laid by. @returns whether there is one.
+bool postpone_kill(agent_books& books, const session::KillTask& request) {
+  auto held = books.postponed.find({id_of<framework_id>(request.framework_id()),
+                                    id_of<task_id>(request.task_id())});
+  if (held == nullptr)
+    return false;
+  std::erase_if(held->kills, [&](auto& older) {
+    return older.task_id().value() == request.task_id().value();
+  });
+  held->kills.push_back(request);
+  return true;
+}
+
+/// The grace period in it is what is left at `now`.
+v1::executor::Event kill_event(const held_task& task, moment now) {
+  v1::executor::Event event;
+  event.set_type(v1::executor::Event::KILL);
+  auto kill = event.mutable_kill();
+  *kill->mutable_task_id() = task.info.task_id();
+  auto passed = to_nanoseconds(now.wall) - task.kill_requested_ns;
+  auto left
+    = std::clamp(task.kill_grace_ns - passed, int64_t{0}, task.kill_grace_ns);
+  kill->mutable_kill_policy()->mutable_grace_period()->set_nanoseconds(left);
+  return event;
 }
 
 void ask_kill(agent_books& books, held_task& task, int64_t grace_ns, moment now,
@@ -87,12 +112,9 @@ void end_task(agent_books& books, held_task& task, const v1::KillPolicy& policy,
 
 void kill_undelivered(agent_books& books, held_task& task, moment now,
                       agent_effects& out) {
-  books.record(
-    task,
-    books.make_status(task, v1::TASK_KILLED,
-                      v1::TaskStatus::REASON_TASK_KILLED_DURING_LAUNCH,
-                      "killed before its executor got it", now),
-    out);
+  books.end(task, v1::TASK_KILLED,
+            v1::TaskStatus::REASON_TASK_KILLED_DURING_LAUNCH,
+            "killed before its executor got it", now, out);
 }
 
 void kill_siblings(agent_books& books, const held_task& ended, moment now,
@@ -109,85 +131,38 @@ void kill_siblings(agent_books& books, const held_task& ended, moment now,
   }
 }
 
-v1::executor::Event kill_event(const held_task& task, moment now) {
-  v1::executor::Event event;
-  event.set_type(v1::executor::Event::KILL);
-  auto kill = event.mutable_kill();
-  *kill->mutable_task_id() = task.info.task_id();
-  auto passed = to_nanoseconds(now.wall) - task.kill_requested_ns;
-  auto left
-    = std::clamp(task.kill_grace_ns - passed, int64_t{0}, task.kill_grace_ns);
-  kill->mutable_kill_policy()->mutable_grace_period()->set_nanoseconds(left);
-  return event;
+void repeat_kills(agent_books& books, const executor_key& key, moment now,
+                  agent_effects& out) {
+  for (auto task : books.tasks.of_executor(key))
+    if (task->phase == task_phase::launched && !task->ended()
+        && task->kill_requested_ns != 0)
+      out.now.push_back(tell_executor{key, kill_event(*task, now)});
 }
 
-void begin_end(const agent_books& books, held_executor& executor, moment now) {
-  auto grace = shutdown_grace(books, executor);
-  auto passed = std::chrono::nanoseconds{to_nanoseconds(now.wall)
-                                         - executor.shutdown_requested_ns};
-  auto left = std::clamp(grace - passed, std::chrono::nanoseconds{0}, grace);
-  executor.phase = executor_phase::ending;
-  executor.end_text = "the executor was shut down";
-  executor.deadline
-    = now.steady
-      + std::chrono::duration_cast<std::chrono::steady_clock::duration>(left);
-}
-
-bool shutdown_executor(agent_books& books, const executor_key& key, moment now,
-                       agent_effects& out) {
-  auto executor = books.executors.find(key);
-  if (executor == nullptr)
-    return false;
-  for (auto task : books.tasks.of_executor(key)) {
+void kill_tasks_of(agent_books& books, const held_executor& executor,
+                   moment now, agent_effects& out) {
+  for (auto task : books.tasks.of_executor(executor.key)) {
     if (task->ended() || task->kill_requested_ns != 0)
       continue;
     task->kill_requested_ns = to_nanoseconds(now.wall);
-    task->kill_grace_ns = shutdown_grace(books, *executor).count();
+    task->kill_grace_ns = shutdown_grace(books, executor).count();
     if (task->phase == task_phase::waiting)
       kill_undelivered(books, *task, now, out);
     else
       books.store_change(*task, out);
   }
-  v1::executor::Event event;
-  event.set_type(v1::executor::Event::SHUTDOWN);
-  if (executor->built_in()) {
-    if (executor->asked)
-      out.now.push_back(tell_executor{key, std::move(event)});
-    return true;
+}
+
+void end_tasks_of(agent_books& books, const held_executor& executor, moment now,
+                  agent_effects& out) {
+  auto text
+    = executor.end_text.empty() ? "the executor ended" : executor.end_text;
+  for (auto task : books.tasks.of_executor(executor.key)) {
+    auto state
+      = task->kill_requested_ns != 0 ? v1::TASK_KILLED : v1::TASK_FAILED;
+    if (!task->ended() && task->phase != task_phase::storing)
+      books.end(*task, state, executor.end_reason, text, now, out);
   }
-  if (executor->phase == executor_phase::ending
-      || executor->phase == executor_phase::draining)
-    return true;
-  if (executor->reachable())
-    out.now.push_back(tell_executor{key, std::move(event)});
-  else
-    out.now.push_back(
-      signal_process{{executor->container, kill_mode::terminate}});
-  executor->shutdown_requested_ns = to_nanoseconds(now.wall);
-  out.batch.put(books.keys.executor(key),
-                executor->to_checkpoint().SerializeAsString());
-  begin_end(books, *executor, now);
-  return true;
-}
-
-void shutdown_framework(agent_books& books, const framework_id& framework,
-                        moment now, agent_effects& out) {
-  books.postponed.drop_framework(framework);
-  for (auto& key : books.executors.of_framework(framework))
-    shutdown_executor(books, key, now, out);
-}
-
-void end_everything(agent_books& books, moment now, agent_effects& out) {
-  books.postponed.clear();
-  books.tasks.for_each([&](held_task& task) {
-    if (std::exchange(task.orphan, false))
-      out.now.push_back(release_status{task.key});
-  });
-  std::vector<executor_key> running;
-  for (auto& [key, executor] : books.executors.all())
-    running.push_back(key);
-  for (auto& key : running)
-    shutdown_executor(books, key, now, out);
 }
 
 } // namespace agora

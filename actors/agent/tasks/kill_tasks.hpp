@@ -32,27 +32,16 @@ void kill_undelivered(agent_books& books, held_task& task, moment now,
 void kill_siblings(agent_books& books, const held_task& ended, moment now,
                    agent_effects& out);
 
-/// The KILL event for a task whose kill was asked for. The grace period in it
-/// is what is left of it at `now`.
-v1::executor::Event kill_event(const held_task& task, moment now);
+/// Sends an executor the kills that it may have missed.
+void repeat_kills(agent_books& books, const executor_key& key, moment now,
+                  agent_effects& out);
 
-/// A custom executor was told to end, now or by an earlier agent process: it
-/// has what is left of its grace period.
-void begin_end(const agent_books& books, held_executor& executor, moment now);
+/// The executor is being shut down: stores that its tasks are to be killed.
+void kill_tasks_of(agent_books& books, const held_executor& executor,
+                   moment now, agent_effects& out);
 
-/// Ends an executor and its tasks: SHUTDOWN first; what is left after its
-/// grace period is killed. The wish is stored, so that it outlives this
-/// process.
-/// @returns whether the executor is here.
-bool shutdown_executor(agent_books& books, const executor_key& key, moment now,
-                       agent_effects& out);
-
-/// Ends all executors and tasks of a framework.
-void shutdown_framework(agent_books& books, const framework_id& framework,
-                        moment now, agent_effects& out);
-
-/// Ends everything that this agent holds, orphans included: it does not belong
-/// to the cluster any more.
-void end_everything(agent_books& books, moment now, agent_effects& out);
+/// The executor has ended: its tasks end with it.
+void end_tasks_of(agent_books& books, const held_executor& executor, moment now,
+                  agent_effects& out);
 
 } // namespace agora

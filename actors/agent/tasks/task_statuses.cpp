@@ -2,10 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/tasks/task_statuses.hpp"
 
-#include "actors/agent/executors/executor_lifecycle.hpp"
 #include "actors/agent/tasks/kill_tasks.hpp"
-#include "actors/agent/tasks/run_tasks.hpp"
-#include "actors/agent/tasks/start_tasks.hpp"
 #include "runtime/validation/task_states.hpp"
 
 #include <algorithm>
@@ -145,10 +142,12 @@ bool take_update(agent_books& books, const executor_key& from,
   return true;
 }
 
-void statuses_durable(agent_books& books, const framework_id& framework,
-                      const std::vector<durable_status>& statuses,
-                      agent_effects& out) {
+std::set<executor_key>
+statuses_durable(agent_books& books, const framework_id& framework,
+                 const std::vector<durable_status>& statuses,
+                 agent_effects& out) {
   containers_forget ended;
+  std::set<executor_key> groups;
   for (auto& news : statuses) {
     auto task = books.tasks.find({framework, news.task});
     if (task == nullptr)
@@ -170,34 +169,56 @@ void statuses_durable(agent_books& books, const framework_id& framework,
       ended.sandboxes.push_back(task->sandbox);
     }
     if (executor != nullptr && executor->kind == executor_kind::group)
-      end_group_executor(books, executor->key, out);
+      groups.insert(executor->key);
   }
   if (!ended.containers.empty())
-    out.now.push_back(forget_containers{std::move(ended)});
+    out.now.push_back(std::move(ended));
+  return groups;
 }
 
-void tasks_settled(agent_books& books, const framework_id& framework,
-                   const std::vector<task_id>& tasks, moment now,
-                   agent_effects& out) {
-  for (auto& id : tasks) {
-    task_key key{framework, id};
-    auto task = books.tasks.find(key);
-    if (task == nullptr)
-      continue;
-    auto executor = task->executor;
-    books.tasks.erase(key);
-    auto known = books.executors.find(executor);
-    if (known != nullptr && known->kind == executor_kind::command
-        && !books.tasks.has_executor(executor)) {
-      if (known->asked)
-        out.now.push_back(stop_executor{executor});
-      books.executors.erase(executor);
-    }
+void end_acknowledged(held_task& task, agent_effects& out) {
+  task.settling = true;
+  out.now.push_back(acknowledge_status{task.key.framework,
+                                       {task.key.task, task.latest.uuid()}});
+}
+
+void take_check_report(agent_books& books, const check_report& report,
+                       moment now, agent_effects& out) {
+  auto* task = books.tasks.find(report.task);
+  if (task == nullptr || !task->is_checked || task->kill_requested_ns != 0
+      || task->phase != task_phase::launched)
+    return;
+  v1::TaskStatus update;
+  update.set_state(v1::TASK_RUNNING);
+  update.set_message(report.message);
+  if (report.healthy) {
+    update.set_reason(v1::TaskStatus::REASON_TASK_HEALTH_CHECK_STATUS_UPDATED);
+    update.set_healthy(*report.healthy);
+  } else if (report.check_status) {
+    update.set_reason(v1::TaskStatus::REASON_TASK_CHECK_STATUS_UPDATED);
+    *update.mutable_check_status() = *report.check_status;
   }
-  for (auto& id : tasks)
-    for (auto& request : accept_postponed(books, {framework, id}, now, out))
-      kill_task(books, request, now, out);
-  books.drop_if_unused(framework, out);
+  // A later timestamp would make the executor's next update look outdated.
+  if (const auto* executor = books.executors.find(task->executor);
+      executor != nullptr && !executor->built_in()) {
+    update.set_timestamp(task->latest.timestamp());
+    if (task->latest.has_data())
+      update.set_data(task->latest.data());
+    if (task->latest.has_labels())
+      *update.mutable_labels() = task->latest.labels();
+  }
+  auto is_known = report.healthy && task->latest.has_healthy()
+                  && task->latest.healthy() == *report.healthy;
+  if (!is_known) {
+    books.complete(*task, update, now);
+    books.record(*task, std::move(update), out);
+  }
+  if (report.kill) {
+    session::KillTask request;
+    request.mutable_framework_id()->set_value(report.task.framework.text());
+    request.mutable_task_id()->set_value(report.task.task.text());
+    kill_task(books, request, now, out);
+  }
 }
 
 } // namespace agora

@@ -4,6 +4,7 @@
 
 #include "actors/agent/core/agent_books.hpp"
 
+#include <set>
 #include <vector>
 
 namespace agora {
@@ -25,14 +26,18 @@ void name_launch(const agent_books& books, session::TaskStatusEntry& entry);
 /// These updates are on disk: their executors need not keep them any more, and
 /// of ended tasks the containers' records can go. The end of one whose id
 /// another launch has got counts as acknowledged.
-void statuses_durable(agent_books& books, const framework_id& framework,
-                      const std::vector<durable_status>& statuses,
-                      agent_effects& out);
+/// @returns the group executors of which a task has ended.
+std::set<executor_key>
+statuses_durable(agent_books& books, const framework_id& framework,
+                 const std::vector<durable_status>& statuses,
+                 agent_effects& out);
 
-/// Nothing is stored of these tasks any more: launches that waited for their
-/// ids are taken.
-void tasks_settled(agent_books& books, const framework_id& framework,
-                   const std::vector<task_id>& tasks, moment now,
-                   agent_effects& out);
+/// The log has the end of the task, whichever it is: it counts as acknowledged.
+/// @pre It has ended.
+void end_acknowledged(held_task& task, agent_effects& out);
+
+/// Records a transition as a status update, and kills the task if it says so.
+void take_check_report(agent_books& books, const check_report& report,
+                       moment now, agent_effects& out);
 
 } // namespace agora

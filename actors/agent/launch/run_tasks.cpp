@@ -1,12 +1,13 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/tasks/run_tasks.hpp"
+#include "actors/agent/launch/run_tasks.hpp"
 
-#include "actors/agent/executors/executor_contract.hpp"
+#include "actors/agent/core/executor_contract.hpp"
 #include "actors/agent/executors/executor_lifecycle.hpp"
+#include "actors/agent/launch/launch_validator.hpp"
+#include "actors/agent/launch/start_tasks.hpp"
 #include "actors/agent/tasks/kill_tasks.hpp"
-#include "actors/agent/tasks/launch_validator.hpp"
-#include "actors/agent/tasks/start_tasks.hpp"
+#include "actors/agent/tasks/task_statuses.hpp"
 
 #include <map>
 #include <set>
@@ -60,7 +61,7 @@ void check_executor(const agent_books& books, const framework_id& framework,
   auto key = executor_of(framework, judged);
   auto known = books.executors.find(key);
   if (judged.refused || judged.executor == nullptr || known == nullptr
-      || !takes_tasks(*known))
+      || !known->takes_tasks())
     return;
   auto field
     = known->kind != judged.kind
@@ -76,35 +77,6 @@ void check_executor(const agent_books& books, const framework_id& framework,
                 + key.executor.text()
                 + "', which runs on this agent: the ExecutorInfo is not "
                   "compatible with the existing one";
-}
-
-/// Finds or makes the executor of a launch.
-/// @returns nothing if the one there is takes no tasks any more.
-held_executor* take_executor(agent_books& books, const launch_judgement& judged,
-                             const executor_key& key,
-                             const secrets_ptr& secrets, agent_effects& out) {
-  if (auto known = books.executors.find(key))
-    return takes_tasks(*known) ? known : nullptr;
-  held_executor fresh;
-  fresh.key = key;
-  fresh.kind = judged.kind;
-  if (judged.executor)
-    fresh.info = *judged.executor;
-  fresh.info.mutable_framework_id()->set_value(key.framework.text());
-  fresh.info.mutable_executor_id()->set_value(key.executor.text());
-  if (fresh.built_in())
-    fresh.phase = executor_phase::subscribed;
-  if (fresh.kind == executor_kind::custom) {
-    fresh.has_token = books.options.guard != nullptr;
-    fresh.secrets = secrets;
-    fresh.container = books.next_container();
-    fresh.sandbox = sandbox_path(books, key.framework, key.executor.text(),
-                                 fresh.container);
-  }
-  if (fresh.kind != executor_kind::command)
-    out.batch.put(books.keys.executor(key),
-                  fresh.to_checkpoint().SerializeAsString());
-  return &books.executors.insert(std::move(fresh));
 }
 
 void refuse(agent_books& books, held_task& task, v1::TaskState state,
@@ -185,7 +157,7 @@ std::vector<held_task> tasks_of(const session::TaskLaunch& launch,
 void place(agent_books& books, held_task& task, const held_executor* executor,
            moment now) {
   auto& key = task.key;
-  if (executor == nullptr) {
+  if (!executor->takes_tasks()) {
     refuse(books, task, dropped_state(books, key.framework),
            v1::TaskStatus::REASON_EXECUTOR_TERMINATED,
            "executor '" + task.executor.executor.text() + "' is ending", now);
@@ -193,9 +165,7 @@ void place(agent_books& books, held_task& task, const held_executor* executor,
     task.container = executor->container;
     task.sandbox = executor->sandbox;
   } else {
-    task.container = books.next_container();
-    task.sandbox
-      = sandbox_path(books, key.framework, key.task.text(), task.container);
+    books.place(task);
   }
 }
 
@@ -219,7 +189,8 @@ bool take_launch(agent_books& books, const v1::FrameworkInfo& framework,
                    ? std::make_shared<session::LaunchSecrets>(launch.secrets())
                    : nullptr;
   if (!judged.refused)
-    executor = take_executor(books, judged, key, secrets, out);
+    executor = &ensure_executor(books, key, judged.kind, judged.executor,
+                                secrets, out);
   auto group = launch.has_group_executor() ? books.next_group() : 0;
   for (auto& task : tasks) {
     task.group = group;
@@ -381,31 +352,6 @@ size_t accept_run_tasks(agent_books& books, session::RunTasks& request,
     if (!key.executor.empty())
       tell_absent(books, key, out);
   return unanswerable;
-}
-
-void settle_task(agent_books& books, const task_key& key,
-                 const std::string& uuid) {
-  auto task = books.tasks.find(key);
-  if (task != nullptr && task->ended() && task->latest.uuid() == uuid)
-    task->settling = true;
-}
-
-void end_acknowledged(held_task& task, agent_effects& out) {
-  task.settling = true;
-  out.now.push_back(acknowledge_status{task.key.framework,
-                                       {task.key.task, task.latest.uuid()}});
-}
-
-bool postpone_kill(agent_books& books, const session::KillTask& request) {
-  auto held = books.postponed.find({id_of<framework_id>(request.framework_id()),
-                                    id_of<task_id>(request.task_id())});
-  if (held == nullptr)
-    return false;
-  std::erase_if(held->kills, [&](auto& older) {
-    return older.task_id().value() == request.task_id().value();
-  });
-  held->kills.push_back(request);
-  return true;
 }
 
 std::vector<session::KillTask> accept_postponed(agent_books& books,

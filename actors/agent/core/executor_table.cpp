@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/executors/executor_table.hpp"
+#include "actors/agent/core/executor_table.hpp"
 
 #include "runtime/base/check.hpp"
 
@@ -45,7 +45,7 @@ const held_executor* executor_table::find(const executor_key& key) const {
   return found == executors_.end() ? nullptr : &found->second;
 }
 
-held_executor* executor_table::by_session(session_number session) {
+const held_executor* executor_table::by_session(session_number session) const {
   for (auto& [key, executor] : executors_)
     if (session != 0 && executor.session == session)
       return &executor;

@@ -2,33 +2,35 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/agent/core/agent_books.hpp"
-#include "actors/agent/core/agent_outbox.hpp"
+#include "actors/agent/actor/agent_outbox.hpp"
+#include "actors/agent/agent_seams.hpp"
+#include "actors/agent/machine/agent_machine.hpp"
 #include "actors/agent/operator/agent_access.hpp"
 #include "actors/agent/operator/ended_sandboxes.hpp"
-#include "actors/agent/spawn_agent.hpp"
 #include "actors/interfaces.hpp"
-#include "actors/session/known_masters.hpp"
-#include "actors/session/leader_choice.hpp"
+#include "actors/session/master_sessions.hpp"
 #include "actors/session/peer.hpp"
+#include "runtime/base/wakeup_timer.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 
 #include <chrono>
 #include <map>
-#include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
 namespace agora {
 
-/// What the agent actor has: the books, and whom it acts through.
+/// What the agent actor has: the machine, and whom it acts through.
 struct agent_state {
   static inline const char* name = "agent";
 
-  std::unique_ptr<agent_books> books;
+  const agent_books& books() const {
+    return machine->books();
+  }
+
+  std::optional<agent_machine> machine;
   agent_seams seams;
 
   // -- the actors under it ----------------------------------------------------
@@ -45,20 +47,7 @@ struct agent_state {
   std::map<executor_key, command_executor_actor> executors;
 
   // -- sessions ---------------------------------------------------------------
-  known_masters known;
-  /// All that are open to masters.
-  std::map<session_number, session_actor> masters;
-  leader_choice leaders;
-  /// When sessions are given up whose masters lead with an old epoch: the next
-  /// introduction tells them of a newer one.
-  std::map<session_number, std::chrono::steady_clock::time_point> outdated;
-  /// Masters of which it was said that they are not reached, since a session
-  /// was lost the last time.
-  std::set<std::string> unreached;
-  /// The session to the master that leads; 0: none.
-  session_number master = 0;
-  epoch master_epoch;
-  session_actor master_session;
+  master_sessions masters;
   bool attached = false;
   /// An operator has marked this agent gone: it ends what it holds, and nobody
   /// waits to hear of it.
@@ -88,9 +77,7 @@ struct agent_state {
   ended_sandboxes ended{10'000};
   /// Kept by a secure agent only.
   sandbox_owners owners;
-  /// When the earliest tick that is under way comes.
-  std::optional<std::chrono::steady_clock::time_point> tick_at;
-  bool stopping = false;
+  wakeup_timer timer;
 };
 
 using agent_ptr = agent_actor::stateful_pointer<agent_state>;
@@ -98,9 +85,12 @@ using agent_ptr = agent_actor::stateful_pointer<agent_state>;
 /// Both clocks, now.
 moment now_of(agent_ptr self);
 
-/// Makes happen what decisions want, in order: some at once, some once it is
+/// Makes happen what the machine wants, in order: some at once, some once it is
 /// stored. What goes to others is gathered until the mailbox has had its turn.
-void perform(agent_ptr self, agent_effects effects);
+void perform(agent_ptr self);
+
+/// Sends it with the next flush; drops it if no master leads.
+void send_to_master(agent_ptr self, session::AgentMessage message);
 
 /// Sends and stores what has gathered.
 void flush_agent(agent_ptr self);

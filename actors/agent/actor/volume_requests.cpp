@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/agent_state.hpp"
+#include "actors/agent/actor/agent_state.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
 
 #include <spdlog/spdlog.h>
@@ -24,9 +24,7 @@ void remove_destroyed_volume(agent_ptr self,
                          volume.id());
           session::AgentMessage message;
           *message.mutable_volume_removed() = volume;
-          agent_effects effects;
-          effects.now.emplace_back(tell_master{std::move(message)});
-          perform(self, std::move(effects));
+          send_to_master(self, std::move(message));
         },
         [volume, done](const caf::error& reason) {
           spdlog::error("volume not {}; it is tried again when the agent "
@@ -34,7 +32,7 @@ void remove_destroyed_volume(agent_ptr self,
                         done, volume.role(), volume.id(), describe(reason));
         });
   };
-  auto directory = volume_directory(self->state.books->options.work_dir,
+  auto directory = volume_directory(self->state.books().options.work_dir,
                                     volume.role(), volume.id());
   if (volume.restores())
     ask(volume_restore{directory, volume.owner()});

@@ -1,13 +1,11 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/agent_state.hpp"
+#include "actors/agent/actor/agent_state.hpp"
 #include "actors/agent/checkpoint/checkpoint_failure.hpp"
-#include "actors/agent/executors/executor_contract.hpp"
+#include "actors/agent/core/executor_contract.hpp"
 #include "actors/agent/health/health_checker_actor.hpp"
-#include "actors/agent/registration/attachment.hpp"
+#include "actors/agent/machine/attachment.hpp"
 #include "actors/agent/status_stream/status_stream_actor.hpp"
-#include "actors/agent/tasks/run_tasks.hpp"
-#include "actors/agent/tasks/start_tasks.hpp"
 #include "actors/executor/command_executor_actor.hpp"
 #include "actors/session/in_parts.hpp"
 #include "actors/session/session_actor.hpp"
@@ -34,12 +32,12 @@ status_stream_actor stream_of(agent_ptr self, const framework_id& framework) {
   auto found = state.streams.find(framework);
   if (found != state.streams.end())
     return found->second;
-  auto& options = state.books->options;
+  auto& options = state.books().options;
   status_stream_options with{framework,
                              {options.timeouts.status_retry_first,
                               options.timeouts.status_retry_last,
                               options.limits.pending_statuses_per_task},
-                             state.books->keys,
+                             state.books().keys,
                              {},
                              options.timeouts.checkpoint};
   if (auto old = state.recovered.extract(framework))
@@ -49,7 +47,7 @@ status_stream_actor stream_of(agent_ptr self, const framework_id& framework) {
                                state.seams.writer, agent_actor{self});
   if (state.attached || state.disowned)
     self->send(stream,
-               stream_attached{true, orphans_of(*state.books)[framework]});
+               stream_attached{true, orphans_of(state.books())[framework]});
   state.streams.emplace(framework, stream);
   return stream;
 }
@@ -61,9 +59,7 @@ struct performer {
   agent_state& state;
 
   void operator()(tell_master& what) {
-    // Before the master has answered the attach, it waits for that.
-    if (state.master != 0)
-      state.outbox.add(std::move(what.message));
+    send_to_master(self, std::move(what.message));
   }
 
   void operator()(record_status& what) {
@@ -85,7 +81,7 @@ struct performer {
       self->send(built_in->second, std::move(what.event));
       return;
     }
-    auto executor = state.books->executors.find(what.executor);
+    auto executor = state.books().executors.find(what.executor);
     if (executor != nullptr && executor->session != 0)
       *state.events[executor->session].add_events() = std::move(what.event);
   }
@@ -95,12 +91,12 @@ struct performer {
   }
 
   void operator()(spawn_executor& what) {
-    auto executor = state.books->executors.find(what.executor);
+    auto executor = state.books().executors.find(what.executor);
     AGORA_CHECK(executor != nullptr);
     auto handle = self->spawn<caf::linked>(
       command_executor, agent_actor{self}, state.containers,
-      state.books->options.timeouts.kill_grace);
-    self->send(handle, subscribed_event(*state.books, *executor));
+      state.books().options.timeouts.kill_grace);
+    self->send(handle, subscribed_event(state.books(), *executor));
     state.executors.emplace(what.executor, std::move(handle));
   }
 
@@ -112,30 +108,18 @@ struct performer {
     state.executors.erase(found);
   }
 
-  void operator()(start_process& what) {
-    self->send(state.containers, std::move(what.what),
-               container_owner_actor{self});
+  void operator()(container_start& what) {
+    self->send(state.containers, std::move(what), container_owner_actor{self});
   }
 
-  void operator()(reattach_process& what) {
-    self->send(state.containers, std::move(what.what),
-               container_owner_actor{self});
+  void operator()(container_reattach& what) {
+    self->send(state.containers, std::move(what), container_owner_actor{self});
   }
 
-  void operator()(signal_process& what) {
-    self->send(state.containers, std::move(what.what));
-  }
-
-  void operator()(container_resize& what) {
+  /// The containerizer's other messages.
+  template <class Message>
+  void operator()(Message& what) {
     self->send(state.containers, std::move(what));
-  }
-
-  void operator()(forget_containers& what) {
-    self->send(state.containers, std::move(what.what));
-  }
-
-  void operator()(know_containers& what) {
-    self->send(state.containers, std::move(what.what));
   }
 
   void operator()(checks_start& what) {
@@ -154,9 +138,8 @@ struct performer {
   }
 
   void operator()(start_tasks& what) {
-    agent_effects effects;
-    start_stored_tasks(*state.books, what.tasks, now_of(self), effects);
-    perform(self, std::move(effects));
+    state.machine->stored(what, now_of(self));
+    perform(self);
   }
 
   void operator()(drop_framework& what) {
@@ -168,23 +151,32 @@ struct performer {
   }
 
   void operator()(dial_masters&) {
-    spdlog::info("agent up uid={} agent={} incarnation={} tasks={}",
-                 state.books->identity.uid(), state.books->identity.agent_id(),
-                 state.books->identity.incarnation(),
-                 state.books->tasks.size());
-    state.known.told(state.seams.connect(agent_actor{self},
-                                         make_introduction(*state.books), {}));
+    spdlog::info(
+      "agent up uid={} agent={} incarnation={} tasks={}",
+      state.books().identity.uid(), state.books().identity.agent_id(),
+      state.books().identity.incarnation(), state.books().tasks.size());
+    auto dial = [owner = self](std::vector<node_address> named) {
+      return owner->state.seams.connect(agent_actor{owner},
+                                        make_introduction(owner->state.books()),
+                                        std::move(named));
+    };
+    state.masters.start(dial, state.books().options.timeouts.refused_retry);
   }
 };
 
+void perform_each(agent_ptr self, std::vector<agent_effect> effects) {
+  for (auto& effect : effects)
+    std::visit(performer{self, self->state}, effect);
+  need_flush(self);
+  schedule_agent_tick(self);
+}
+
 void store_pending(agent_ptr self, agent_effects pending) {
-  auto patience = self->state.books->options.timeouts.checkpoint;
+  auto patience = self->state.books().options.timeouts.checkpoint;
   self->request(self->state.seams.writer, patience, std::move(pending.batch))
     .then(
       [self, stored = std::move(pending.stored)](caf::ok_atom) mutable {
-        agent_effects next;
-        next.now = std::move(stored);
-        perform(self, std::move(next));
+        perform_each(self, std::move(stored));
       },
       [self, patience](caf::error& reason) {
         auto why = checkpoint_failure(std::move(reason), patience);
@@ -199,7 +191,7 @@ void store_pending(agent_ptr self, agent_effects pending) {
 void record(agent_ptr self, const framework_id& framework,
             std::vector<v1::TaskStatus> statuses) {
   in_parts<stream_record>(
-    statuses, self->state.books->options.limits.body_bytes,
+    statuses, self->state.books().options.limits.body_bytes,
     [](stream_record& part, v1::TaskStatus status) {
       part.statuses.push_back(std::move(status));
     },
@@ -211,7 +203,7 @@ void record(agent_ptr self, const framework_id& framework,
 /// In parts: many tasks may have waited for their executor.
 void send_events(agent_ptr self, const peer& to, session::AgentToExecutor all) {
   in_parts<session::AgentToExecutor>(
-    *all.mutable_events(), self->state.books->options.limits.body_bytes,
+    *all.mutable_events(), self->state.books().options.limits.body_bytes,
     [](session::AgentToExecutor& part, v1::executor::Event event) {
       *part.add_events() = std::move(event);
     },
@@ -226,22 +218,25 @@ moment now_of(agent_ptr self) {
   return {self->clock().now(), self->state.seams.clock()};
 }
 
-void perform(agent_ptr self, agent_effects effects) {
-  performer perform_one{self, self->state};
-  for (auto& effect : effects.now)
-    std::visit(perform_one, effect);
-  effects.now.clear();
+void perform(agent_ptr self) {
+  auto effects = self->state.machine->take_effects();
+  perform_each(self, std::exchange(effects.now, {}));
   if (effects.needs_store()) {
     auto& pending = self->state.pending;
     // What comes in one message fits into a batch of the store; what comes in
     // many that were handled together may not.
-    auto limit = self->state.books->options.limits.batch_bytes;
+    auto limit = self->state.books().options.limits.batch_bytes;
     if (pending.batch.bytes() + effects.batch.bytes() > limit)
       store_pending(self, std::exchange(pending, {}));
     pending.append(std::move(effects));
   }
+}
+
+void send_to_master(agent_ptr self, session::AgentMessage message) {
+  // Before the master has answered the attach, it waits for that.
+  if (self->state.masters.leader().number != 0)
+    self->state.outbox.add(std::move(message));
   need_flush(self);
-  schedule_agent_tick(self);
 }
 
 void need_flush(agent_ptr self) {
@@ -265,42 +260,34 @@ void flush_agent(agent_ptr self) {
     if (found != state.peers.end())
       send_events(self, found->second, std::move(body));
   }
-  if (!state.attached || !state.master_session)
+  if (!state.attached)
     return;
+  auto leader = state.masters.to_leader();
   for (auto& body : state.outbox.take())
-    send_body(self, state.master_session, body);
+    send_body(self, leader, body);
   if (state.outbox.take_probe())
-    await_drain(self, state.master_session,
-                [self, number = state.master, since = state.master_epoch] {
-                  if (self->state.master != number
-                      || self->state.master_epoch > since)
-                    return;
-                  self->state.outbox.drained();
-                  need_flush(self);
-                });
+    await_drain(self, leader, [self, asked = state.masters.leader()] {
+      if (self->state.masters.leader() != asked)
+        return;
+      self->state.outbox.drained();
+      need_flush(self);
+    });
 }
 
 void schedule_agent_tick(agent_ptr self) {
   auto& state = self->state;
-  auto earliest = state.books->executors.next_deadline();
-  auto consider = [&](const auto& other) {
+  auto earliest = state.books().executors.next_deadline();
+  for (auto other : {state.attach_deadline, state.refused_until,
+                     state.masters.next_deadline()})
     if (other && (!earliest || *other < *earliest))
       earliest = other;
-  };
-  consider(state.attach_deadline);
-  consider(state.refused_until);
-  consider(state.leaders.complaint_due());
-  for (auto& [number, until] : state.outdated)
-    consider(std::optional{until});
-  if (!earliest || (state.tick_at && *state.tick_at <= *earliest))
-    return;
-  state.tick_at = earliest;
-  self->scheduled_send(self, *earliest, caf::tick_atom::value);
+  if (state.timer.arm(earliest))
+    self->scheduled_send(self, *earliest, caf::tick_atom::value);
 }
 
 void attach_streams(agent_ptr self) {
   auto& state = self->state;
-  auto held = orphans_of(*state.books);
+  auto held = orphans_of(state.books());
   auto taken = state.attached || state.disowned;
   for (auto& [framework, stream] : state.streams)
     self->send(stream, stream_attached{taken, held[framework]});
@@ -320,7 +307,7 @@ void resend_statuses(agent_ptr self, const framework_id& framework) {
   if (auto stream = state.streams.find(framework);
       stream != state.streams.end())
     self->send(stream->second,
-               stream_attached{true, orphans_of(*state.books)[framework]});
+               stream_attached{true, orphans_of(state.books())[framework]});
 }
 
 void close_peer(agent_ptr self, session_number number, status reason) {

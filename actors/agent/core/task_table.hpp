@@ -10,11 +10,13 @@
 #include "agora/session/agent.pb.h"
 #include "agora/v1/tasks.pb.h"
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <unordered_map>
@@ -87,6 +89,9 @@ struct held_task {
   bool is_checked = false;
   /// When it began to run, if it has checks; or 0.
   int64_t running_since_ns = 0;
+  /// How long it ran under the earlier agent process. Set from recovery until a
+  /// built-in executor has the task, which then reattaches its container.
+  std::optional<std::chrono::nanoseconds> ran_before;
 
   bool refused() const {
     return refusal.has_state();

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/registration/attachment.hpp"
+#include "actors/agent/machine/attachment.hpp"
 
 #include <set>
 #include <string>
@@ -169,18 +169,6 @@ status take_attached(agent_books& books, const session::AgentAttached& answer,
     task.orphan = orphans.contains(task.key);
   });
   return {};
-}
-
-bool adopt_task(agent_books& books, const session::AdoptTask& request,
-                agent_effects& out) {
-  task_key key{id_of<framework_id>(request.framework_id()),
-               id_of<task_id>(request.task_id())};
-  auto task = books.tasks.find(key);
-  if (task == nullptr)
-    return false;
-  task->orphan = false;
-  out.now.push_back(release_status{key});
-  return true;
 }
 
 std::map<framework_id, std::vector<task_id>>

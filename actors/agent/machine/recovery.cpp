@@ -1,17 +1,17 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/core/recovery.hpp"
+#include "actors/agent/machine/recovery.hpp"
 
-#include "actors/agent/executors/executor_contract.hpp"
+#include "actors/agent/core/executor_contract.hpp"
+#include "actors/agent/core/task_checks.hpp"
 #include "actors/agent/executors/executor_lifecycle.hpp"
-#include "actors/agent/health/task_checks.hpp"
+#include "actors/agent/launch/start_tasks.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/tasks/kill_tasks.hpp"
 #include "actors/agent/tasks/task_statuses.hpp"
 #include "runtime/resources/tag_codec.hpp"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 #include <vector>
 
@@ -53,8 +53,8 @@ void recover_executors(agent_books& books,
       executor.phase = executor_phase::subscribed;
     } else if (rebooted) {
       out.batch.erase(books.keys.executor(executor.key));
-      out.stored.push_back(forget_containers{
-        containers_forget{{executor.container}, {executor.sandbox}}});
+      out.stored.push_back(
+        containers_forget{{executor.container}, {executor.sandbox}});
       continue;
     } else {
       executor.asked = true;
@@ -72,33 +72,12 @@ void recover_executors(agent_books& books,
       if (executor.shutdown_requested_ns != 0)
         begin_end(books, executor, now);
       out.now.push_back(
-        reattach_process{{executor.container, executor.sandbox, executor.used,
-                          volumes_in(executor.info.resources()),
-                          executor_process(books, executor).config}});
+        container_reattach{executor.container, executor.sandbox, executor.used,
+                           volumes_in(executor.info.resources()),
+                           executor_process(books, executor).config});
     }
     books.executors.insert(std::move(executor));
   }
-}
-
-/// The built-in executor of a recovered task, started if it is not.
-held_executor& built_in_for(agent_books& books, const held_task& task,
-                            agent_effects& out) {
-  auto executor = books.executors.find(task.executor);
-  if (executor == nullptr) {
-    held_executor fresh;
-    fresh.key = task.executor;
-    fresh.kind = executor_kind::command;
-    fresh.phase = executor_phase::subscribed;
-    fresh.info.mutable_framework_id()->set_value(task.key.framework.text());
-    fresh.info.mutable_executor_id()->set_value("");
-    executor = &books.executors.insert(std::move(fresh));
-  }
-  if (!executor->asked) {
-    executor->asked = true;
-    executor->used = true;
-    out.now.push_back(spawn_executor{executor->key});
-  }
-  return *executor;
 }
 
 /// For how long a task has been in its state, as the wall clock has it: the
@@ -116,35 +95,28 @@ std::chrono::nanoseconds time_since(const held_task& task, moment now) {
     static_cast<int64_t>(std::clamp(seconds, 0.0, longest) * 1e9)};
 }
 
-using group_launches = std::map<executor_key, tasks_launch>;
-
-void resume_in_built_in(agent_books& books, held_task& task,
-                        group_launches& groups, moment now,
+void resume_in_built_in(agent_books& books, held_task& task, moment now,
                         agent_effects& out) {
-  auto& executor = built_in_for(books, task, out);
-  task.phase = task_phase::launched;
-  groups[executor.key].tasks.push_back({task.info, task.container, task.sandbox,
-                                        true, task.latest.state(), task.group,
-                                        time_since(task, now)});
+  auto& executor = ensure_executor(books, task.executor, executor_kind::command,
+                                   nullptr, {}, out);
+  start_executor(books, executor, out);
+  task.phase = task_phase::waiting;
+  task.ran_before = time_since(task, now);
 }
 
 void recover_task(agent_books& books, held_task& task, bool rebooted,
-                  group_launches& groups, moment now, agent_effects& out) {
+                  moment now, agent_effects& out) {
   task.phase = task_phase::launched;
   auto executor = books.executors.find(task.executor);
   auto custom = executor != nullptr && !executor->built_in();
   if (task.ended()) {
     // A custom executor's container is its own, and may well be running.
     if (!custom)
-      out.now.push_back(
-        forget_containers{containers_forget{{task.container}, {task.sandbox}}});
+      out.now.push_back(containers_forget{{task.container}, {task.sandbox}});
     return;
   }
   auto fail_with = [&](v1::TaskStatus::Reason reason, std::string text) {
-    books.record(
-      task,
-      books.make_status(task, v1::TASK_FAILED, reason, std::move(text), now),
-      out);
+    books.end(task, v1::TASK_FAILED, reason, std::move(text), now, out);
   };
   if (rebooted)
     fail_with(v1::TaskStatus::REASON_AGENT_RESTARTED,
@@ -157,8 +129,7 @@ void recover_task(agent_books& books, held_task& task, bool rebooted,
     fail_with(v1::TaskStatus::REASON_AGENT_RESTARTED,
               "the agent was restarted before it could start the task");
   else if (!custom)
-    resume_in_built_in(books, task, groups, now, out);
-  resume_checks(books, task, now, out);
+    resume_in_built_in(books, task, now, out);
 }
 
 } // namespace
@@ -207,23 +178,20 @@ void recover_agent(agent_books& books, agent_checkpoint stored,
     if (!task.ended() && !rebooted && !task.container.empty())
       known.containers.push_back(task.container);
   }
-  out.now.insert(out.now.begin(), know_containers{std::move(known)});
-  group_launches groups;
+  out.now.insert(out.now.begin(), std::move(known));
   for (auto& key : order)
-    recover_task(books, *books.tasks.find(key), rebooted, groups, now, out);
-  for (auto& [key, launch] : groups)
-    out.now.push_back(hand_tasks{key, std::move(launch)});
-  for (auto& key : order) {
-    auto& task = *books.tasks.find(key);
-    auto executor = books.executors.find(task.executor);
-    if (!task.ended() && task.kill_requested_ns != 0 && executor != nullptr
-        && executor->built_in())
-      out.now.push_back(tell_executor{executor->key, kill_event(task, now)});
-  }
+    recover_task(books, *books.tasks.find(key), rebooted, now, out);
   std::vector<executor_key> group_executors;
-  for (auto& [key, executor] : books.executors.all())
+  for (auto& [key, executor] : books.executors.all()) {
+    if (!executor.built_in())
+      continue;
+    launch_waiting(books, *books.executors.find(key), out);
+    repeat_kills(books, key, now, out);
     if (executor.kind == executor_kind::group)
       group_executors.push_back(key);
+  }
+  for (auto& key : order)
+    resume_checks(books, *books.tasks.find(key), now, out);
   for (auto& key : group_executors)
     end_group_executor(books, key, out);
   for (auto at = books.frameworks.begin(); at != books.frameworks.end();) {

@@ -35,11 +35,6 @@ session::OpenSession make_introduction(const agent_books& books);
 status take_attached(agent_books& books, const session::AgentAttached& answer,
                      agent_effects& out);
 
-/// The master resolved an orphan: it belongs to its framework again.
-/// @returns whether it is held here.
-bool adopt_task(agent_books& books, const session::AdoptTask& request,
-                agent_effects& out);
-
 /// The orphans, by framework.
 std::map<framework_id, std::vector<task_id>>
 orphans_of(const agent_books& books);

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/tasks/task_table.hpp"
+#include "actors/agent/core/task_table.hpp"
 
 #include "runtime/base/check.hpp"
 #include "runtime/validation/task_states.hpp"

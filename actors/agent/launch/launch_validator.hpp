@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/agent/executors/executor_table.hpp"
+#include "actors/agent/core/executor_table.hpp"
 
 #include "agora/session/agent.pb.h"
 #include "agora/v1/tasks.pb.h"

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/agent_state.hpp"
+#include "actors/agent/actor/agent_state.hpp"
 #include "actors/agent/operator/agent_view.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/session/session_actor.hpp"
@@ -43,7 +43,7 @@ std::optional<task_files> search(const agent_books& books,
 }
 
 result<task_files> files_of(const agent_state& state, const task_key& key) {
-  if (auto task = state.books->tasks.find(key)) {
+  if (auto task = state.books().tasks.find(key)) {
     if (task->sandbox.empty())
       return fail(errc::not_found,
                   "task '" + key.task.text()
@@ -52,7 +52,7 @@ result<task_files> files_of(const agent_state& state, const task_key& key) {
   }
   if (auto sandbox = state.ended.find(key))
     return task_files{*sandbox, true};
-  if (auto found = search(*state.books, key))
+  if (auto found = search(state.books(), key))
     return std::move(*found);
   return fail(errc::not_found,
               "this agent knows no task '" + key.task.text()
@@ -91,7 +91,7 @@ void read_file(agent_ptr self, session_number number, uint64_t id,
     respond_error(self, number, id, files.error());
     return;
   }
-  auto limit = state.books->options.limits.file_chunk_bytes;
+  auto limit = state.books().options.limits.file_chunk_bytes;
   auto length = request.has_length()
                   ? std::min(limit, static_cast<size_t>(request.length()))
                   : limit;
@@ -99,7 +99,7 @@ void read_file(agent_ptr self, session_number number, uint64_t id,
   what.spans_rotations
     = request.path() == "stdout" || request.path() == "stderr";
   if (request.consume())
-    what.consume_below = state.books->options.output.files - 1;
+    what.consume_below = state.books().options.output.files - 1;
   // Asked before the file is read: an ended task's file is complete then.
   auto ended = files->ended;
   self->request(state.containers, read_timeout, std::move(what))
@@ -151,7 +151,7 @@ void ask_containerizer(agent_ptr self, session_number number, uint64_t id,
 void send_view(agent_ptr self, session_number number, uint64_t id) {
   session::ToolResponse response;
   response.set_id(id);
-  auto& view = *response.mutable_agent_view() = view_of(*self->state.books);
+  auto& view = *response.mutable_agent_view() = view_of(self->state.books());
   restrict_view(principal_of(self, number), view);
   view.set_attached(self->state.attached);
   view.set_problem(self->state.host_problem);
@@ -207,15 +207,15 @@ principal_ptr principal_of(agent_ptr self, session_number number) {
   if (auto found = state.peers.find(number); found != state.peers.end())
     return found->second.principal();
   // A session that was turned away may still have sent something.
-  return state.books->options.guard ? std::make_shared<session::Principal>()
-                                    : nullptr;
+  return state.books().options.guard ? std::make_shared<session::Principal>()
+                                     : nullptr;
 }
 
 void audit_on_agent(agent_ptr self, const principal_ptr& who,
                     std::string_view action, std::string_view target,
                     const status& outcome) {
   if (who && (!outcome || is_access_refusal(outcome)))
-    self->state.books->options.guard->audit(
+    self->state.books().options.guard->audit(
       make_audit_record(*who, action, target, who->role(), outcome));
 }
 

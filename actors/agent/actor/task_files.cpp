@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/tasks/task_files.hpp"
+#include "actors/agent/actor/task_files.hpp"
 
 #include <algorithm>
 
@@ -36,11 +36,9 @@ void write_task_files(agent_ptr self, session::WriteTaskFiles& request) {
     auto reply = message;
     if (err)
       reply.mutable_files_written()->mutable_result()->set_error(text_of(err));
-    agent_effects effects;
-    effects.now.emplace_back(tell_master{std::move(reply)});
-    perform(self, std::move(effects));
+    send_to_master(self, std::move(reply));
   };
-  const auto* task = self->state.books->tasks.find(
+  const auto* task = self->state.books().tasks.find(
     {id_of<framework_id>(request.framework_id()),
      id_of<task_id>(call.task_id())});
   if (auto err = check_writable(task, call))

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/agent/agent_state.hpp"
+#include "actors/agent/actor/agent_state.hpp"
 
 // The agent actor's sessions to masters: it keeps one to each, is attached to
 // the master that leads, and idle elsewhere.
@@ -20,8 +20,6 @@ void master_down(agent_ptr self, const session_down& news);
 /// agent is attached to.
 void master_said(agent_ptr self, session_number number,
                  const session::Leadership& what);
-
-void master_not_reached(agent_ptr self, const dial_failed& news);
 
 /// The master that leads does not take this agent, or the agent not it: the
 /// session is useless. It is kept for a while, so that the next attempt is not

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/executors/executor_contract.hpp"
+#include "actors/agent/core/executor_contract.hpp"
 
 #include "actors/container/container_config.hpp"
 #include "runtime/security/access_guard.hpp"

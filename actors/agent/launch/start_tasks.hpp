@@ -8,9 +8,6 @@
 
 namespace agora {
 
-/// Whether the executor still gets tasks: it is not about to end.
-bool takes_tasks(const held_executor& executor);
-
 /// What becomes of a task that certainly did not run: DROPPED, or LOST for
 /// frameworks that are not partition-aware.
 v1::TaskState dropped_state(bool partition_aware);
@@ -30,5 +27,15 @@ void launch_waiting(agent_books& books, held_executor& executor,
 /// A built-in executor says that the earlier agent process had not started the
 /// task: it is started now, as a new container.
 void restart_unstarted(agent_books& books, held_task& task, agent_effects& out);
+
+/// The same for a custom executor and its tasks.
+/// @returns false if no task needs the executor any more.
+bool restart_unstarted(agent_books& books, held_executor& executor, moment now,
+                       agent_effects& out);
+
+/// Launched tasks that a subscribing executor does not know wait again.
+void requeue_lost_launches(agent_books& books, const executor_key& key,
+                           const v1::executor::Call::Subscribe& claim,
+                           moment now, agent_effects& out);
 
 } // namespace agora

@@ -68,7 +68,7 @@ struct held_executor {
   std::optional<time_point> deadline;
   /// Whether its process, or its actor, was asked for.
   bool asked = false;
-  /// Whether any task was ever handed to it.
+  /// Whether any task was ever handed to a custom one.
   bool used = false;
   /// Its process was started by an earlier agent process.
   bool recovered = false;
@@ -94,6 +94,10 @@ struct held_executor {
     return kind != executor_kind::custom;
   }
 
+  bool takes_tasks() const {
+    return phase != executor_phase::ending && phase != executor_phase::draining;
+  }
+
   /// Whether events reach it now.
   bool reachable() const {
     return built_in() || session != 0;
@@ -112,7 +116,7 @@ public:
 
   held_executor* find(const executor_key& key);
   const held_executor* find(const executor_key& key) const;
-  held_executor* by_session(session_number session);
+  const held_executor* by_session(session_number session) const;
   held_executor* by_container(const container_id& container);
 
   /// @pre There is none with this key.

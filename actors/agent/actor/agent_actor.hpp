@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/agent/agent_state.hpp"
+#include "actors/agent/actor/agent_state.hpp"
 #include "actors/agent/checkpoint/agent_checkpoint.hpp"
 
 namespace agora {

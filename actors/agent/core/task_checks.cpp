@@ -1,10 +1,9 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/health/task_checks.hpp"
+#include "actors/agent/core/task_checks.hpp"
 
-#include "actors/agent/executors/executor_contract.hpp"
+#include "actors/agent/core/executor_contract.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
-#include "actors/agent/tasks/kill_tasks.hpp"
 #include "actors/container/container_config.hpp"
 
 #include <algorithm>
@@ -127,45 +126,6 @@ void resume_checks(agent_books& books, held_task& task, moment now,
                    : to_nanoseconds(now.wall) - task.running_since_ns;
   start_checks(books, task, task.latest,
                std::chrono::nanoseconds{std::max<int64_t>(ran_for, 0)}, out);
-}
-
-void take_check_report(agent_books& books, const check_report& report,
-                       moment now, agent_effects& out) {
-  auto* task = books.tasks.find(report.task);
-  if (task == nullptr || !task->is_checked || task->kill_requested_ns != 0
-      || task->phase != task_phase::launched)
-    return;
-  v1::TaskStatus update;
-  update.set_state(v1::TASK_RUNNING);
-  update.set_message(report.message);
-  if (report.healthy) {
-    update.set_reason(v1::TaskStatus::REASON_TASK_HEALTH_CHECK_STATUS_UPDATED);
-    update.set_healthy(*report.healthy);
-  } else if (report.check_status) {
-    update.set_reason(v1::TaskStatus::REASON_TASK_CHECK_STATUS_UPDATED);
-    *update.mutable_check_status() = *report.check_status;
-  }
-  // A later timestamp would make the executor's next update look outdated.
-  if (const auto* executor = books.executors.find(task->executor);
-      executor != nullptr && !executor->built_in()) {
-    update.set_timestamp(task->latest.timestamp());
-    if (task->latest.has_data())
-      update.set_data(task->latest.data());
-    if (task->latest.has_labels())
-      *update.mutable_labels() = task->latest.labels();
-  }
-  auto is_known = report.healthy && task->latest.has_healthy()
-                  && task->latest.healthy() == *report.healthy;
-  if (!is_known) {
-    books.complete(*task, update, now);
-    books.record(*task, std::move(update), out);
-  }
-  if (report.kill) {
-    session::KillTask request;
-    request.mutable_framework_id()->set_value(report.task.framework.text());
-    request.mutable_task_id()->set_value(report.task.task.text());
-    kill_task(books, request, now, out);
-  }
 }
 
 } // namespace agora

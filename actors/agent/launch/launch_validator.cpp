@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/tasks/launch_validator.hpp"
+#include "actors/agent/launch/launch_validator.hpp"
 
 #include "actors/agent/containerizer/process_limits.hpp"
 #include "runtime/validation/container_options.hpp"

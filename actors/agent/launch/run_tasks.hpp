@@ -24,19 +24,6 @@ namespace agora {
 size_t accept_run_tasks(agent_books& books, session::RunTasks& request,
                         moment now, agent_effects& out);
 
-/// The log has the acknowledgement of a task's end. From here on a launch of
-/// the same id is another task: accept_run_tasks lays it by until what is
-/// stored of the old one is gone.
-void settle_task(agent_books& books, const task_key& key,
-                 const std::string& uuid);
-
-/// The log has the end of the task, whichever it is: it counts as acknowledged.
-/// @pre It has ended.
-void end_acknowledged(held_task& task, agent_effects& out);
-
-/// Keeps a kill for a launch that is laid by. @returns whether there is one.
-bool postpone_kill(agent_books& books, const session::KillTask& request);
-
 /// Takes the launch that waited for this id, unless it waits for others too.
 /// @returns what is to be killed of it.
 std::vector<session::KillTask> accept_postponed(agent_books& books,

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/tasks/postponed_launches.hpp"
+#include "actors/agent/core/postponed_launches.hpp"
 
 #include "runtime/base/check.hpp"
 

@@ -17,8 +17,4 @@ void follow_checks(agent_books& books, held_task& task, v1::TaskStatus& update,
 void resume_checks(agent_books& books, held_task& task, moment now,
                    agent_effects& out);
 
-/// Records a transition as a status update, and kills the task if it says so.
-void take_check_report(agent_books& books, const check_report& report,
-                       moment now, agent_effects& out);
-
 } // namespace agora

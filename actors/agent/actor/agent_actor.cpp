@@ -1,0 +1,441 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/agent/actor/agent_actor.hpp"
+
+#include "actors/agent/actor/agent_masters.hpp"
+#include "actors/agent/actor/task_files.hpp"
+#include "actors/agent/containerizer/containerizer_actor.hpp"
+#include "actors/agent/machine/attachment.hpp"
+#include "actors/agent/sandbox/sandbox_keeper_actor.hpp"
+#include "actors/agent/tasks/task_statuses.hpp"
+#include "actors/session/session_actor.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include <utility>
+
+namespace agora {
+
+namespace {
+
+template <class Message>
+executor_key executor_named_in(const Message& what) {
+  return {id_of<framework_id>(what.framework_id()),
+          id_of<executor_id>(what.executor_id())};
+}
+
+template <class Message>
+task_key task_named_in(const Message& what) {
+  return {id_of<framework_id>(what.framework_id()),
+          id_of<task_id>(what.task_id())};
+}
+
+// -- the host -----------------------------------------------------------------
+
+void request_host_check(agent_ptr self) {
+  if (self->state.host)
+    self->send(self->state.host, host_check_request{self->state.books().id()});
+}
+
+void host_changed(agent_ptr self, const host_report& report) {
+  if (report.problem.empty())
+    spdlog::info("agent can start tasks again");
+  else
+    spdlog::error("agent cannot start tasks, and offers nothing reason=\"{}\"",
+                  report.problem);
+  self->state.host_problem = report.problem;
+  session::AgentMessage message;
+  message.mutable_host_condition()->set_problem(report.problem);
+  send_to_master(self, std::move(message));
+}
+
+// -- the master ---------------------------------------------------------------
+
+void attached(agent_ptr self, const session::AgentAttached& answer) {
+  auto& state = self->state;
+  if (auto err = state.machine->attached(answer)) {
+    spdlog::error("master refused by this agent reason={}; its tasks are left "
+                  "as they are",
+                  describe(err));
+    give_up_later(self);
+    return;
+  }
+  spdlog::info("agent attached agent={} cluster={} epoch={}.{} orphans={}",
+               state.books().identity.agent_id(), answer.cluster_id(),
+               answer.epoch().generation(), answer.epoch().term(),
+               answer.orphans_size());
+  state.masters.accepted(epoch_of(answer.epoch()), self->clock().now());
+  state.attached = true;
+  state.disowned = false;
+  state.refusal.clear();
+  state.attach_deadline.reset();
+  state.masters.known().for_each([self](const connector_actor& connector) {
+    self->send(connector,
+               new_introduction{make_introduction(self->state.books())});
+  });
+  attach_streams(self);
+  request_host_check(self);
+  perform(self);
+}
+
+/// The cluster has written this agent off, and told its frameworks that their
+/// tasks are over: they must not run on.
+void disowned(agent_ptr self) {
+  auto& state = self->state;
+  if (std::exchange(state.disowned, true))
+    return; // It is refused again and again.
+  spdlog::warn("agent marked gone by an operator: it ends what it holds "
+               "agent={} tasks={}",
+               state.books().identity.agent_id(), state.books().tasks.size());
+  state.machine->shut_down_all(now_of(self));
+  perform(self);
+  attach_streams(self);
+}
+
+void refused(agent_ptr self, const session::AgentRefused& why) {
+  auto gone = why.code() == to_string(errc::agent_gone);
+  // It asks again for as long as it runs.
+  auto news = std::exchange(self->state.refusal, why.text()) != why.text();
+  spdlog::log(news ? spdlog::level::err : spdlog::level::debug,
+              "agent refused by the master code={} text=\"{}\"{}", why.code(),
+              why.text(), gone ? "" : "; its tasks are left as they are");
+  if (why.code() == to_string(errc::already_exists))
+    self->state.duplicate = true;
+  if (gone)
+    disowned(self);
+  give_up_later(self);
+}
+
+void message_for_executor(agent_ptr self, session::FrameworkMessage& what) {
+  auto& state = self->state;
+  auto key = executor_named_in(what);
+  auto executor = state.books().executors.find(key);
+  if (executor == nullptr || executor->session == 0
+      || what.data().size()
+           > state.books().options.limits.framework_message_bytes) {
+    spdlog::debug("framework message dropped framework={} executor={}",
+                  key.framework.text(), key.executor.text());
+    return;
+  }
+  v1::executor::Event event;
+  event.set_type(v1::executor::Event::MESSAGE);
+  *event.mutable_message()->mutable_data() = std::move(*what.mutable_data());
+  *state.events[executor->session].add_events() = std::move(event);
+}
+
+void obey(agent_ptr self, session::MasterMessage& what) {
+  using message = session::MasterMessage;
+  auto& machine = *self->state.machine;
+  auto now = now_of(self);
+  switch (what.message_case()) {
+    case message::kRunTasks:
+      if (auto lost = machine.run(*what.mutable_run_tasks(), now))
+        spdlog::error("tasks without a usable id ignored count={}", lost);
+      if (machine.books().options.guard)
+        self->state.owners.note(what.run_tasks().framework());
+      return;
+    case message::kKillTask:
+      if (!machine.kill(what.kill_task(), now))
+        spdlog::debug("kill of an unknown task ignored task={}",
+                      what.kill_task().task_id().value());
+      return;
+    case message::kAcknowledge:
+      return machine.acknowledge(task_named_in(what.acknowledge()),
+                                 what.acknowledge().uuid());
+    case message::kShutdownFramework:
+      return machine.shut_down(
+        id_of<framework_id>(what.shutdown_framework().framework_id()), now);
+    case message::kShutdownExecutor:
+      return machine.shut_down(executor_named_in(what.shutdown_executor()),
+                               now);
+    case message::kAdoptTask:
+      return machine.adopt(task_named_in(what.adopt_task()));
+    case message::kIdentityProbe: {
+      session::AgentMessage echo;
+      *echo.mutable_identity_probe() = what.identity_probe();
+      return send_to_master(self, std::move(echo));
+    }
+    case message::kRemoveVolume:
+      return remove_destroyed_volume(self, what.remove_volume());
+    case message::kMoveVolume:
+      return remove_destroyed_volume(self, what.move_volume());
+    case message::kWriteFiles:
+      return write_task_files(self, *what.mutable_write_files());
+    case message::kResendStatuses:
+      return resend_statuses(self, id_of<framework_id>(what.resend_statuses()));
+    case message::kFrameworkMessage:
+      return message_for_executor(self, *what.mutable_framework_message());
+    default:
+      return;
+  }
+}
+
+void handle_master(agent_ptr self, session::MasterMessage& what) {
+  if (what.has_refused()) {
+    refused(self, what.refused());
+  } else if (self->state.attached) {
+    obey(self, what);
+    perform(self);
+  } else if (what.has_attached()) {
+    attached(self, what.attached());
+  } else {
+    spdlog::warn("message of a master ignored: not attached type={}",
+                 static_cast<int>(what.message_case()));
+  }
+}
+
+// -- executors ----------------------------------------------------------------
+
+void message_for_framework(agent_ptr self, const executor_key& from,
+                           v1::executor::Call& call) {
+  auto& data = *call.mutable_message()->mutable_data();
+  if (data.size() > self->state.books().options.limits.framework_message_bytes)
+    return;
+  session::AgentMessage message;
+  auto out = message.mutable_framework_message();
+  out->mutable_framework_id()->set_value(from.framework.text());
+  out->mutable_executor_id()->set_value(from.executor.text());
+  *out->mutable_data() = std::move(data);
+  send_to_master(self, std::move(message));
+}
+
+void subscribe_executor(agent_ptr self, session_number number,
+                        v1::executor::Call& call) {
+  auto key = executor_named_in(call);
+  auto who = principal_of(self, number);
+  auto err = authorize_executor(who, self->state.books().executors.find(key));
+  if (err)
+    audit_on_agent(self, who, "subscribe_executor", key.executor.text(), err);
+  else
+    err = self->state.machine->subscribe(key, number, *call.mutable_subscribe(),
+                                         now_of(self));
+  if (!err)
+    return perform(self);
+  spdlog::warn("executor refused reason={}", describe(err));
+  close_peer(self, number, std::move(err));
+}
+
+void update_task(agent_ptr self, const executor_key& from,
+                 v1::executor::Call& call) {
+  self->state.machine->update(
+    from, std::move(*call.mutable_update()->mutable_status()), now_of(self));
+  perform(self);
+}
+
+void handle_executor(agent_ptr self, session_number number,
+                     v1::executor::Call& call) {
+  auto& state = self->state;
+  if (call.type() == v1::executor::Call::SUBSCRIBE)
+    return subscribe_executor(self, number, call);
+  auto executor = state.books().executors.by_session(number);
+  if (executor == nullptr) {
+    close_peer(self, number,
+               fail(errc::conflict, "the executor must subscribe first"));
+    return;
+  }
+  auto key = executor->key;
+  if (call.type() == v1::executor::Call::MESSAGE)
+    message_for_framework(self, key, call);
+  else if (call.type() == v1::executor::Call::UPDATE)
+    update_task(self, key, call);
+}
+
+// -- sessions -----------------------------------------------------------------
+
+void peer_opened(agent_ptr self, const session_up& news,
+                 const peer_actor& actor) {
+  auto& state = self->state;
+  peer opened{actor, news.kind, news.principal};
+  if (state.peers.size() >= state.books().options.limits.sessions)
+    opened.close(self,
+                 fail(errc::limit_reached, "this agent has too many sessions"));
+  else
+    state.peers.emplace(news.number, std::move(opened));
+}
+
+void session_closed(agent_ptr self, const session_down& news) {
+  auto& state = self->state;
+  if (state.masters.find(news.number)) {
+    master_down(self, news);
+    return;
+  }
+  state.peers.erase(news.number);
+  state.events.erase(news.number);
+  state.machine->session_lost(news.number, now_of(self));
+  perform(self);
+}
+
+void tick(agent_ptr self) {
+  self->state.timer.fired(self->clock().now());
+  masters_due(self);
+  self->state.machine->tick(now_of(self));
+  perform(self);
+}
+
+void stream_reported(agent_ptr self, stream_report& news) {
+  auto& state = self->state;
+  for (auto& entry : news.entries)
+    if (state.disowned) {
+      // Nobody waits to hear of its tasks.
+      state.machine->acknowledge(
+        {news.framework, id_of<task_id>(entry.status().task_id())},
+        entry.status().uuid());
+    } else if (state.attached) {
+      name_launch(state.books(), entry);
+      state.outbox.add_status(std::move(entry));
+    }
+  for (auto& id : news.settled) {
+    task_key key{news.framework, id};
+    auto task = state.books().tasks.find(key);
+    if (task != nullptr && !task->sandbox.empty())
+      state.ended.add(key, task->sandbox);
+  }
+  state.machine->stream_reported(news, now_of(self));
+  perform(self);
+}
+
+void stop(agent_ptr self, const agent_stop& why) {
+  auto& state = self->state;
+  spdlog::info("agent stops reason=\"{}\" tasks={}", why.reason,
+               state.books().tasks.size());
+  if (state.attached) {
+    session::AgentToMaster body;
+    body.add_messages()->mutable_detach()->set_reason(why.reason);
+    send_body(self, state.masters.to_leader(), body);
+  }
+  // Not the normal reason, which linked actors ignore: its children end too.
+  self->quit(caf::exit_reason::user_shutdown);
+}
+
+void spawn_children(agent_ptr self) {
+  auto& state = self->state;
+  auto& options = state.books().options;
+  auto keeper = [&] {
+    return state.seams.file_threads
+             ? self->spawn<caf::linked + caf::detached>(sandbox_keeper,
+                                                        state.seams.files)
+             : self->spawn<caf::linked>(sandbox_keeper, state.seams.files);
+  };
+  containerizer_options with;
+  with.work_dir = options.work_dir;
+  with.gc = options.gc;
+  with.fetcher = options.fetcher;
+  with.own_user = state.seams.own_user;
+  with.clock = state.seams.clock;
+  with.output = options.output;
+  with.host = state.seams.containers;
+  with.ip = options.ip;
+  sandbox_keepers keepers;
+  keepers.maker = keeper();
+  keepers.fetcher = state.seams.file_threads ? keeper() : keepers.maker;
+  keepers.janitor = state.seams.file_threads ? keeper() : keepers.maker;
+  state.containers
+    = self->spawn<caf::linked>(containerizer, std::move(with),
+                               state.seams.make_launcher, std::move(keepers));
+  if (state.seams.check_host)
+    state.host = self->spawn<caf::linked + caf::detached>(
+      host_monitor, agent_actor{self}, state.seams.check_host);
+}
+
+} // namespace
+
+agent_actor::behavior_type agent(agent_ptr self, agent_options options,
+                                 agent_seams seams, agent_checkpoint stored,
+                                 const std::string& random) {
+  auto& state = self->state;
+  state.outbox = agent_outbox{options.limits.body_bytes};
+  state.ended = ended_sandboxes{options.limits.ended_sandboxes};
+  state.machine.emplace(std::move(options), seams.random_bytes());
+  state.seams = std::move(seams);
+  spawn_children(self);
+  for (auto& record : stored.statuses)
+    state.recovered[framework_id{record.framework_id()}].push_back(record);
+  state.machine->recover(std::move(stored), random, state.seams.boot_id,
+                         now_of(self));
+  perform(self);
+  for (const auto& [id, framework] : state.books().frameworks)
+    state.owners.note(framework);
+  request_host_check(self);
+  return {
+    [self](const session_up& news, const session_actor& session) {
+      if (news.kind == session::AGENT)
+        master_up(self, news, session);
+      else
+        peer_opened(self, news, session);
+    },
+    [self](const session_up& news, const peer_actor& client) {
+      peer_opened(self, news, client);
+    },
+    [self](const session_down& news) {
+      session_closed(self, news);
+    },
+    [self](const dial_failed& news) {
+      self->state.masters.not_reached(news);
+    },
+    [self](session_number number, session::MasterToAgent& body) {
+      for (auto& what : *body.mutable_messages())
+        if (what.has_leadership())
+          master_said(self, number, what.leadership());
+        else if (number == self->state.masters.leader().number)
+          handle_master(self, what);
+    },
+    [self](session_number number, session::ExecutorToAgent& body) {
+      for (auto& call : *body.mutable_calls())
+        handle_executor(self, number, call);
+    },
+    [self](session_number number, session::ToolRequests& body) {
+      answer_tool(self, number, body);
+    },
+    [self](v1::executor::Call& call) {
+      if (call.update().status().reason()
+          == v1::TaskStatus::REASON_CONTAINER_LAUNCH_FAILED)
+        request_host_check(self);
+      update_task(self, executor_named_in(call), call);
+    },
+    [self](const task_unstarted& news) {
+      self->state.machine->unstarted(news.task);
+      perform(self);
+    },
+    [self](const container_events& news) {
+      for (auto& event : news.events) {
+        if (std::holds_alternative<container_failed>(event))
+          request_host_check(self);
+        self->state.machine->process_changed(event, now_of(self));
+      }
+      perform(self);
+    },
+    [self](const host_report& report) {
+      host_changed(self, report);
+    },
+    [self](const check_report& report) {
+      self->state.machine->checked(report, now_of(self));
+      perform(self);
+    },
+    [self](stream_report& news) {
+      stream_reported(self, news);
+    },
+    [self](const agent_stop& why) {
+      stop(self, why);
+    },
+    [self](get_agent_status) {
+      auto& now = self->state;
+      auto& identity = now.books().identity;
+      return agent_status{identity.uid(),
+                          now.books().id(),
+                          identity.cluster_id(),
+                          identity.incarnation(),
+                          now.attached,
+                          now.books().tasks.size(),
+                          now.books().executors.processes(),
+                          now.masters.size()};
+    },
+    [self](caf::tick_atom) {
+      tick(self);
+    },
+    [self](caf::flush_atom) {
+      flush_agent(self);
+    },
+  };
+}
+
+} // namespace agora
