@@ -2,5 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Each folder below is one target.
 add_subdirectory(batch)
+add_subdirectory(kit)
 add_subdirectory(service)
 add_subdirectory(word_count)

@@ -2,8 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/services_node.hpp"
 
+#include "actors/frameworks/kit/scheduler_keeper.hpp"
 #include "actors/frameworks/service/model/framework_codec.hpp"
-#include "actors/frameworks/service/service_actor.hpp"
+#include "actors/frameworks/service/service_host.hpp"
 #include "actors/scheduler/framework_program.hpp"
 #include "runtime/node/command_line.hpp"
 #include "tools/agorad/child.hpp"
@@ -11,140 +12,11 @@
 #include "tools/agorad/software.hpp"
 
 #include <caf/actor_system.hpp>
-#include <caf/send.hpp>
 #include <spdlog/spdlog.h>
-
-#include <condition_variable>
-#include <mutex>
-#include <random>
-#include <thread>
 
 namespace agora {
 
 namespace {
-
-/// Keeps one driver with its scheduler running. One that has lost its role
-/// knows an outdated state, so a new one takes its place and stands by.
-class scheduler_keeper {
-public:
-  scheduler_keeper(caf::actor_system& system, node_control& control,
-                   framework_options framework,
-                   service::service_options options)
-    : system_(system),
-      control_(control),
-      framework_(std::move(framework)),
-      options_(std::move(options)),
-      thread_([this] {
-        run();
-      }) {
-    // nop
-  }
-
-  ~scheduler_keeper() {
-    stop();
-  }
-
-  /// Without a scheduler, the dropped reply answers 503.
-  void deliver(http_request request, http_reply_ptr reply) {
-    const std::lock_guard guard{mutex_};
-    if (scheduler_)
-      caf::anon_send(
-        scheduler_, service::api_request{std::move(request), std::move(reply)});
-  }
-
-  /// Returns once the driver has ended.
-  void stop() {
-    {
-      const std::lock_guard guard{mutex_};
-      stopping_ = true;
-      changed_.notify_all();
-    }
-    if (thread_.joinable())
-      thread_.join();
-  }
-
-private:
-  void run() {
-    constexpr std::chrono::milliseconds restart_pause{500};
-    for (;;) {
-      auto reason = run_one();
-      std::unique_lock lock{mutex_};
-      if (stopping_)
-        return;
-      // Under a parent, a new process takes its place.
-      if (framework_.driver.managed && !reason)
-        return control_.stop(0);
-      if (framework_.driver.managed || is_fatal(reason))
-        return control_.fail_node(reason);
-      spdlog::warn("scheduler ended, starting a new one reason=\"{}\"",
-                   reason ? describe(reason) : "it has abdicated");
-      if (changed_.wait_for(lock, restart_pause, [this] {
-            return stopping_;
-          }))
-        return;
-    }
-  }
-
-  /// A new scheduler would fail in the same way.
-  bool is_fatal(const status& reason) const {
-    return code_of(reason) == errc::version_mismatch
-           || code_of(reason) == errc::store_corrupt
-           || (code_of(reason) == errc::conflict && !had_role_);
-  }
-
-  status run_one() {
-    auto options = framework_;
-    options.driver.on_role = [this](const scheduler_actor& to,
-                                    const scheduler_role& role) {
-      had_role_ = had_role_ || role.what != scheduler_role::kind::disconnected;
-      framework_.driver.on_role(to, role);
-    };
-    auto driver = spawn_framework(system_, std::move(options),
-                                  [this](auto& system, const auto& spawned) {
-                                    return start_scheduler(system, spawned);
-                                  });
-    std::optional<status> ended;
-    driver->attach_functor([&](const caf::error& reason) {
-      const std::lock_guard guard{mutex_};
-      ended = reason;
-      scheduler_ = nullptr;
-      changed_.notify_all();
-    });
-    std::unique_lock lock{mutex_};
-    changed_.wait(lock, [&] {
-      return ended || stopping_;
-    });
-    lock.unlock();
-    caf::anon_send_exit(driver, caf::exit_reason::user_shutdown);
-    lock.lock();
-    changed_.wait(lock, [&] {
-      return ended.has_value();
-    });
-    return ended.value_or(status{});
-  }
-
-  scheduler_actor start_scheduler(caf::actor_system& system,
-                                  const framework_driver_actor& driver) {
-    std::random_device entropy;
-    options_.seed = uint64_t{entropy()} << 32 | entropy();
-    auto spawned = service::spawn_service_scheduler(system, driver, options_);
-    const std::lock_guard guard{mutex_};
-    scheduler_ = spawned;
-    return spawned;
-  }
-
-  caf::actor_system& system_;
-  node_control& control_;
-  framework_options framework_;
-  service::service_options options_;
-  std::mutex mutex_;
-  std::condition_variable changed_;
-  service::service_actor scheduler_;
-  /// The master has accepted this process before, so its settings are right.
-  std::atomic<bool> had_role_{false};
-  bool stopping_ = false;
-  std::thread thread_;
-};
 
 status check_services_settings(const services_node_settings& settings) {
   constexpr size_t name_bytes = 200;
@@ -236,7 +108,7 @@ result<running_node> start_services(services_node_settings settings,
   if (!listener)
     return listener.error();
   auto advertised = settings.common.advertised_at(listener->port);
-  service::node_description node{
+  kit::node_description node{
     settings.name, to_string(advertised), software_name("agorad"), {}};
   for (const auto& master : settings.masters)
     node.masters += (node.masters.empty() ? "" : ",") + to_string(master);
@@ -247,13 +119,12 @@ result<running_node> start_services(services_node_settings settings,
   node.guard = guard_of(*security);
   node.role = managed ? managed->role : "";
   framework.masters = settings.masters;
-  framework.driver = service::service_driver_options(node);
+  auto host
+    = service::service_host_options(node, *scope, settings.drain_timeout);
+  framework.driver = host.driver;
   framework.driver.managed = std::move(managed);
-  auto keeper = std::make_shared<scheduler_keeper>(
-    system, control, framework,
-    service::service_options{.node = node,
-                             .drain_timeout = settings.drain_timeout,
-                             .scope = std::move(*scope)});
+  auto keeper = std::make_shared<kit::scheduler_keeper>(
+    system, control, framework, std::move(host));
   http_server_options options;
   options.any_host = !is_loopback(listen.host);
   options.host_names = {advertised.host};

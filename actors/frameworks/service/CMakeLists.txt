@@ -36,26 +36,26 @@ agora_library(actors/frameworks/service_decisions ACTORS
           placement/room_survey.cpp state/service_goal.cpp
           recovery/adoption_handler.cpp recovery/orphan_finder.cpp
           state/orphans.cpp
-          service_machine.cpp state/commit_queue.cpp state/service_context.cpp
+          service_commands.cpp service_machine.cpp state/service_context.cpp
           state/service_table.cpp tenants/cluster_directory.cpp
           tenants/discovered_services.cpp tenants/framework_handler.cpp
-  DEPENDS agora::actors_frameworks_service_model agora::actors_scheduler)
+  DEPENDS agora::actors_frameworks_service_model agora::actors_frameworks_kit)
 
 agora_library(actors/frameworks/service_api ACTORS
-  SOURCES api/api_call.cpp api/api_frontend.cpp api/app_filter.cpp
+  SOURCES api/api_call.cpp api/service_api.cpp api/app_filter.cpp
           api/app_routes.cpp api/app_views.cpp api/balancer_routes.cpp
           api/bamboo_routes.cpp api/callback_sender.cpp api/deletion_routes.cpp
           api/deployment_routes.cpp api/event_hub.cpp api/explain_route.cpp
           api/framework_routes.cpp api/group_reader.cpp api/group_routes.cpp
           api/node_routes.cpp api/pod_routes.cpp api/pod_views.cpp
-          api/definition_routes.cpp api/request_body.cpp
+          api/definition_routes.cpp api/request_body.cpp api/tenant_route.cpp
           api/route_table.cpp api/service_metrics.cpp api/task_routes.cpp
   DEPENDS agora::actors_frameworks_service_decisions agora::runtime_http_server
           agora::runtime_metrics agora::runtime_yaml)
 
 agora_library(actors/frameworks/service ACTORS
-  SOURCES service_actor.cpp
-  DEPENDS agora::actors_frameworks_service_api)
+  SOURCES service_host.cpp
+  DEPENDS agora::actors_frameworks_kit_host agora::actors_frameworks_service_api)
 
 # Its time goes into Protobuf and the log; -O2 would only slow the build.
 foreach(part service service_api service_decisions service_model service_names)

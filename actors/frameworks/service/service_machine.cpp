@@ -9,6 +9,8 @@
 #include "actors/frameworks/service/model/capacity.hpp"
 #include "actors/frameworks/service/model/volume_codec.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
+#include "runtime/base/words.hpp"
+#include "runtime/messaging/address.hpp"
 
 #include <algorithm>
 #include <bit>
@@ -23,17 +25,46 @@ constexpr timestamp drain_check_interval = 500;
 
 } // namespace
 
+service_machine::service_machine(uint64_t seed, service_scope scope,
+                                 std::chrono::milliseconds drain_timeout,
+                                 std::string masters)
+  : service_parts(seed, std::move(scope)), masters_(std::move(masters)) {
+  context.drain_timeout = drain_timeout.count();
+}
+
+void service_machine::subscribed(const v1::scheduler::Event::Subscribed& what) {
+  const auto& master = what.master_info();
+  context.framework_id = what.framework_id().value();
+  orphans.subscribed(what.generation());
+  context.home_region = master.domain().fault_domain().region().name();
+  // The masters that this process was told of may all have been replaced.
+  auto leader = to_string(
+    node_address{master.hostname(), static_cast<uint16_t>(master.port())});
+  auto all = split_words(masters_, ",");
+  if (std::ranges::count(all, leader) == 0 && master.port() != 0)
+    all.push_back(leader);
+  context.masters = join_words(all, ",");
+  if (has_begun_)
+    resume();
+}
+
+void service_machine::disconnected() {
+  frameworks.disconnected();
+  balancers.suspend();
+}
+
 void service_machine::begin() {
+  has_begun_ = true;
   context.table.finish_loading();
   for (const auto& entry : context.table.services)
     context.changed.insert(entry.first);
   orphans.resume();
   deployments.resume();
   reservations.resume();
-  subscribed();
+  resume();
 }
 
-void service_machine::subscribed() {
+void service_machine::resume() {
   launches.resubscribed();
   frameworks.subscribed();
   balancers.resume();
@@ -113,16 +144,6 @@ void service_machine::set_draining(const std::string& agent, bool draining) {
         context.changed.insert(id);
 }
 
-void service_machine::wipe(service_entry& service,
-                           const std::string& reservation) {
-  context.commits.atomically([&] {
-    auto user = context.table.reservations.at(reservation).instance();
-    if (service.instances.contains(user))
-      instances.abandon(service, user);
-    reservations.release(reservation);
-  });
-}
-
 void service_machine::settle() {
   while (!wakeups_.empty() && wakeups_.begin()->first <= context.now)
     context.changed.insert(wakeups_.extract(wakeups_.begin()).value().second);
@@ -149,24 +170,16 @@ void service_machine::settle() {
   agents.ask_if_due();
 }
 
-rollout_plan service_machine::plan_of(const service_entry& service) const {
+rollout_plan service_parts::plan_of(const service_entry& service) const {
   return plan_service(goal_of(context.table, service, context.now), service,
                       context.now);
 }
 
-timestamp service_machine::delayed_until(const service_entry& service) const {
+timestamp service_parts::delayed_until(const service_entry& service) const {
   const auto* spec = context.table.effective_spec(service);
   return spec != nullptr && spec->config() == service.failure.config()
            ? service.failure.delayed_until()
            : 0;
-}
-
-void service_machine::reset_delay(service_entry& service) {
-  service.old_failure.Clear();
-  service.failure.clear_delay();
-  service.failure.clear_delayed_until();
-  context.table.save_failure(service);
-  context.changed.insert(service.id);
 }
 
 void service_machine::drain_daemon(service_entry& service) {

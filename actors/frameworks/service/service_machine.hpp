@@ -2,70 +2,61 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/frameworks/service/balancing/balancer_handler.hpp"
-#include "actors/frameworks/service/balancing/catalog_publisher.hpp"
-#include "actors/frameworks/service/configuration/file_handler.hpp"
-#include "actors/frameworks/service/deployment/deployment_handler.hpp"
-#include "actors/frameworks/service/deployment/instance_tracker.hpp"
-#include "actors/frameworks/service/deployment/rollout_planner.hpp"
-#include "actors/frameworks/service/placement/agent_directory.hpp"
-#include "actors/frameworks/service/placement/launch_queue.hpp"
-#include "actors/frameworks/service/recovery/orphan_finder.hpp"
-#include "actors/frameworks/service/tenants/cluster_directory.hpp"
-#include "actors/frameworks/service/tenants/framework_handler.hpp"
+#include "actors/frameworks/kit/scheduler_machine.hpp"
+#include "actors/frameworks/service/service_commands.hpp"
 
 namespace agora::service {
 
-/// All decisions of the active service scheduler: no actor, no clock, no I/O.
-/// The caller sets `context.now`, gives it an input, calls settle(), and takes
-/// commits from `context.commits` and calls from `launches`.
-class service_machine {
+/// All decisions of the service scheduler. It routes events to its parts, and
+/// settle() compares the services that have changed, or are due, with their
+/// goals.
+class service_machine : public kit::scheduler_machine, private service_parts {
 public:
-  explicit service_machine(uint64_t seed, service_scope scope = {})
-    : context(seed, std::move(scope)) {
-    // nop
+  /// @param masters HOST:PORT[,HOST:PORT...], as this process was told.
+  explicit service_machine(uint64_t seed, service_scope scope = {},
+                           std::chrono::milliseconds drain_timeout
+                           = default_drain_timeout,
+                           std::string masters = {});
+
+  void subscribed(const v1::scheduler::Event::Subscribed& what) override;
+  void disconnected() override;
+  void begin() override;
+  void handle(const v1::scheduler::Event& event) override;
+  void settle() override;
+  std::optional<timestamp> next_deadline() const override;
+
+  void set_time(timestamp now) override {
+    context.now = now;
   }
 
-  /// Once every key was loaded into `context.table`.
-  void begin();
+  status load(const std::string& key, const std::string& value) override {
+    return context.table.load(key, value);
+  }
 
-  /// The driver has subscribed, for the first time or again.
-  void subscribed();
+  std::vector<v1::scheduler::Call> take_calls() override {
+    return launches.take_calls();
+  }
 
-  void handle(const v1::scheduler::Event& event);
+  kit::commit_queue& commits() override {
+    return context.commits;
+  }
 
-  /// Compares the services that have changed, or are due, with their specs.
-  void settle();
+  const service_parts& view() const {
+    return *this;
+  }
 
-  /// When settle() has something to do without a new input.
-  std::optional<timestamp> next_deadline() const;
+  service_commands commands() {
+    return service_commands{*this};
+  }
 
-  /// What would be done for a service now.
-  rollout_plan plan_of(const service_entry& service) const;
-
-  /// Until when its launches are delayed; in the past if they are not.
-  timestamp delayed_until(const service_entry& service) const;
-
-  void reset_delay(service_entry& service);
-
-  /// Stops the instance on a reservation, if there is one, and releases it.
-  void wipe(service_entry& service, const std::string& reservation);
-
-  service_context context;
-  deployment_handler deployments{context};
-  instance_tracker instances{context};
-  reservation_handler reservations{context};
-  launch_queue launches{context, reservations};
-  agent_directory agents{context};
-  file_handler files{context};
-  balancer_handler balancers{context};
-  catalog_publisher publisher{context};
-  framework_handler frameworks{context, deployments, instances};
-  cluster_directory directory{context};
-  adoption_handler adoptions{context, deployments};
-  orphan_finder orphans{context, instances, reservations, adoptions};
+  /// A name that tells this scheduler's event ids from any other's.
+  std::string new_epoch() {
+    return context.new_uuid().substr(0, 8);
+  }
 
 private:
+  /// Repeats what the master may have forgotten since the last subscription.
+  void resume();
   void converge(service_entry& service);
   void queue_launches(service_entry& service, rollout_plan plan);
   void wake(const service_entry& service, std::optional<timestamp> at);
@@ -75,6 +66,8 @@ private:
   void take_report(const v1::scheduler::Event::Frameworks& report);
   void set_draining(const std::string& agent, bool draining);
 
+  std::string masters_;
+  bool has_begun_ = false;
   /// Services to look at again; an entry may be outdated.
   std::set<std::pair<timestamp, std::string>> wakeups_;
   std::optional<timestamp> reconcile_at_;

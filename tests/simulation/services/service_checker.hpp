@@ -47,7 +47,7 @@ public:
 
 private:
   struct stored_state {
-    service::commit_queue unused;
+    kit::commit_queue unused;
     service::service_table table{unused};
   };
 

@@ -36,13 +36,13 @@ private:
 void simulated_service::start(simulated_framework& machine,
                               service::service_scope scope,
                               std::optional<managed_identity> managed) {
-  const service::service_options options{
-    .node = {managed ? service::framework_name_of(managed->path) : "sim",
-             machine.name + ":1", "simulation", ""},
-    .seed = sim_.random().next(),
-    .clock = sim_.wall(),
-    .scope = std::move(scope)};
-  auto driver = service::service_driver_options(options.node);
+  auto options = service::service_host_options(
+    {managed ? service::framework_name_of(managed->path) : "sim",
+     machine.name + ":1", "simulation", ""},
+    std::move(scope));
+  options.seed = sim_.random().next();
+  options.clock = sim_.wall();
+  auto driver = options.driver;
   driver.info.set_user("root");
   // There is no HTTP here: a standby answers 503.
   driver.info.clear_webui_url();
@@ -53,7 +53,7 @@ void simulated_service::start(simulated_framework& machine,
     machine, std::move(driver),
     [this, options, &machine](caf::actor_system& system,
                               const framework_driver_actor& own) {
-      auto spawned = service::spawn_service_scheduler(system, own, options);
+      auto spawned = kit::spawn_host(system, own, options);
       schedulers_[sim_.current()]
         = {sim_.current(), machine.machine, options.node.url(), spawned};
       return scheduler_actor{spawned};
@@ -67,7 +67,7 @@ void simulated_service::request(const http_request& what,
     if (sim_.lives(process) && !sim_.stopped(process))
       caf::anon_send(
         one.actor,
-        service::api_request{what, std::make_shared<simulated_reply>(done)});
+        kit::api_request{what, std::make_shared<simulated_reply>(done)});
 }
 
 const simulated_service::scheduler* simulated_service::active() const {

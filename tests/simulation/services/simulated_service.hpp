@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/frameworks/service/service_actor.hpp"
+#include "actors/frameworks/service/service_host.hpp"
 #include "tests/simulation/tested_cluster.hpp"
 
 #include <functional>
@@ -33,7 +33,7 @@ public:
     process_number process = no_process;
     machine_number machine = 0;
     std::string url;
-    service::service_actor actor;
+    kit::host_actor actor;
   };
 
   /// The one that has subscribed last, by the log. It may be dead, or null.

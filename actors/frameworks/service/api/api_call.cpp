@@ -31,11 +31,16 @@ bool api_call::wants_text() const {
   return accepted.find("text/plain") < accepted.find("application/json");
 }
 
-http_response api_call::deploy(
-  service_change change,
-  const std::function<http_response(const change_outcome&)>& accepted) {
+http_response api_call::deploy(service_change change,
+                               const acceptance& accepted) {
+  if (auto refusal = read_options(change))
+    return *refusal;
+  return respond(commands.deploy(std::move(change), found), accepted);
+}
+
+std::optional<http_response> api_call::read_options(service_change& change) {
   change.force = change.force || flag("force");
-  auto dry_run = change.dry_run = flag("dryRun");
+  change.dry_run = dry_run();
   if (auto text = parameter("rollbackAfter"); !text.empty()) {
     double seconds = 0;
     const auto* end = text.data() + text.size();
@@ -45,10 +50,14 @@ http_response api_call::deploy(
         400, "rollbackAfter must be a positive number of seconds");
     change.rollback_after = milliseconds_of(seconds);
   }
-  auto outcome = machine.deployments.submit(std::move(change), found);
+  return std::nullopt;
+}
+
+http_response api_call::respond(const change_outcome& outcome,
+                                const acceptance& accepted) const {
   if (!found.errors.empty())
     return invalid();
-  if (dry_run) {
+  if (sending.is_dry_run) {
     json_value plan = json_object{{"steps", write_steps(outcome.steps)}};
     if (embeds("agora"))
       plan.set("deletes", deletions_of(table(), outcome.steps));
@@ -85,25 +94,6 @@ http_response api_call::invalid() const {
            return json_object{{"path", entry.first}, {"errors", entry.second}};
          })}},
     422);
-}
-
-http_response json_response(const json_value& body, int status) {
-  return {status, {{"Content-Type", "application/json"}}, to_json(body)};
-}
-
-http_response text_response(std::string body) {
-  return {
-    200, {{"Content-Type", "text/plain; charset=utf-8"}}, std::move(body)};
-}
-
-http_response message_response(int status, const std::string& message) {
-  return json_response(json_object{{"message", message}}, status);
-}
-
-http_response unavailable(const std::string& why) {
-  auto response = message_response(503, why);
-  response.headers.emplace_back("Retry-After", "1");
-  return response;
 }
 
 http_response not_found(const std::string& kind, const std::string& id) {

@@ -2,53 +2,38 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/frameworks/service/service_machine.hpp"
-#include "runtime/http/http_message.hpp"
-#include "runtime/security/access_guard.hpp"
+#include "actors/frameworks/kit/scheduler_api.hpp"
+#include "actors/frameworks/service/service_commands.hpp"
 
 namespace agora::service {
 
-/// What the API says of the process that serves it.
-struct node_description {
-  /// Of the framework.
-  std::string name;
-  /// HOST:PORT of this process' API.
-  std::string address;
-  std::string software;
-  std::string masters;
-  std::string framework_id = {};
-  /// Tells this scheduler's event ids from any other's.
-  std::string epoch = {};
-  /// Null without security.
-  guard_ptr guard = {};
-  /// What its API concerns: a tenant's role, or empty for the cluster.
-  std::string role = {};
-
-  std::string url() const {
-    return (guard ? "https://" : "http://") + address;
-  }
-};
+using kit::json_response;
+using kit::message_response;
+using kit::text_response;
+using kit::unavailable;
 
 /// One request on its way through a route of the active scheduler.
-struct api_call {
-  service_machine& machine;
-  const node_description& node;
-  const http_request& request;
-  http_fields query;
-  /// What the route's pattern captured.
-  std::vector<std::string> captures;
+struct api_call : kit::api_call {
+  const service_parts& view;
+  service_commands commands;
+  /// Tells this scheduler's event ids from any other's.
+  const std::string& epoch;
   json_value body = {};
   findings found = {};
-  /// Set by the route: the scheduler is to give up its role.
-  bool abdicates = false;
-  /// Set by a read: its answer waits until what it shows is durable.
-  bool awaits_commit = false;
-  /// Set by a route: the framework whose change the master must accept before
-  /// the answer is a success.
-  std::string awaits_master = {};
+  /// How the kit is to send the response that the route returns.
+  kit::route_result sending = {};
 
-  service_table& table() const {
-    return machine.context.table;
+  const service_table& table() const {
+    return view.context.table;
+  }
+
+  timestamp now() const {
+    return view.context.now;
+  }
+
+  /// A route that asks must change nothing if it is true: it is not audited.
+  bool dry_run() {
+    return sending.is_dry_run = flag("dryRun");
   }
 
   /// The first capture as an absolute id.
@@ -65,27 +50,24 @@ struct api_call {
   /// Whether the client asks for text/plain and not for JSON.
   bool wants_text() const;
 
-  /// Submits a change with the request's `force`, `dryRun` and `rollbackAfter`.
+  using acceptance = std::function<http_response(const change_outcome&)>;
+
+  /// Submits a change: read_options, the command deploy, and respond.
+  http_response deploy(service_change change, const acceptance& accepted = {});
+
+  /// Adds the request's `force`, `dryRun` and `rollbackAfter` to a change.
+  /// @returns the 400, if one is not valid.
+  std::optional<http_response> read_options(service_change& change);
+
   /// @param accepted Makes the response of a change that was applied; by
   ///        default {version, deploymentId}.
   /// @returns that, or the 409, the 422 or the dry run's plan.
-  http_response
-  deploy(service_change change,
-         const std::function<http_response(const change_outcome&)>& accepted
-         = {});
+  http_response respond(const change_outcome& outcome,
+                        const acceptance& accepted = {}) const;
 
   /// The 422 for the errors in `found`.
   http_response invalid() const;
 };
-
-http_response json_response(const json_value& body, int status = 200);
-http_response text_response(std::string body);
-
-/// {"message": ...}.
-http_response message_response(int status, const std::string& message);
-
-/// A 503 whose Retry-After tells the client that nothing was done.
-http_response unavailable(const std::string& why);
 
 /// "App '/web' does not exist".
 http_response not_found(const std::string& kind, const std::string& id);

@@ -28,8 +28,7 @@ http_response list_matching(const api_call& call, const Entries& entries,
   for (const auto& [id, service] : entries)
     if (service.target() != nullptr && !service.is_pod()
         && (*passes)(service.target()->app()))
-      list.add(
-        app_view(call.table(), service, embeds, call.machine.context.now));
+      list.add(app_view(call.table(), service, embeds, call.now()));
   return list.finish();
 }
 
@@ -75,8 +74,7 @@ std::optional<http_response> add_update(api_call& call, service_change& change,
   return std::nullopt;
 }
 
-void publish_check_changes(service_context& context,
-                           const service_entry& service) {
+void publish_check_changes(const api_call& call, const service_entry& service) {
   auto checks_of = [](const Spec& spec) {
     return write_app(spec)["healthChecks"];
   };
@@ -86,13 +84,13 @@ void publish_check_changes(service_context& context,
   if (to_json(before) == to_json(after))
     return;
   for (const auto& check : before.items())
-    context.publish("remove_health_check_event",
-                    {{"appId", service.id}, {"healthCheck", check}});
+    call.commands.publish("remove_health_check_event",
+                          {{"appId", service.id}, {"healthCheck", check}});
   for (const auto& check : after.items())
-    context.publish("add_health_check_event",
-                    {{"appId", service.id},
-                     {"version", format_time(record.target().version())},
-                     {"healthCheck", check}});
+    call.commands.publish("add_health_check_event",
+                          {{"appId", service.id},
+                           {"version", format_time(record.target().version())},
+                           {"healthCheck", check}});
 }
 
 http_response restart(api_call& call, const Spec& spec) {
@@ -107,12 +105,12 @@ http_response restart(api_call& call, const Spec& spec) {
 void publish_post(const api_call& call, const std::string& id,
                   const change_outcome& outcome) {
   const auto& service = *call.table().find(id);
-  call.machine.context.publish(
-    "api_post_event", {{"clientIp", call.request.peer},
-                       {"uri", "/v2/apps" + id},
-                       {"appDefinition", write_app(*service.target())}});
+  call.commands.publish("api_post_event",
+                        {{"clientIp", call.request.peer},
+                         {"uri", "/v2/apps" + id},
+                         {"appDefinition", write_app(*service.target())}});
   if (!outcome.steps.empty() && service.target()->version() == outcome.version)
-    publish_check_changes(call.machine.context, service);
+    publish_check_changes(call, service);
 }
 
 http_response list_apps(api_call& call) {
@@ -132,8 +130,7 @@ http_response get_app(api_call& call) {
   if (service == nullptr)
     return not_found("App", id);
   return json_response(
-    json_object{{"app", app_view(call.table(), *service, embeds,
-                                 call.machine.context.now)}});
+    json_object{{"app", app_view(call.table(), *service, embeds, call.now())}});
 }
 
 http_response list_app_versions(api_call& call) {
@@ -171,7 +168,7 @@ http_response create_app(api_call& call) {
     auto response = json_response(
       app_view(call.table(), *call.table().find(id),
                {.counts = true, .deployments = true, .tasks = true},
-               call.machine.context.now),
+               call.now()),
       201);
     response.headers.emplace_back("Location", "/v2/apps" + id);
     return response;

@@ -131,8 +131,8 @@ app_embeds embeds_of(const api_call& call, app_embeds always) {
   return always;
 }
 
-service_entry* find_app(const api_call& call, const std::string& id) {
-  auto* service = call.table().find(id);
+const service_entry* find_app(const api_call& call, const std::string& id) {
+  const auto* service = call.table().find(id);
   return service != nullptr && service->target() != nullptr
              && !service->is_pod()
            ? service

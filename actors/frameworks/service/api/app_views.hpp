@@ -22,7 +22,7 @@ struct app_embeds {
 app_embeds embeds_of(const api_call& call, app_embeds always = {});
 
 /// The app `id`; null if there is none, or it is a pod.
-service_entry* find_app(const api_call& call, const std::string& id);
+const service_entry* find_app(const api_call& call, const std::string& id);
 
 json_value app_view(const service_table& table, const service_entry& service,
                     const app_embeds& embeds, timestamp now);

@@ -35,9 +35,9 @@ json_array balancers_with(const api_call& call, const std::string& id,
                      || static_cast<int>(found.port()) == port)
                  && (found.output().empty() || found.output() == output.kind());
         });
-      if (!is_left_out && call.machine.balancers.is_connected(one)
-          && output.epoch() == call.node.epoch
-          && output.sequence() >= call.machine.publisher.sequence_of(id))
+      if (!is_left_out && call.view.balancers.is_connected(one)
+          && output.epoch() == call.epoch
+          && output.sequence() >= call.view.publisher.sequence_of(id))
         names.emplace_back(name + "/" + output.kind());
     }
   }
@@ -86,7 +86,7 @@ json_value balancer_view(const api_call& call, const std::string& name,
   return json_object{
     {"name", name},
     {"url", one.record.url()},
-    {"connected", call.machine.balancers.is_connected(one)},
+    {"connected", call.view.balancers.is_connected(one)},
     {"outputs", to_json_array(one.outputs, [](const auto& output) {
        return json_object{{"kind", output.kind()}, {"error", output.error()}};
      })}};
@@ -120,15 +120,15 @@ json_array balancer_findings(const service_table& table,
 
 http_response get_catalog(api_call& call) {
   // Balancers would drop the instances that the backup lacks.
-  if (call.machine.orphans.is_recovering())
+  if (call.view.orphans.is_recovering())
     return unavailable(recovering_text);
   // Balancers would drop the services of all tenants.
-  if (call.table().scope.is_root && !call.machine.directory.is_known())
+  if (call.table().scope.is_root && !call.view.directory.is_known())
     return unavailable("The master has not listed the tenants yet");
-  auto all = call.machine.publisher.snapshot();
+  auto all = call.commands.follow_catalog();
   all.set_framework(call.node.name);
-  all.set_epoch(call.node.epoch);
-  call.awaits_commit = true;
+  all.set_epoch(call.epoch);
+  call.sending.awaits_commit = true;
   return {200, {{"Content-Type", "application/json"}}, to_json(all)};
 }
 
@@ -144,7 +144,7 @@ http_response list_endpoints(api_call& call) {
      })}};
   if (call.table().scope.is_root)
     more.emplace_back("tenants",
-                      to_json_array(call.machine.directory.tenants_by_path(),
+                      to_json_array(call.view.directory.tenants_by_path(),
                                     [](const auto& entry) {
                                       return entry.first;
                                     }));
@@ -158,17 +158,17 @@ http_response report_balancer(api_call& call) {
     return message_response(400, text_of(bad));
   if (!is_token(name, "._-", 100) || report.url().size() > 1024)
     return message_response(400, "The balancer's name or URL is not valid");
-  if (auto bad = call.machine.balancers.take_report(name, report))
+  if (auto bad = call.commands.report_balancer(name, report))
     return message_response(code_of(bad) == errc::conflict ? 409 : 422,
                             text_of(bad));
-  return json_response(json_object{{"epoch", call.node.epoch}});
+  return json_response(json_object{{"epoch", call.epoch}});
 }
 
 http_response remove_balancer(api_call& call) {
   const auto& name = call.captures.at(0);
   if (!call.table().balancers.contains(name))
     return not_found("Balancer", name);
-  call.machine.balancers.remove(name);
+  call.commands.remove_balancer(name);
   return json_response(json_object{});
 }
 

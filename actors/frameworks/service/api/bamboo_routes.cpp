@@ -165,24 +165,18 @@ http_response put_rule(api_call& call) {
   auto rule = read_rule(*body, call.found);
   if (!rule)
     return bamboo_error(text_of(rule.error()));
-  auto& table = call.table();
+  const auto& table = call.table();
   if (table.rules.size() >= rules_limit && !table.rules.contains(*id))
     return bamboo_error("There are " + std::to_string(rules_limit)
                         + " rules already");
-  const auto& before = table.rules[*id];
-  rule->set_changed_at(before.acl() == rule->acl() ? before.changed_at()
-                                                   : call.machine.context.now);
-  table.rules[*id] = *rule;
-  table.save_rule(*id);
-  call.machine.context.changed.insert(*id);
+  call.commands.set_rule(*id, *rule);
   return json_response(rule_view(*id, *rule));
 }
 
 http_response delete_rule(api_call& call) {
-  if (call.table().rules.erase(call.id()) == 0)
+  if (!call.table().rules.contains(call.id()))
     return bamboo_error("There is no rule for " + quoted_excerpt(call.id()));
-  call.table().save_rule(call.id());
-  call.machine.context.changed.insert(call.id());
+  call.commands.set_rule(call.id(), std::nullopt);
   return json_response({});
 }
 

@@ -7,7 +7,7 @@
 namespace agora::service {
 
 void callback_sender::publish(const CallbackRecord& callbacks,
-                              const std::vector<service_event>& events) {
+                              const std::vector<kit::api_event>& events) {
   const std::lock_guard guard{mutex_};
   std::erase_if(receivers_, [&](const auto& entry) {
     return std::ranges::count(callbacks.urls(), entry.first) == 0;

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/frameworks/service/state/commit_queue.hpp"
+#include "actors/frameworks/kit/commit_queue.hpp"
 #include "runtime/http/http_client.hpp"
 
 #include "agora/service/state.pb.h"
@@ -20,7 +20,7 @@ public:
 
   /// Drops what is queued for URLs that `callbacks` no longer has.
   void publish(const CallbackRecord& callbacks,
-               const std::vector<service_event>& events);
+               const std::vector<kit::api_event>& events);
 
   /// Events that were dropped, or not answered with 2xx.
   uint64_t undelivered() const {

@@ -77,20 +77,12 @@ http_response restore_deleted(api_call& call) {
   for (const auto& id : plan.taken)
     call.found.warn(id, "exists again, and stays as it is");
   if (!plan.reservations.empty()
-      && call.machine.context.now - plan.version > default_retention)
+      && call.now() - plan.version > default_retention)
     call.found.warn(call.id(), "was deleted more than a day ago; an instance "
                                "whose data is gone will not start");
-  // A scheduler that found the definition without its reservations would make
-  // new, empty volumes.
-  plan.change.before_apply = [&] {
-    for (const auto& entry : plan.reservations)
-      call.machine.reservations.restore(entry.first, entry.second);
-  };
-  return call.deploy(plan.change, [&](const change_outcome& outcome) {
-    for (const auto& entry : plan.change.services)
-      call.table().deleted.erase({plan.version, entry.first});
-    return deployment_response(outcome);
-  });
+  if (auto refusal = call.read_options(plan.change))
+    return *refusal;
+  return call.respond(call.commands.restore(std::move(plan), call.found));
 }
 
 http_response explain_missing(const api_call& call) {
@@ -113,7 +105,7 @@ std::string explain_restore(const api_call& call, const std::string& id) {
   auto start = "Reservation " + id + " on agent "
                + record.place().agent_id().value() + " ("
                + record.place().hostname() + ") ";
-  if (call.machine.reservations.lacks_volumes(id))
+  if (call.view.reservations.lacks_volumes(id))
     return start
            + "cannot be restored, because that agent or a volume is gone; "
              "`agora app wipe` starts it anew.";

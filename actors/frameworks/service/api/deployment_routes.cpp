@@ -10,7 +10,7 @@ namespace agora::service {
 namespace {
 
 json_value deployment_view(const api_call& call, const deployment& which) {
-  auto steps = write_steps(call.machine.deployments.steps_of(which));
+  auto steps = write_steps(call.view.deployments.steps_of(which));
   json_array apps;
   json_array pods;
   for (const auto& step : which.steps)
@@ -100,11 +100,10 @@ http_response cancel_deployment(api_call& call) {
   if (call.flag("dryRun"))
     return message_response(400, "dryRun is not supported here");
   if (call.flag("force")) {
-    call.machine.deployments.cancel(id, "cancelled");
+    call.commands.cancel_deployment(id);
     return {202};
   }
-  auto outcome
-    = call.machine.deployments.roll_back(id, "rolled back", call.found);
+  auto outcome = call.commands.roll_back(id, call.found);
   return call.found.errors.empty() ? deployment_response(outcome)
                                    : call.invalid();
 }
@@ -112,7 +111,7 @@ http_response cancel_deployment(api_call& call) {
 http_response get_deployment(api_call& call) {
   const auto& id = call.captures.at(0);
   const auto& table = call.table();
-  auto sequence = call.machine.publisher.sequence();
+  auto sequence = call.view.publisher.sequence();
   if (auto ended = table.ended_deployments.find(id);
       ended != table.ended_deployments.end())
     return json_response(json_object{
@@ -121,8 +120,7 @@ http_response get_deployment(api_call& call) {
       {"reason", ended->second.reason()},
       {"catalogSequence", sequence},
       {"appliedSequence",
-       std::min(sequence,
-                call.machine.balancers.applied_sequence(call.node.epoch))}});
+       std::min(sequence, call.view.balancers.applied_sequence(call.epoch))}});
   auto running = table.deployments.find(id);
   if (running == table.deployments.end())
     return not_found("Deployment", id);
@@ -133,8 +131,7 @@ http_response get_deployment(api_call& call) {
   for (const auto& step : which.steps) {
     for (const auto& member : step) {
       const auto& service = *table.find(member);
-      auto plan
-        = plan_service(final_goal(service), service, call.machine.context.now);
+      auto plan = plan_service(final_goal(service), service, call.now());
       wanted += plan.wanted;
       available += plan.available;
       outdated += plan.outdated;
@@ -154,7 +151,7 @@ http_response get_deployment(api_call& call) {
 
 http_response list_queue(api_call& call) {
   list_response list{"queue"};
-  const auto& demands = call.machine.launches.demands();
+  const auto& demands = call.view.launches.demands();
   for (const auto& [key, demand] : demands) {
     // Clients expect one item for each service.
     if (key.is_old && demands.contains({key.service}))
@@ -162,8 +159,7 @@ http_response list_queue(api_call& call) {
     const auto& service = *call.table().find(key.service);
     const auto& spec = key.is_old ? *service.old_spec()
                                   : *call.table().effective_spec(service);
-    auto left
-      = std::max<timestamp>(demand.delayed_until - call.machine.context.now, 0);
+    auto left = std::max<timestamp>(demand.delayed_until - call.now(), 0);
     json_value item = json_object{
       {"count", demand.count},
       {"delay", json_object{{"timeLeftSeconds", (left + 999) / 1000},
@@ -184,7 +180,7 @@ http_response reset_delay(api_call& call) {
   if (call.table().target_of(call.id()) == nullptr)
     return message_response(404, "Application " + call.id()
                                    + " not found in tasks queue.");
-  call.machine.reset_delay(*call.table().find(call.id()));
+  call.commands.reset_delay(call.id());
   return {204};
 }
 

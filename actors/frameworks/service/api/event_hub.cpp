@@ -38,7 +38,7 @@ bool event_hub::subscribe(const http_reply_ptr& reply,
   return true;
 }
 
-void event_hub::publish(const std::vector<service_event>& events) {
+void event_hub::publish(const std::vector<kit::api_event>& events) {
   for (const auto& event : events) {
     kept_.push_back(
       {event.type, "event: " + event.type + "\r\ndata: " + event.json

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/frameworks/service/state/commit_queue.hpp"
+#include "actors/frameworks/kit/commit_queue.hpp"
 #include "runtime/http/http_server.hpp"
 
 #include <deque>
@@ -34,7 +34,7 @@ public:
     return missed_after(last_id) <= kept_.size();
   }
 
-  void publish(const std::vector<service_event>& events);
+  void publish(const std::vector<kit::api_event>& events);
 
   /// The kept events of `types`, or of all types, as a stream has them.
   std::string recent(const std::set<std::string>& types) const {

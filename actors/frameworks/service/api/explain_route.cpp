@@ -124,11 +124,11 @@ void explain_reservations(const api_call& call, const service_entry& service,
     }
     // During a backoff, no offer is waited for.
     if (record.state() == ReservationRecord::ACTIVE
-        && call.machine.delayed_until(service) > call.machine.context.now)
+        && call.view.delayed_until(service) > call.now())
       continue;
     const auto* what
       = record.state() == ReservationRecord::ACTIVE
-          ? (call.machine.reservations.lacks_volumes(id)
+          ? (call.view.reservations.lacks_volumes(id)
                ? "has lost a volume; `agora app wipe` starts it anew"
                : "waits until that agent is offered with room for it")
         : record.state() == ReservationRecord::SUSPENDED
@@ -148,7 +148,7 @@ void explain_child(const api_call& call, const std::string& id,
   auto child = call.table().children.find(id);
   if (child == call.table().children.end())
     return;
-  if (!call.machine.frameworks.is_current())
+  if (!call.view.frameworks.is_current())
     lines.emplace_back(
       "Waiting for the master to list the managed frameworks.");
   if (!child->second.refusal.empty())
@@ -183,7 +183,7 @@ void explain_daemon(const api_call& call, const service_entry& service,
   for (const auto& agent : service.vacant_agents())
     if (++listed <= listed_limit)
       lines.emplace_back("Agent " + agent + " ("
-                         + call.machine.agents.host_of(agent)
+                         + call.view.agents.host_of(agent)
                          + ") has no instance.");
 }
 
@@ -209,7 +209,7 @@ std::string suspect_task(const service_entry& service,
 
 void explain_old_version(const api_call& call, const service_entry& service,
                          json_array& lines) {
-  auto now = call.machine.context.now;
+  auto now = call.now();
   auto goal = goal_of(call.table(), service, now);
   if (goal.old() == nullptr)
     return;
@@ -222,7 +222,7 @@ void explain_old_version(const api_call& call, const service_entry& service,
       && !call.table().balancers.empty())
     lines.emplace_back(
       "Balancers use the old version's labels and ports until it is replaced.");
-  const auto& demands = call.machine.launches.demands();
+  const auto& demands = call.view.launches.demands();
   if (auto demand = demands.find({service.id, true}); demand != demands.end())
     lines.emplace_back(
       name + " waits to launch " + counted(demand->second.count, "instance")
@@ -235,7 +235,7 @@ void explain_old_version(const api_call& call, const service_entry& service,
 void explain_launches(const api_call& call, const service_entry& service,
                       const launch_demand& demand, bool lacks_addresses,
                       json_array& lines) {
-  auto left = call.machine.delayed_until(service) - call.machine.context.now;
+  auto left = call.view.delayed_until(service) - call.now();
   auto text = "Waiting to launch " + counted(demand.count, "instance") + ": ";
   if (lacks_addresses)
     lines.emplace_back(text + "it needs those addresses.");
@@ -260,12 +260,12 @@ http_response explain_service(api_call& call) {
   if (service == nullptr)
     return explain_missing(call);
   const auto* spec = call.table().effective_spec(*service);
-  auto plan = call.machine.plan_of(*service);
+  auto plan = call.view.plan_of(*service);
   json_array lines;
   json_array agents;
-  if (call.machine.orphans.is_recovering())
+  if (call.view.orphans.is_recovering())
     lines.emplace_back(std::string{recovering_text} + ".");
-  if (auto hold = call.machine.adoptions.explain(*service); !hold.empty())
+  if (auto hold = call.view.adoptions.explain(*service); !hold.empty())
     lines.emplace_back(std::move(hold));
   if (const auto* lock = call.table().lock_of(*service))
     explain_deployment(*service, *lock, lines);
@@ -296,7 +296,7 @@ http_response explain_service(api_call& call) {
     = spec != nullptr && explain_addresses(call.table(), spec->app(), lines);
   if (spec != nullptr && spec->app().daemon() && spec->app().instances() > 0)
     explain_daemon(call, *service, lines);
-  const auto& demands = call.machine.launches.demands();
+  const auto& demands = call.view.launches.demands();
   auto demand = demands.find({service->id});
   if (spec != nullptr && demand != demands.end()) {
     explain_launches(call, *service, demand->second, lacks_addresses, lines);
@@ -332,19 +332,18 @@ http_response explain_service(api_call& call) {
   if (auto orphans = count_orphans(*service); orphans > 0)
     summary = counted(service->instances.size(), "instance") + ", including "
               + counted(orphans, "orphan") + ".";
-  return json_response(
-    json_object{{"id", service->id},
-                {"summary", summary},
-                {"role", demand != demands.end() ? demand->second.role
-                         : spec != nullptr       ? spec->app().role()
-                                                 : "*"},
-                {"frameworkId", call.node.framework_id},
-                {"waitsForOffers", demand != demands.end() && !lacks_addresses
-                                     && call.machine.delayed_until(*service)
-                                          <= call.machine.context.now},
-                {"suspectTask", suspect_task(*service, plan)},
-                {"reasons", std::move(lines)},
-                {"agents", std::move(agents)}});
+  return json_response(json_object{
+    {"id", service->id},
+    {"summary", summary},
+    {"role", demand != demands.end() ? demand->second.role
+             : spec != nullptr       ? spec->app().role()
+                                     : "*"},
+    {"frameworkId", call.view.context.framework_id},
+    {"waitsForOffers", demand != demands.end() && !lacks_addresses
+                         && call.view.delayed_until(*service) <= call.now()},
+    {"suspectTask", suspect_task(*service, plan)},
+    {"reasons", std::move(lines)},
+    {"agents", std::move(agents)}});
 }
 
 } // namespace agora::service

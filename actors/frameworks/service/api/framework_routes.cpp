@@ -15,14 +15,20 @@ namespace {
 http_response deploy_child(api_call& call, const std::string& id,
                            std::optional<Spec> spec) {
   if (call.table().scope.runs_frameworks()
-      && !call.machine.frameworks.is_current())
+      && !call.view.frameworks.is_current())
     return unavailable("The master has not listed this framework's children; "
                        "are all masters upgraded?");
   service_change change;
   change.removes_frameworks = !spec;
   change.services[id] = std::move(spec);
   return call.deploy(std::move(change), [&](const change_outcome& outcome) {
-    call.awaits_master = id;
+    call.sending.defer = [commands = call.commands, reply = call.reply,
+                          id](const http_response& accepted) {
+      commands.await_master(id, [reply, accepted](const std::string& refusal) {
+        reply->send(refusal.empty() ? accepted
+                                    : message_response(422, refusal));
+      });
+    };
     return deployment_response(outcome);
   });
 }
@@ -60,16 +66,12 @@ http_response deploy_framework(api_call& call) {
 
 http_response remove_framework(api_call& call) {
   auto id = call.id();
-  auto child = call.table().children.find(id);
-  if (child == call.table().children.end()
+  if (!call.table().children.contains(id)
       || call.table().target_of(id) == nullptr)
     return not_found("Framework", id);
   // Before the deletion, so that a new scheduler never finds that without it.
-  if (!call.flag("dryRun")) {
-    child->second.record.set_recursive(call.flag("recursive"));
-    call.table().save_child(id);
-    call.machine.context.changed.insert(id);
-  }
+  if (!call.dry_run())
+    call.commands.set_recursive_removal(id, call.flag("recursive"));
   return deploy_child(call, id, std::nullopt);
 }
 
@@ -90,7 +92,7 @@ http_response create_tenant(api_call& call) {
   if (call.found.errors.empty() && call.table().target_of(id) != nullptr)
     return message_response(409, "'" + id.substr(1) + "' exists already");
   // Balancers know frameworks by name.
-  for (const auto& [other_id, other] : call.machine.directory.frameworks())
+  for (const auto& [other_id, other] : call.view.directory.frameworks())
     if (other.has_own_catalog() && !other.has_lineage()
         && "/" + other.name() == id)
       return message_response(409, "the service framework " + other_id

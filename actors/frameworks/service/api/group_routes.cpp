@@ -43,9 +43,9 @@ public:
       if (spec->has_pod() && with_pods_)
         pods.push_back(write_pod(*spec));
       else if (!spec->has_pod() && with_apps_)
-        apps.push_back(version_ ? write_app(*spec)
-                                : app_view(table, service, embeds_,
-                                           call_.machine.context.now));
+        apps.push_back(version_
+                         ? write_app(*spec)
+                         : app_view(table, service, embeds_, call_.now()));
     }
     for (const auto& entry : entries_below(table.groups, id))
       if (with_groups_ && parent_of(entry.first) == id)
@@ -111,7 +111,7 @@ std::string read_body(api_call& call, service_change& change) {
 
 void publish_group_change(const api_call& call, const std::string& id,
                           const change_outcome& outcome) {
-  call.machine.context.publish(
+  call.commands.publish(
     "group_change_success",
     {{"groupId", id}, {"version", format_time(outcome.version)}});
 }
@@ -139,8 +139,8 @@ http_response list_group_apps(api_call& call) {
   for (const auto& [id, service] :
        entries_below(call.table().services, call.id()))
     if (service.target() != nullptr && !service.is_pod())
-      apps.push_back(app_view(call.table(), service, embeds_of(call),
-                              call.machine.context.now));
+      apps.push_back(
+        app_view(call.table(), service, embeds_of(call), call.now()));
   return json_response(std::move(apps));
 }
 

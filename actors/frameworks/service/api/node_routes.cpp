@@ -11,15 +11,15 @@ namespace {
 constexpr int callbacks_limit = 100;
 constexpr size_t callback_url_bytes = 2048;
 
-http_response callback_changed(const api_call& call, const char* type,
-                               const std::string& url) {
-  auto& context = call.machine.context;
-  context.table.save_callbacks();
-  auto event = make_event(
-    type, {{"clientIp", call.request.peer}, {"callbackUrl", url}}, context.now);
+http_response change_callback(const api_call& call, const std::string& url,
+                              bool is_subscribed) {
+  const auto* type = is_subscribed ? "subscribe_event" : "unsubscribe_event";
+  const json_object fields{{"clientIp", call.request.peer},
+                           {"callbackUrl", url}};
+  call.commands.set_callback(url, is_subscribed);
+  call.commands.publish(type, fields);
   auto response = json_response({});
-  response.body = event.json;
-  context.commits.publish(std::move(event));
+  response.body = make_event(type, fields, call.now()).json;
   return response;
 }
 
@@ -35,7 +35,7 @@ http_response get_info(api_call& call) {
     {"buildref", node.software},
     {"elected", true},
     {"leader", node.address},
-    {"frameworkId", node.framework_id},
+    {"frameworkId", call.view.context.framework_id},
     {"marathon_config", json_object{{"master", node.masters},
                                     {"framework_name", node.name},
                                     {"ha", true},
@@ -61,7 +61,7 @@ http_response abdicate(api_call& call) {
     return message_response(400,
                             "backup and restore are not supported here; the "
                             "state is part of `agora backup`");
-  call.abdicates = true;
+  call.sending.abdicates = true;
   return message_response(200, "Leadership abdicated");
 }
 
@@ -72,7 +72,7 @@ http_response list_callbacks(api_call& call) {
 
 http_response add_callback(api_call& call) {
   auto url = call.parameter("callbackUrl");
-  auto& urls = *call.table().callbacks.mutable_urls();
+  const auto& urls = call.table().callbacks.urls();
   auto is_new = std::ranges::count(urls, url) == 0;
   call.found.require(url.size() <= callback_url_bytes && is_http_url(url),
                      "/callbackUrl", "must be an http or https URL");
@@ -81,18 +81,14 @@ http_response add_callback(api_call& call) {
                        + " callbacks already");
   if (!call.found.errors.empty())
     return call.invalid();
-  if (is_new)
-    *urls.Add() = url;
-  return callback_changed(call, "subscribe_event", url);
+  return change_callback(call, url, true);
 }
 
 http_response remove_callback(api_call& call) {
   auto url = call.parameter("callbackUrl");
-  auto& urls = *call.table().callbacks.mutable_urls();
   if (!call.found.require(!url.empty(), "/callbackUrl", "is required"))
     return call.invalid();
-  urls.erase(std::remove(urls.begin(), urls.end(), url), urls.end());
-  return callback_changed(call, "unsubscribe_event", url);
+  return change_callback(call, url, false);
 }
 
 } // namespace agora::service

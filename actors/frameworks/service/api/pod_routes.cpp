@@ -40,7 +40,7 @@ http_response deploy_pod(api_call& call, Spec spec) {
 
 void publish_pod_event(const api_call& call, const char* type,
                        const std::string& id) {
-  call.machine.context.publish(
+  call.commands.publish(
     type, {{"clientIp", call.request.peer}, {"uri", "/v2/pods" + id}});
 }
 
@@ -52,14 +52,14 @@ http_response list_pods(api_call& call) {
 
 http_response list_pod_statuses(api_call& call) {
   return all_pods(call, [&](const service_entry& service) {
-    return pod_status_view(service, call.machine.context.now);
+    return pod_status_view(service, call.now());
   });
 }
 
 http_response get_pod_status(api_call& call) {
   const auto* service = find_pod(call, call.id());
   return service != nullptr
-           ? json_response(pod_status_view(*service, call.machine.context.now))
+           ? json_response(pod_status_view(*service, call.now()))
            : not_found("Pod", call.id());
 }
 

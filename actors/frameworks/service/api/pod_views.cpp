@@ -49,8 +49,8 @@ json_array container_conditions(const InstanceRecord::Task& task) {
 
 } // namespace
 
-service_entry* find_pod(const api_call& call, const std::string& id) {
-  auto* service = call.table().find(id);
+const service_entry* find_pod(const api_call& call, const std::string& id) {
+  const auto* service = call.table().find(id);
   return service != nullptr && service->target() != nullptr && service->is_pod()
            ? service
            : nullptr;

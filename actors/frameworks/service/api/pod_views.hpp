@@ -7,7 +7,7 @@
 namespace agora::service {
 
 /// The pod `id`; null if there is none, or it is an app.
-service_entry* find_pod(const api_call& call, const std::string& id);
+const service_entry* find_pod(const api_call& call, const std::string& id);
 
 /// Marathon's PodStatus and PodInstanceStatus.
 json_value pod_status_view(const service_entry& service, timestamp now);

@@ -8,9 +8,8 @@
 
 namespace agora::service {
 
-void add_state_metrics(std::vector<metric>& all,
-                       const service_machine& machine) {
-  const auto& table = machine.context.table;
+void add_state_metrics(std::vector<metric>& all, const service_parts& view) {
+  const auto& table = view.context.table;
   std::array<size_t, 2> services{};
   size_t running = 0;
   size_t unhealthy = 0;
@@ -29,7 +28,7 @@ void add_state_metrics(std::vector<metric>& all,
       unhealthy += which.healthy() == false ? 1 : 0;
     }
   }
-  for (const auto& entry : machine.launches.demands())
+  for (const auto& entry : view.launches.demands())
     queued += entry.second.count;
   auto add = [&](const char* name, const char* help, size_t value) {
     all.push_back({name, help, static_cast<double>(value)});
@@ -51,11 +50,11 @@ void add_state_metrics(std::vector<metric>& all,
   add("instances_outdated", "Instances of an older configuration.", outdated);
   add("instances_queued", "Instances that wait for an offer.", queued);
   add("task_failures_total", "Tasks that have failed.",
-      machine.instances.failures());
+      view.instances.failures());
   add("balancers", "Discovery processes that drains wait for.",
       table.balancers.size());
   add("drain_timeouts_total", "Instances killed before they were drained.",
-      machine.instances.drain_timeouts());
+      view.instances.drain_timeouts());
 }
 
 json_value metrics_as_json(const std::vector<metric>& all) {

@@ -10,8 +10,7 @@
 namespace agora::service {
 
 /// Adds the metrics of the active scheduler's services, without a prefix.
-void add_state_metrics(std::vector<metric>& all,
-                       const service_machine& machine);
+void add_state_metrics(std::vector<metric>& all, const service_parts& view);
 
 /// Adds a series of each metric for every framework that a root knows.
 void add_framework_metrics(std::vector<metric>& all,

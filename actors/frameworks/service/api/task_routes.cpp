@@ -16,15 +16,11 @@ using kill_list = std::map<std::string, std::set<std::string>>;
 
 void stop_all(const api_call& call, const kill_list& victims) {
   for (const auto& [id, instances] : victims) {
-    auto& service = *call.table().find(id);
     for (const auto& instance_id : instances) {
-      auto reservation = service.instances.at(instance_id).record.reservation();
-      if (call.flag("wipe") && call.table().reservations.contains(reservation))
-        call.machine.wipe(service, reservation);
-      else if (call.flag("wipe"))
-        call.machine.instances.abandon(service, instance_id);
+      if (call.flag("wipe"))
+        call.commands.wipe_instance(id, instance_id);
       else
-        call.machine.instances.stop(service, instance_id);
+        call.commands.stop_instance(id, instance_id);
     }
   }
 }
@@ -33,7 +29,7 @@ void stop_all(const api_call& call, const kill_list& victims) {
 /// `which(id, record)` is true.
 /// @returns them as tasks.
 template <class Which>
-json_array wipe_idle(const api_call& call, const service_entry& service,
+json_array wipe_idle(api_call& call, const service_entry& service,
                      Which which) {
   json_array wiped;
   if (!call.flag("wipe") || call.flag("scale"))
@@ -47,14 +43,14 @@ json_array wipe_idle(const api_call& call, const service_entry& service,
                   {"id", record.instance()},
                   {"host", record.place().hostname()},
                   {"slaveId", record.place().agent_id().value()}});
-    if (!call.flag("dryRun"))
-      call.machine.reservations.release(id);
+    if (!call.dry_run())
+      call.commands.release_reservation(id);
   }
   return wiped;
 }
 
 /// The same for the reservation with this id, or with this last instance.
-json_array wipe_idle_named(const api_call& call, const service_entry& service,
+json_array wipe_idle_named(api_call& call, const service_entry& service,
                            const std::string& name) {
   return wipe_idle(call, service,
                    [&](const std::string& id, const ReservationRecord& record) {
@@ -108,7 +104,7 @@ http_response kill_instances(api_call& call, const kill_list& victims,
       tasks.push_back(
         task_view(service, instance_id, service.instances.at(instance_id)));
   }
-  if (!call.flag("dryRun"))
+  if (!call.dry_run())
     stop_all(call, victims);
   return json_response(single ? json_object{{"task", tasks.front()}}
                               : json_object{{"tasks", std::move(tasks)}});
@@ -153,7 +149,7 @@ http_response list_tasks(api_call& call) {
 }
 
 http_response list_app_tasks(api_call& call) {
-  auto& services = call.table().services;
+  const auto& services = call.table().services;
   auto id = call.id();
   if (id.ends_with("/*"))
     return task_list(call, entries_below(services, parent_of(id)));
@@ -243,7 +239,7 @@ http_response kill_pod_instances(api_call& call) {
       killed.push_back(
         pod_instance_view(*service, found->first, found->second));
   }
-  if (!call.flag("dryRun"))
+  if (!call.dry_run())
     stop_all(call, victims);
   return json_response(single ? killed.front() : json_value{killed});
 }

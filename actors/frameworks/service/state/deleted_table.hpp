@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/frameworks/kit/commit_queue.hpp"
 #include "actors/frameworks/service/model/service_id.hpp"
-#include "actors/frameworks/service/state/commit_queue.hpp"
 #include "runtime/base/result.hpp"
 
 #include "agora/service/state.pb.h"
@@ -25,7 +25,7 @@ public:
   /// Of its keys in the framework's state.
   static constexpr auto prefix = "deployment/deleted/";
 
-  explicit deleted_table(commit_queue& commits) : commits_(commits) {
+  explicit deleted_table(kit::commit_queue& commits) : commits_(commits) {
     // nop
   }
 
@@ -49,7 +49,7 @@ private:
   void expire(timestamp now);
   void merge(const DeletedRecord& part);
 
-  commit_queue& commits_;
+  kit::commit_queue& commits_;
   std::map<key, DeletedRecord> records_;
   std::map<key, size_t> stored_bytes_;
   std::set<std::pair<timestamp, key>> by_expiry_;

@@ -21,8 +21,8 @@ void service_context::publish(const std::string& type, json_object fields) {
   commits.publish(make_event(type, std::move(fields), now));
 }
 
-service_event make_event(const std::string& type, json_object fields,
-                         timestamp now) {
+kit::api_event make_event(const std::string& type, json_object fields,
+                          timestamp now) {
   fields.emplace_back("eventType", type);
   fields.emplace_back("timestamp", format_time(now));
   return {type, to_json(std::move(fields))};

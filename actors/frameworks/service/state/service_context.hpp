@@ -21,7 +21,7 @@ struct service_context {
   /// Queues an event of Marathon's event bus, with its type and time.
   void publish(const std::string& type, json_object fields);
 
-  commit_queue commits;
+  kit::commit_queue commits;
   service_table table{commits};
   /// Of the input that is being handled.
   timestamp now = 0;
@@ -37,7 +37,7 @@ struct service_context {
   timestamp drain_timeout = default_drain_timeout.count();
 };
 
-service_event make_event(const std::string& type, json_object fields,
-                         timestamp now);
+kit::api_event make_event(const std::string& type, json_object fields,
+                          timestamp now);
 
 } // namespace agora::service

@@ -96,7 +96,7 @@ const Spec* service_entry::find_config(timestamp config) const {
   return nullptr;
 }
 
-service_table::service_table(commit_queue& commits)
+service_table::service_table(kit::commit_queue& commits)
   : deleted(commits), commits_(commits), port_users_(UINT16_MAX + 1) {
   groups.try_emplace("/");
 }

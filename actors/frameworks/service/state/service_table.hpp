@@ -2,9 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/frameworks/kit/commit_queue.hpp"
 #include "actors/frameworks/service/model/host_ports.hpp"
 #include "actors/frameworks/service/model/instance.hpp"
-#include "actors/frameworks/service/state/commit_queue.hpp"
 #include "actors/frameworks/service/state/deleted_table.hpp"
 #include "actors/frameworks/service/state/service_scope.hpp"
 #include "runtime/base/result.hpp"
@@ -132,7 +132,7 @@ auto entries_below(Map& by_id, const std::string& group) {
 /// and then save it, which queues the write of its key.
 class service_table {
 public:
-  explicit service_table(commit_queue& commits);
+  explicit service_table(kit::commit_queue& commits);
 
   /// Takes in one key of the framework's state.
   /// @returns errc::store_corrupt, or errc::version_mismatch for an unknown
@@ -239,7 +239,7 @@ private:
   /// @param sign 1 adds the service to the totals, -1 takes it out.
   void account(const service_entry& service, int sign);
 
-  commit_queue& commits_;
+  kit::commit_queue& commits_;
   std::set<std::pair<timestamp, std::string>> ended_order_;
   std::vector<uint32_t> port_users_;
   std::map<std::string, size_t> role_users_;

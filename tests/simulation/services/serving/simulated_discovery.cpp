@@ -127,7 +127,7 @@ void simulated_discovery::send(source& from, discovery::source_request what) {
   open->heard_at = sim_.now();
   what.request.target.erase(0, server->url.size());
   caf::anon_send(server->actor,
-                 service::api_request{std::move(what.request), open});
+                 kit::api_request{std::move(what.request), open});
 }
 
 bool simulated_discovery::receive(source& from, exchange& open) {

@@ -40,14 +40,15 @@ TEST_F(BalancingTest, KillWaitsForEveryBalancerAlsoAfterAFailover) {
 }
 
 TEST_F(BalancingTest, DrainEndsAtItsDeadline) {
-  machine->context.drain_timeout = 5'000;
+  drain_timeout = std::chrono::seconds{5};
+  fail_over();
   report("a");
   stop_instance();
   pass(4'999);
   EXPECT_TRUE(killed.empty());
   pass(1);
   EXPECT_EQ(killed.size(), 1U);
-  EXPECT_EQ(machine->instances.drain_timeouts(), 1U);
+  EXPECT_EQ(machine->view().instances.drain_timeouts(), 1U);
 }
 
 TEST_F(BalancingTest, SilentBalancerIsWaitedForUntilItsLeaseEnds) {
@@ -178,8 +179,9 @@ protected:
   catalog::Snapshot truth() const {
     catalog::Snapshot all;
     all.set_framework("f");
-    for (const auto& entry : machine->context.table.services)
-      if (auto listed = catalog_entry(machine->context.table, entry.second))
+    for (const auto& entry : machine->view().context.table.services)
+      if (auto listed
+          = catalog_entry(machine->view().context.table, entry.second))
         *all.add_services() = *listed;
     return all;
   }
@@ -192,7 +194,7 @@ TEST_P(CatalogPropertyTest, SnapshotAndChangesEqualTheFrameworksState) {
   for (int step = 0; step < 30; ++step)
     act();
   discovery::service_catalog followed{"e"};
-  auto first = machine->publisher.snapshot();
+  auto first = machine->commands().follow_catalog();
   first.set_framework("f");
   followed.replace(first);
   for (int step = 0; step < 150; ++step) {

@@ -231,10 +231,12 @@ TEST_F(DeploymentTest, UnreachableInstanceThatNeverStartedIsAskedFor) {
   auto task = offer().at(0);
   fail_over();
   update(task, v1::TASK_UNREACHABLE);
-  EXPECT_TRUE(machine->instances.reconcile());
+  pass(15'000);
+  EXPECT_EQ(reconciliations, 1U);
   update(task, v1::TASK_RUNNING);
   update(task, v1::TASK_UNREACHABLE);
-  EXPECT_FALSE(machine->instances.reconcile());
+  pass(15'000);
+  EXPECT_EQ(reconciliations, 1U);
 }
 
 TEST_F(DeploymentTest, KillSelectionChoosesTheVictim) {

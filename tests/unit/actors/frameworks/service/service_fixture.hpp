@@ -2,11 +2,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/frameworks/service/api/route_table.hpp"
+#include "actors/frameworks/kit/api_frontend.hpp"
+#include "actors/frameworks/service/api/service_api.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 #include "runtime/resources/attributes.hpp"
+#include "tests/support/recorded_reply.hpp"
 
 #include <gmock/gmock.h>
+#include <spdlog/spdlog.h>
 
 #include <memory>
 
@@ -29,21 +32,25 @@ protected:
   };
 
   ServiceTest() {
+    spdlog::set_level(spdlog::level::warn);
     fail_over();
+  }
+
+  /// For an answer that comes later, or is a stream.
+  std::shared_ptr<recorded_reply> send(http_request sent) {
+    auto reply = std::make_shared<recorded_reply>();
+    machine->set_time(now);
+    frontend->handle(std::move(sent), reply);
+    commit();
+    return reply;
   }
 
   /// Single quotes in `body` stand for double ones.
   answer request(const std::string& method, const std::string& target,
                  std::string body = {}, const http_fields& headers = {}) {
     std::ranges::replace(body, '\'', '"');
-    const http_request sent{method, target, headers, std::move(body), "peer"};
-    auto routed = find_route(sent);
-    auto response = routed.refusal;
-    if (routed.route != nullptr) {
-      api_call call{*machine, node_, sent, routed.query, routed.captures};
-      response = run_route(*routed.route, call);
-    }
-    commit();
+    auto response
+      = send({method, target, headers, std::move(body), "peer"})->response;
     auto parsed = parse_json(response.body);
     return {response.status, parsed ? *parsed : json_value{}, response};
   }
@@ -125,8 +132,8 @@ protected:
   /// Lets trials and the search for better offers end.
   /// @returns whether there were any.
   bool pass_short_waits() {
-    auto until = machine->launches.next_deadline().value_or(now);
-    for (const auto& entry : machine->context.table.services)
+    auto until = machine->view().launches.next_deadline().value_or(now);
+    for (const auto& entry : machine->view().context.table.services)
       for (const auto& [id, one] : entry.second.instances)
         if (one.is_available() && !one.is_proven())
           until = std::max(until, one.probe_at);
@@ -141,13 +148,26 @@ protected:
     commit();
   }
 
+  /// @param generation Of the cluster; a restore raises it.
+  void resubscribe(uint64_t generation = 0) {
+    v1::scheduler::Event::Subscribed what;
+    what.mutable_framework_id()->set_value("own");
+    what.set_generation(generation);
+    machine->subscribed(what);
+  }
+
   /// A new scheduler loads what was stored.
-  void fail_over() {
-    machine = std::make_unique<service_machine>(++schedulers_, scope);
-    machine->context.framework_id = "own";
-    machine->context.now = now;
+  void fail_over(uint64_t generation = 0) {
+    machine
+      = std::make_unique<service_machine>(++schedulers_, scope, drain_timeout);
+    api = std::make_unique<tested_api>(*machine, awaits_master);
+    frontend.emplace(node, *machine, *api);
+    frontend->set_role({scheduler_role::kind::active});
+    frontend->set_loaded();
+    machine->set_time(now);
+    resubscribe(generation);
     for (const auto& [key, value] : stored)
-      ASSERT_FALSE(machine->context.table.load(key, value)) << key;
+      ASSERT_FALSE(machine->load(key, value)) << key;
     machine->begin();
     commit();
   }
@@ -184,6 +204,12 @@ protected:
   std::vector<agent> agents{{"a"}, {"b"}, {"c"}};
   timestamp now = 1'800'000'000'000;
   std::unique_ptr<service_machine> machine;
+  std::unique_ptr<service_api> api;
+  std::optional<kit::api_frontend> frontend;
+  /// Whether the answer to a change of a child waits for the master.
+  bool awaits_master = false;
+  /// RECONCILE calls that name tasks.
+  size_t reconciliations = 0;
   std::map<std::string, std::string> stored;
   /// Launched and not ended.
   std::map<std::string, v1::TaskInfo> tasks;
@@ -195,12 +221,36 @@ protected:
   bool agents_answer = true;
   /// Of the next scheduler.
   service_scope scope;
+  std::chrono::milliseconds drain_timeout = default_drain_timeout;
+  kit::node_description node{"services", "127.0.0.1:8080", "test", "master"};
   std::string offered_role = "*";
   /// SET_CHILD and REMOVE_CHILD.
   std::vector<v1::scheduler::Call> child_calls;
   std::vector<v1::WriteFiles> file_calls;
 
 private:
+  struct tested_api : service_api {
+    tested_api(service_machine& served, const bool& flag)
+      : service_api(served, ""), defers(flag) {
+      // nop
+    }
+
+    std::vector<kit::api_route> routes() override {
+      auto all = service_api::routes();
+      for (auto& route : all)
+        route.handler.run
+          = [this, run = route.handler.run](const kit::api_call& call) {
+              auto done = run(call);
+              if (!defers)
+                done.defer = nullptr;
+              return done;
+            };
+      return all;
+    }
+
+    const bool& defers;
+  };
+
   v1::Offer offer_of(const agent& one) const {
     auto cpus = one.cpus;
     for (const auto& [id, task] : tasks)
@@ -224,12 +274,12 @@ private:
   }
 
   void commit() {
-    machine->context.now = now;
+    machine->set_time(now);
     machine->settle();
-    for (const auto& call : machine->launches.take_calls())
+    for (const auto& call : machine->take_calls())
       if (call.has_suppress() || call.has_revive())
         suppressed = call.has_suppress();
-    while (auto next = machine->context.commits.take()) {
+    while (auto next = machine->commits().take()) {
       for (auto& [key, value] : next->writes) {
         stored.erase(key);
         if (value)
@@ -242,6 +292,11 @@ private:
         if (event.type == catalog_event_type)
           from_json(event.json, catalog_changes.emplace_back());
       }
+      // Callbacks would be sent over the network.
+      if (machine->view().context.table.callbacks.urls().empty())
+        api->publish(std::move(next->events));
+      for (const auto& reply : next->replies)
+        reply();
     }
   }
 
@@ -260,6 +315,7 @@ private:
       file_calls.push_back(call.write_files());
     else if (call.has_write_files() && agents_answer)
       answer_probe(call.write_files());
+    reconciliations += call.reconcile().tasks().empty() ? 0 : 1;
     if (call.has_kill())
       killed.insert(call.kill().task_id().value());
     for (const auto& operation : call.accept().operations()) {
@@ -276,7 +332,6 @@ private:
     }
   }
 
-  node_description node_{"services", "127.0.0.1:8080", "test", "master"};
   std::vector<std::string> launched_;
   uint64_t schedulers_ = 0;
 };

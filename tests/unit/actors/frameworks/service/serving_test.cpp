@@ -16,7 +16,7 @@ using testing::SizeIs;
 class ServingTest : public ServiceTest {
 protected:
   catalog::Service listed() const {
-    const auto& table = machine->context.table;
+    const auto& table = machine->view().context.table;
     return *catalog_entry(table, *table.find("/web"));
   }
 
@@ -175,7 +175,7 @@ TEST_F(ServingTest, AnUnreachableInstanceStaysRoutedAndSurvivesItsReturn) {
 
 TEST_F(ServingTest, AnInstanceIsUnknownUntilTheNewLeaderConfirmsIt) {
   auto task = start("'healthChecks':[{}]");
-  machine->subscribed();
+  resubscribe();
   auto app = get("/v2/apps/web?embed=agora")["app"];
   EXPECT_EQ(app["tasksUnknown"].number(), 1);
   EXPECT_EQ(app["tasksHealthy"].number(), 0);

@@ -168,7 +168,7 @@ TEST_F(TenantsTest, UnsubscribedSchedulerIsReplacedOnAnotherAgent) {
   pass(60'000);
   set_state("a", child_status::DISCONNECTED);
   // A parent that is cut off itself does not judge.
-  machine->frameworks.disconnected();
+  machine->disconnected();
   pass(60'000);
   take_over();
   pass(4'999);

@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/frameworks/service/state/commit_queue.hpp"
+#include "actors/frameworks/kit/commit_queue.hpp"
 
-namespace agora::service {
+namespace agora::kit {
 
 commit& commit_queue::open(size_t bytes) {
   // An atomic change may add 5.5 MiB and 45,000 writes to these.
@@ -24,7 +24,7 @@ void commit_queue::call(v1::scheduler::Call call) {
   open(call.ByteSizeLong()).calls.push_back(std::move(call));
 }
 
-void commit_queue::publish(service_event event) {
+void commit_queue::publish(api_event event) {
   open(event.json.size()).events.push_back(std::move(event));
 }
 
@@ -48,4 +48,4 @@ std::optional<commit> commit_queue::take() {
   return oldest;
 }
 
-} // namespace agora::service
+} // namespace agora::kit

@@ -11,9 +11,10 @@
 #include <string>
 #include <vector>
 
-namespace agora::service {
+namespace agora::kit {
 
-struct service_event {
+/// An event for the clients of the API.
+struct api_event {
   std::string type;
   std::string json;
 };
@@ -23,7 +24,7 @@ struct commit {
   /// By key; no value erases it.
   std::map<std::string, std::optional<std::string>> writes;
   std::vector<v1::scheduler::Call> calls;
-  std::vector<service_event> events;
+  std::vector<api_event> events;
   std::vector<std::function<void()>> replies;
   size_t bytes = 0;
 };
@@ -36,7 +37,7 @@ class commit_queue {
 public:
   void write(std::string key, std::optional<std::string> value);
   void call(v1::scheduler::Call call);
-  void publish(service_event event);
+  void publish(api_event event);
   void reply(std::function<void()> send);
 
   /// Puts all writes of `change` into one transaction.
@@ -58,4 +59,4 @@ private:
   bool atomic_ = false;
 };
 
-} // namespace agora::service
+} // namespace agora::kit

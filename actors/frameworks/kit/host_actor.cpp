@@ -1,20 +1,16 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/frameworks/service/service_actor.hpp"
+#include "actors/frameworks/kit/host_actor.hpp"
 
-#include "actors/frameworks/service/api/api_frontend.hpp"
-#include "actors/frameworks/service/framework_key.hpp"
+#include "actors/frameworks/kit/api_frontend.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 #include "runtime/base/wakeup_timer.hpp"
-#include "runtime/base/words.hpp"
-#include "runtime/messaging/address.hpp"
-#include "runtime/validation/framework_roles.hpp"
 
 #include <caf/send.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <spdlog/spdlog.h>
 
-namespace agora::service {
+namespace agora::kit {
 
 namespace {
 
@@ -27,19 +23,20 @@ using v1::scheduler::Event;
 constexpr std::chrono::hours state_timeout{24};
 /// Further updates that arrive while the state loads come again later.
 constexpr size_t early_updates_limit = 100'000;
+constexpr std::chrono::seconds keep_alive_interval{10};
 
 struct scheduler_state {
-  static inline const char* name = "service-scheduler";
+  static inline const char* name = "scheduler-host";
 
   /// The actor's time at the Unix epoch.
   steady_time origin;
   framework_driver_actor driver;
   /// As it subscribes, without roles.
   v1::FrameworkInfo info;
-  /// As this process was told.
-  std::string masters;
-  std::optional<api_frontend> api;
-  std::optional<service_machine> machine;
+  std::unique_ptr<scheduler_machine> machine;
+  std::unique_ptr<scheduler_api> api;
+  std::optional<api_frontend> frontend;
+  size_t loaded_keys = 0;
   enum class phase : uint8_t { waiting, loading, active } at = phase::waiting;
   std::vector<Event> early_updates;
   std::optional<commit> in_flight;
@@ -48,15 +45,14 @@ struct scheduler_state {
   steady_time keep_alive_at;
 };
 
-using scheduler_ptr = service_actor::stateful_pointer<scheduler_state>;
+using scheduler_ptr = host_actor::stateful_pointer<scheduler_state>;
 
-/// The machine at the present time; null until it is loaded.
-service_machine* active_machine(scheduler_ptr self) {
-  auto& state = self->state;
-  state.machine->context.now
-    = std::chrono::floor<milliseconds>(self->clock().now() - state.origin)
-        .count();
-  return state.at == scheduler_state::phase::active ? &*state.machine : nullptr;
+/// Tells the machine the present time, and returns it.
+timestamp update_time(scheduler_ptr self) {
+  auto now = std::chrono::floor<milliseconds>(self->clock().now()
+                                              - self->state.origin);
+  self->state.machine->set_time(now.count());
+  return now.count();
 }
 
 void request_flush(scheduler_ptr self) {
@@ -68,8 +64,7 @@ void release(scheduler_ptr self, commit done) {
   auto& state = self->state;
   for (auto& call : done.calls)
     self->send(state.driver, std::move(call));
-  state.api->publish(std::move(done.events),
-                     state.machine->context.table.callbacks);
+  state.api->publish(std::move(done.events));
   for (const auto& reply : done.replies)
     reply();
 }
@@ -85,8 +80,8 @@ transact_state take_writes(commit& from) {
 
 void write_commits(scheduler_ptr self) {
   auto& state = self->state;
-  while (!state.in_flight && !state.api->has_abdicated()) {
-    auto next = state.machine->context.commits.take();
+  while (!state.in_flight && !state.frontend->has_abdicated()) {
+    auto next = state.machine->commits().take();
     if (!next)
       return;
     if (next->writes.empty()) {
@@ -107,16 +102,17 @@ void write_commits(scheduler_ptr self) {
           self->quit(std::move(reason));
         });
   }
-  if (state.api->has_abdicated())
+  if (state.frontend->has_abdicated())
     self->quit();
 }
 
 void flush(scheduler_ptr self) {
   auto& state = self->state;
   auto next = state.keep_alive_at;
-  if (auto* machine = active_machine(self)) {
-    machine->settle();
-    for (auto& call : machine->launches.take_calls()) {
+  if (state.at == scheduler_state::phase::active) {
+    auto now = update_time(self);
+    state.machine->settle();
+    for (auto& call : state.machine->take_calls()) {
       if (call.has_update_framework())
         call.mutable_update_framework()->mutable_framework_info()->MergeFrom(
           state.info);
@@ -124,8 +120,7 @@ void flush(scheduler_ptr self) {
     }
     write_commits(self);
     // Far deadlines would overflow the clock's nanoseconds.
-    if (auto at = machine->next_deadline();
-        at && *at < machine->context.now + 60'000)
+    if (auto at = state.machine->next_deadline(); at && *at < now + 60'000)
       next = std::min(next, state.origin + milliseconds{*at});
   }
   if (state.timer.arm(next))
@@ -135,13 +130,12 @@ void flush(scheduler_ptr self) {
 void activate(scheduler_ptr self) {
   auto& state = self->state;
   state.at = scheduler_state::phase::active;
-  auto& machine = *active_machine(self);
-  machine.begin();
+  update_time(self);
+  state.machine->begin();
+  state.frontend->set_loaded();
   for (const auto& update : std::exchange(state.early_updates, {}))
-    machine.handle(update);
-  spdlog::info("scheduler active services={} deployments={}",
-               machine.context.table.services.size(),
-               machine.context.table.deployments.size());
+    state.machine->handle(update);
+  spdlog::info("scheduler active keys={}", state.loaded_keys);
   request_flush(self);
 }
 
@@ -152,9 +146,9 @@ void load_state(scheduler_ptr self, std::string after) {
     .then(
       [self](state_list& page) {
         for (const auto& stored : page.values)
-          if (auto bad = self->state.machine->context.table.load(stored.key,
-                                                                 stored.value))
+          if (auto bad = self->state.machine->load(stored.key, stored.value))
             return self->quit(std::move(bad));
+        self->state.loaded_keys += page.values.size();
         if (page.next)
           load_state(self, std::move(*page.next));
         else
@@ -165,37 +159,20 @@ void load_state(scheduler_ptr self, std::string after) {
       });
 }
 
-void note_subscription(scheduler_state& state, const Event::Subscribed& what) {
-  auto& context = state.machine->context;
-  const auto& master = what.master_info();
-  context.framework_id = what.framework_id().value();
-  state.machine->orphans.subscribed(what.generation());
-  context.home_region = master.domain().fault_domain().region().name();
-  // The masters that this process was told of may all have been replaced.
-  auto leader = to_string(
-    node_address{master.hostname(), static_cast<uint16_t>(master.port())});
-  auto all = split_words(state.masters, ",");
-  if (std::ranges::count(all, leader) == 0 && master.port() != 0)
-    all.push_back(leader);
-  context.masters = join_words(all, ",");
-}
-
 void handle_event(scheduler_ptr self, const Event& event) {
   auto& state = self->state;
   if (event.type() == Event::HEARTBEAT)
     return;
+  update_time(self);
   if (event.type() == Event::SUBSCRIBED)
-    note_subscription(state, event.subscribed());
-  if (auto* machine = active_machine(self)) {
-    if (event.type() == Event::SUBSCRIBED)
-      machine->subscribed();
-    machine->handle(event);
+    state.machine->subscribed(event.subscribed());
+  if (state.at == scheduler_state::phase::active) {
+    state.machine->handle(event);
     return request_flush(self);
   }
   if (event.type() == Event::SUBSCRIBED
       && state.at == scheduler_state::phase::waiting) {
     state.at = scheduler_state::phase::loading;
-    state.api->set_framework_id(event.subscribed().framework_id().value());
     self->send(state.driver, calls::suppress());
     load_state(self, {});
   }
@@ -208,47 +185,43 @@ void handle_event(scheduler_ptr self, const Event& event) {
     self->send(state.driver, calls::decline(offer));
 }
 
-service_actor::behavior_type service_scheduler(scheduler_ptr self,
-                                               framework_driver_actor driver,
-                                               const service_options& options) {
+host_actor::behavior_type host_scheduler(scheduler_ptr self,
+                                         framework_driver_actor driver,
+                                         const host_options& options) {
   auto& state = self->state;
   state.driver = std::move(driver);
-  state.info = service_driver_options(options.node).info;
+  state.info = options.driver.info;
   state.info.clear_roles();
   state.origin = self->clock().now() - options.clock().time_since_epoch();
-  auto scope = options.scope;
-  scope.name = options.node.name;
-  state.masters = options.node.masters;
-  state.machine.emplace(options.seed, std::move(scope));
-  state.machine->context.drain_timeout = options.drain_timeout.count();
-  state.api.emplace(options.node,
-                    state.machine->context.new_uuid().substr(0, 8));
+  auto made = options.make(options.seed);
+  state.machine = std::move(made.machine);
+  state.api = std::move(made.api);
+  state.frontend.emplace(options.node, *state.machine, *state.api);
   request_flush(self);
   return {
     [self](const Event& event) {
       handle_event(self, event);
     },
     [self](api_request& what) {
-      self->state.api->handle(std::move(what.request), what.reply,
-                              active_machine(self));
+      update_time(self);
+      self->state.frontend->handle(std::move(what.request), what.reply);
       request_flush(self);
     },
     [self](scheduler_role& role) {
       if (role.what == scheduler_role::kind::standby)
         spdlog::info("scheduler standing by active={}",
                      role.holder.webui_url());
-      if (role.what != scheduler_role::kind::active) {
-        self->state.machine->frameworks.disconnected();
-        self->state.machine->balancers.suspend();
-      }
-      self->state.api->set_role(std::move(role));
+      if (role.what != scheduler_role::kind::active)
+        self->state.machine->disconnected();
+      self->state.frontend->set_role(std::move(role));
     },
     [self](caf::tick_atom) {
       auto now = self->clock().now();
       self->state.timer.fired(now);
       if (now >= self->state.keep_alive_at) {
-        self->state.keep_alive_at = now + api_frontend::keep_alive_interval;
-        self->state.api->keep_streams_alive(active_machine(self));
+        self->state.keep_alive_at = now + keep_alive_interval;
+        update_time(self);
+        self->state.api->keep_streams_alive();
       }
       flush(self);
     },
@@ -261,38 +234,31 @@ service_actor::behavior_type service_scheduler(scheduler_ptr self,
 
 } // namespace
 
-driver_options service_driver_options(const node_description& node) {
+driver_options host_driver_options(std::string key,
+                                   const node_description& node) {
   constexpr double century_seconds = 100 * 365 * 86'400.0;
-  using capability = v1::FrameworkInfo::Capability;
   driver_options options;
-  options.key = std::string{framework_key_prefix} + node.name;
+  options.key = std::move(key);
   options.info.set_name(node.name);
   options.info.set_webui_url(node.url());
   options.info.set_failover_timeout(century_seconds);
   options.info.set_checkpoint(true);
   options.info.add_roles("*");
-  options.info.mutable_labels()->add_labels()->set_key(
-    std::string{own_catalog_label});
-  for (auto type :
-       {capability::PARTITION_AWARE, capability::TASK_KILLING_STATE,
-        capability::GPU_RESOURCES, capability::MULTI_ROLE,
-        capability::RESERVATION_REFINEMENT, capability::SHARED_RESOURCES,
-        capability::REGION_AWARE, capability::DRAIN_AWARE, capability::ISOLATED,
-        capability::PORT_HISTORY, capability::LAUNCH_PROGRESS})
-    options.info.add_capabilities()->set_type(type);
+  options.info.add_capabilities()->set_type(
+    v1::FrameworkInfo::Capability::MULTI_ROLE);
   options.explicit_acknowledgements = true;
   options.ends_at_restore = true;
   options.on_role
     = [](const scheduler_actor& scheduler, const scheduler_role& role) {
-        caf::anon_send(caf::actor_cast<service_actor>(scheduler), role);
+        caf::anon_send(caf::actor_cast<host_actor>(scheduler), role);
       };
   return options;
 }
 
-service_actor spawn_service_scheduler(caf::actor_system& system,
-                                      const framework_driver_actor& driver,
-                                      service_options options) {
-  return system.spawn(service_scheduler, driver, std::move(options));
+host_actor spawn_host(caf::actor_system& system,
+                      const framework_driver_actor& driver,
+                      host_options options) {
+  return system.spawn(host_scheduler, driver, std::move(options));
 }
 
-} // namespace agora::service
+} // namespace agora::kit

@@ -1,0 +1,173 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/api/service_api.hpp"
+
+#include "actors/frameworks/kit/api_frontend.hpp"
+#include "actors/frameworks/service/api/route_handlers.hpp"
+#include "actors/frameworks/service/api/route_table.hpp"
+#include "actors/frameworks/service/api/service_metrics.hpp"
+#include "runtime/base/text_file.hpp"
+
+#include <algorithm>
+
+namespace agora::service {
+
+namespace {
+
+/// A pod's path has its sub-resource in its last segment: "web::status".
+void split_pod_suffix(std::vector<std::string>& path) {
+  for (size_t i = 2; i < path.size() && path[1] == "pods"; ++i) {
+    auto at = path[i].find("::");
+    if (at != std::string::npos && at > 0) {
+      path.insert(path.begin() + static_cast<ptrdiff_t>(i) + 1,
+                  path[i].substr(at));
+      path[i].resize(at);
+      return;
+    }
+  }
+}
+
+std::set<std::string> event_types_of(const kit::api_call& call) {
+  std::set<std::string> types;
+  for (const auto& [name, value] : call.query)
+    if (name == "event_type")
+      types.insert(value);
+  return types;
+}
+
+} // namespace
+
+std::vector<kit::api_route> service_api::routes() {
+  using kind = kit::route_kind;
+  auto own = [this](auto member) {
+    return std::bind_front(member, this);
+  };
+  auto all = state_routes(machine_, epoch_);
+  // clang-format off
+  all.insert(all.end(), {
+    {"GET", "agora/catalog/events", "read_catalog", permission::read_catalog,
+     {own(&service_api::open_catalog_stream), kind::stream}},
+    {"GET", "v2/events", "read_events", permission::view,
+     {own(&service_api::open_stream), kind::stream}},
+    {"GET", "agora/events", "read_events", permission::view,
+     {own(&service_api::recent_events), kind::direct}},
+    // The tenant's scheduler decides what the client may do.
+    {"GET, POST, PUT, PATCH, DELETE", "tenants/+", "use_tenant",
+     permission::identify,
+     {std::bind_front(forward_to_tenant, std::cref(machine_.view())),
+      kind::direct}},
+    {"GET", "metrics", "read_metrics", permission::view_metrics,
+     {own(&service_api::metrics), kind::local}},
+    {"GET", "metrics/prometheus", "read_metrics", permission::view_metrics,
+     {own(&service_api::metrics), kind::local}}});
+  // clang-format on
+  return all;
+}
+
+status service_api::prepare_target(http_target& target) const {
+  split_pod_suffix(target.path);
+  const auto& query = target.query;
+  for (const auto* name :
+       {"force", "dryRun", "partialUpdate", "scale", "wipe", "recursive"}) {
+    auto value = ascii_lower(field_value(query, name));
+    // Marathon's UI sends "scale=". An empty dryRun must not apply a change.
+    auto is_given
+      = !value.empty()
+        || (name == std::string_view{"dryRun"}
+            && std::ranges::count(query, name, &http_fields::value_type::first)
+                 > 0);
+    if (is_given && value != "true" && value != "false")
+      return fail(errc::invalid_argument,
+                  std::string{name} + " must be true or false");
+  }
+  return {};
+}
+
+kit::route_result service_api::recent_events(const kit::api_call& call) const {
+  return {http_response{200,
+                        {{"Content-Type", "text/event-stream"}},
+                        events_.recent(event_types_of(call))}};
+}
+
+kit::route_result service_api::open_stream(const kit::api_call& call) {
+  const auto& peer = call.request.peer;
+  note_detached();
+  if (!events_.subscribe(call.reply, event_types_of(call),
+                         field_value(call.request.headers, "Last-Event-ID"),
+                         peer))
+    return {unavailable("Too many event streams are open")};
+  machine_.commands().publish("event_stream_attached",
+                              {{"remoteAddress", peer}});
+  return {};
+}
+
+kit::route_result service_api::open_catalog_stream(const kit::api_call& call) {
+  auto last_id = field_value(call.request.headers, "Last-Event-ID");
+  catalog_events_.take_detached();
+  if (!catalog_events_.resumes_after(last_id))
+    return {message_response(
+      410, "Cannot resume after this Last-Event-ID; read /agora/catalog")};
+  if (!catalog_events_.subscribe(call.reply, {}, last_id, call.request.peer))
+    return {unavailable("Too many event streams are open")};
+  catalog_events_.keep_alive();
+  return {};
+}
+
+void service_api::note_detached() {
+  for (const auto& peer : events_.take_detached())
+    machine_.commands().publish("event_stream_detached",
+                                {{"remoteAddress", peer}});
+}
+
+void service_api::keep_streams_alive() {
+  note_detached();
+  events_.keep_alive();
+  catalog_events_.keep_alive();
+}
+
+void service_api::close_streams() {
+  events_.close_all();
+  catalog_events_.close_all();
+}
+
+void service_api::publish(std::vector<kit::api_event>&& events) {
+  auto changes
+    = std::stable_partition(events.begin(), events.end(), [](const auto& one) {
+        return one.type != catalog_event_type;
+      });
+  catalog_events_.publish({changes, events.end()});
+  events.erase(changes, events.end());
+  events_.publish(events);
+  callbacks_.publish(machine_.view().context.table.callbacks, events);
+}
+
+kit::route_result service_api::metrics(const kit::api_call& call) const {
+  const auto& request = call.request;
+  auto is_active = call.frontend.is_active();
+  std::vector<metric> all{
+    {"active", "1 for the active scheduler, 0 for any other.",
+     is_active ? 1.0 : 0.0},
+    {"api_requests_total", "Requests to the API.",
+     static_cast<double>(call.frontend.requests())},
+    {"event_streams", "Open event streams.",
+     static_cast<double>(events_.streams())},
+    {"events_total", "Events published.",
+     static_cast<double>(events_.published())},
+    {"callback_failures_total", "Events not delivered to a callback.",
+     static_cast<double>(callbacks_.undelivered())}};
+  if (is_active)
+    add_state_metrics(all, machine_.view());
+  for (auto& one : all)
+    one.name.insert(0, "agora_services_");
+  if (request.target.find("/prometheus") == std::string::npos
+      && field_value(request.headers, "Accept").find("text/plain")
+           == std::string::npos)
+    return {json_response(metrics_as_json(all))};
+  if (is_active)
+    add_framework_metrics(all, machine_.view().directory);
+  return {http_response{200,
+                        {{"Content-Type", "text/plain; version=0.0.4"}},
+                        to_prometheus_text(all)}};
+}
+
+} // namespace agora::service

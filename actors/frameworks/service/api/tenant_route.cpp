@@ -1,0 +1,62 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/kit/api_frontend.hpp"
+#include "actors/frameworks/service/api/route_handlers.hpp"
+#include "runtime/base/words.hpp"
+#include "runtime/http/request_authentication.hpp"
+
+#include <algorithm>
+
+namespace agora::service {
+
+namespace {
+
+/// By its path, or by the name that it has in the catalog.
+const v1::FrameworkStatus* find_tenant(const service_parts& view,
+                                       const std::string& name) {
+  for (const auto& [path, one] : view.directory.tenants_by_path())
+    if (path == name || framework_name_of(path) == name)
+      return one;
+  return nullptr;
+}
+
+} // namespace
+
+kit::route_result forward_to_tenant(const service_parts& view,
+                                    const kit::api_call& call) {
+  auto request = call.request;
+  auto path = parse_target(request.target).value_or(http_target{}).path;
+  auto rest = std::find_if(path.begin() + 1, path.end(), is_api_segment);
+  auto name = join_words({path.begin() + 1, rest}, "/");
+  if (!view.context.table.scope.is_root || rest == path.end())
+    return {
+      message_response(404, "URI not found; a root serves /tenants/NAME/v2")};
+  if (!view.directory.is_known())
+    return {unavailable("The master has not listed the tenants yet")};
+  const auto* tenant = find_tenant(view, name);
+  auto role = tenant != nullptr ? tenant->lineage().declaration().role() : "";
+  if (auto denied
+      = authorize(request.principal, permission::view_metrics, role);
+      denied && authorize(request.principal, permission::read_catalog, role))
+    return {access_response(denied)};
+  if (tenant == nullptr)
+    return {not_found("Tenant", name)};
+  // Another scheduler may have its last address by now.
+  if (tenant->state() != v1::FrameworkStatus::CONNECTED
+      || !is_http_url(tenant->webui_url())
+      || (is_authenticated(request.principal)
+          && !tenant->webui_url().starts_with("https://")))
+    return {
+      unavailable("The scheduler of tenant '" + name + "' is not subscribed")};
+  auto inner = "/" + percent_encode(join_words({rest, path.end()}, "/"));
+  request.target.replace(0, request.target.find('?'), inner);
+  call.frontend.relay(
+    std::move(request),
+    {tenant->webui_url(), role,
+     inner == "/v2/events" || inner == "/agora/catalog/events",
+     "/tenants/" + name},
+    call.reply);
+  return {};
+}
+
+} // namespace agora::service

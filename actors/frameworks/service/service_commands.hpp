@@ -1,0 +1,96 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/deployment/restore_planner.hpp"
+#include "actors/frameworks/service/service_parts.hpp"
+
+namespace agora::service {
+
+/// Every change that a route can make. This is a handle, which is cheap to
+/// copy. The route has checked that what an id names exists.
+class service_commands {
+public:
+  explicit service_commands(service_parts& parts) : parts_(parts) {
+    // nop
+  }
+
+  /// Starts a deployment, unless `found` has errors afterwards.
+  change_outcome deploy(service_change change, findings& found) const {
+    return parts_.deployments.submit(std::move(change), found);
+  }
+
+  /// Deploys deleted services again, on the reservations that they had.
+  change_outcome restore(restore_plan plan, findings& found) const;
+
+  /// Ends a running deployment, and deploys what was there before it.
+  change_outcome roll_back(const std::string& id, findings& found) const {
+    return parts_.deployments.roll_back(id, "rolled back", found);
+  }
+
+  /// Ends a running deployment, and keeps its definitions.
+  void cancel_deployment(const std::string& id) const {
+    parts_.deployments.cancel(id, "cancelled");
+  }
+
+  /// Ends the delay of a service's launches.
+  void reset_delay(const std::string& id) const;
+
+  void stop_instance(const std::string& id,
+                     const std::string& instance_id) const {
+    parts_.instances.stop(*table().find(id), instance_id);
+  }
+
+  /// Gives an instance up without waiting for its agent, and releases its
+  /// reservation if it has one.
+  void wipe_instance(const std::string& id,
+                     const std::string& instance_id) const;
+
+  void release_reservation(const std::string& id) const {
+    parts_.reservations.release(id);
+  }
+
+  /// Sets or removes an app's routing rule. The app need not exist.
+  void set_rule(const std::string& id, std::optional<RuleRecord> rule) const;
+
+  /// Adds or removes a URL that events are sent to.
+  void set_callback(const std::string& url, bool is_subscribed) const;
+
+  /// Whether a managed framework's removal includes its children.
+  void set_recursive_removal(const std::string& id, bool is_recursive) const;
+
+  /// See framework_handler::await_master.
+  void await_master(const std::string& id,
+                    framework_handler::waiter done) const {
+    parts_.frameworks.await_master(id, std::move(done));
+  }
+
+  /// See balancer_handler::take_report.
+  status report_balancer(const std::string& name,
+                         const catalog::Report& report) const {
+    return parts_.balancers.take_report(name, report);
+  }
+
+  void remove_balancer(const std::string& name) const {
+    parts_.balancers.remove(name);
+  }
+
+  /// Returns the catalog, and publishes its changes from now on.
+  catalog::Snapshot follow_catalog() const {
+    return parts_.publisher.snapshot();
+  }
+
+  /// Queues an event of Marathon's event bus.
+  void publish(const std::string& type, json_object fields) const {
+    parts_.context.publish(type, std::move(fields));
+  }
+
+private:
+  service_table& table() const {
+    return parts_.context.table;
+  }
+
+  service_parts& parts_;
+};
+
+} // namespace agora::service

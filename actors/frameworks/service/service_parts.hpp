@@ -1,0 +1,48 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/service/balancing/balancer_handler.hpp"
+#include "actors/frameworks/service/balancing/catalog_publisher.hpp"
+#include "actors/frameworks/service/configuration/file_handler.hpp"
+#include "actors/frameworks/service/deployment/deployment_handler.hpp"
+#include "actors/frameworks/service/deployment/instance_tracker.hpp"
+#include "actors/frameworks/service/deployment/rollout_planner.hpp"
+#include "actors/frameworks/service/placement/agent_directory.hpp"
+#include "actors/frameworks/service/placement/launch_queue.hpp"
+#include "actors/frameworks/service/recovery/orphan_finder.hpp"
+#include "actors/frameworks/service/tenants/cluster_directory.hpp"
+#include "actors/frameworks/service/tenants/framework_handler.hpp"
+
+namespace agora::service {
+
+/// The state and the handlers of a service_machine. Only the machine and its
+/// commands change them; routes read them through a const reference.
+struct service_parts {
+  service_parts(uint64_t seed, service_scope scope)
+    : context(seed, std::move(scope)) {
+    // nop
+  }
+
+  /// What would be done for a service now.
+  rollout_plan plan_of(const service_entry& service) const;
+
+  /// Until when its launches are delayed; in the past if they are not.
+  timestamp delayed_until(const service_entry& service) const;
+
+  service_context context;
+  deployment_handler deployments{context};
+  instance_tracker instances{context};
+  reservation_handler reservations{context};
+  launch_queue launches{context, reservations};
+  agent_directory agents{context};
+  file_handler files{context};
+  balancer_handler balancers{context};
+  catalog_publisher publisher{context};
+  framework_handler frameworks{context, deployments, instances};
+  cluster_directory directory{context};
+  adoption_handler adoptions{context, deployments};
+  orphan_finder orphans{context, instances, reservations, adoptions};
+};
+
+} // namespace agora::service
