@@ -9,7 +9,8 @@ agora_test(actors_frameworks_test
   DEPENDS agora::actors_frameworks_batch agora::actors_frameworks_word_count)
 
 agora_test(actors_service_test
-  SOURCES service/api_test.cpp service/balancing_test.cpp
+  SOURCES service/api_test.cpp service/routes_test.cpp
+          service/balancing_test.cpp
           service/configuration_test.cpp service/daemon_test.cpp
           service/deployment_test.cpp service/numbered_test.cpp
           service/placement_test.cpp service/scenario_test.cpp

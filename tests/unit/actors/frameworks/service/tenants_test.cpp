@@ -114,6 +114,37 @@ protected:
   std::map<std::string, child_status> children;
 };
 
+TEST_F(TenantsTest, AnswerWaitsForTheMastersVerdict) {
+  awaits_master = true;
+  auto first = send({"POST", "/agora/tenants", {}, R"({"id":"a"})", {}});
+  EXPECT_EQ(first->response.status, 0);
+  answer_call();
+  EXPECT_EQ(first->response.status, 200);
+  auto second = send({"POST", "/agora/tenants", {}, R"({"id":"b"})", {}});
+  answer_call("no quota");
+  EXPECT_EQ(second->response.status, 422);
+  EXPECT_THAT(second->response.body, HasSubstr("no quota"));
+}
+
+TEST_F(TenantsTest, RequestsGoOnlyToASubscribedTenant) {
+  const std::string stream = "/tenants/a/v2/events?x";
+  EXPECT_EQ(request("GET", stream).status, 404);
+  run_tenant("a");
+  children["a"].set_has_own_catalog(true);
+  children["a"].set_webui_url("http://a.invalid");
+  set_state("a", child_status::CONNECTED);
+  EXPECT_EQ(field_value(request("GET", stream).raw.headers, "Location"),
+            "http://a.invalid/v2/events?x");
+  EXPECT_THAT(request("GET", "/metrics/prometheus").raw.body,
+              testing::ContainsRegex("framework_subscribed[^ ]*id-a[^ ]* 1"));
+  set_state("a", child_status::DISCONNECTED);
+  EXPECT_EQ(request("GET", stream).status, 503);
+  fail_over();
+  EXPECT_EQ(request("GET", stream).status, 503);
+  EXPECT_EQ(request("GET", "/agora/catalog").status, 503);
+  EXPECT_EQ(request("POST", "/agora/tenants", "{'id':'b'}").status, 503);
+}
+
 TEST_F(TenantsTest, NewSchedulerFinishesACreation) {
   change("POST", "/agora/tenants", "{'id': 'a'}");
   EXPECT_TRUE(offer().empty());
