@@ -2,16 +2,30 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/discovery/discovery_api.hpp"
 
-#include "runtime/base/text_file.hpp"
-#include "runtime/http/cluster_request.hpp"
 #include "runtime/http/request_authentication.hpp"
+#include "runtime/http/route_table.hpp"
 #include "runtime/metrics/metric_text.hpp"
+#include "runtime/security/client_credentials.hpp"
 
 #include <algorithm>
+#include <array>
 
 namespace agora::discovery {
 
 namespace {
+
+enum class served : uint8_t { readiness, metrics, services, help, forwarded };
+
+constexpr auto api_routes = std::to_array<http_route<served>>({
+  {"GET", "status", "get_status", permission::read_catalog, served::readiness},
+  {"GET", "metrics", "read_metrics", permission::view_metrics, served::metrics},
+  {"GET", "catalog/*", "read_catalog", permission::read_catalog,
+   served::services},
+  {"GET", "help", "list_routes", permission::read_catalog, served::help},
+  // The service framework decides on what is forwarded to it.
+  {"", "api/state", "forward", permission::identify, served::forwarded},
+  {"", "api/services/*", "forward", permission::identify, served::forwarded},
+});
 
 http_response json_answer(const json_value& body, int code = 200) {
   return {code, {{"Content-Type", "application/json"}}, to_json(body)};
@@ -69,6 +83,15 @@ http_response metrics_answer(const discovery_machine& machine,
           to_prometheus_text(all)};
 }
 
+http_response forwarded_answer(result<http_response> answer) {
+  if (!answer)
+    return refusal(503, "The service framework did not answer: "
+                          + text_of(answer.error()));
+  keep_fields(answer->headers,
+              {"content-type", "agora-warning", "retry-after", "allow"});
+  return std::move(*answer);
+}
+
 } // namespace
 
 void discovery_api::handle(http_request request, const http_reply_ptr& reply,
@@ -76,31 +99,26 @@ void discovery_api::handle(http_request request, const http_reply_ptr& reply,
   auto target = parse_target(request.target);
   if (!target)
     return reply->send(refusal(400, "The URL has a malformed escape"));
-  const auto& path = target->path;
-  auto whole = join_words(path, "/");
-  // The service framework decides on what is forwarded to it.
-  auto needs
-    = whole == "metrics" ? permission::view_metrics : permission::read_catalog;
-  if (auto denied
-      = authorize(request.principal,
-                  whole.starts_with("api/") ? permission::identify : needs))
+  auto found = find_http_route(api_routes, request.method, target->path);
+  if (auto denied = authorize(request.principal, found.needs()))
     return reply->send(access_response(denied));
-  if (whole == "api/state" || whole == "api/services"
-      || whole.starts_with("api/services/"))
-    forward(std::move(request), *target, reply, machine);
-  else if (whole != "status" && whole != "metrics"
-           && (path.empty() || path[0] != "catalog"))
-    reply->send(refusal(404, "URI not found"));
-  else if (request.method != "GET" && request.method != "HEAD")
-    reply->send(refusal(405, "Method not allowed"));
-  else if (whole == "status")
-    reply->send(status_answer(machine));
-  else if (whole == "metrics")
-    reply->send(metrics_answer(machine, now));
-  else if (!machine.has_catalog())
-    reply->send(refusal(503, "No service framework has answered yet"));
-  else
-    read_catalog(*target, reply, machine.services(), now);
+  if (found.route == nullptr)
+    return reply->send(found.refusal(refusal));
+  switch (found.route->handler) {
+    case served::readiness:
+      return reply->send(status_answer(machine));
+    case served::metrics:
+      return reply->send(metrics_answer(machine, now));
+    case served::help:
+      return reply->send(list_http_routes(api_routes));
+    case served::forwarded:
+      return forward(std::move(request), *target, reply, machine);
+    case served::services:
+      if (!machine.has_catalog())
+        return reply->send(
+          refusal(503, "No service framework has answered yet"));
+      return read_catalog(*target, reply, machine.services(), now);
+  }
 }
 
 void discovery_api::read_catalog(const http_target& target,
@@ -157,26 +175,18 @@ void discovery_api::forward(http_request request, const http_target& target,
   auto via = root != sources.end() && uses_tls() ? root : source;
   if (via->url.empty())
     return reply->send(refusal(503, "The framework has not answered yet"));
-  request.target = via->url
-                   + (via != source ? "/tenants/" + source->framework : "")
-                   + "/" + percent_encode(join_words(target.path, "/"));
+  auto path = (via != source ? "/tenants/" + source->framework : "") + "/"
+              + percent_encode(join_words(target.path, "/"));
   // The client's token, never this process's own.
   auto given
     = parse_authorization(field_value(request.headers, "Authorization"));
   request.headers = {{"Content-Type", "application/json"}};
-  forwarder_.send(
-    std::move(request), with_credentials({}, given ? given->token : ""),
-    [reply](result<http_response> answer) {
-      if (!answer)
-        return reply->send(refusal(503, "The service framework did not answer: "
-                                          + text_of(answer.error())));
-      std::erase_if(answer->headers, [](const auto& header) {
-        auto key = ascii_lower(header.first);
-        return key != "content-type" && key != "agora-warning"
-               && key != "retry-after" && key != "allow";
-      });
-      reply->send(std::move(*answer));
-    });
+  proxy_.forward(std::move(request),
+                 {.origin = via->url,
+                  .target = path,
+                  .token = given ? given->token : "",
+                  .owner = source->framework},
+                 reply, forwarded_answer);
 }
 
 } // namespace agora::discovery

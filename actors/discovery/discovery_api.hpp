@@ -3,8 +3,7 @@
 #pragma once
 
 #include "actors/discovery/discovery_machine.hpp"
-#include "runtime/http/http_client.hpp"
-#include "runtime/http/http_server.hpp"
+#include "runtime/http/http_proxy.hpp"
 
 namespace agora::discovery {
 
@@ -35,7 +34,7 @@ private:
                const http_reply_ptr& reply, const discovery_machine& machine);
 
   std::vector<watch> watches_;
-  http_client forwarder_;
+  http_proxy proxy_;
 };
 
 } // namespace agora::discovery

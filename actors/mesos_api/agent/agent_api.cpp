@@ -48,7 +48,7 @@ void agent_api::add_routes(router& routes) {
       out.object().key(sandboxes_.native()).text(sandboxes_.native()).end();
       return out.finish();
     });
-  for (const std::string path :
+  for (const std::string_view path :
        {"state", "state.json", "containers", "monitor/statistics",
         "monitor/statistics.json"})
     routes.add(

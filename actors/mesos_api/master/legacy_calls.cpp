@@ -133,8 +133,6 @@ constexpr auto legacy_endpoints = std::to_array<legacy_endpoint>({
 
 answer serve_legacy(const legacy_endpoint& endpoint, const exchange& asked,
                     const master_handles& node) {
-  if (auto refusal = check_method(asked.request, endpoint.methods))
-    return *refusal;
   if (auto denied = asked.check_access(
         asked.request.method == "GET" ? permission::view : permission::operate))
     return denied;
@@ -157,10 +155,12 @@ answer serve_legacy(const legacy_endpoint& endpoint, const exchange& asked,
 
 void add_legacy_calls(router& routes, const master_handles& node) {
   for (const auto& endpoint : legacy_endpoints)
-    routes.add(endpoint.path, permission::view, lane::quick,
-               [&endpoint, node](exchange& asked) {
-                 return serve_legacy(endpoint, asked, node);
-               });
+    routes.add(
+      endpoint.path, permission::view, lane::quick,
+      [&endpoint, node](exchange& asked) {
+        return serve_legacy(endpoint, asked, node);
+      },
+      endpoint.methods);
 }
 
 } // namespace agora::mesos

@@ -142,7 +142,8 @@ http_response not_acceptable() {
 
 std::optional<http_response> check_method(const http_request& request,
                                           std::string_view methods) {
-  if (std::ranges::count(split_words(methods, ", "), request.method) > 0)
+  if (methods.empty()
+      || std::ranges::count(split_words(methods, ", "), request.method) > 0)
     return std::nullopt;
   auto refusal
     = text_response(405, "The method must be one of: " + std::string{methods});

@@ -79,7 +79,7 @@ std::optional<codec> accepted_codec(const http_request& request);
 
 http_response not_acceptable();
 
-/// 405, unless the request has one of `methods`: "GET, PUT".
+/// 405, unless the request has one of `methods`: "GET, PUT"; empty for any.
 std::optional<http_response> check_method(const http_request& request,
                                           std::string_view methods);
 

@@ -23,9 +23,28 @@ bool is_cross_site(const http_request& request) {
 
 } // namespace
 
-void router::add(const std::string& path, permission needs, lane where,
-                 route_handler handle) {
-  routes_[path] = {needs, where, std::move(handle)};
+void router::add(std::string_view path, permission needs, lane where,
+                 route_handler handle, std::string_view methods) {
+  routes_.insert(
+    std::ranges::lower_bound(routes_, path, {}, &route_entry::pattern),
+    route_entry{methods, path, path, needs, {where, std::move(handle)}});
+}
+
+const router::route_entry* router::take_route(exchange& asked) const {
+  constexpr size_t longest_route = 3;
+  auto& path = asked.target.path;
+  for (auto length = std::min(path.size(), longest_route); length > 0;
+       --length) {
+    auto prefix = std::span{path}.first(length);
+    auto found = find_http_route(routes_, asked.request.method, prefix);
+    if (!found.allowed.empty())
+      found = find_http_route(routes_, found.allowed.front(), prefix);
+    if (found.route != nullptr) {
+      path.erase(path.begin(), path.begin() + static_cast<ptrdiff_t>(length));
+      return found.route;
+    }
+  }
+  return nullptr;
 }
 
 void router::dispatch(http_request request, http_reply_ptr reply) {
@@ -45,30 +64,28 @@ answer router::route(exchange& asked) {
   auto& path = asked.target.path;
   if (!path.empty() && (path[0] == "master" || path[0] == "slave(1)"))
     path.erase(path.begin());
-  constexpr size_t longest_route = 3;
-  for (auto length = std::min(path.size(), longest_route); length > 0;
-       --length) {
-    auto end = path.begin() + static_cast<ptrdiff_t>(length);
-    auto found = routes_.find(join_words({path.begin(), end}, "/"));
-    if (found == routes_.end())
-      continue;
-    path.erase(path.begin(), end);
-    const auto& [needs, where, handle] = found->second;
-    if (auto denied = asked.check_access(needs))
+  if (const auto* found = take_route(asked)) {
+    if (auto denied = asked.check_access(found->needs))
       return denied;
+    if (auto refusal = check_method(asked.request, found->methods))
+      return *refusal;
+    const auto& [where, handle] = found->handler;
     return where == lane::direct ? handle(asked)
                                  : run(where, std::move(asked), handle);
   }
   // Browsers get the web UI, and other clients the list of endpoints.
-  if (path.empty() && routes_.contains("ui")
+  if (path.empty()
+      && std::ranges::count(routes_, std::string_view{"ui"},
+                            &route_entry::pattern)
+           > 0
       && field_value(asked.request.headers, "Accept").starts_with("text/html"))
     return http_response{307, {{"Location", "/ui/"}}};
   if (auto denied = asked.check_access(permission::identify))
     return denied;
   auto is_help = path.empty() || path[0] == "help";
   std::string text = is_help ? "Endpoints:" : "No such endpoint. There are:";
-  for (const auto& [name, handle] : routes_)
-    text += "\n/" + name;
+  for (const auto& one : routes_)
+    text.append("\n/").append(one.pattern);
   return text_response(is_help ? 200 : 404, text);
 }
 

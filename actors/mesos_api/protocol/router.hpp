@@ -4,8 +4,9 @@
 
 #include "actors/mesos_api/protocol/exchange.hpp"
 #include "runtime/base/thread_pool.hpp"
+#include "runtime/http/route_table.hpp"
 
-#include <map>
+#include <vector>
 
 namespace agora::mesos {
 
@@ -29,10 +30,12 @@ using route_handler = std::function<answer(exchange&)>;
 /// and "/master" or "/slave(1)" may come before it.
 class router {
 public:
+  /// Adds a route. Its texts are not copied.
   /// @param path Without a leading slash.
   /// @param needs What a client needs to reach the handler.
-  void add(const std::string& path, permission needs, lane where,
-           route_handler handle);
+  /// @param methods Such as "GET, PUT". Most of Mesos' routes take any.
+  void add(std::string_view path, permission needs, lane where,
+           route_handler handle, std::string_view methods = {});
 
   /// Answers, on a worker, the requests whose route has failed with
   /// errc::not_leader.
@@ -53,13 +56,19 @@ private:
   void finish(exchange& asked, answer outcome) const;
   answer route(exchange& asked);
 
-  struct route_entry {
-    permission needs;
+  struct lane_handler {
     lane where;
     route_handler handle;
   };
 
-  std::map<std::string, route_entry> routes_;
+  using route_entry = http_route<lane_handler>;
+
+  /// Finds the route of the longest prefix, whatever its methods, and removes
+  /// that prefix from the path. Null if there is none.
+  const route_entry* take_route(exchange& asked) const;
+
+  /// Sorted by path.
+  std::vector<route_entry> routes_;
   route_handler not_leader_;
   thread_pool attached_{512, 64};
   thread_pool downloads_{16, queue_limit, 10};

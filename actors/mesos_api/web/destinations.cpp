@@ -18,8 +18,8 @@ std::string inner_route(const exchange& asked) {
   return path.empty() ? "" : join_words({path.begin() + 1, path.end()}, "/");
 }
 
-destination make_destination(const exchange& asked, std::string origin,
-                             std::string ticket) {
+proxy_destination make_destination(const exchange& asked, std::string origin,
+                                   std::string ticket) {
   const auto& target = asked.request.target;
   auto route = inner_route(asked);
   return {std::move(origin),
@@ -60,8 +60,8 @@ bool serves_apps(const session::FrameworkSummary& framework) {
                     + framework.info().name();
 }
 
-result<destination> services_destination(master_reader& reader,
-                                         const exchange& asked) {
+result<proxy_destination> services_destination(master_reader& reader,
+                                               const exchange& asked) {
   auto parts = split_words(inner_route(asked), "/");
   if (parts.empty() || (parts[0] != "v2" && parts[0] != "agora")
       || std::ranges::count(parts, "..") > 0)
@@ -85,14 +85,14 @@ result<destination> services_destination(master_reader& reader,
     // By the top role: a tenant can add addresses and tenants below it.
     auto role = role_of(one);
     to.owner = "role " + role.substr(0, role.find('/'));
-    to.framework_id = one.info().id().value();
+    require_framework(to, one.info().id().value(), asked.who());
     return to;
   }
   return fail(errc::not_found, "no service framework has this id");
 }
 
-result<destination> agent_destination(master_reader& reader,
-                                      const exchange& asked) {
+result<proxy_destination> agent_destination(master_reader& reader,
+                                            const exchange& asked) {
   auto route = inner_route(asked);
   if (route != "containers" && route != "files/browse" && route != "files/read"
       && route != "files/download")
@@ -120,8 +120,8 @@ result<destination> agent_destination(master_reader& reader,
   return to;
 }
 
-result<destination> leader_destination(const master_handles& node,
-                                       const exchange& asked) {
+result<proxy_destination> leader_destination(const master_handles& node,
+                                             const exchange& asked) {
   const auto& headers = asked.request.headers;
   auto masters = master_reader{node, nullptr}.masters();
   if (!masters)
@@ -131,18 +131,17 @@ result<destination> leader_destination(const master_handles& node,
     auto now = master_reader{node, nullptr}.masters();
     return now && now->leader() != 0 && now->leader() != leader;
   };
-  // One hop only: two masters may each take the other for the leader.
+  // One hop only: two masters may each take the other for the leader. The
+  // leader has no owner, because it applies the owners' limits itself.
   for (const auto& one : masters->masters())
     if (one.number() == masters->leader() && one.has_http_address()
         && one.number() != masters->answered_by()
         && field_value(headers, forwarded_header).empty())
-      return destination{scheme_for(asked) + one.http_address(),
-                         asked.request.target,
-                         given ? given->token : "",
-                         inner_route(asked) == "v2/events",
-                         {},
-                         {},
-                         is_replaced};
+      return proxy_destination{.origin = scheme_for(asked) + one.http_address(),
+                               .target = asked.request.target,
+                               .token = given ? given->token : "",
+                               .is_stream = inner_route(asked) == "v2/events",
+                               .is_replaced = is_replaced};
   return fail(errc::unreachable, "No leader elected");
 }
 

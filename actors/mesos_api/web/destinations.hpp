@@ -21,18 +21,18 @@ bool serves_apps(const session::FrameworkSummary& framework);
 /// to the framework's own role, so its scheduler gains no permission.
 /// @returns errc::not_found, also for a framework that the client may not see;
 ///          errc::unreachable.
-result<destination> services_destination(master_reader& reader,
-                                         const exchange& asked);
+result<proxy_destination> services_destination(master_reader& reader,
+                                               const exchange& asked);
 
 /// For the path AGENT/containers or AGENT/files/... Only that agent accepts the
 /// ticket.
 /// @returns errc::not_found, errc::unreachable.
-result<destination> agent_destination(master_reader& reader,
-                                      const exchange& asked);
+result<proxy_destination> agent_destination(master_reader& reader,
+                                            const exchange& asked);
 
 /// For a request that this master cannot answer, because it does not lead.
 /// @returns errc::unreachable.
-result<destination> leader_destination(const master_handles& node,
-                                       const exchange& asked);
+result<proxy_destination> leader_destination(const master_handles& node,
+                                             const exchange& asked);
 
 } // namespace agora::mesos

@@ -18,8 +18,6 @@ constexpr const char* page_policy
 
 answer serve_ui_file(const std::map<std::string, std::string_view>& files,
                      const exchange& asked) {
-  if (auto refusal = check_method(asked.request, "GET, HEAD"))
-    return *refusal;
   const auto& path = asked.target.path;
   auto found = files.find(path.empty() ? "index.html" : join_words(path, "/"));
   if (found == files.end())
@@ -59,22 +57,22 @@ struct leader_routes {
 
   router& routes;
   master_handles node;
-  std::shared_ptr<forwarder> proxy = std::make_shared<forwarder>();
+  std::shared_ptr<http_proxy> proxy
+    = std::make_shared<http_proxy>(forwarding_limits);
 
   void add(const char* path, const char* methods, permission needs, lane where,
            const handler& handle) const {
-    routes.add(path, needs, where,
-               [methods, handle, own = node,
-                via = proxy](const exchange& asked) -> answer {
-                 if (auto refusal = check_method(asked.request, methods))
-                   return *refusal;
-                 master_reader reader{own, asked.who()};
-                 auto outcome = handle(reader, asked);
-                 if (outcome || code_of(outcome.error()) != errc::not_leader)
-                   return outcome;
-                 auto leader = leader_destination(own, asked);
-                 return leader ? via->forward(asked, *leader) : leader.error();
-               });
+    routes.add(
+      path, needs, where,
+      [handle, own = node, via = proxy](const exchange& asked) -> answer {
+        master_reader reader{own, asked.who()};
+        auto outcome = handle(reader, asked);
+        if (outcome || code_of(outcome.error()) != errc::not_leader)
+          return outcome;
+        auto leader = leader_destination(own, asked);
+        return leader ? forward_to(*via, asked, *leader) : leader.error();
+      },
+      methods);
   }
 
   static handler summary(decltype(&summarize_status) write) {
@@ -90,7 +88,7 @@ struct leader_routes {
     return [find, via = proxy](master_reader& reader,
                                const exchange& asked) -> answer {
       auto to = find(reader, asked);
-      return to ? via->forward(asked, *to) : to.error();
+      return to ? forward_to(*via, asked, *to) : to.error();
     };
   }
 };
@@ -101,7 +99,7 @@ void add_web_api(router& routes, const master_handles& node,
                  const std::map<std::string, std::string_view>& files) {
   // The page has the login, and no data.
   routes.add("ui", permission::none, lane::direct,
-             std::bind_front(serve_ui_file, files));
+             std::bind_front(serve_ui_file, files), "GET, HEAD");
   routes.add("agora/whoami", permission::identify, lane::direct,
              describe_client);
   routes.add("agora/usage", permission::view_cluster, lane::quick,
