@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "tests/support/child_process.hpp"
 #include "tests/support/gate.hpp"
+#include "tests/support/programs.hpp"
 #include "tests/support/reserved_address.hpp"
 #include "tests/support/scratch_directory.hpp"
 
@@ -32,42 +32,21 @@ protected:
       ::kill(shim_, SIGKILL);
   }
 
-  struct command_result {
-    int code = -1;
-    std::string out;
-    std::string err;
-  };
-
   /// For agents that are started from now on. The wrapper is a command that
   /// executes its arguments.
   std::vector<std::string> agent_wrapper;
   std::vector<std::string> agent_flags;
   std::string agent_resources = "cpus:4;mem:1024;disk:1024";
 
-  static std::string program(const std::string& name) {
-    auto* directory = std::getenv("AGORA_BIN_DIR");
-    AGORA_CHECK(directory != nullptr);
-    return std::string{directory} + "/" + name;
-  }
-
   /// Starts the master, again on the same data and port if it ran before.
   void start_master(std::vector<std::string> flags = {}) {
     if (!flags.empty())
       master_flags_ = flags;
-    auto log = file("master.log");
-    std::filesystem::remove(log);
-    std::vector<std::string> arguments{
-      program("agorad"), "master",       "--listen",   address_,
-      "--work-dir",      file("master"), "--log-file", log};
+    flags = master_flags_;
     if (bootstraps_)
-      arguments.emplace_back("--bootstrap");
-    arguments.insert(arguments.end(), master_flags_.begin(),
-                     master_flags_.end());
-    master_ = std::make_unique<child_process>(arguments);
-    ASSERT_TRUE(eventually([&] {
-      return contents(log).find("master up listen=") != std::string::npos;
-    }))
-      << contents(log);
+      flags.emplace_back("--bootstrap");
+    master_ = launch_node({"master", file("master"), address_, flags});
+    ASSERT_TRUE(logs("master", "master up listen="));
   }
 
   /// Starts the master again, without --bootstrap from now on: as one that
@@ -84,24 +63,16 @@ protected:
   /// Starts the agent of this name, again on the same data if it ran before.
   void start_agent(const std::string& name) {
     begin_agent(name);
-    auto log = file(name + ".log");
-    ASSERT_TRUE(eventually([&] {
-      return contents(log).find("agent attached") != std::string::npos;
-    }))
-      << contents(log);
+    ASSERT_TRUE(logs(name, "agent attached"));
   }
 
   /// Likewise, and does not wait until it has attached.
   void begin_agent(const std::string& name) {
-    auto log = file(name + ".log");
-    std::filesystem::remove(log);
-    auto arguments = agent_wrapper;
-    arguments.insert(arguments.end(),
-                     {program("agorad"), "agent", "--master", address_,
-                      "--listen", "127.0.0.1:0", "--work-dir", file(name),
-                      "--log-file", log, "--resources", agent_resources});
-    arguments.insert(arguments.end(), agent_flags.begin(), agent_flags.end());
-    agents_[name] = std::make_unique<child_process>(std::move(arguments));
+    auto flags = agent_flags;
+    flags.insert(flags.begin(),
+                 {"--master", address_, "--resources", agent_resources});
+    agents_[name] = launch_node(
+      {"agent", file(name), "127.0.0.1:0", flags, {}, agent_wrapper});
   }
 
   const std::string& master_address() const {
@@ -127,17 +98,13 @@ protected:
   }
 
   /// Runs the admin tool to its end.
-  command_result agora(std::vector<std::string> arguments) {
-    auto tool = start_agora(std::move(arguments));
-    command_result result;
-    result.code = tool->wait(std::chrono::seconds{60});
-    result.out = tool->out();
-    result.err = tool->err();
-    return result;
+  ended_program agora(std::vector<std::string> arguments) {
+    arguments.insert(arguments.begin(), "agora");
+    return run_program(std::move(arguments), {"AGORA_MASTER=" + address_});
   }
 
   /// Runs a shell command as a task, to its end.
-  command_result run_shell(const std::string& command) {
+  ended_program run_shell(const std::string& command) {
     return agora({"run", "--", "/bin/sh", "-c", command});
   }
 
@@ -227,26 +194,6 @@ protected:
 
   std::string file(const std::string& name) const {
     return scratch_.file(name);
-  }
-
-  static std::string contents(const std::string& path) {
-    std::ifstream in{path};
-    std::ostringstream all;
-    all << in.rdbuf();
-    return all.str();
-  }
-
-  /// Asks until the answer is yes; false after `deadline`.
-  template <class Predicate>
-  static bool eventually(Predicate predicate, std::chrono::seconds deadline
-                                              = std::chrono::seconds{40}) {
-    auto end = std::chrono::steady_clock::now() + deadline;
-    while (!predicate()) {
-      if (std::chrono::steady_clock::now() >= end)
-        return false;
-      ::poll(nullptr, 0, 10);
-    }
-    return true;
   }
 
 private:

@@ -15,14 +15,9 @@ using testing::Not;
 
 class ClusterRestoreTest : public two_masters_fixture {
 protected:
-  command_result restore(std::vector<std::string> arguments) {
-    arguments.insert(arguments.begin(), {program("agorad"), "restore"});
-    child_process child{arguments};
-    command_result result;
-    result.code = child.wait(std::chrono::seconds{60});
-    result.out = child.out();
-    result.err = child.err();
-    return result;
+  ended_program restore(std::vector<std::string> arguments) {
+    arguments.insert(arguments.begin(), {"agorad", "restore"});
+    return run_program(std::move(arguments));
   }
 
   /// Of the master that runs: "1.7".

@@ -15,15 +15,9 @@ protected:
 
   /// Starts master 2, on the directory that it had if it ran before.
   void start_second() {
-    auto log = file("second.log");
-    std::filesystem::remove(log);
-    second_ = std::make_unique<child_process>(std::vector<std::string>{
-      program("agorad"), "master", "--id", "2", "--work-dir", file("second"),
-      "--listen", second_address(), "--log-file", log});
-    ASSERT_TRUE(eventually([&] {
-      return contents(log).find("master up listen=") != std::string::npos;
-    }))
-      << contents(log);
+    second_ = launch_node(
+      {"master", file("second"), second_address(), {"--id", "2"}});
+    ASSERT_TRUE(logs("second", "master up listen="));
   }
 
   void kill_second() {
@@ -31,7 +25,7 @@ protected:
     ASSERT_NE(second_->wait(), -1);
   }
 
-  command_result add_second() {
+  ended_program add_second() {
     return agora({"masters", "add", "2=" + second_address()});
   }
 

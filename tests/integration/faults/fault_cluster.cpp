@@ -9,7 +9,6 @@
 #include <cstdlib>
 #include <fstream>
 #include <set>
-#include <sstream>
 #include <unistd.h>
 
 namespace agora {
@@ -18,12 +17,6 @@ namespace {
 
 constexpr auto user = "user";
 constexpr auto other_user = "other-user";
-
-std::string path_of(const std::string& name) {
-  auto* directory = std::getenv("AGORA_BIN_DIR");
-  AGORA_CHECK(directory != nullptr);
-  return std::string{directory} + "/" + name;
-}
 
 std::string agent_name(int agent) {
   return "agent-" + std::to_string(agent);
@@ -80,29 +73,16 @@ void fault_cluster::start_master(int number) {
   std::string peers;
   for (int i = 1; i <= masters; ++i)
     peers += (i == 1 ? "" : ",") + std::to_string(i) + "=" + address_of(i);
-  auto log = scratch_.file(name + ".log");
-  std::filesystem::remove(log);
-  std::vector<std::string> arguments{path_of("agorad"),
-                                     "master",
-                                     "--id",
-                                     std::to_string(number),
-                                     "--peers",
-                                     peers,
-                                     "--listen",
-                                     address_of(number),
-                                     "--insecure-listen",
-                                     "--work-dir",
-                                     scratch_.file(name),
-                                     "--log-file",
-                                     log,
-                                     "--end-with-parent",
-                                     std::to_string(getpid())};
+  std::vector<std::string> arguments{
+    "--id=" + std::to_string(number), "--peers=" + peers, "--insecure-listen",
+    "--end-with-parent=" + std::to_string(getpid())};
   if (number == 1)
     arguments.emplace_back("--bootstrap");
   fault_network::visit there{*network_, name};
   masters_[number].reset();
   masters_[number]
-    = std::make_unique<child_process>(arguments, environments_[number]);
+    = launch_node({"master", scratch_.file(name), address_of(number), arguments,
+                   environments_[number]});
 }
 
 void fault_cluster::kill_master(int number) {
@@ -114,12 +94,12 @@ void fault_cluster::start_agent(int agent) {
   auto name = agent_name(agent);
   fault_network::visit there{*network_, name};
   agents_[agent].reset();
-  agents_[agent] = std::make_unique<child_process>(std::vector<std::string>{
-    path_of("agorad"), "agent", "--master", addresses(), "--listen",
-    network_->address(name) + ":7051", "--insecure-listen", "--work-dir",
-    scratch_.file(name), "--log-file", scratch_.file(name + ".log"),
-    "--end-with-parent", std::to_string(getpid()), "--resources",
-    "cpus:4;mem:4096;disk:4096"});
+  agents_[agent] = launch_node(
+    {"agent",
+     scratch_.file(name),
+     network_->address(name) + ":7051",
+     {"--master", addresses(), "--insecure-listen", "--end-with-parent",
+      std::to_string(getpid()), "--resources", "cpus:4;mem:4096;disk:4096"}});
 }
 
 std::string fault_cluster::log_of(int master) const {
@@ -158,24 +138,19 @@ fault_cluster::names fault_cluster::all_but(const names& those) {
   return rest;
 }
 
-fault_cluster::ended fault_cluster::agora(std::vector<std::string> arguments,
-                                          const std::string& only) const {
-  arguments.insert(arguments.begin(), {path_of("agora"), "--master",
-                                       only.empty() ? addresses() : only});
+ended_program fault_cluster::agora(std::vector<std::string> arguments,
+                                   const std::string& only) const {
+  arguments.insert(arguments.begin(),
+                   {"agora", "--master", only.empty() ? addresses() : only});
   fault_network::visit there{*network_, user};
-  child_process tool{std::move(arguments)};
-  ended result;
-  result.code = tool.wait(std::chrono::seconds{60});
-  result.out = tool.out();
-  result.err = tool.err();
-  return result;
+  return run_program(std::move(arguments));
 }
 
 std::unique_ptr<child_process>
 fault_cluster::start_program(const std::string& name,
                              std::vector<std::string> arguments,
                              const std::string& machine) {
-  arguments.insert(arguments.begin(), path_of(name));
+  arguments.insert(arguments.begin(), program(name));
   fault_network::visit there{*network_, machine};
   return std::make_unique<child_process>(std::move(arguments));
 }
@@ -308,13 +283,6 @@ std::vector<std::string> fault_cluster::noted_starts() const {
   for (std::string line; std::getline(in, line);)
     lines.push_back(line);
   return lines;
-}
-
-std::string fault_cluster::contents(const std::string& path) {
-  std::ifstream in{path};
-  std::stringstream all;
-  all << in.rdbuf();
-  return all.str();
 }
 
 } // namespace agora

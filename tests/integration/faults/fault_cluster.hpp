@@ -3,7 +3,7 @@
 #pragma once
 
 #include "tests/integration/faults/fault_network.hpp"
-#include "tests/support/child_process.hpp"
+#include "tests/support/programs.hpp"
 #include "tests/support/scratch_directory.hpp"
 
 #include "agora/session/tool.pb.h"
@@ -29,12 +29,6 @@ protected:
 
   static constexpr int masters = 3;
   static constexpr int agents = 2;
-
-  struct ended {
-    int code = -1;
-    std::string out;
-    std::string err;
-  };
 
   /// Skips the test where there can be no such network.
   void SetUp() override;
@@ -92,8 +86,8 @@ protected:
   /// Runs the admin tool to its end, on the user's machine. It takes 3 s to see
   /// that a machine is not reached, so it needs its usual 10 s where some are
   /// not.
-  ended agora(std::vector<std::string> arguments,
-              const std::string& only_master = {}) const;
+  ended_program agora(std::vector<std::string> arguments,
+                      const std::string& only_master = {}) const;
 
   /// Starts one of our programs there, or on another machine.
   std::unique_ptr<child_process>
@@ -146,20 +140,6 @@ protected:
 
   /// What one of them has asked and was answered.
   std::string history(int which) const;
-
-  template <class Condition>
-  static bool eventually(Condition condition, std::chrono::seconds within
-                                              = std::chrono::seconds{40}) {
-    auto end = std::chrono::steady_clock::now() + within;
-    while (!condition()) {
-      if (std::chrono::steady_clock::now() >= end)
-        return false;
-      ::poll(nullptr, 0, 20);
-    }
-    return true;
-  }
-
-  static std::string contents(const std::string& path);
 
   scratch_directory scratch_;
 

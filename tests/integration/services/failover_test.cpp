@@ -72,10 +72,8 @@ TEST_F(UpgradeFailoverTest, SurvivesKillOfTheLeadingMaster) {
   for (size_t i = 0; i < followers.size(); ++i) {
     auto id = std::to_string(i + 2);
     auto address = follower_addresses.at(i).text();
-    followers.at(i) = std::make_unique<child_process>(std::vector<std::string>{
-      program("agorad"), "master", "--id", id, "--work-dir",
-      file("master-" + id), "--listen", address, "--log-file",
-      file("master-" + id + ".log")});
+    followers.at(i)
+      = launch_node({"master", file("master-" + id), address, {"--id", id}});
     ASSERT_TRUE(logs("master-" + id, "master up"));
     ASSERT_EQ(agora({"masters", "add", id.append("=").append(address)}).code,
               0);

@@ -68,8 +68,8 @@ protected:
   }
 
   /// `agora app deploy` of YAML, or of JSON.
-  command_result deploy(const std::string& definition,
-                        const std::vector<std::string>& flags = {"--wait"}) {
+  ended_program deploy(const std::string& definition,
+                       const std::vector<std::string>& flags = {"--wait"}) {
     std::ofstream{file("definition")} << definition;
     std::vector<std::string> words{"app", "deploy", file("definition"),
                                    "--wait-timeout", "50s"};

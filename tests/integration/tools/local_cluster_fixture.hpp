@@ -3,7 +3,7 @@
 #pragma once
 
 #include "runtime/base/check.hpp"
-#include "tests/support/child_process.hpp"
+#include "tests/support/programs.hpp"
 #include "tests/support/scratch_directory.hpp"
 
 #include <gtest/gtest.h>
@@ -12,34 +12,10 @@
 #include <cstdlib>
 #include <fstream>
 #include <memory>
-#include <poll.h>
 #include <string>
 #include <vector>
 
 namespace agora {
-
-/// The path of one of our programs.
-inline std::string program(const std::string& name) {
-  const auto* folder = std::getenv("AGORA_BIN_DIR");
-  AGORA_CHECK(folder != nullptr);
-  return std::string{folder} + "/" + name;
-}
-
-/// What a program that has ended left behind.
-struct ended_program {
-  int code = -1;
-  std::string out;
-  std::string err;
-};
-
-/// Runs one of our programs to its end.
-inline ended_program run_program(std::vector<std::string> arguments,
-                                 std::vector<std::string> environment = {}) {
-  arguments.front() = program(arguments.front());
-  child_process child{std::move(arguments), std::move(environment)};
-  auto code = child.wait(std::chrono::seconds{30});
-  return {code, child.out(), child.err()};
-}
 
 /// A cluster of real processes on this machine, below a scratch directory, on
 /// a port that the system chose.
@@ -82,18 +58,6 @@ protected:
     arguments.insert(arguments.begin(),
                      {"agora", "--master", master_address()});
     return run_program(std::move(arguments));
-  }
-
-  /// Asks again and again until `condition` holds or 30 s have passed.
-  template <class Condition>
-  static bool eventually(Condition condition) {
-    auto end = std::chrono::steady_clock::now() + std::chrono::seconds{30};
-    while (!condition()) {
-      if (std::chrono::steady_clock::now() >= end)
-        return false;
-      ::poll(nullptr, 0, 20);
-    }
-    return true;
   }
 
   /// The pid of the newest process of that part.
