@@ -164,16 +164,20 @@ void source_follower::move_on(const std::string& why, steady_time now) {
 
 void source_follower::take_snapshot(const std::string& body, steady_time now) {
   catalog::Snapshot snapshot;
+  std::string wrong;
   if (from_json(body, snapshot, catalog_limits)
       || !is_token(snapshot.epoch(), "", 64)
-      || !is_framework_name(snapshot.framework())) {
-    disconnect(url() + " is not a service framework of Agora", now);
+      || !is_framework_name(snapshot.framework()))
+    wrong = " is not a service framework of Agora";
+  else if (!framework_.empty() && snapshot.framework() != framework_)
+    wrong = " is not " + framework_ + " any more";
+  // Another server may have got the address that the scheduler had.
+  if (!wrong.empty()) {
+    disconnect(url() + wrong, now);
+    leader_.clear();
     url_index_ = (url_index_ + 1) % urls_.size();
     return;
   }
-  // Another scheduler may have got the address that this one's had.
-  if (!framework_.empty() && snapshot.framework() != framework_)
-    return disconnect(url() + " is not " + framework_ + " any more", now);
   position_ = {snapshot.epoch(), snapshot.sequence()};
   snapshot_timeouts_ = 0;
   is_open_ = false;

@@ -138,5 +138,30 @@ TEST(ServiceCatalog, WatchListsRemovalsAndIsCompleteForAnUnknownPosition) {
     EXPECT_TRUE(services.view(unknown)["complete"].is_true());
 }
 
+TEST_F(DiscoveryMachineTest, ReportsAnOutputsErrorAndFindingsOnce) {
+  snapshot(0, "f", {sample("/a", {}, 1, 80)});
+  snapshot(1, "g", {});
+  output_report failed;
+  failed.error = "broken";
+  failed.findings.emplace()["f:a"].emplace_back().reason = "port in use";
+  sync(0, failed);
+  auto report = machine.take_source_report(0).value_or(balancer_report{});
+  ASSERT_TRUE(report.findings);
+  EXPECT_EQ(report.summary.outputs(0).error(), "broken");
+  EXPECT_FALSE(report.summary.outputs(0).has_sequence());
+  EXPECT_EQ(report.findings->items(0).id(), "/a");
+  EXPECT_EQ(report.findings->items(0).output(), "haproxy");
+  EXPECT_FALSE(machine.take_source_report(0));
+}
+
+TEST(ServiceCatalog, ListsOnlyReadyInstancesThatHaveThePort) {
+  auto service = sample("/a");
+  auto ready = service.instances(0);
+  (*service.add_instances() = ready).set_state(catalog::Instance::DRAINING);
+  (*service.add_instances() = ready).clear_ports();
+  auto view = service_view(service);
+  EXPECT_EQ(view["ports"].items()[0]["endpoints"].items().size(), 1U);
+}
+
 } // namespace
 } // namespace agora::discovery

@@ -225,5 +225,43 @@ TEST_F(RouteTableTest, ChangeOfAnInstanceTouchesOnePool) {
   EXPECT_TRUE(changes["f:a"]->backends.at("f:a:0").servers.empty());
 }
 
+TEST(AppRoutes, ATcpPortTakesNoHttpLabel) {
+  for (const auto& [key, value] :
+       sample_labels{{"0_VHOST", "a"},
+                     {"0_USE_HSTS", "y"},
+                     {"0_REDIRECT_TO_HTTPS", "1"},
+                     {"0_HTTP_BACKEND_PROXYPASS_PATH", "/a"}})
+    EXPECT_THAT(refusal_of({{key, value}, {"0_MODE", "tcp"}}),
+                HasSubstr("HAPROXY_0_MODE"))
+      << key;
+}
+
+TEST(AppRoutes, SaysWhyAPortIsNotBalanced) {
+  auto app
+    = sample("/a", {{"0_MODE", "tcp"}, {"2_ENABLED", "no"}}).definition();
+  app.set_rule("hdr(host) -i a");
+  app.add_ports()->set_protocol("udp");
+  app.add_ports()->set_service_port(80);
+  EXPECT_TRUE(read_routes(app, {})->ports.empty());
+  EXPECT_THAT(read_routes(app, {})->notes,
+              testing::ElementsAre(HasSubstr("HAPROXY_0_PORT"),
+                                   HasSubstr("UDP"), HasSubstr("its rule")));
+  for (int i = 0; i < 10; ++i)
+    app.add_ports();
+  EXPECT_EQ(read_routes(app, {})->notes.back(), "there are more notes");
+}
+
+TEST_F(RouteTableTest, SaysWhyAnAppGetsNoTraffic) {
+  auto doubled = sample("/doubled", {{"0_VHOST", "a"}, {"1_VHOST", "a"}});
+  doubled.mutable_definition()->add_ports();
+  put(doubled);
+  auto unresolved = sample("/unresolved", {{"0_VHOST", "b"}});
+  unresolved.mutable_instances(0)->clear_address();
+  put(unresolved);
+  EXPECT_FALSE(routed().contains("f:doubled:0"));
+  EXPECT_THAT(reason("f/doubled"), HasSubstr("two of its ports"));
+  EXPECT_THAT(reason("f/unresolved"), HasSubstr("cannot resolve"));
+}
+
 } // namespace
 } // namespace agora::discovery

@@ -92,5 +92,25 @@ TEST_F(SourceFollowerTest, SendsFindingsOnceAndLeavesADeposedScheduler) {
   EXPECT_EQ(next().tag.kind, exchange_kind::snapshot);
 }
 
+TEST_F(SourceFollowerTest, LeavesALeadersAddressThatAnotherServerHasTaken) {
+  for (const auto* body : {"<html>", R"({"framework":"g","epoch":"e"})"}) {
+    follower = source_follower{{"http://a"}, "me", "f"};
+    answer(open_stream(),
+           http_response{307, {{"X-Marathon-Leader", "http://c"}}});
+    answer(next(), http_response{410});
+    answer(next(), http_response{200, {}, body});
+    EXPECT_EQ(next().request.target, "http://a/agora/catalog") << body;
+  }
+}
+
+TEST_F(SourceFollowerTest, RepeatsTheFindingsOfARefusedReport) {
+  open_stream();
+  follower.set_report({{}, std::make_shared<catalog::Findings>()});
+  answer(next(), http_response{403, {}, "no"});
+  EXPECT_THAT(follower.take_update().value_or(source_update{}).error,
+              testing::HasSubstr("refused"));
+  EXPECT_THAT(next().request.body, testing::HasSubstr("findings"));
+}
+
 } // namespace
 } // namespace agora::discovery
