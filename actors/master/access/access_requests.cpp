@@ -52,8 +52,9 @@ status check_policy(const session::TaskPolicy& policy) {
     if (!is_token(user, "._-:@", 64))
       return bad_request(quoted_excerpt(user) + " is no user");
   for (const auto& path : policy.host_paths())
-    if (!path.starts_with('/')
-        || (path.find(':') != std::string::npos && !path.ends_with(":ro")))
+    if (auto colon = path.find(':');
+        !path.starts_with('/')
+        || (colon != std::string::npos && path.substr(colon) != ":ro"))
       return bad_request("the host path " + quoted_excerpt(path)
                          + " must be /PATH or /PATH:ro");
   for (const auto& name : policy.capabilities())

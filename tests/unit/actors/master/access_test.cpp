@@ -1,9 +1,12 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/master/access/launch_access.hpp"
 #include "actors/master/access/request_access.hpp"
 #include "actors/master/operator/operator_table.hpp"
+#include "tests/support/master_bench.hpp"
 
 #include <gmock/gmock.h>
+#include <google/protobuf/text_format.h>
 
 namespace agora {
 
@@ -111,6 +114,165 @@ TEST(AuditLog, RefusalsDoNotPushChangesOut) {
   auto kept = table.range(access_keys::audit);
   EXPECT_EQ(std::ranges::distance(kept), access_table::audit_limit + 1);
   EXPECT_FALSE(kept.begin()->second.audit().has_refusal());
+}
+
+class SecureMasterTest : public testing::Test {
+protected:
+  template <class Message>
+  static Message parse(const std::string& text) {
+    Message made;
+    EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(text, &made))
+      << text;
+    return made;
+  }
+
+  static principal_ptr principal(const std::string& text) {
+    return std::make_shared<Principal>(parse<Principal>(text));
+  }
+
+  session::ToolResponse ask(const std::string& request) {
+    return bench.ask(parse<ToolRequest>(request));
+  }
+
+  /// Why the tenant may not launch this task; "allowed" if it may.
+  std::string screen(const std::string& text) {
+    auto task = parse<v1::TaskInfo>(text);
+    const framework_record framework{};
+    auto bad
+      = launch_screen{bench.state(), authority.get(), tenant, framework, "a/b"}
+          .screen(task, nullptr);
+    return bad ? text_of(bad) : "allowed";
+  }
+
+  principal_ptr tenant = principal("level: OPERATOR role: 'a' name: 't'");
+  std::shared_ptr<cluster_authority> authority
+    = std::make_shared<cluster_authority>(cluster_key::generate({}), nullptr,
+                                          authority_settings{});
+  test::master_bench bench{[this] {
+    master_settings settings;
+    settings.authority = authority;
+    return settings;
+  }()};
+};
+
+/// Inputs in Protobuf's text format, each with a part of its verdict.
+using access_cases = std::vector<std::pair<std::string, std::string>>;
+
+TEST_F(SecureMasterTest, RefusesMalformedTokensPoliciesAndSecrets) {
+  const std::string policy = "set_policy { role: 'a' users: 'u' ";
+  const std::string large(70'000, 'x');
+  for (const auto& [request, why] : access_cases{
+         {"create_token { level: MASTER }", "no token has the level"},
+         {"create_token { level: ADMIN role: 'a' }", "cannot be limited"},
+         {"create_token { level: OPERATOR role: '*' }", "cannot be limited"},
+         {"create_token { level: VIEWER name: 'a b' }", "a token's name"},
+         {"create_token { level: VIEWER ttl_ns: 0 }", "the ttl"},
+         {"revoke: 'a b'", "is no id"},
+         {policy + "users: 'a b' }", "is no user"},
+         {policy + "users: '" + large + "' }", "16 KiB"},
+         {policy + "host_paths: 'srv' }", "must be /PATH"},
+         {policy + "host_paths: '/srv:rw' }", "must be /PATH"},
+         {policy + "host_paths: '/srv:/data:ro' }", "must be /PATH"},
+         {policy + "capabilities: 'FLY' }", "FLY"},
+         {"set_secret { role: 'a' name: 'a b' value: '' }", "a secret's name"},
+         {"set_secret { role: 'a' name: 'n' value: '" + large + "' }", "KiB"}})
+    EXPECT_THAT(ask(request).error().text(), testing::HasSubstr(why))
+      << request.substr(0, 80);
+}
+
+TEST_F(SecureMasterTest, HoldsLaunchesToTheInheritedPolicy) {
+  ASSERT_FALSE(ask("set_policy { role: 'a' users: 'u' capabilities: 'NET_RAW' "
+                   "host_paths: ['/ro:ro', '/rw'] }")
+                 .has_error());
+  auto in = [](const std::string& text) {
+    return "container { type: MESOS " + text + " }";
+  };
+  auto mount = [&](const std::string& text) {
+    return in("volumes { container_path: '/m' host_path: " + text + " }");
+  };
+  auto image = [&](const std::string& name) {
+    return in("mesos { image { type: DOCKER docker { name: '" + name + "' }}}");
+  };
+  auto secret = [](const std::string& text) {
+    return "command { environment { variables { secret { " + text + " }}}}";
+  };
+  const std::string grant = "linux_info { effective_capabilities { ";
+  for (const auto& [task, verdict] : access_cases{
+         {"command { uris { value: 'file:///ro/x' } }", "allowed"},
+         {"command { uris { value: '/rob/x' } }", "the host path"},
+         {"command { uris { value: '/ro/x/../y' } }", "the host path"},
+         {"health_check { command { user: '' } }", "an empty user"},
+         {"more_health_checks { command { user: 'root' } }", "the user"},
+         {"executor { command { user: 'root' } }", "the user"},
+         {mount("'/rw/' mode: RW"), "allowed"},
+         {mount("'/ro' mode: RW"), "writing to"},
+         {mount("'/rw/x' mode: RO"), "the host path"},
+         {image("oci:/ro/i:1"), "allowed"},
+         {image("oci:/rw/i"), "a writable host path"},
+         {image("oci:/other"), "the host path"},
+         {in("rlimit_info { rlimits { type: RLMT_NICE } }"), "its priority"},
+         {in(grant + "capabilities: NET_RAW }}"), "allowed"},
+         {in(grant + "capabilities: SYS_ADMIN }}"), "the capabilities"},
+         {secret("reference { name: 'n' }"), "has no secret"},
+         {secret("value { data: 'a\\0' }"), "no zero byte"},
+         {"health_check { " + secret("") + " }", "a check cannot"},
+         {"executor {} " + secret(""), "give them to the executor"}})
+    EXPECT_THAT(screen(task), testing::HasSubstr(verdict)) << task;
+}
+
+TEST_F(SecureMasterTest, AStandbyDoesNotRefuseWhatItMayNotKnowYet) {
+  const wall_time now{
+    std::chrono::nanoseconds{bench.state().last_proposed_ns()}};
+  auto verdict = [&](const std::string& token, bool leads) {
+    auto who = credential_table{bench.state(), leads}.check_token(
+      authority->key(), token, "", now);
+    return who ? errc::none : code_of(who.error());
+  };
+  auto ticket = [&](const std::string& claims) {
+    return sign_token(authority->key().token_key(), *principal(claims));
+  };
+  auto id = make_token_id(now);
+  for (const auto& token :
+       {make_stored_token(id, "x"), ticket("framework_id: 'f'"),
+        ticket("is_stored: true id: '" + id + "'")}) {
+    EXPECT_EQ(verdict(token, false), errc::not_leader);
+    EXPECT_EQ(verdict(token, true), errc::unauthenticated);
+  }
+  EXPECT_EQ(verdict(make_stored_token("fffffffff", "x"), false),
+            errc::unauthenticated);
+  EXPECT_EQ(verdict(authority->key().first_admin_token(), false), errc::none);
+}
+
+TEST_F(SecureMasterTest, ATenantsSchedulerStaysWithinItsRole) {
+  const std::string child = "set_child { child { name: 'a/c' role: ";
+  for (const auto& [call, verdict] : access_cases{
+         {"watch_frameworks { whole_cluster: true }", "the whole cluster"},
+         {child + "'a/c' tenancy {} } }", "allowed"},
+         {child + "'a/c' } force: true }", "the whole cluster"},
+         {child + "'a' tenancy {} } }", "the whole cluster"},
+         {child + "'b' } }", "that role"},
+         {child + "'a/c' tenancy { guarantees { key: 'cpus' value: 1 } } } }",
+          "no guarantee"}}) {
+    auto bad = authorize_call(tenant, parse<v1::scheduler::Call>(call),
+                              framework_id{"f"}, bench.state());
+    EXPECT_THAT(bad ? text_of(bad) : "allowed", testing::HasSubstr(verdict))
+      << call;
+  }
+}
+
+TEST_F(SecureMasterTest, AnswersHideOtherTenants) {
+  for (const auto& [whole, shown] : access_cases{
+         {"offers { offers {} }", "offers { }"},
+         {"machines { answers {} }", "machines { }"},
+         {"forecast { warnings: 'b' roles { role: 'b' } }", "forecast { }"},
+         {"explanation { agents { detail: 'b' free { reservations { role: 'b' "
+          "} } } }",
+          "explanation { agents { } }"},
+         {"metrics {}", "not for tenants"}}) {
+    auto response = parse<session::ToolResponse>(whole);
+    restrict_response(*tenant, bench.state(), *authority, response);
+    EXPECT_THAT(response.ShortDebugString(), testing::HasSubstr(shown));
+  }
 }
 
 } // namespace

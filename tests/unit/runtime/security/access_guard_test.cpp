@@ -1,6 +1,11 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/security/access_guard.hpp"
+#include "runtime/security/certificates.hpp"
+#include "runtime/security/client_credentials.hpp"
+#include "runtime/security/cluster_key.hpp"
+#include "runtime/security/private_file.hpp"
+#include "tests/support/scratch_directory.hpp"
 
 #include <gmock/gmock.h>
 
@@ -73,6 +78,72 @@ TEST_F(AccessGuardTest, AStreamEndsOnRevocationButNotOnAnOutage) {
     guard_->recheck(false);
     EXPECT_EQ(ended, verdict == errc::unauthenticated ? 1 : 0);
   }
+}
+
+TEST_F(AccessGuardTest, AnOversizedTokenReachesNoMaster) {
+  EXPECT_EQ(attempt(std::string(5000, 'x')), errc::unauthenticated);
+  EXPECT_EQ(checks_, 0);
+}
+
+TEST_F(AccessGuardTest, ReturnedRecordsComeFirstAndAreBounded) {
+  attempt("bad", "10.0.0.1");
+  auto unsent = guard_->take_audit();
+  attempt("bad", "10.0.0.2");
+  guard_->return_audit(unsent);
+  unsent = guard_->take_audit();
+  ASSERT_EQ(unsent.size(), 2U);
+  EXPECT_EQ(unsent[0].address(), "10.0.0.1");
+  unsent.resize(1500);
+  guard_->return_audit(unsent);
+  EXPECT_EQ(guard_->take_audit().size(), 1000U);
+}
+
+TEST(ClientCredentials, NamesWhatIsWrongWithItsFiles) {
+  const scratch_directory scratch;
+  auto refusal = [&](const std::string& ca, const char* token) {
+    EXPECT_FALSE(write_private_file(scratch.file("ca"), ca));
+    EXPECT_FALSE(write_private_file(scratch.file("token"), token));
+    auto read = read_credentials(scratch.file("ca"), scratch.file("token"));
+    return read ? "" : text_of(read.error());
+  };
+  auto ca = certificates_in(make_authority({}));
+  EXPECT_EQ(refusal(ca, "word\n"), "");
+  EXPECT_THAT(refusal("", "word"), testing::EndsWith("ca is empty"));
+  EXPECT_THAT(refusal(ca, "\n"), testing::EndsWith("token is empty"));
+  EXPECT_THAT(refusal(ca, "a\r\nb"), testing::HasSubstr("malformed"));
+  EXPECT_NE(refusal("no PEM", "word"), "");
+  EXPECT_FALSE(read_credentials(scratch.file("ca"), scratch.file("missing")));
+  EXPECT_FALSE(make_credentials("", "word")) << "a token needs TLS";
+  EXPECT_EQ(code_of(write_private_file(scratch.file("ca/x"), "")),
+            errc::io_failed);
+}
+
+TEST_F(AccessGuardTest, AnAgentTakesPlaintextFromLocalExecutorsOnly) {
+  auto options = guard_->options();
+  options.serves_executors = true;
+  auto agent = std::make_shared<access_guard>(options);
+  auto is_checked = [&](bool is_local, session::Principal::Level level) {
+    session::Principal claims;
+    claims.set_level(level);
+    checks_ = 0;
+    agent->authenticate({"", false, is_local, {}, sign_token("k", claims)},
+                        [](const auto& who) {
+                          EXPECT_FALSE(who);
+                        });
+    return checks_ == 1;
+  };
+  EXPECT_TRUE(is_checked(true, session::Principal::EXECUTOR));
+  EXPECT_FALSE(is_checked(false, session::Principal::EXECUTOR));
+  EXPECT_FALSE(is_checked(true, session::Principal::ADMIN));
+}
+
+TEST(Authorization, AnExecutorHasItsOwnContainerOnly) {
+  session::Principal who;
+  who.set_level(session::Principal::EXECUTOR);
+  who.set_container_id("own");
+  EXPECT_FALSE(authorize_container(&who, permission::operate, "r", "own"));
+  EXPECT_EQ(code_of(authorize_container(&who, permission::view, "r", "other")),
+            errc::permission_denied);
 }
 
 } // namespace

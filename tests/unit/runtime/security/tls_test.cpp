@@ -158,6 +158,17 @@ TEST_F(TlsTest, HandshakesHaveADeadlineAndALimit) {
     closes_silent_peer(node(master_unit), {.timeout = 1h, .pending = 1}));
 }
 
+TEST_F(TlsTest, ABadRenewalLeavesTheOldCertificateInUse) {
+  auto context = node(agent_unit);
+  auto good = context->material();
+  EXPECT_THAT(text_of(context->update({good.ca, good.certificate, "x"})),
+              HasSubstr("PEM"));
+  EXPECT_THAT(
+    text_of(context->update({good.ca, good.certificate, make_private_key()})),
+    HasSubstr("not the certificate's"));
+  EXPECT_FALSE(shake_hands(*context, *node(master_unit)));
+}
+
 } // namespace
 
 } // namespace agora
