@@ -1,5 +1,5 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 agora_test(http_integration_test INTEGRATION
-  SOURCES http_server_test.cpp
+  SOURCES http_proxy_test.cpp http_server_test.cpp
   DEPENDS agora::runtime_http_server agora::runtime_messaging)
