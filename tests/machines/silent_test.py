@@ -8,17 +8,19 @@ for its end fails these tests without any measurement of time.
 import contextlib
 import json
 import signal
+import socket
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
+from client import Scheduler
 from cluster import Cluster, eventually, request
 
 
 class Silence(unittest.TestCase):
-    def start(self, **shape):
+    def start(self, *flags, **shape):
         self.cluster = self.enterContext(
             Cluster(master_flags=["--agent-timeout", "10m"], **shape))
-        self.active = self.cluster.start_services()
+        self.active = self.cluster.start_services(*flags)
 
     @contextlib.contextmanager
     def frozen(self, name):
@@ -64,3 +66,28 @@ class Silence(unittest.TestCase):
                 [f"--services=http://{self.active},http://{standby}"]]
         with self.frozen("services"), ThreadPoolExecutor() as pool:
             self.assertEqual(list(pool.map(deployments, ways)), [[], [], []])
+
+    def test_a_plaintext_root_leaves_a_frozen_tenant(self):
+        self.start("--root", agents=0, secure=False)
+        cluster = self.cluster
+        cluster.agora("tenant", "create", "t", "--no-wait", "--force")
+        [tenant] = eventually(lambda: [
+            one["info"]["id"] for one in json.loads(cluster.agora(
+                "frameworks", "--output=json"))["frameworks"]
+            if "lineage" in one])
+        # As for a frozen process, the kernel accepts and nobody answers.
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        self.enterContext(contextlib.closing(Scheduler(
+            cluster.http["master1"], id=tenant, roles=["t"],
+            capabilities=[{"type": "MULTI_ROLE"}],
+            webui_url=f"http://127.0.0.1:{silent.getsockname()[1]}")))
+        eventually(lambda: b"may or may not" in request(
+            self.active, "/tenants/t/v2/apps/a", method="DELETE").data)
+        silent.setblocking(False)
+        methods = []
+        with contextlib.suppress(BlockingIOError):
+            while True:
+                with silent.accept()[0] as connection:
+                    methods += connection.recv(100).split()[:1]
+        self.assertEqual(methods.count(b"DELETE"), 1)
+        self.assertIn(b"OPTIONS", methods)

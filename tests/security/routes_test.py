@@ -31,11 +31,12 @@ def call_types(node):
     ]
 
 
-def service_routes():
-    text = (ROOT / "actors/frameworks/service/api/route_table.cpp").read_text()
+def listed_routes(server):
+    """The method and a path of each route in a server's table."""
+    lines = request(server, "/help").data.decode().splitlines()
     return [
-        (method, "/" + re.sub(r"[+*?]", "app", pattern))
-        for method, pattern in re.findall(r'\{"([A-Z]+)", "(.*?)"', text)
+        (method.replace("*", "GET"), re.sub(r"[+*?]", "app", pattern))
+        for method, pattern, _action, _permission in map(str.split, lines)
     ]
 
 
@@ -232,7 +233,7 @@ class RoutesTest(SecureTest):
             )
 
     def test_every_route_of_the_service_framework(self):
-        routes = service_routes()
+        routes = listed_routes(self.root)
         self.assertGreater(len(routes), 70)
         tenant = re.search(
             r"https://(\S+?)\"",
@@ -262,6 +263,29 @@ class RoutesTest(SecureTest):
                             self.ask(node, asked, token, None, method).status,
                             status,
                         )
+
+    def test_every_route_of_discovery(self):
+        address = self.cluster.reserve()
+        self.enterContext(self.cluster.serving(address))
+        self.cluster.start(
+            "discovery",
+            "discovery",
+            f"--services=https://{self.root}",
+            f"--master={self.cluster.master_list}",
+            f"--listen={address}",
+            f"--work-dir={self.cluster.directory}/discovery",
+        )
+        self.addCleanup(self.cluster.kill, "discovery")
+        eventually(lambda: request(address, "/api/state").status == 200)
+        routes = listed_routes(address)
+        self.assertGreater(len(routes), 5)
+        for method, path in routes:
+            if path.startswith("/api/services/"):
+                method = "DELETE"
+            for token, status in (None, 401), (self.other, 403):
+                with self.subTest(path=path, status=status):
+                    response = self.ask(address, path, token, None, method)
+                    self.assertEqual(response.status, status)
 
     def test_the_root_relays_for_a_tenant(self):
         self.assertIn(
