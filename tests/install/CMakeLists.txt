@@ -2,16 +2,25 @@
 # SPDX-License-Identifier: Apache-2.0
 # A project outside of this tree, which is the one of
 # docs/testing-a-framework.md: it finds what `cmake --install` has put into a
-# scratch directory, is built, and its tests are run.
+# scratch directory, is built, and its tests are run. The frameworks of
+# tests/compatibility share that installation. Without a build type there is
+# neither optimisation nor debug information.
 if(AGORA_INSTALL)
-  add_test(NAME install.framework_outside_the_tree
+  # Most users have GCC, whatever built the libraries. Instrumented libraries
+  # need the runtime of their own compiler.
+  set(compiler g++)
+  # With fewer garbage collections it takes less time.
+  set(flags --param=ggc-min-heapsize=1500000)
+  if(AGORA_COVERAGE OR CMAKE_CXX_FLAGS MATCHES sanitize)
+    set(compiler ${CMAKE_CXX_COMPILER})
+    set(flags ${CMAKE_CXX_FLAGS})
+  endif()
+  add_test(NAME install.frameworks_outside_the_tree
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/build_outside
             ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR}
             -G ${CMAKE_GENERATOR}
-            -D CMAKE_BUILD_TYPE=Debug
-            -D CMAKE_CXX_FLAGS=${CMAKE_CXX_FLAGS}
-            -D CMAKE_CXX_COMPILER=${CMAKE_CXX_COMPILER}
-            -D CMAKE_CXX_COMPILER_LAUNCHER=${CMAKE_CXX_COMPILER_LAUNCHER})
-  set_tests_properties(install.framework_outside_the_tree PROPERTIES
-    TIMEOUT 600 LABELS install)
+            -D CMAKE_CXX_FLAGS=${flags}
+            -D CMAKE_CXX_COMPILER=${compiler})
+  set_tests_properties(install.frameworks_outside_the_tree PROPERTIES
+    TIMEOUT 600 LABELS install ENVIRONMENT GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
 endif()
