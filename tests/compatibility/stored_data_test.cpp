@@ -38,6 +38,10 @@ protected:
     start_master({"--restore-wait", "0s"});
     EXPECT_THAT(agora({"task", "quick.1"}).out, HasSubstr("finished"));
     EXPECT_THAT(agora({"task", "slow.1"}).out, HasSubstr("running"));
+    if (has_cluster_version(12)) {
+      EXPECT_THAT(agora({"task", "killed"}).out,
+                  testing::ContainsRegex("cause:? +operator"));
+    }
     start_agent("agent");
     EXPECT_THAT(contents(file("agent.log")), HasSubstr("-S0 "));
     if (has_volumes())
@@ -98,7 +102,7 @@ protected:
   static bool has_cluster_version(int least) {
     if (GetParam().starts_with("cluster-"))
       return std::stoi(GetParam().substr(GetParam().find('-') + 1)) >= least;
-    return GetParam() != "discovery-1.tar.xz";
+    return GetParam() != "discovery-1.tar.xz" && least <= 9;
   }
 
   static std::string fetch(const std::string& url) {

@@ -5,6 +5,7 @@
 import base64
 import contextlib
 import http.client
+import json
 import os
 import ssl
 import subprocess
@@ -140,6 +141,31 @@ class TokensTest(SecureTest):
                 response.read()
         eventually(lambda: "run " not in self.agora("frameworks"))
         self.assertNotIn("leaver", self.agora("token", "list"))
+
+    def test_a_kill_names_its_requester(self):
+        token = self.create_token("--level", "operator", "--name", "on-call")
+        app = {"id": "doomed", "cmd": "exec sleep 600", "cpus": 0.1, "mem": 32}
+        request(self.services, "/v2/apps", json.dumps(app))
+        self.addCleanup(self.agora, "app", "destroy", "/doomed", "--force")
+
+        def tasks(query):
+            response = request(self.master, "/agora/tasks?" + query)
+            return json.loads(response.data)["tasks"]
+
+        task = eventually(lambda: tasks("search=doomed"))[0]["id"]
+        self.agora("kill", task, token=token)
+        [row] = eventually(lambda: tasks(f"task_id={task}&state=ended"))
+        self.assertEqual(
+            (row["kill_cause"], row["kill_requester"]), ("operator", "on-call")
+        )
+        self.assertIn("killed by on-call: ", row["message"])
+        self.assertRegex(
+            self.agora("task", task), r"cause:? +operator\nrequester:? +on-call"
+        )
+        self.assertIn(
+            b'agora_master_kills_total{cause="operator"} 1\n',
+            request(self.master, "/metrics").data,
+        )
 
     def test_expiry_ends_an_open_stream(self):
         token = self.create_token("--level", "viewer", "--ttl", "5s")

@@ -95,6 +95,8 @@ void log_checker::check(const cluster::Entry& entry,
       place.used -= ended.amount;
     touched_.insert(ended.agent);
   }
+  if (applied.kill)
+    check_kill(applied.kill->key, entry.kill_requested().cause());
   if (applied.acknowledged)
     check_acknowledgement(*applied.acknowledged);
   if (applied.ended)
@@ -185,6 +187,7 @@ void log_checker::check_transition(const task_transition& change,
       && !agents_may_forget_)
     violated("agent " + change.agent.text() + " has forgotten task "
              + to_string(change.key));
+  check_kill_reason(change);
   story.ended = true;
   story.ended_with_framework = with_framework;
   story.uuid = change.status.uuid();
@@ -192,6 +195,37 @@ void log_checker::check_transition(const task_transition& change,
   if (place.tasks.erase(change.key) > 0 && place.counted)
     place.used -= story.amount;
   touched_.insert(change.agent);
+}
+
+void log_checker::check_kill(const task_key& key,
+                             const session::KillCause& cause) {
+  if (cause.kind() == session::KillCause::UNKNOWN)
+    return violated("task " + to_string(key) + " is killed without a cause");
+  auto& first = stories_[key].kill_cause;
+  if (first == session::KillCause::UNKNOWN)
+    first = cause.kind();
+  const auto& kept = state().find_task(key)->kill_cause;
+  if (!kept || kept->kind() != first)
+    violated("task " + to_string(key) + " has lost its first kill's cause");
+}
+
+void log_checker::check_kill_reason(const task_transition& change) {
+  const auto& last = change.status;
+  auto logged = stories_[change.key].kill_cause;
+  auto told = session::KillCause::UNKNOWN;
+  if (last.reason() == v1::TaskStatus::REASON_AGENT_DRAINING)
+    told = session::KillCause::DRAIN;
+  else if (last.message().starts_with("killed by an operator"))
+    told = session::KillCause::OPERATOR;
+  // An agent kills the rest of a group and unhealthy tasks by itself, and may
+  // report that while the master's kill is in flight.
+  auto must_tell = change.to == v1::TASK_KILLED && !last.uuid().empty()
+                   && logged != session::KillCause::FRAMEWORK
+                   && change.executor.empty() && !last.has_healthy();
+  if (told != logged && (must_tell || told != session::KillCause::UNKNOWN))
+    violated("task " + to_string(change.key) + " was killed for "
+             + session::KillCause::Kind_Name(logged) + ", and its status says "
+             + session::KillCause::Kind_Name(told));
 }
 
 void log_checker::check_acknowledgement(const task_acknowledged& done) {

@@ -28,6 +28,8 @@ struct task_story {
   /// Of the terminal state; empty if it needs no acknowledgement.
   std::string uuid;
   bool acknowledged = false;
+  /// Of its first kill.
+  session::KillCause::Kind kill_cause = session::KillCause::UNKNOWN;
 };
 
 /// Holds each entry of the log, as it becomes durable, against books that are
@@ -91,6 +93,8 @@ private:
   void check_launch(const cluster::TasksAccepted& entry,
                     const applied_entry& applied);
   void check_transition(const task_transition& change, bool with_framework);
+  void check_kill(const task_key& key, const session::KillCause& cause);
+  void check_kill_reason(const task_transition& change);
   void check_acknowledgement(const task_acknowledged& done);
   void change_agent(const agent_change& change);
   void check_amounts(const agent_id& agent);

@@ -59,7 +59,21 @@ session::SetQuota sharing_operator::some_quota(const std::string& role) {
   return quota;
 }
 
+void sharing_operator::kill_some_task() {
+  const auto* agent = some_agent();
+  if (agent == nullptr || agent->tasks.empty())
+    return;
+  auto key = (*agent->tasks.begin())->key();
+  session::ToolRequest request;
+  auto& kill = *request.mutable_kill_task();
+  kill.mutable_framework_id()->set_value(key.framework.text());
+  kill.mutable_task_id()->set_value(key.task.text());
+  ask(std::move(request));
+}
+
 void sharing_operator::change_something() {
+  if (random_.chance(0.1))
+    kill_some_task();
   const std::string role
     = sharing_roles.at(random_.below(sharing_roles.size()));
   session::ToolRequest request;

@@ -19,7 +19,7 @@ public:
     // nop
   }
 
-  /// Sends one request of any kind.
+  /// Sends one request of any kind, and sometimes a kill before it.
   void change_something();
 
   /// Drains, deactivates or reactivates an agent.
@@ -40,6 +40,7 @@ public:
 
 private:
   void ask(session::ToolRequest request);
+  void kill_some_task();
   const agent_record* some_agent();
   session::SetQuota some_quota(const std::string& role);
 

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/agents/attachment_sorter.hpp"
 
+#include "actors/master/tasks/task_kills.hpp"
 #include "actors/master/tasks/task_statuses.hpp"
 #include "runtime/validation/task_states.hpp"
 
@@ -103,7 +104,7 @@ std::vector<session::HeldTask> attachment_sorter::sort_out_held() {
       catch_up(*task, held);
     } else if (fate == launch_fate::over) {
       if (!ended)
-        kill(held, nullptr);
+        send_kill(context_.out, session_, key_of(held), nullptr);
       if (!held.latest_status().uuid().empty())
         acknowledge(held);
     } else if (!ended) {
@@ -136,16 +137,7 @@ void attachment_sorter::catch_up(const task_record& task,
     take_over(task, held);
   // A copy of this agent may have reported its end.
   if (task.kill_requested || task.terminal())
-    kill(held, task.kill_policy.get());
-}
-
-void attachment_sorter::kill(const session::HeldTask& held,
-                             const v1::KillPolicy* policy) {
-  auto& kill = *context_.out.to_agent(session_).mutable_kill_task();
-  *kill.mutable_framework_id() = held.framework_id();
-  *kill.mutable_task_id() = held.task_id();
-  if (policy != nullptr)
-    *kill.mutable_kill_policy() = *policy;
+    send_kill(context_.out, session_, task.key(), task.kill_policy.get());
 }
 
 void attachment_sorter::acknowledge(const session::HeldTask& held) {
@@ -201,11 +193,7 @@ void attachment_sorter::sort_out_missing() {
     if (task->terminal() || held_.contains(task->key()) || task->confirmed
         || !task->kill_requested)
       continue;
-    auto& kill = *context_.out.to_agent(session_).mutable_kill_task();
-    kill.mutable_framework_id()->set_value(task->framework->id.text());
-    kill.mutable_task_id()->set_value(*task->id);
-    if (task->kill_policy)
-      *kill.mutable_kill_policy() = *task->kill_policy;
+    send_kill(context_.out, session_, task->key(), task->kill_policy.get());
   }
 }
 

@@ -40,9 +40,6 @@ private:
   /// one whose newest state a crash of the master swallowed.
   void take_over(const task_record& task, const session::HeldTask& held);
 
-  /// @param policy May be null.
-  void kill(const session::HeldTask& held, const v1::KillPolicy* policy);
-
   /// The newest status of `held` has been acknowledged: the agent may forget
   /// it.
   void acknowledge(const session::HeldTask& held);

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/agents/drain_handler.hpp"
 
+#include "actors/master/tasks/task_kills.hpp"
 #include "storage/cluster/record_links.hpp"
 
 #include <algorithm>
@@ -9,19 +10,6 @@
 namespace agora {
 
 namespace {
-
-/// What agents give a task without a kill policy, unless configured otherwise.
-constexpr int64_t usual_grace_ns = 5'000'000'000;
-
-int64_t grace_of(const task_record& task) {
-  if (task.kill_policy && task.kill_policy->has_grace_period())
-    return task.kill_policy->grace_period().nanoseconds();
-  v1::TaskInfo info;
-  info.ParseFromString(task.task_info);
-  return info.kill_policy().has_grace_period()
-           ? info.kill_policy().grace_period().nanoseconds()
-           : usual_grace_ns;
-}
 
 std::string inverse_offer_id(const agent_id& agent) {
   return "drain-" + agent.text();
@@ -37,22 +25,6 @@ bool runs_on(const framework_record& framework, const agent_record& agent) {
 
 bool is_drain_aware(const framework_record& framework) {
   return is_capable(framework.info, v1::FrameworkInfo::Capability::DRAIN_AWARE);
-}
-
-void cap_grace_period(const cluster_state& state,
-                      cluster::KillRequested& kill) {
-  const auto* task = state.find_task(
-    {id_of<framework_id>(kill.framework_id()), id_of<task_id>(kill.task_id())});
-  if (task == nullptr || task->terminal() || !task->agent->has_drain())
-    return;
-  const auto& drain = task->agent->maintenance->drain();
-  auto grace = kill.kill_policy().has_grace_period()
-                 ? kill.kill_policy().grace_period().nanoseconds()
-                 : grace_of(*task);
-  if (drain.has_max_grace_period()
-      && drain.max_grace_period().nanoseconds() < grace)
-    *kill.mutable_kill_policy()->mutable_grace_period()
-      = drain.max_grace_period();
 }
 
 void drain_handler::begin() {
@@ -121,22 +93,11 @@ void drain_handler::notify(const framework_record& framework) {
 }
 
 void drain_handler::kill_tasks(const agent_record& agent, bool overdue) {
-  const auto& drain = agent.maintenance->drain();
   for (const auto* task : agent.tasks) {
     if (task->terminal() || (!overdue && is_drain_aware(*task->framework)))
       continue;
-    auto shortens = drain.has_max_grace_period()
-                    && drain.max_grace_period().nanoseconds() < grace_of(*task);
-    if (task->kill_requested && !shortens)
-      continue;
-    cluster::Entry entry;
-    auto& kill = *entry.mutable_kill_requested();
-    kill.mutable_framework_id()->set_value(task->framework->id.text());
-    kill.mutable_task_id()->set_value(*task->id);
-    if (shortens)
-      *kill.mutable_kill_policy()->mutable_grace_period()
-        = drain.max_grace_period();
-    context_.out.propose(std::move(entry));
+    if (!task->kill_requested || drain_shortens_grace(*task))
+      propose_kill(context_, {task->key(), session::KillCause::DRAIN});
   }
 }
 

@@ -55,7 +55,4 @@ private:
 /// Whether a drain leaves the framework's tasks to it until the deadline.
 bool is_drain_aware(const framework_record& framework);
 
-/// Shortens the grace period of a framework's own kill to what a drain allows.
-void cap_grace_period(const cluster_state& state, cluster::KillRequested& kill);
-
 } // namespace agora

@@ -46,6 +46,9 @@ void tool_listings::metrics(session::MetricList& out) const {
     else if (is_terminal(state))
       add(name, leading_ != nullptr ? leading_->ended_tasks.of(state) : 0);
   }
+  for (size_t kind = 0; kind <= session::KillCause::Kind_MAX; ++kind)
+    add("kills_" + ascii_lower(session::KillCause::Kind_Name(kind)),
+        leading_ != nullptr ? leading_->kills.at(kind) : 0);
   for (const auto& [name, value] : resource_metrics(all.total(), all.used()))
     add(name, value);
 }

@@ -3,6 +3,7 @@
 // The part of the tool desk that lists, adopts and kills orphans.
 #include "actors/master/operator/list_page.hpp"
 #include "actors/master/operator/tool_desk.hpp"
+#include "actors/master/tasks/task_kills.hpp"
 #include "actors/master/tasks/task_origin.hpp"
 #include "runtime/resources/resources_codec.hpp"
 
@@ -47,18 +48,12 @@ all_orphans(const master_context& context) {
 }
 
 /// For an orphan that is in the log.
-cluster::Entry resolution_of(const session::ResolveOrphan& asked) {
+cluster::Entry approval_of(const session::ResolveOrphan& asked) {
   cluster::Entry entry;
-  auto name_task = [&](auto* into) {
-    copy_id(into->mutable_framework_id(), asked.framework_id());
-    copy_id(into->mutable_task_id(), asked.task_id());
-    return into;
-  };
-  if (asked.decision() == session::ResolveOrphan::KILL)
-    name_task(entry.mutable_kill_requested());
-  else
-    name_task(entry.mutable_orphan_resolved())
-      ->set_orphan(cluster::ORPHAN_APPROVED);
+  auto& resolved = *entry.mutable_orphan_resolved();
+  copy_id(resolved.mutable_framework_id(), asked.framework_id());
+  copy_id(resolved.mutable_task_id(), asked.task_id());
+  resolved.set_orphan(cluster::ORPHAN_APPROVED);
   return entry;
 }
 
@@ -113,13 +108,15 @@ void tool_desk::resolve_orphan(session_number session,
   if (asked.decision() == session::ResolveOrphan::DECISION_UNKNOWN)
     return failed(session, request.id(),
                   fail(errc::invalid_argument, "decision is not set"));
+  auto kills = asked.decision() == session::ResolveOrphan::KILL;
+  const proposed_for_tool why{session, request.id()};
+  if (is_logged && kills)
+    return propose_kill(
+      context_, {key, session::KillCause::ORPHAN, requester_of(session)}, why);
   if (is_logged)
-    return context_.out.propose(resolution_of(asked),
-                                proposed_for_tool{session, request.id()});
-  if (asked.decision() == session::ResolveOrphan::KILL) {
-    auto& wanted = *context_.out.to_agent(*agent_session).mutable_kill_task();
-    copy_id(wanted.mutable_framework_id(), asked.framework_id());
-    copy_id(wanted.mutable_task_id(), asked.task_id());
+    return context_.out.propose(approval_of(asked), why);
+  if (kills) {
+    send_kill(context_.out, *agent_session, key, nullptr);
     context_.agents.remove_orphan(agent, key);
     context_.out.to_tool(session, request.id()).mutable_done();
     return;
@@ -130,8 +127,7 @@ void tool_desk::resolve_orphan(session_number session,
     return failed(session, request.id(), entry.error());
   if (auto demand = can_adopt(context_.state, entry->task_adopted()); !demand)
     return failed(session, request.id(), demand.error());
-  context_.out.propose(std::move(*entry),
-                       proposed_for_tool{session, request.id()});
+  context_.out.propose(std::move(*entry), why);
 }
 
 } // namespace agora

@@ -5,6 +5,7 @@
 #include "actors/master/operator/list_page.hpp"
 #include "actors/master/operator/operator_table.hpp"
 #include "actors/master/operator/tool_listings.hpp"
+#include "actors/master/tasks/task_kills.hpp"
 #include "runtime/resources/resources_codec.hpp"
 
 #include <algorithm>
@@ -111,12 +112,14 @@ void tool_desk::kill(session_number session,
   // A launch that is under way is applied before the request is.
   if (bad && !context_.overlay.contains(key))
     return failed(session, request.id(), bad);
-  cluster::Entry entry;
-  auto& wanted = *entry.mutable_kill_requested();
-  copy_id(wanted.mutable_framework_id(), asked.framework_id());
-  copy_id(wanted.mutable_task_id(), asked.task_id());
-  context_.out.propose(std::move(entry),
-                       proposed_for_tool{session, request.id()});
+  propose_kill(context_,
+               {key, session::KillCause::OPERATOR, requester_of(session)},
+               proposed_for_tool{session, request.id()});
+}
+
+std::string tool_desk::requester_of(session_number session) const {
+  auto who = context_.principal_of(session);
+  return who ? who->name() : std::string{};
 }
 
 void tool_desk::teardown(session_number session,

@@ -79,6 +79,9 @@ public:
   void begin_security();
 
 private:
+  /// Empty if the cluster is not secure.
+  std::string requester_of(session_number session) const;
+
   /// Null, after answering with the reason, if the cluster is not secure.
   const cluster_authority* authority_for(session_number session,
                                          const session::ToolRequest& request);

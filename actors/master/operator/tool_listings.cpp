@@ -42,6 +42,8 @@ void describe_ended(const cluster::TaskRecord& task, bool with_info,
   out.set_ended_ns(task.ended_ns());
   out.set_confirmed(task.confirmed());
   out.set_kill_requested(task.kill_requested());
+  if (task.has_kill_cause())
+    *out.mutable_kill_cause() = task.kill_cause();
   out.set_acknowledged(true);
   if (with_info)
     out.mutable_info()->ParseFromString(task.task_info());
@@ -86,6 +88,8 @@ void describe_task(const task_record& task, bool with_info,
     out.set_ended_ns(task.ended_ns);
   out.set_confirmed(task.confirmed);
   out.set_kill_requested(task.kill_requested);
+  if (task.kill_cause)
+    *out.mutable_kill_cause() = *task.kill_cause;
   out.set_acknowledged(false);
   if (with_info)
     out.mutable_info()->ParseFromString(task.task_info);

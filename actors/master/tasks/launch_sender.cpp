@@ -3,6 +3,7 @@
 #include "actors/master/tasks/launch_sender.hpp"
 
 #include "actors/master/access/launch_access.hpp"
+#include "actors/master/tasks/task_kills.hpp"
 #include "actors/master/tasks/task_origin.hpp"
 #include "storage/cluster/rules/nesting_rules.hpp"
 
@@ -72,15 +73,9 @@ void launch_sender::send_waiting(session_number session,
   add_launch(session, what.framework, std::move(launch),
              begin_run(session, *tasks.front()->framework));
   // The agent has ignored kills of tasks that it did not know yet.
-  for (const auto* task : tasks) {
-    if (!task->kill_requested)
-      continue;
-    auto& kill = *context_.out.to_agent(session).mutable_kill_task();
-    kill.mutable_framework_id()->set_value(what.framework.text());
-    kill.mutable_task_id()->set_value(*task->id);
-    if (task->kill_policy)
-      *kill.mutable_kill_policy() = *task->kill_policy;
-  }
+  for (const auto* task : tasks)
+    if (task->kill_requested)
+      send_kill(context_.out, session, task->key(), task->kill_policy.get());
 }
 
 session::RunTasks& launch_sender::begin_run(session_number session,

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/tasks/task_desk.hpp"
 
-#include "actors/master/agents/drain_handler.hpp"
+#include "actors/master/tasks/task_kills.hpp"
 #include "actors/master/tasks/task_statuses.hpp"
 #include "runtime/validation/framework_roles.hpp"
 #include "storage/cluster/rules/cluster_rules.hpp"
@@ -83,14 +83,8 @@ void task_desk::acknowledge_to_agent(const agent_id& agent, const task_key& key,
 
 void task_desk::kill_on_agent(const agent_id& agent, const task_key& key,
                               const v1::KillPolicy* policy) {
-  auto session = context_.agents.session_of(agent);
-  if (!session)
-    return;
-  auto& kill = *context_.out.to_agent(*session).mutable_kill_task();
-  kill.mutable_framework_id()->set_value(key.framework.text());
-  kill.mutable_task_id()->set_value(key.task.text());
-  if (policy != nullptr)
-    *kill.mutable_kill_policy() = *policy;
+  if (auto session = context_.agents.session_of(agent))
+    send_kill(context_.out, *session, key, policy);
 }
 
 // -- from agents --------------------------------------------------------------
@@ -142,11 +136,7 @@ void task_desk::take_status(const agent_id& agent,
   if (!is_terminal(update.state()) && is_terminal(reported.latest_state())
       && is_long_away(key.framework))
     return acknowledge_to_agent(agent, key, update.uuid());
-  if (update.state() == v1::TASK_KILLED && task->kill_requested
-      && task->agent->has_drain()) {
-    update.set_reason(v1::TaskStatus::REASON_AGENT_DRAINING);
-    update.set_message("its agent is drained: " + update.message());
-  }
+  explain_kill(*task, update);
   cluster::Entry entry;
   auto& logged = *entry.mutable_task_status();
   copy_id(logged.mutable_framework_id(), reported.framework_id());
@@ -289,20 +279,18 @@ void task_desk::kill(const framework_id& framework,
 
 void task_desk::request_kill(const framework_id& framework,
                              const v1::scheduler::Call::Kill& call) {
-  cluster::Entry entry;
-  auto& wanted = *entry.mutable_kill_requested();
-  wanted.mutable_framework_id()->set_value(framework.text());
-  copy_id(wanted.mutable_task_id(), call.task_id());
+  kill_order order{{framework, id_of<task_id>(call.task_id())},
+                   session::KillCause::FRAMEWORK,
+                   context_.state.find_framework(framework)->info.name()};
   // Nothing that this version does not know gets into the log.
   if (call.has_kill_policy()) {
-    auto& policy = *wanted.mutable_kill_policy();
+    auto& policy = order.policy.emplace();
     if (call.kill_policy().grace_period().nanoseconds() >= 0
         && call.kill_policy().has_grace_period())
       policy.mutable_grace_period()->set_nanoseconds(
         call.kill_policy().grace_period().nanoseconds());
   }
-  cap_grace_period(context_.state, wanted);
-  context_.out.propose(std::move(entry));
+  propose_kill(context_, order);
 }
 
 void task_desk::answer(const framework_id& framework, v1::TaskStatus update) {
@@ -467,6 +455,9 @@ void task_desk::acknowledgement_applied(const task_acknowledged& done) {
 }
 
 void task_desk::kill_applied(const kill_requested& kill) {
+  const auto& cause = context_.state.find_task(kill.key)->kill_cause;
+  if (kill.is_first)
+    ++context_.kills.at(cause ? cause->kind() : session::KillCause::UNKNOWN);
   kill_on_agent(kill.agent, kill.key, kill.policy ? &*kill.policy : nullptr);
 }
 

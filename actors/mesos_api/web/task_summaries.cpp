@@ -122,6 +122,12 @@ void write_task_row(json_stream& out, const session::TaskSummary& task,
   out.key("message").text(task.status().message());
   if (task.status().has_healthy())
     out.key("healthy").boolean(task.status().healthy());
+  if (task.has_kill_cause()) {
+    const auto& cause = task.kill_cause();
+    out.key("kill_cause")
+      .text(ascii_lower(session::KillCause::Kind_Name(cause.kind())));
+    out.key("kill_requester").text(cause.requester());
+  }
   write_scalars(out, "resources", task.resources());
   out.end();
 }

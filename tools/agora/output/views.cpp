@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/output/views.hpp"
 
+#include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "tools/agora/output/container_views.hpp"
 #include "tools/agora/output/framework_views.hpp"
@@ -425,6 +426,12 @@ std::string detail_of(const session::TaskSummary& task,
                         task.has_ended_ns() ? task.ended_ns() : style.now_ns));
   if (task.kill_requested())
     details.add("kill", "requested");
+  const auto& cause = task.kill_cause();
+  if (cause.has_kind())
+    details.add("cause",
+                ascii_lower(session::KillCause::Kind_Name(cause.kind())));
+  if (cause.has_requester())
+    details.add("requester", cause.requester());
   if (task.info().has_command()) {
     // Without a shell, the arguments begin with the program's own name.
     const auto& info = task.info().command();

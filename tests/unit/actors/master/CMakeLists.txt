@@ -11,4 +11,5 @@ agora_test(actors_master_test
           task_checks_test.cpp task_validator_test.cpp tasks_test.cpp
           tool_reads_test.cpp waiting_reads_test.cpp backpressure_test.cpp
           teardown_test.cpp agent_loss_test.cpp freed_port_table_test.cpp
+          kill_cause_test.cpp
   DEPENDS agora::actors_master_decisions agora::actors_allocator)

@@ -16,8 +16,9 @@ struct peer {
 /// A master, and short words for what its peers do and see.
 class master_test : public ::testing::Test {
 protected:
-  explicit master_test(master_settings settings = {})
-    : bench(std::move(settings)) {
+  explicit master_test(master_settings settings = {},
+                       uint32_t version = cluster_version)
+    : bench(std::move(settings), version) {
     // nop
   }
 

@@ -16,6 +16,7 @@ namespace agora::test {
 /// A master, and short words for operators' requests and for operations.
 class SharingTest : public master_test {
 protected:
+  using master_test::master_test;
   using operation = v1::Offer::Operation;
   using capability = v1::FrameworkInfo::Capability;
   using words = std::vector<std::string>;

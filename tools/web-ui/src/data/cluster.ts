@@ -73,6 +73,8 @@ export interface Task {
   updated: number;
   message: string;
   healthy?: boolean;
+  kill_cause?: string;
+  kill_requester?: string;
   resources: Amounts;
 }
 

@@ -76,6 +76,8 @@ function Details({task}: {task: Task}) {
       [task.ended ? "Ended" : "Last update"]:
         task.updated && dateTime(task.updated),
       "Message": task.message,
+      "Kill cause": task.kill_cause,
+      "Kill requester": task.kill_requester,
     }}/></Card>
     <Tabs names={tabs}/>
     {currentTab(tabs) === "logs" ? <Logs task={task}/> : <Files task={task}/>}

@@ -1,0 +1,40 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+// The one way in which a master kills a task: propose_kill logs it, send_kill
+// tells the agent, and explain_kill names the cause in the last status.
+#pragma once
+
+#include "actors/master/core/master_context.hpp"
+
+#include <optional>
+#include <string>
+
+namespace agora {
+
+struct kill_order {
+  task_key task;
+  session::KillCause::Kind cause = session::KillCause::UNKNOWN;
+  std::string requester = {};
+  /// Replaces the task's own policy.
+  std::optional<v1::KillPolicy> policy = {};
+};
+
+/// Logs a kill, with no more grace than a drain of the task's agent allows.
+void propose_kill(master_context& context, const kill_order& order,
+                  proposal_context why = {});
+
+/// Tells an agent to kill a task: one whose kill is in the log, or one that
+/// must not run according to the log. `policy` may be null.
+void send_kill(master_outbox& out, session_number agent, const task_key& task,
+               const v1::KillPolicy* policy);
+
+/// Adds the logged cause to an agent's TASK_KILLED. A scheduler's own kill
+/// keeps the agent's words, as does any other state.
+void explain_kill(const task_record& task, v1::TaskStatus& update);
+
+/// Whether a drain of its agent allows the task less grace than it would get
+/// from a kill with `policy`.
+bool drain_shortens_grace(const task_record& task,
+                          const v1::KillPolicy& policy = {});
+
+} // namespace agora
