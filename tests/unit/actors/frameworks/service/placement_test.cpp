@@ -97,6 +97,24 @@ TEST_F(PlacementTest, RequiredPortIsGivenOnceOnEachOffer) {
   EXPECT_THAT(offer(), SizeIs(4));
 }
 
+TEST_F(PlacementTest, AnAgentWhereAFixedPortFailedIsTriedLast) {
+  put("/web", "'cmd':'x','requirePorts':true,'ports':[31999]");
+  std::set<std::string> tried;
+  for (size_t i = 0; i < agents.size(); ++i) {
+    auto task = offer().at(0);
+    auto host = host_of(tasks.at(task));
+    EXPECT_TRUE(tried.insert(host).second) << host;
+    update(task, v1::TASK_FAILED, [&](v1::TaskStatus& failed) {
+      failed.set_reason(v1::TaskStatus::REASON_CONTAINER_LAUNCH_FAILED);
+      failed.mutable_agent_id()->set_value(host);
+    });
+    pass(10'000);
+    // The next search begins one offer later: at the same agent again.
+    std::rotate(agents.begin(), agents.end() - 1, agents.end());
+  }
+  EXPECT_THAT(offer(), SizeIs(1));
+}
+
 TEST_F(PlacementTest, PodRunsAsOneGroupAndIsReplacedWhole) {
   auto created = request("POST", "/v2/pods", R"({'id':'/pod','containers':[
     {'name':'one','exec':{'command':{'shell':'x'}},'resources':{'cpus':1,'mem':8},

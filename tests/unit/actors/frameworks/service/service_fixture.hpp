@@ -224,6 +224,7 @@ protected:
   std::chrono::milliseconds drain_timeout = default_drain_timeout;
   kit::node_description node{"services", "127.0.0.1:8080", "test", "master"};
   std::string offered_role = "*";
+  std::vector<v1::scheduler::Call> all_calls;
   /// SET_CHILD and REMOVE_CHILD.
   std::vector<v1::scheduler::Call> child_calls;
   std::vector<v1::WriteFiles> file_calls;
@@ -309,6 +310,7 @@ private:
   }
 
   void take_call(const v1::scheduler::Call& call) {
+    all_calls.push_back(call);
     if (call.has_set_child() || call.has_remove_child())
       child_calls.push_back(call);
     if (!call.write_files().files().empty())

@@ -1,0 +1,150 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+//
+// What each key of a definition leads to: a part of the launch, a warning or an
+// error.
+#include "tests/unit/actors/frameworks/service/service_fixture.hpp"
+
+namespace agora::service {
+namespace {
+
+class DefinitionTest : public ServiceTest {
+protected:
+  struct row {
+    std::string fields;
+    /// A part of what result_of() returns.
+    std::string expected;
+  };
+
+  /// The errors, or else the warnings and the launch, with single quotes.
+  std::string result_of(const std::string& route, const std::string& body) {
+    stored.clear();
+    tasks.clear();
+    fail_over();
+    auto got = request("POST", route, body);
+    all_calls.clear();
+    offer();
+    std::string text;
+    for (const auto& detail : got.body["details"].items())
+      for (const auto& error : detail["errors"].items())
+        text += "error " + detail["path"].text() + ": " + error.text() + "\n";
+    for (const auto& [name, value] : got.raw.headers)
+      if (name == "Agora-Warning")
+        text += "warning " + value + "\n";
+    for (auto& call : all_calls)
+      text += call.accept().ShortDebugString();
+    std::ranges::replace(text, '"', '\'');
+    return text;
+  }
+
+  /// Puts each row's fields in the place of the "%" of `frame`.
+  void check(const std::string& route, const std::string& frame,
+             const std::vector<row>& rows) {
+    for (const auto& one : rows) {
+      auto body = frame;
+      body.replace(body.find('%'), 1, one.fields);
+      EXPECT_THAT(result_of(route, body), testing::HasSubstr(one.expected))
+        << one.fields;
+    }
+  }
+};
+
+// clang-format off
+TEST_F(DefinitionTest, AppKeysReachTheTask) {
+  check("/v2/apps", "{'id':'web','cmd':'x',%}", {
+    {"'user':'bob'", "user: 'bob'"},
+    {"'fetch':[{'uri':'a','destPath':'b'}]", "output_file: 'b'"},
+    {"'env':{'A':{'secret':'s'}},'secrets':{'s':{'source':'db'}}", "reference { name: 'db' }"},
+    {"'healthChecks':[{'protocol':'COMMAND','command':'ok'}]", "command { value: 'ok'"},
+    {"'healthChecks':[{'protocol':'HTTPS','port':8,'path':'p'}]", "port: 8 path: '/p' scheme: 'https'"},
+    {"'healthChecks':[{},{'protocol':'TCP','port':8,'ipProtocol':'IPv6'}]", "tcp { port: 8 protocol: IPv6"},
+    {"'readinessChecks':[{'protocol':'HTTPS','portName':'default'}]", "scheme: 'https'"},
+    {"'check':{'tcp':{'port':8}}", "tcp { port: 8 }"},
+    {"'check':{'exec':{'command':{'argv':['a','b']}}}", "value: 'a' shell: false arguments: 'a' arguments: 'b'"},
+    {"'resourceLimits':{'cpus':'unlimited'}", "key: 'cpus' value { value: inf }"},
+    {"'resourceLimits':{'mem':256}", "key: 'mem' value { value: 256 }"},
+    {"'taskKillGracePeriodSeconds':2", "grace_period { nanoseconds: 2000000000 }"},
+    {"'portDefinitions':[{'labels':{'k':'v'}}]", "labels { key: 'k' value: 'v' }"},
+    {"'tty':true", "tty_info"},
+    {"'cmd':null,'args':['a'],'container':{'docker':{'image':'i'}}", "} shell: false arguments: 'a'"},
+    {"'container':{'docker':{'image':'i','network':'NONE'}}", "key: 'network' value: 'none'"},
+    {"'container':{'docker':{'image':'i','network':'BRIDGE','portMappings':[{'containerPort':53,"
+     "'hostPort':31053,'protocol':'udp,tcp'}]}}", "host_port: 31053 container_port: 53 protocol: 'udp'"},
+    {"'container':{'linuxInfo':{'ipcInfo':{'mode':'PRIVATE','shmSize':9}}}", "ipc_mode: PRIVATE shm_size: 9"},
+    {"'container':{'linuxInfo':{'seccomp':{'unconfined':true}}}", "unconfined: true"},
+    {"'container':{'volumes':[{'containerPath':'f','secret':'s'}]},'secrets':{'s':{'source':'db'}}",
+     "source { type: SECRET"}});
+}
+
+TEST_F(DefinitionTest, AppKeysWithoutEffectAreReported) {
+  check("/v2/apps", "{'id':'a/web','cmd':'x',%}", {
+    {"'healthChecks':[{'ignoreHttp1xx':true}]", "warning /healthChecks(0)/ignoreHttp1xx"},
+    {"'healthChecks':[{'protocol':'COMMAND'}]", "error /healthChecks(0)/command"},
+    {"'readinessChecks':[{'portName':'default','preserveLastResponse':true}]", "only the status is kept"},
+    {"'check':{'tcp':{'port':8},'maxConsecutiveFailures':1}", "warning /check: never kills"},
+    {"'check':{'tcp':{'port':0}}", "error /check/port"},
+    {"'check':{'tcp':{'endpoint':'e'}}", "not an endpoint"},
+    {"'check':{'exec':{'command':{'shell':'a','argv':['a']}}}", "error /check/exec/command"},
+    {"'acceptedResourceRoles':['*','other']", "warning /acceptedResourceRoles"},
+    {"'networks':[{'mode':'host','name':'n'}]", "warning /networks"},
+    {"'networks':[{'mode':'container/bridge'}],'requirePorts':true", "warning /requirePorts"},
+    {"'networks':[{'mode':'container/bridge'}],'ports':[1]", "warning /portDefinitions"},
+    {"'residency':{'taskLostBehavior':'RELAUNCH_AFTER_TIMEOUT'}", "warning /residency"},
+    {"'ports':[1],'portDefinitions':[{'port':2}]", "error /ports: contradicts"},
+    {"'container':7", "error /container: must be an object"},
+    {"'container':{'dokcer':1}", "warning /container/dokcer"},
+    {"'container':{'docker':{'image':'i','network':'HOST','portMappings':[{'hostPort':1}]}}",
+     "warning /container/docker/portMappings"},
+    {"'container':{'docker':{'image':'i','parameters':[{'key':'entrypoint','value':'e'}]}}",
+     "cmd runs in a shell"},
+    {"'container':{'docker':{'image':'i','network':'BRIDGE','parameters':[{'key':'network','value':'host'}]}}",
+     "contradicts networks"}});
+}
+
+TEST_F(DefinitionTest, ContainerKeysOfAPodReachTheTaskOrAreReported) {
+  check("/v2/pods", R"({'id':'pod','secrets':{'s':{'source':'db'}},
+    'volumes':[{'name':'tmp'},{'name':'etc','host':'/etc'},{'name':'key','secret':'s'}],
+    'containers':[{'name':'one','exec':{'command':{'shell':'x'}},
+                   'resources':{'cpus':1,'mem':8},'endpoints':[{'name':'e','hostPort':31008}],%}]})", {
+    {"'volumeMounts':[{'name':'tmp','mountPath':'t'}]", "type: PARENT path: 'tmp'"},
+    {"'volumeMounts':[{'name':'etc','mountPath':'/e','readOnly':true}]", "host_path: '/etc' mode: RO"},
+    {"'volumeMounts':[{'name':'key','mountPath':'k'}]", "reference { name: 'db' }"},
+    {"'volumeMounts':[{'name':'none','mountPath':'k'}]", "error /containers(0)/volumeMounts(0)/name"},
+    {"'image':{'kind':'DOCKER','id':'i'},'exec':{'command':{'argv':['a']},'overrideEntrypoint':true}",
+     "key: 'entrypoint'"},
+    {"'image':{'kind':'APPC','id':'i'}", "error /containers(0)/image/kind"},
+    {"'healthCheck':{'tcp':{'endpoint':'e'}}", "tcp { port: 31008"},
+    {"'healthCheck':{'exec':{'command':{'shell':'ok'}},'maxConsecutiveFailures':7,'gracePeriodSeconds':9}",
+     "consecutive_failures: 7 grace_period_seconds: 9 command { value: 'ok'"},
+    {"'check':{'http':{'endpoint':'e'}}", "http { port: 31008"},
+    {"'check':{'tcp':{'endpoint':'none'}}", "error /containers(0)/check"},
+    {"'lifecycle':{'killGracePeriodSeconds':2}", "nanoseconds: 2000000000"},
+    {"'linuxInfo':{'ipcInfo':{'mode':'SHARE_PARENT'}}", "ipc_mode: SHARE_PARENT"},
+    {"'endpoints':[{'name':'e','protocol':['udp']}]", "protocol: 'udp'"},
+    {"'endpoints':[{'name':'e','protocol':['sctp']}]", "sctp is taken as tcp"},
+    {"'endpoints':[{'name':'e','containerPort':8}]", "containerPort has no effect"}});
+}
+
+TEST_F(DefinitionTest, PodKeysReachTheGroupOrAreReported) {
+  check("/v2/pods", R"({'id':'pod','containers':[{'name':'one','exec':{'command':{'shell':'x'}},
+    'resources':{'cpus':1,'mem':8},'endpoints':[{'name':'e','containerPort':8}]}],%})", {
+    {"'networks':[{'mode':'container/bridge'}]", "name: 'EP_CONTAINER_E' value: '8'"},
+    {"'linuxInfo':{'ipcInfo':{'mode':'PRIVATE','shmSize':9}}", "shm_size: 9"},
+    {"'environment':{'A':{'secret':'s'}},'secrets':{'s':{'source':'db'}}", "reference { name: 'db' }"},
+    {"'scheduling':{'minReadySeconds':100000}", "must be from 0 to 86400"},
+    {"'containers':[]", "error /containers"}});
+}
+// clang-format on
+
+TEST(ServiceVersionTest, IsReadOnlyAsAnExistingTimeInUtc) {
+  EXPECT_EQ(format_time(1'800'000'000'007), "2027-01-15T08:00:00.007Z");
+  EXPECT_EQ(parse_time("2027-01-15T08:00:00.0079Z"), 1'800'000'000'007);
+  EXPECT_EQ(parse_time("2027-01-15T08:00:00+00:00"), 1'800'000'000'000);
+  for (const auto* text :
+       {"", "2027-01-15T08:00:00", "2027-01-15T08:00:00+01:00",
+        "2027-02-30T08:00:00Z", "99999999999-01-15T08:00:00Z"})
+    EXPECT_EQ(parse_time(text), std::nullopt) << text;
+}
+
+} // namespace
+} // namespace agora::service

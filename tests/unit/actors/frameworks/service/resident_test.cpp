@@ -1,0 +1,247 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/resources/resource_operations.hpp"
+#include "runtime/resources/resources_codec.hpp"
+#include "runtime/resources/resources_text.hpp"
+#include "tests/unit/actors/frameworks/service/service_fixture.hpp"
+
+namespace agora::service {
+namespace {
+
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+/// Plays a master with one agent, which applies operations on reservations.
+class ResidentTest : public ServiceTest {
+protected:
+  void create(const std::string& more = {}) {
+    put("/db", more
+                 + "'cmd':'x','container':{'volumes':[{'containerPath':'data','"
+                   "mode':'RW','persistent':{'size':10}}]}");
+  }
+
+  void start(const std::string& more = {}) {
+    create(more);
+    EXPECT_EQ(offer_agent(), "RESERVE CREATE LAUNCH");
+    report_health(task(), true);
+  }
+
+  /// Ends the killed tasks, and offers what is free.
+  /// @returns the types of the operations that the scheduler answers with.
+  std::string offer_agent() {
+    while (!killed.empty())
+      update(std::string{*killed.begin()}, v1::TASK_KILLED);
+    auto free = total;
+    for (const auto& entry : tasks)
+      free -= *resources_from_wire(entry.second.resources());
+    v1::scheduler::Event event;
+    event.set_type(v1::scheduler::Event::OFFERS);
+    auto& made = *event.mutable_offers()->add_offers();
+    made.mutable_id()->set_value("offer");
+    made.mutable_framework_id()->set_value("own");
+    made.mutable_agent_id()->set_value("a");
+    made.set_hostname("a");
+    made.mutable_allocation_info()->set_role("services");
+    *made.mutable_resources() = resources_to_wire(free);
+    all_calls.clear();
+    handle(event);
+    std::string types;
+    for (const auto& call : std::exchange(all_calls, {})) {
+      for (const auto& operation : call.accept().operations()) {
+        types += (types.empty() ? "" : " ")
+                 + v1::Offer::Operation::Type_Name(operation.type());
+        delayed.push_back(operation);
+      }
+    }
+    if (!master_lags)
+      apply_delayed();
+    return types;
+  }
+
+  void apply_delayed() {
+    for (const auto& operation : std::exchange(delayed, {})) {
+      if (operation.has_launch() || operation.has_launch_group())
+        continue;
+      auto change = conversion_of(operation);
+      ASSERT_TRUE(change);
+      ASSERT_FALSE(total.subtract(change->consumed));
+      total += change->converted;
+      v1::scheduler::Event event;
+      auto& done = *event.mutable_update_operation_status()->mutable_status();
+      done.set_state(v1::OPERATION_FINISHED);
+      done.mutable_agent_id()->set_value("a");
+      *done.mutable_operation_id() = operation.id();
+      *done.mutable_converted_resources()
+        = resources_to_wire(change->converted);
+      if (operation.has_id())
+        handle(event);
+    }
+  }
+
+  /// Answers the scheduler's next question about the agent.
+  void report_agent_gone() {
+    all_calls.clear();
+    pass(5000);
+    for (const auto& call : std::exchange(all_calls, {}))
+      for (const auto& asked : call.reconcile().tasks())
+        update(asked.task_id().value(), v1::TASK_GONE_BY_OPERATOR);
+    total = whole;
+  }
+
+  void end_task(v1::TaskState state) {
+    update(task(), state);
+    pass(5000);
+  }
+
+  std::string task() const {
+    return tasks.empty() ? "" : tasks.begin()->first;
+  }
+
+  bool has_record() const {
+    auto next = stored.lower_bound("reserved/");
+    return next != stored.end() && next->first.starts_with("reserved/");
+  }
+
+  const resources whole
+    = *parse_resources("cpus:4;mem:1024;disk:100;ports:[31000-31009]");
+  resources total = whole;
+  bool master_lags = false;
+  std::vector<v1::Offer::Operation> delayed;
+};
+
+TEST_F(ResidentTest, ReturnsToItsVolumeAndPortsAfterAFailover) {
+  start("'numbered':true,");
+  auto before = tasks.at(task());
+  end_task(v1::TASK_FAILED);
+  fail_over();
+  EXPECT_EQ(offer_agent(), "LAUNCH");
+  EXPECT_EQ(*resources_from_wire(tasks.at(task()).resources()),
+            *resources_from_wire(before.resources()));
+  EXPECT_EQ(environment_of(tasks.at(task()))["AGORA_INSTANCE"], "0");
+}
+
+// Marathon's issue 4803 and pull request 5481.
+TEST_F(ResidentTest, UniqueCountsReservationsOfOneOfferAndIdleOnes) {
+  start("'instances':2,'constraints':[['hostname','UNIQUE']],");
+  end_task(v1::TASK_FAILED);
+  EXPECT_EQ(offer_agent(), "LAUNCH");
+}
+
+TEST_F(ResidentTest, AResizeKeepsPortsWithTheirNamesOrSaysWhatIsLacking) {
+  start("'portDefinitions':[{'name':'a'},{'name':'b'}],");
+  auto before = environment_of(tasks.at(task()));
+  put("/db", "'cpus':5");
+  EXPECT_EQ(offer_agent(), "");
+  EXPECT_THAT(to_json(get("/agora/explain/db")),
+              HasSubstr("cpus: needs 4, offered 3"));
+  put("/db", "'cpus':4,'portDefinitions':[{'name':'b'},{'name':'a'},{}]");
+  EXPECT_EQ(offer_agent(), "UNRESERVE RESERVE LAUNCH");
+  for (const auto* name : {"PORT_A", "PORT_B"})
+    EXPECT_EQ(environment_of(tasks.at(task()))[name], before.at(name));
+}
+
+TEST_F(ResidentTest, ScalingDownKeepsTheVolume) {
+  start();
+  put("/db", "'instances':0");
+  EXPECT_EQ(offer_agent(), "");
+  EXPECT_THAT(explanation_of("/db"), HasSubstr("keeps its volumes"));
+  put("/db", "'instances':1");
+  EXPECT_EQ(offer_agent(), "LAUNCH");
+}
+
+TEST_F(ResidentTest, ALostVolumeIsReplacedOnlyAfterAWipe) {
+  start();
+  end_task(v1::TASK_FAILED);
+  total = total.filtered([](const resource_tag& tag) {
+    return tag.volume() == nullptr;
+  });
+  for (int i = 0; i < 2; ++i, pass(5000))
+    EXPECT_EQ(offer_agent(), "");
+  EXPECT_THAT(explanation_of("/db"), HasSubstr("has lost a volume"));
+  request("DELETE", "/v2/apps/db/tasks?wipe=true");
+  offer_agent();
+  pass(5000);
+  EXPECT_EQ(offer_agent(), "UNRESERVE");
+  EXPECT_EQ(tasks.size(), 1U);
+}
+
+TEST_F(ResidentTest, AReservationWhoseFirstLaunchIsRefusedIsReleased) {
+  for (const bool lags : {false, true}) {
+    create("'instances':1,");
+    master_lags = lags;
+    offer_agent();
+    end_task(v1::TASK_ERROR);
+    put("/db", "'instances':0");
+    master_lags = false;
+    apply_delayed();
+    auto types = offer_agent();
+    pass(5000);
+    EXPECT_EQ(types + offer_agent(), "DESTROY UNRESERVE") << lags;
+    EXPECT_EQ(total, whole);
+    EXPECT_FALSE(has_record());
+  }
+}
+
+TEST_F(ResidentTest, StartsAnewOnlyWhenItsAgentIsGone) {
+  start();
+  end_task(v1::TASK_FAILED);
+  total = whole;
+  EXPECT_EQ(offer_agent(), "");
+  report_agent_gone();
+  EXPECT_EQ(offer_agent(), "RESERVE CREATE LAUNCH");
+}
+
+TEST_F(ResidentTest, GivesUpReleasingWhatAnOperatorHasRemoved) {
+  start();
+  request("DELETE", "/v2/apps/db");
+  total = whole;
+  for (int minute = 0; minute <= 10; ++minute, pass(60'000)) {
+    offer_agent();
+    EXPECT_EQ(has_record(), minute < 10) << minute;
+  }
+}
+
+TEST_F(ResidentTest, ADeletedAppIsRestoredWithItsDataAcrossFailovers) {
+  start();
+  request("DELETE", "/v2/apps/db");
+  end_task(v1::TASK_KILLED);
+  fail_over();
+  EXPECT_EQ(offer_agent(), "RETAIN UNRESERVE");
+  EXPECT_EQ(total, whole);
+  ASSERT_EQ(request("POST", "/agora/restore/db").status, 200);
+  fail_over();
+  EXPECT_EQ(offer_agent(), "RESERVE RESTORE");
+  EXPECT_EQ(offer_agent(), "RESERVE LAUNCH");
+  EXPECT_TRUE(tasks.at(task()).command().needs_volume_data());
+  report_health(task(), true);
+  end_task(v1::TASK_FAILED);
+  EXPECT_EQ(offer_agent(), "LAUNCH");
+  EXPECT_FALSE(tasks.at(task()).command().needs_volume_data());
+}
+
+TEST_F(ResidentTest, ARestoreNeverStartsOnAnEmptyVolume) {
+  start();
+  request("DELETE", "/v2/apps/db");
+  master_lags = true;
+  offer_agent();
+  request("POST", "/agora/restore/db");
+  apply_delayed();
+  report_agent_gone();
+  EXPECT_THAT(offer_agent(), IsEmpty());
+  EXPECT_THAT(explanation_of("/db"), HasSubstr("cannot be restored"));
+}
+
+TEST_F(ResidentTest, APodsContainerMountsTheVolumeAtItsOwnPath) {
+  request("POST", "/v2/pods", R"({'id':'/db',
+    'volumes':[{'name':'data','persistent':{'size':10}}],
+    'containers':[{'name':'one','exec':{'command':{'shell':'x'}},
+      'resources':{'cpus':1,'mem':8},
+      'volumeMounts':[{'name':'data','mountPath':'mine'}]}]})");
+  EXPECT_EQ(offer_agent(), "RESERVE CREATE LAUNCH_GROUP");
+  const auto& given = tasks.at(task()).resources();
+  EXPECT_TRUE(resources_from_wire(given)->unreserved().empty());
+  EXPECT_EQ(given.rbegin()->disk().volume().container_path(), "mine");
+}
+
+} // namespace
+} // namespace agora::service
