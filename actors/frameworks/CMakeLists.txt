@@ -3,5 +3,6 @@
 # Each folder below is one target.
 add_subdirectory(batch)
 add_subdirectory(kit)
+add_subdirectory(kit/placement)
 add_subdirectory(service)
 add_subdirectory(word_count)

@@ -28,18 +28,19 @@ agora_library(actors/frameworks/service_decisions ACTORS
           deployment/scope_rules.cpp deployment/service_change.cpp
           deployment/restore_planner.cpp state/deleted_table.cpp
           deployment/step_planner.cpp placement/agent_directory.cpp
-          placement/constraint_matcher.cpp placement/launch_queue.cpp
-          placement/offer_balance.cpp placement/placement_round.cpp
+          placement/launch_queue.cpp
+          placement/placement_round.cpp
           placement/reservation_handler.cpp placement/reservation_planner.cpp
-          placement/role_subscription.cpp placement/task_builder.cpp
+          placement/spec_needs.cpp placement/task_builder.cpp
           deployment/trial_handler.cpp deployment/unreachable_planner.cpp
-          placement/room_survey.cpp state/service_goal.cpp
+          state/service_goal.cpp
           recovery/adoption_handler.cpp recovery/orphan_finder.cpp
           state/orphans.cpp
           service_commands.cpp service_machine.cpp state/service_context.cpp
           state/service_table.cpp tenants/cluster_directory.cpp
           tenants/discovered_services.cpp tenants/framework_handler.cpp
-  DEPENDS agora::actors_frameworks_service_model agora::actors_frameworks_kit)
+  DEPENDS agora::actors_frameworks_service_model agora::actors_frameworks_kit
+          agora::actors_frameworks_kit_placement)
 
 agora_library(actors/frameworks/service_api ACTORS
   SOURCES api/api_call.cpp api/service_api.cpp api/app_filter.cpp

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/route_handlers.hpp"
-#include "actors/frameworks/service/placement/constraint_matcher.hpp"
+#include "actors/frameworks/service/placement/spec_needs.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
 
 #include <algorithm>

@@ -3,7 +3,6 @@
 #include "actors/frameworks/service/model/host_ports.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace agora::service {
 
@@ -38,13 +37,12 @@ void avoided_agents::note_failure(const App& app, const v1::TaskStatus& update,
   until_[update.agent_id().value()] = now + avoided_for;
 }
 
-bool avoided_agents::contains(const std::string& agent, timestamp now) const {
-  auto found = until_.find(agent);
-  return found != until_.end() && now < found->second;
-}
-
-bool avoided_agents::clear() {
-  return !std::exchange(until_, {}).empty();
+std::set<std::string> avoided_agents::at(timestamp now) const {
+  std::set<std::string> agents;
+  for (const auto& [agent, until] : until_)
+    if (now < until)
+      agents.insert(agent);
+  return agents;
 }
 
 } // namespace agora::service

@@ -7,6 +7,7 @@
 #include "agora/service/state.pb.h"
 
 #include <map>
+#include <set>
 #include <string>
 
 namespace agora::service {
@@ -25,10 +26,7 @@ public:
   void note_failure(const App& app, const v1::TaskStatus& update,
                     timestamp now);
 
-  bool contains(const std::string& agent, timestamp now) const;
-
-  /// @returns whether there were any.
-  bool clear();
+  std::set<std::string> at(timestamp now) const;
 
 private:
   std::map<std::string, timestamp> until_;

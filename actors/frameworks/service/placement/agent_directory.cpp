@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/placement/agent_directory.hpp"
 
-#include "actors/frameworks/service/placement/constraint_matcher.hpp"
+#include "actors/frameworks/service/placement/spec_needs.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 
 namespace agora::service {
@@ -11,16 +11,6 @@ namespace {
 
 constexpr timestamp agent_poll_interval = 1'000;
 constexpr timestamp agent_page_timeout = 5'000;
-
-/// `Agent` is an AgentInfo or an Offer.
-template <class Agent>
-v1::Offer place_of_agent(const Agent& agent) {
-  v1::Offer place;
-  place.set_hostname(agent.hostname());
-  *place.mutable_attributes() = agent.attributes();
-  *place.mutable_domain() = agent.domain();
-  return place;
-}
 
 } // namespace
 
@@ -46,14 +36,14 @@ void agent_directory::review(service_entry& service, const Spec* spec) {
     forget_list();
   if (!agents_ || std::exchange(matched, spec->config()) == spec->config())
     return;
-  const constraint_matcher constraints{*spec, context_, service};
+  auto constraints = constraints_of(*spec, context_, service);
   auto& sets = service.agents.emplace();
   for (const auto& [id, place] : *agents_)
     (constraints.first_violated(place) < 0 ? sets.matching : sets.excluded)
       .insert(id);
   if (service.old_spec() == nullptr)
     return;
-  const constraint_matcher earlier{*service.old_spec(), context_, service};
+  auto earlier = constraints_of(*service.old_spec(), context_, service);
   for (const auto& id : sets.matching)
     if (earlier.first_violated(agents_->at(id)) >= 0)
       sets.only_for_target.insert(id);
@@ -100,7 +90,7 @@ void agent_directory::take_page(const v1::scheduler::Event::Agents& page) {
     return;
   }
   for (const auto& agent : page.agents())
-    arriving_.emplace(agent.id().value(), place_of_agent(agent));
+    arriving_.emplace(agent.id().value(), kit::bare_offer(agent));
   ask_at_ = context_.now
             + (page.has_more() ? agent_page_timeout : agent_poll_interval);
   if (page.has_more()) {
@@ -116,7 +106,7 @@ void agent_directory::take_offers(const v1::scheduler::Event::Offers& offers) {
   for (const auto& offer : offers.offers()) {
     if (!agents_ || agents_->contains(offer.agent_id().value()))
       continue;
-    agents_->emplace(offer.agent_id().value(), place_of_agent(offer));
+    agents_->emplace(offer.agent_id().value(), kit::bare_offer(offer));
     revision_.reset();
     agents_changed();
   }

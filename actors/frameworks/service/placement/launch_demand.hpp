@@ -2,24 +2,26 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/frameworks/kit/placement/offer_balance.hpp"
+#include "actors/frameworks/kit/placement/room_survey.hpp"
 #include "actors/frameworks/service/model/service_id.hpp"
-#include "actors/frameworks/service/placement/offer_balance.hpp"
-#include "actors/frameworks/service/placement/room_survey.hpp"
 
 #include <deque>
 
 namespace agora::service {
+
+using kit::scalar_names, kit::shortage, kit::shortage_names;
 
 /// Why an agent's last offer was of no use to a service.
 struct unused_offer {
   std::string offer_id;
   std::string agent_id;
   std::string host;
-  shortages reasons;
+  kit::shortages reasons;
   /// The index of the violated constraint; -1 for none.
   int constraint = -1;
-  scalar_amounts offered{};
-  scalar_amounts needed{};
+  kit::scalar_amounts offered{};
+  kit::scalar_amounts needed{};
   timestamp at = 0;
 };
 
@@ -45,7 +47,7 @@ struct launch_demand {
   timestamp last_used_at = 0;
   /// Of the agents that were rejected last.
   std::deque<unused_offer> last_unused;
-  room_survey survey;
+  kit::room_survey survey;
 };
 
 } // namespace agora::service

@@ -3,8 +3,10 @@
 #include "actors/frameworks/service/placement/launch_queue.hpp"
 
 #include "actors/frameworks/service/model/capacity.hpp"
+#include "actors/frameworks/service/model/framework_codec.hpp"
 #include "actors/frameworks/service/model/volume_codec.hpp"
 #include "actors/frameworks/service/placement/placement_round.hpp"
+#include "actors/frameworks/service/placement/spec_needs.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 #include "runtime/resources/role_name.hpp"
 
@@ -21,29 +23,38 @@ using namespace std::chrono_literals;
 constexpr size_t scheduler_roles = 24;
 constexpr timestamp scheduler_turn = 7'000;
 
-/// Leaves the places of the service's other version to that one.
-void keep_own_places(contender& who, const service_goal& goal) {
-  auto is_foreign = [&](const std::string& place) {
-    return goal.old_places.contains(place) != who.is_old;
-  };
-  std::erase_if(who.idle, is_foreign);
-  std::erase_if(who.vacant, is_foreign);
-  std::erase_if(who.numbers, [&](uint32_t number) {
-    return is_foreign(std::to_string(number));
+/// Whether new instances take the place of others, and so begin on trial.
+bool displaces_others(const service_entry& service, const Spec& spec) {
+  return std::ranges::any_of(service.instances, [&](const auto& entry) {
+    const auto& one = entry.second;
+    return !one.record.stopping()
+           && (one.record.config() != spec.config() || one.leaving
+               || one.is_unreachable());
   });
 }
 
-void note_predecessors(contender& who, const service_goal& goal) {
-  auto displaces = goal.old() != nullptr;
-  for (const auto& [id, one] : who.service.instances) {
-    displaces = displaces
-                || (!one.record.stopping()
-                    && (one.record.config() != who.spec.config() || one.leaving
-                        || one.is_unreachable()));
+kit::placement_request request_for(const Spec& spec, service_context& context,
+                                   const service_entry& service) {
+  kit::placement_request request;
+  request.needs = needs_of(spec);
+  request.constraints = constraints_of(spec, context, service);
+  request.new_id = [&context, &service] {
+    return make_instance_id(service.id, context.new_uuid());
+  };
+  request.avoided_agents = service.avoided.at(context.now);
+  if (spec.app().daemon())
+    request.only_agents = service.vacant_agents();
+  if (is_framework(spec.app()))
+    request.occupied_agents.emplace();
+  for (const auto& [id, one] : service.instances) {
+    // If this agent is offered it has returned, and an update is on the way.
     if (one.is_unreachable() && one.may_serve())
-      who.returning.insert(one.record.agent_id());
+      request.ignored_agents.insert(one.record.agent_id());
+    // An agent that has not even ended the last scheduler may be cut off.
+    if (request.occupied_agents)
+      request.occupied_agents->insert(one.record.agent_id());
   }
-  who.trial = displaces ? trial_of(who.spec) : 0;
+  return request;
 }
 
 } // namespace
@@ -100,39 +111,53 @@ void launch_queue::set_demand(const demand_key& key,
   demand.delayed_until = version->delayed_until;
 }
 
-contender launch_queue::make_contender(const demand_key& key) {
+contender
+launch_queue::make_contender(const demand_key& key,
+                             const std::vector<kit::open_offer>& offers) {
   auto& service = *context_.table.find(key.service);
   auto goal = goal_of(context_.table, service, context_.now);
   const auto& spec = key.is_old ? *service.old_spec() : *goal.target();
+  // The places of the service's other version are left to that one.
+  auto is_foreign = [&](const std::string& place) {
+    return goal.old_places.contains(place) != key.is_old;
+  };
+  auto& demand = demands_.at(key);
+  auto request = request_for(spec, context_, service);
+  request.role = demand.role;
+  request.count = demand.count;
+  request.next_offer = next_offer_++;
+  if (request.only_agents)
+    std::erase_if(*request.only_agents, is_foreign);
   contender who{service,
                 spec,
-                demands_.at(key),
-                with_volumes(scalars_of(spec), spec.app()),
-                {spec, context_, service},
-                next_offer_++};
+                demand,
+                {std::move(request), offers, demand.survey, context_.now}};
   if (is_resident(spec.app())) {
     who.idle = reservations_.idle_of(service);
     who.room = key.is_old ? 0 : reservations_.room_of(service, spec);
   }
   if (spec.app().numbered())
     who.numbers = reservations_.unreserved_numbers(service, spec);
-  if (spec.app().daemon())
-    who.vacant = service.vacant_agents();
+  std::erase_if(who.idle, is_foreign);
+  std::erase_if(who.numbers, [&](uint32_t number) {
+    return is_foreign(std::to_string(number));
+  });
   who.addresses = list_addresses(context_.table, spec.app());
   who.is_old = key.is_old;
-  keep_own_places(who, goal);
-  note_predecessors(who, goal);
+  if (goal.old() != nullptr || displaces_others(service, spec))
+    who.trial = trial_of(spec);
   return who;
 }
 
 void launch_queue::take_offers(const v1::scheduler::Event::Offers& offers) {
   placement_round round{context_, offers};
-  for (auto& open : round.offers) {
+  for (size_t i = 0; i < round.offers.size(); ++i) {
+    auto& open = round.offers[i];
     roles_.offered(open.offer->allocation_info().role());
-    reservations_.drop_partial(*open.offer, open.own);
-    open.add_operations(reservations_.take_releases(*open.offer, open.own));
+    reservations_.drop_partial(*open.offer, round.own[i]);
+    open.add_operations(reservations_.take_releases(*open.offer, round.own[i]));
     open.add_operations(
-      reservations_.take_restores(*open.offer, open.own, open.balance));
+      reservations_.take_restores(*open.offer, round.own[i], open.balance));
   }
   std::list<contender> again;
   auto take_turn = [&](contender& who) {
@@ -143,14 +168,15 @@ void launch_queue::take_offers(const v1::scheduler::Event::Offers& offers) {
     }
     // An agent that was too crowded may be the right one now.
     if (who.demand.count > 0
-        && (who.is_surveyed || !who.spec.app().constraints().empty()))
+        && (who.planner.has_surveyed()
+            || !who.spec.app().constraints().empty()))
       roles_.revive(who.demand.role);
     if (who.demand.count == 0)
       unready({who.service.id, who.is_old});
     return who.demand.count > 0;
   };
   for (const auto& key : std::set{urgent_}) {
-    auto who = make_contender(key);
+    auto who = make_contender(key, round.offers);
     while (!round.is_full() && take_turn(who))
       continue;
   }
@@ -159,7 +185,7 @@ void launch_queue::take_offers(const v1::scheduler::Event::Offers& offers) {
     last_served_ = (next != ready_.end() ? next : ready_.begin())->first;
     if (urgent_.contains(last_served_))
       continue;
-    if (auto who = make_contender(last_served_); take_turn(who))
+    if (auto who = make_contender(last_served_, round.offers); take_turn(who))
       again.push_back(std::move(who));
   }
   while (!again.empty() && !round.is_full())
@@ -168,11 +194,11 @@ void launch_queue::take_offers(const v1::scheduler::Event::Offers& offers) {
     });
   std::vector<v1::OfferID> unused;
   for (auto& open : round.offers) {
-    if (open.launches.empty())
+    if (open.operations.empty())
       unused.push_back(open.offer->id());
     else
       context_.commits.call(
-        calls::accept({open.offer->id()}, std::move(open.launches), 0ms));
+        calls::accept({open.offer->id()}, std::move(open.operations), 0ms));
   }
   if (!unused.empty())
     calls_.push_back(calls::decline(unused, round.is_full() ? 100ms : 5'000ms));
@@ -185,7 +211,7 @@ void launch_queue::resubscribed() {
 std::vector<v1::scheduler::Call> launch_queue::take_calls() {
   while (!revives_.empty() && revives_.begin()->first <= context_.now)
     roles_.revive(revives_.extract(revives_.begin()).value().second);
-  role_subscription::role_set all;
+  kit::role_subscription::role_set all;
   for (const auto& entry : context_.table.role_users())
     all.insert(entry.first);
   auto wanted = reservations_.releasing_roles();

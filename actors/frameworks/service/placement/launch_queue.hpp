@@ -2,9 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/frameworks/kit/placement/open_offer.hpp"
+#include "actors/frameworks/kit/placement/role_subscription.hpp"
 #include "actors/frameworks/service/placement/launch_demand.hpp"
 #include "actors/frameworks/service/placement/reservation_handler.hpp"
-#include "actors/frameworks/service/placement/role_subscription.hpp"
 #include "actors/frameworks/service/state/service_context.hpp"
 #include "actors/frameworks/service/state/service_goal.hpp"
 
@@ -50,7 +51,8 @@ private:
                   size_t count, bool is_urgent);
   /// @returns whether it was ready.
   bool unready(const demand_key& key);
-  contender make_contender(const demand_key& key);
+  contender make_contender(const demand_key& key,
+                           const std::vector<kit::open_offer>& offers);
 
   service_context& context_;
   reservation_handler& reservations_;
@@ -67,7 +69,7 @@ private:
   /// Where the next round begins, among services and among offers.
   demand_key last_served_;
   size_t next_offer_ = 0;
-  role_subscription roles_{context_.table.scope.role};
+  kit::role_subscription roles_{context_.table.scope.role};
   std::vector<v1::scheduler::Call> calls_;
 };
 

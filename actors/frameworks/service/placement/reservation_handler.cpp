@@ -288,7 +288,7 @@ bool reservation_handler::take_attempt(const std::string& id) {
 std::vector<v1::Offer::Operation>
 reservation_handler::take_restores(const v1::Offer& offer,
                                    const std::map<std::string, resources>& own,
-                                   offer_balance& balance) {
+                                   kit::offer_balance& balance) {
   std::vector<v1::Offer::Operation> operations;
   std::erase_if(restoring_, [&](const std::string& id) {
     auto& record = context_.table.reservations.at(id);

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/frameworks/service/placement/offer_balance.hpp"
+#include "actors/frameworks/kit/placement/offer_balance.hpp"
 #include "actors/frameworks/service/state/service_context.hpp"
 #include "runtime/resources/resources.hpp"
 
@@ -72,7 +72,7 @@ public:
   std::vector<v1::Offer::Operation>
   take_restores(const v1::Offer& offer,
                 const std::map<std::string, resources>& own,
-                offer_balance& balance);
+                kit::offer_balance& balance);
 
   /// Takes out of `own` the idle reservations that an offer has only in part: a
   /// pod's resources come back container by container. A difference that lasts

@@ -3,8 +3,11 @@
 #include "actors/frameworks/service/placement/reservation_planner.hpp"
 
 #include "actors/frameworks/service/model/volume_codec.hpp"
+#include "actors/frameworks/service/placement/spec_needs.hpp"
 #include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resource_operations.hpp"
+
+#include <algorithm>
 
 namespace agora::service {
 
@@ -50,10 +53,10 @@ wire_operation reserve_as(const std::string& id, const resources& amount) {
   return operation;
 }
 
-/// The volumes of the reservation `id`; nothing if `left` lacks the disk.
-std::optional<resources> take_volumes(const Spec& spec, const v1::Offer& offer,
-                                      const std::string& id,
-                                      offer_balance& left) {
+/// The volumes of the reservation `id`, on the disks of `sources`.
+resources make_volumes(const Spec& spec, const v1::Offer& offer,
+                       const std::string& id,
+                       const std::vector<resource_tag>& sources) {
   const auto& app = spec.app();
   auto own = reservation_for(offer, id);
   resources volumes;
@@ -61,87 +64,77 @@ std::optional<resources> take_volumes(const Spec& spec, const v1::Offer& offer,
     const auto& wanted = app.container().volumes(i);
     auto size
       = scalar_amount::of_milli(int64_t{wanted.persistent().size()} * 1000);
-    auto source = left.take_disk(app, size);
-    if (!source)
-      return std::nullopt;
     // The containers of a pod may all mount one volume.
     const persistent_volume volume{volume_id_of(id, i), size,
                                    wanted.container_path(), spec.has_pod()};
     volumes += *resources::of(
-      "disk", size, resource_tag{source->refined(own).reservations(), volume});
+      "disk", size,
+      resource_tag{sources.at(i).refined(own).reservations(), volume});
   }
   return volumes;
 }
 
 } // namespace
 
-std::optional<reservation_plan>
-plan_new_reservation(const resident_request& request, offer_balance& balance) {
-  const auto& app = request.spec.app();
-  auto own = reservation_for(request.offer, request.instance_id);
-  auto left = balance;
-  auto volumes
-    = take_volumes(request.spec, request.offer, request.instance_id, left);
-  if (!volumes || left.missing(app, scalars_of(request.spec)).any())
-    return std::nullopt;
-  reservation_plan plan{
-    left.take(app, scalars_of(request.spec), request.random), {}};
-  plan.given.amount = refined_by(plan.given.amount, own);
-  plan.given.amount += *volumes;
-  plan.operations
-    = {reserve_as(request.instance_id, stripped(plan.given.amount, 0)),
-       make_operation(wire_operation::CREATE, *volumes)};
-  balance = std::move(left);
-  return plan;
+std::vector<wire_operation> plan_new_reservation(const Spec& spec,
+                                                 const v1::Offer& offer,
+                                                 kit::placement& placed) {
+  auto& given = placed.given;
+  auto volumes = make_volumes(spec, offer, placed.id, given.volume_sources);
+  given.amount = refined_by(given.amount, reservation_for(offer, placed.id));
+  given.amount += volumes;
+  return {reserve_as(placed.id, stripped(given.amount, 0)),
+          make_operation(wire_operation::CREATE, volumes)};
 }
 
-std::optional<reservation_plan> plan_return(const resident_request& request,
-                                            const std::string& id,
-                                            const ReservationRecord& record,
-                                            const resources& parts,
-                                            offer_balance& balance) {
-  const auto& app = request.spec.app();
-  auto needed = scalars_of(request.spec);
-  reservation_plan plan{{parts, {record.ports().begin(), record.ports().end()}},
-                        {}};
-  auto volumes = only_volumes(plan.given.amount);
-  if (volumes.size() != static_cast<size_t>(app.container().volumes_size()))
+std::optional<std::vector<wire_operation>>
+plan_return(const Spec& spec, const std::string& id, kit::open_offer& on,
+            kit::placement& placed, std::mt19937_64& random) {
+  auto needs = needs_of(spec);
+  auto& given = placed.given;
+  auto volumes = only_volumes(given.amount);
+  if (volumes.size() != needs.volumes.size())
     return std::nullopt;
-  auto rest = plan.given.amount.minus_saturated(volumes);
-  if (ports_fit(app, plan.given.ports)
-      && rest.flattened() == bundle_of(needed, plan.given.ports))
-    return plan;
-  auto left = balance;
+  needs.volumes.clear();
+  auto rest = given.amount.minus_saturated(volumes);
+  auto serves = [](uint32_t port, uint32_t wanted) {
+    return wanted == 0 || wanted == port;
+  };
+  std::vector<wire_operation> operations;
+  if (std::ranges::equal(given.ports, needs.ports, serves)
+      && rest.flattened() == kit::bundle_of(needs.scalars, given.ports))
+    return operations;
+  auto left = on.balance;
   left.add(stripped(rest, 1));
-  if (left.missing(app, needed).any())
+  auto resized = left.take(needs, random, given.ports);
+  if (!resized)
     return std::nullopt;
-  plan.given = left.take(app, needed, request.random, plan.given.ports);
-  plan.given.amount
-    = refined_by(plan.given.amount, reservation_for(request.offer, id));
+  given = {refined_by(resized->amount, reservation_for(*on.offer, id)),
+           resized->ports};
   if (!rest.empty())
-    plan.operations.push_back(make_operation(wire_operation::UNRESERVE, rest));
-  plan.operations.push_back(reserve_as(request.instance_id, plan.given.amount));
-  plan.given.amount += volumes;
-  balance = std::move(left);
-  return plan;
+    operations.push_back(make_operation(wire_operation::UNRESERVE, rest));
+  operations.push_back(reserve_as(placed.id, given.amount));
+  given.amount += volumes;
+  on.balance = std::move(left);
+  return operations;
 }
 
-std::vector<v1::Offer::Operation> plan_volume_restore(const Spec& spec,
-                                                      const v1::Offer& offer,
-                                                      const std::string& id,
-                                                      const resources& parts,
-                                                      offer_balance& balance) {
+std::vector<v1::Offer::Operation>
+plan_volume_restore(const Spec& spec, const v1::Offer& offer,
+                    const std::string& id, const resources& parts,
+                    kit::offer_balance& balance) {
   auto left = balance;
   left.add(stripped(parts, 1));
-  auto volumes = take_volumes(spec, offer, id, left);
-  if (!volumes)
+  auto sources = left.take_volumes(needs_of(spec));
+  if (!sources)
     return {};
+  auto volumes = make_volumes(spec, offer, id, *sources);
   std::vector<wire_operation> operations;
   if (!parts.empty())
     operations.push_back(make_operation(wire_operation::UNRESERVE, parts));
   operations.push_back(
-    make_operation(wire_operation::RESERVE, stripped(*volumes, 0)));
-  operations.push_back(make_operation(wire_operation::RESTORE, *volumes));
+    make_operation(wire_operation::RESERVE, stripped(volumes, 0)));
+  operations.push_back(make_operation(wire_operation::RESTORE, volumes));
   balance = std::move(left);
   return operations;
 }
@@ -162,17 +155,16 @@ std::string reservation_id_of(const resource_tag& tag) {
   return {};
 }
 
-std::map<std::string, resources>
-own_reservations(const v1::Offer& offer, const offer_balance& balance) {
+std::map<std::string, resources> own_reservations(const kit::open_offer& open) {
   std::map<std::string, resources> found;
-  balance.owned().for_each_part([&](std::string_view name,
-                                    const resource_value& value,
-                                    const resource_tag& tag) {
+  open.owned.for_each_part([&](std::string_view name,
+                               const resource_value& value,
+                               const resource_tag& tag) {
     const auto& labels = tag.reservations().back().labels;
     if (labels.size() == 2
         && labels[0]
              == reservation::label{framework_label,
-                                   offer.framework_id().value()}
+                                   open.offer->framework_id().value()}
         && labels[1].first == reservation_label)
       found[labels[1].second.value_or("")] += *resources::of(name, value, tag);
   });

@@ -2,7 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/frameworks/service/placement/offer_balance.hpp"
+#include "actors/frameworks/kit/placement/placement_planner.hpp"
+
+#include "agora/service/state.pb.h"
 
 #include <map>
 #include <optional>
@@ -11,45 +13,33 @@
 
 namespace agora::service {
 
-/// How a resident instance gets its resources from an offer.
-struct reservation_plan {
-  /// With the volumes.
-  allotment given;
-  /// To go before the launch. The RESERVE among them has the instance's id.
-  std::vector<v1::Offer::Operation> operations;
-};
+/// Reserves what the first instance of a reservation was given, and creates its
+/// volumes. `placed.given` becomes the reservation.
+/// @returns the operations before the launch. The RESERVE has the instance's
+/// id.
+std::vector<v1::Offer::Operation> plan_new_reservation(const Spec& spec,
+                                                       const v1::Offer& offer,
+                                                       kit::placement& placed);
 
-/// The arguments of the two planners below.
-struct resident_request {
-  const Spec& spec;
-  const v1::Offer& offer;
-  const std::string& instance_id;
-  std::mt19937_64& random;
-};
-
-/// Reserves resources and creates volumes for the first instance of a
-/// reservation. Nothing, with `balance` unchanged, if they do not fit.
-std::optional<reservation_plan>
-plan_new_reservation(const resident_request& request, offer_balance& balance);
-
-/// Returns to the volumes of a reservation, and resizes the rest if it differs
-/// from the definition. Nothing if that does not fit, or a volume is missing.
-/// @param parts What the offer has of the reservation.
-std::optional<reservation_plan> plan_return(const resident_request& request,
-                                            const std::string& id,
-                                            const ReservationRecord& record,
-                                            const resources& parts,
-                                            offer_balance& balance);
+/// Returns to the volumes of the reservation `id`, and resizes the rest if it
+/// differs from the definition.
+/// @param placed Its `given` is the reservation: as offered, and then as
+/// resized.
+/// @returns the operations before the launch; nothing, with the offer
+/// unchanged,
+///          if the new size does not fit or a volume is missing.
+std::optional<std::vector<v1::Offer::Operation>>
+plan_return(const Spec& spec, const std::string& id, kit::open_offer& on,
+            kit::placement& placed, std::mt19937_64& random);
 
 /// Reserves disk for the retained volumes of the reservation `id`, and restores
 /// them. plan_return adds the rest at the first launch. Empty if they do not
 /// fit.
 /// @param parts What a failed attempt has left of the reservation: no volumes.
-std::vector<v1::Offer::Operation> plan_volume_restore(const Spec& spec,
-                                                      const v1::Offer& offer,
-                                                      const std::string& id,
-                                                      const resources& parts,
-                                                      offer_balance& balance);
+std::vector<v1::Offer::Operation>
+plan_volume_restore(const Spec& spec, const v1::Offer& offer,
+                    const std::string& id, const resources& parts,
+                    kit::offer_balance& balance);
 
 /// Has the tasks of a launch fail rather than start on new, empty volumes.
 void require_volume_data(v1::Offer::Operation& launch);
@@ -58,8 +48,7 @@ void require_volume_data(v1::Offer::Operation& launch);
 std::string reservation_id_of(const resource_tag& tag);
 
 /// What the offer has of its framework's reservations, by their ids.
-std::map<std::string, resources> own_reservations(const v1::Offer& offer,
-                                                  const offer_balance& balance);
+std::map<std::string, resources> own_reservations(const kit::open_offer& open);
 
 /// Destroys or retains the volumes among `parts`, and unreserves all.
 std::vector<v1::Offer::Operation> plan_release(const resources& parts,

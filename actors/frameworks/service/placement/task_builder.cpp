@@ -2,13 +2,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/placement/task_builder.hpp"
 
+#include "actors/frameworks/kit/placement/task_template.hpp"
 #include "actors/frameworks/service/model/app_validator.hpp"
 #include "actors/frameworks/service/model/container_codec.hpp"
 #include "actors/frameworks/service/model/pod_codec.hpp"
 #include "actors/frameworks/service/model/volume_codec.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
-#include "runtime/resources/reservations.hpp"
-#include "runtime/resources/resources_codec.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -239,7 +238,6 @@ v1::TaskInfo build_task(const App& app, const std::string& instance_id,
   v1::TaskInfo task;
   task.set_name(name);
   task.mutable_task_id()->set_value(task_id_of(instance_id, entry));
-  task.mutable_agent_id()->set_value(record.agent_id());
   *task.mutable_command() = task_command(app, std::move(env));
   add_scalar(task, "cpus", app.cpus());
   add_scalar(task, "mem", app.mem());
@@ -264,39 +262,16 @@ std::string reversed_name(const std::string& id) {
                               : name + "." + reversed_name(parent_of(id));
 }
 
-/// Writes a task's or an executor's resources with the reservations that they
-/// have in `pool`, and takes them out.
-template <class Holder>
-void draw_reserved(Holder& holder, resources& pool) {
-  if (!pool.has_reservations())
-    return;
-  auto wanted = resources_from_wire(holder.resources());
-  if (auto picked = wanted ? pick_from(pool, *wanted) : std::nullopt) {
-    pool -= *picked;
-    *holder.mutable_resources() = resources_to_wire(*picked);
-  }
-}
-
-/// @param name The path that the volume was created with.
-void mount_volume(v1::TaskInfo& task, const resources& pool,
-                  const std::string& name, const std::string& path) {
-  for (auto& part : resources_to_wire(pool)) {
-    if (!part.has_disk() || part.disk().volume().container_path() != name)
-      continue;
-    part.mutable_disk()->mutable_volume()->set_container_path(path);
-    *task.add_resources() = std::move(part);
-  }
-}
-
 /// Host volumes are in the task's container already.
-void mount_pod_volume(v1::TaskInfo& task, const resources& pool, const Pod& pod,
+void mount_pod_volume(kit::task_template& into, const Pod& pod,
                       const Container::VolumeMount& mount) {
   const auto& volume
     = *std::ranges::find(pod.volumes(), mount.name(), &Pod::Volume::name);
   if (volume.has_persistent())
-    return mount_volume(task, pool, mount.name(), link_of(mount));
-  if (volume.has_host() || volume.has_secret())
+    into.mounts.emplace_back(mount.name(), link_of(mount));
+  if (volume.has_persistent() || volume.has_host() || volume.has_secret())
     return;
+  auto& task = into.info;
   if (!task.has_container())
     task.mutable_container()->set_type(v1::ContainerInfo::MESOS);
   auto& shared = *task.mutable_container()->add_volumes();
@@ -311,24 +286,24 @@ void mount_pod_volume(v1::TaskInfo& task, const resources& pool, const Pod& pod,
 
 v1::Offer::Operation build_pod_launch(const Spec& spec,
                                       const std::string& instance_id,
-                                      resources pool, InstanceRecord& record,
+                                      const resources& amount,
+                                      InstanceRecord& record,
                                       const task_variables& variables) {
-  std::vector<v1::TaskInfo> tasks;
+  std::vector<kit::task_template> tasks;
   int first_port = 0;
   for (const auto& container : spec.pod().containers()) {
     auto app = container_app(spec, container);
     auto env = variables;
     env["MARATHON_CONTAINER_ID"] = container.name();
     add_resource_variables(env, "MARATHON_CONTAINER_RESOURCE_", app);
-    tasks.push_back(
-      build_task(app, instance_id, container.name(), std::move(env), record));
-    add_ports(tasks.back(), app, record, first_port,
-              container.endpoints_size());
-    tasks.back().set_exclusive_ports(wants_exclusive_ports(spec, app));
+    auto& task = tasks.emplace_back().info;
+    task
+      = build_task(app, instance_id, container.name(), std::move(env), record);
+    add_ports(task, app, record, first_port, container.endpoints_size());
+    task.set_exclusive_ports(wants_exclusive_ports(spec, app));
     first_port += container.endpoints_size();
-    draw_reserved(tasks.back(), pool);
     for (const auto& mount : container.volume_mounts())
-      mount_pod_volume(tasks.back(), pool, spec.pod(), mount);
+      mount_pod_volume(tasks.back(), spec.pod(), mount);
   }
   const auto& resources = spec.pod().executor_resources();
   v1::ExecutorInfo executor;
@@ -337,12 +312,12 @@ v1::Offer::Operation build_pod_launch(const Spec& spec,
   add_scalar(executor, "cpus", resources.cpus());
   add_scalar(executor, "mem", resources.mem());
   add_scalar(executor, "disk", resources.disk());
-  draw_reserved(executor, pool);
   if (spec.pod().has_linux_info())
     add_linux_info(spec.pod().linux_info(), *executor.mutable_container());
   if (is_bridged(spec.app()))
     add_network(spec.app(), record.ports(), *executor.mutable_container());
-  return calls::launch_group(std::move(executor), std::move(tasks));
+  return kit::make_launch(std::move(tasks), record.agent_id(), amount,
+                          std::move(executor));
 }
 
 } // namespace
@@ -354,19 +329,18 @@ v1::Offer::Operation build_launch(const Spec& spec,
   more.merge(instance_variables(spec, record));
   if (spec.has_pod())
     return build_pod_launch(spec, instance_id, amount, record, more);
-  std::vector<v1::TaskInfo> tasks;
-  auto& task = tasks.emplace_back(
-    build_task(spec.app(), instance_id, "_app.1", std::move(more), record));
+  std::vector<kit::task_template> tasks(1);
+  auto& task = tasks[0].info;
+  task = build_task(spec.app(), instance_id, "_app.1", std::move(more), record);
   task.set_name(reversed_name(spec.app().id()));
   add_ports(task, spec.app(), record, 0, record.ports_size());
   task.set_exclusive_ports(wants_exclusive_ports(spec, spec.app()));
   if (is_bridged(spec.app()))
     add_network(spec.app(), record.ports(), *task.mutable_container());
-  auto pool = amount;
-  draw_reserved(task, pool);
   for (const auto& volume : spec.app().container().volumes())
-    mount_volume(task, pool, volume.container_path(), volume.container_path());
-  return calls::launch(std::move(tasks));
+    tasks[0].mounts.emplace_back(volume.container_path(),
+                                 volume.container_path());
+  return kit::make_launch(std::move(tasks), record.agent_id(), amount);
 }
 
 } // namespace agora::service

@@ -12,6 +12,7 @@ agora_test(actors_service_test
   SOURCES service/api_test.cpp service/routes_test.cpp
           service/balancing_test.cpp
           service/configuration_test.cpp service/daemon_test.cpp
+          kit/placement_planner_test.cpp
           service/definition_test.cpp service/resident_test.cpp
           service/deployment_test.cpp service/numbered_test.cpp
           service/placement_test.cpp service/scenario_test.cpp

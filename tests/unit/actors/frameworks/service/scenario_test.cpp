@@ -7,7 +7,7 @@
 #include "actors/frameworks/service/deployment/unreachable_planner.hpp"
 #include "actors/frameworks/service/model/app_codec.hpp"
 #include "actors/frameworks/service/model/volume_codec.hpp"
-#include "actors/frameworks/service/placement/constraint_matcher.hpp"
+#include "actors/frameworks/service/placement/spec_needs.hpp"
 #include "tests/unit/actors/frameworks/service/service_fixture.hpp"
 
 #include <gmock/gmock.h>
@@ -132,14 +132,14 @@ private:
     } else if (word == "unconfirmed") {
       one.confirmed = false;
     } else if (word[0] == '@') {
-      matcher().place(agents_.at(word.substr(1)), record);
+      set_place(record, matcher().place_of(agents_.at(word.substr(1))));
     } else {
       record.set_number(std::stoi(word));
     }
   }
 
-  constraint_matcher matcher() const {
-    return {*service_.target(), context_, service_};
+  kit::constraint_matcher matcher() const {
+    return constraints_of(*service_.target(), context_, service_);
   }
 
   std::string plan() const {
@@ -162,10 +162,10 @@ private:
 
   std::string agents(bool only_best) const {
     auto constraints = matcher();
-    std::map<crowding, std::string> ranks;
+    std::map<kit::crowding, std::string> ranks;
     for (const auto& [name, offer] : agents_)
       if (constraints.first_violated(offer) < 0)
-        ranks[only_best ? constraints.crowding_at(offer) : crowding{}]
+        ranks[only_best ? constraints.crowding_at(offer) : kit::crowding{}]
           += " " + name;
     return ranks.empty() ? "none" : ranks.begin()->second.substr(1);
   }

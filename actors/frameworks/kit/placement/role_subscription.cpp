@@ -1,12 +1,12 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/frameworks/service/placement/role_subscription.hpp"
+#include "actors/frameworks/kit/placement/role_subscription.hpp"
 
 #include "actors/scheduler/scheduler_calls.hpp"
 
 #include <utility>
 
-namespace agora::service {
+namespace agora::kit {
 
 void role_subscription::resubscribed() {
   suppressed_.clear();
@@ -46,4 +46,4 @@ role_subscription::take_calls(role_set all, const role_set& wanted) {
   return made;
 }
 
-} // namespace agora::service
+} // namespace agora::kit

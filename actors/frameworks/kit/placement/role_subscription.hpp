@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
-namespace agora::service {
+namespace agora::kit {
 
-/// Keeps the framework subscribed in its services' roles, and asks for offers
-/// only in those in which something waits.
+/// Keeps the framework subscribed in the roles that it uses, and asks for
+/// offers only in those in which something waits.
 class role_subscription {
 public:
   using role_set = std::set<std::string>;
@@ -48,4 +48,4 @@ private:
   role_set to_revive_;
 };
 
-} // namespace agora::service
+} // namespace agora::kit

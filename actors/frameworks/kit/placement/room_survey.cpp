@@ -1,35 +1,32 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/frameworks/service/placement/room_survey.hpp"
+#include "actors/frameworks/kit/placement/room_survey.hpp"
 
 #include <algorithm>
+#include <utility>
 
-namespace agora::service {
+namespace agora::kit {
 
 namespace {
 
 constexpr size_t surveyed_agents_limit = 256;
-constexpr timestamp exploration_pause = 250;
-constexpr timestamp better_offer_timeout = 1'000;
+constexpr int64_t exploration_pause = 250;
+constexpr int64_t better_offer_timeout = 1'000;
 
 } // namespace
 
-void room_survey::note_room(const v1::Offer& offer, timestamp now) {
+void room_survey::note_room(const v1::Offer& offer, int64_t now) {
   const auto& agent = offer.agent_id().value();
   if (rooms_.size() >= surveyed_agents_limit || rooms_.contains(agent))
     return;
-  auto& place = rooms_[agent];
-  *place.mutable_agent_id() = offer.agent_id();
-  place.set_hostname(offer.hostname());
-  *place.mutable_attributes() = offer.attributes();
-  *place.mutable_domain() = offer.domain();
+  *(rooms_[agent] = bare_offer(offer)).mutable_agent_id() = offer.agent_id();
   if (is_exploring_)
     deadline_ = now + exploration_pause;
 }
 
 bool room_survey::expects_better(const crowding& best,
                                  const constraint_matcher& constraints,
-                                 timestamp now) {
+                                 int64_t now) {
   if (is_exploring_ && now < deadline_)
     return true;
   if (std::exchange(is_exploring_, false) || deadline_ == 0)
@@ -46,4 +43,4 @@ bool room_survey::expects_better(const crowding& best,
   return false;
 }
 
-} // namespace agora::service
+} // namespace agora::kit

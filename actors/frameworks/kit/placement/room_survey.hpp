@@ -2,24 +2,26 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/frameworks/service/placement/constraint_matcher.hpp"
+#include "actors/frameworks/kit/placement/constraint_matcher.hpp"
 
 #include <map>
 #include <optional>
 #include <string>
 
-namespace agora::service {
+namespace agora::kit {
 
-/// The agents that have room for a service, beyond one batch of offers. A role
+/// The agents that have room for a task, beyond one batch of offers. A role
 /// with a quota is offered one agent at a time, and a large cluster comes in
-/// many batches. Before a second instance goes to the same place, offers are
+/// many batches. Before a second task goes to the same place, offers are
 /// therefore declined for a moment, which brings those of the other agents.
 ///
 ///     exploring --no new agent for 250 ms--> choosing
 ///     choosing --a better agent is not offered for 1 s--> it is forgotten
+///
+/// Times are in milliseconds.
 class room_survey {
 public:
-  void note_room(const v1::Offer& offer, timestamp now);
+  void note_room(const v1::Offer& offer, int64_t now);
 
   void note_no_room(const v1::Offer& offer) {
     rooms_.erase(offer.agent_id().value());
@@ -27,10 +29,10 @@ public:
 
   /// Whether to decline the best offer at hand, which has this crowding.
   bool expects_better(const crowding& best,
-                      const constraint_matcher& constraints, timestamp now);
+                      const constraint_matcher& constraints, int64_t now);
 
   /// When to ask for offers again after that.
-  timestamp deadline() const {
+  int64_t deadline() const {
     return deadline_;
   }
 
@@ -43,7 +45,7 @@ private:
   std::map<std::string, v1::Offer> rooms_;
   bool is_exploring_ = true;
   /// 0 while nothing is waited for.
-  timestamp deadline_ = 0;
+  int64_t deadline_ = 0;
 };
 
-} // namespace agora::service
+} // namespace agora::kit

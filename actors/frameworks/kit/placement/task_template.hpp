@@ -1,0 +1,27 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/resources/resources.hpp"
+
+#include "agora/v1/offers.pb.h"
+
+#include <utility>
+
+namespace agora::kit {
+
+struct task_template {
+  /// Without an agent, and with its resources written as unreserved.
+  v1::TaskInfo info;
+  /// For each persistent volume, the path that it was created with and the one
+  /// at which this task sees it.
+  std::vector<std::pair<std::string, std::string>> mounts = {};
+};
+
+/// The LAUNCH of tasks on an agent, or with an executor their LAUNCH_GROUP.
+/// @param pool What they were given, with its reservations and volumes.
+v1::Offer::Operation make_launch(std::vector<task_template> tasks,
+                                 const std::string& agent, resources pool,
+                                 std::optional<v1::ExecutorInfo> executor = {});
+
+} // namespace agora::kit

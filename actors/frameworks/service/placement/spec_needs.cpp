@@ -1,0 +1,96 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/placement/spec_needs.hpp"
+
+#include "actors/frameworks/service/model/volume_codec.hpp"
+
+#include <cmath>
+
+namespace agora::service {
+
+namespace {
+
+int64_t thousandths(double amount) {
+  return std::llround(amount * 1000);
+}
+
+/// `Resources` is any message with cpus, mem and disk.
+template <class Resources>
+void add_scalars(kit::scalar_amounts& sum, const Resources& part,
+                 uint32_t gpus) {
+  sum[0] += thousandths(part.cpus());
+  sum[1] += thousandths(part.mem());
+  sum[2] += thousandths(part.disk());
+  sum[3] += thousandths(gpus);
+}
+
+} // namespace
+
+kit::task_needs needs_of(const Spec& spec) {
+  const auto& app = spec.app();
+  kit::task_needs needs;
+  if (spec.has_pod())
+    add_scalars(needs.scalars, spec.pod().executor_resources(), 0);
+  else
+    add_scalars(needs.scalars, app, app.gpus());
+  for (const auto& one : spec.pod().containers())
+    add_scalars(needs.scalars, one.resources(), one.resources().gpus());
+  for (const auto& port : app.port_definitions())
+    needs.ports.push_back(app.require_ports() ? port.port() : port.host_port());
+  for (const auto& volume : app.container().volumes())
+    needs.volumes.push_back(
+      scalar_amount::of_milli(thousandths(volume.persistent().size())));
+  const auto& roles = app.accepted_resource_roles();
+  needs.accepted_roles.assign(roles.begin(), roles.end());
+  return needs;
+}
+
+kit::constraint_matcher constraints_of(const Spec& spec,
+                                       const service_context& context,
+                                       const service_entry& service) {
+  // The two enumerations have the same order.
+  using kind = kit::constraint::kind;
+  static_assert(static_cast<kind>(Constraint::Operator_MAX) == kind::is);
+  std::vector<kit::constraint> list;
+  for (const auto& one : spec.app().constraints())
+    list.push_back(
+      {one.field_name(), static_cast<kind>(one.operator_()), one.value()});
+  kit::constraint_matcher matcher{std::move(list), context.home_region};
+  if (is_resident(spec.app())) {
+    for (const auto& id : context.table.reservations_of(service.id))
+      if (const auto& record = context.table.reservations.at(id);
+          record.state() != ReservationRecord::RELEASING)
+        matcher.add_peer(matcher.place_of(record.place()));
+    return matcher;
+  }
+  // Declared here, so that its memory serves all instances.
+  kit::task_place place;
+  for (const auto& [id, one] : service.instances) {
+    const auto& record = one.record;
+    if (record.config() != spec.config() || one.leaving
+        || (!record.stopping()
+            && !one.is_active(spec.app().unreachable_strategy(), context.now)))
+      continue;
+    place.agent = record.agent_id();
+    place.zone
+      = record.has_zone() ? std::optional{record.zone()} : std::nullopt;
+    place.values.assign(record.placement().begin(), record.placement().end());
+    matcher.add_peer(place, record.stopping());
+  }
+  return matcher;
+}
+
+void set_place(InstanceRecord& record, const kit::task_place& place) {
+  record.set_agent_id(place.agent);
+  if (place.zone)
+    record.set_zone(*place.zone);
+  record.mutable_placement()->Assign(place.values.begin(), place.values.end());
+}
+
+std::string describe_constraint(const Constraint& constraint) {
+  return constraint.field_name() + ":"
+         + Constraint::Operator_Name(constraint.operator_())
+         + (constraint.value().empty() ? "" : ":" + constraint.value());
+}
+
+} // namespace agora::service
