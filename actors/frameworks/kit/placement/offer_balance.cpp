@@ -6,6 +6,8 @@
 #include "runtime/resources/reservations.hpp"
 
 #include <algorithm>
+#include <iterator>
+#include <set>
 
 namespace agora::kit {
 
@@ -69,23 +71,25 @@ shortages offer_balance::missing(const task_needs& needs) const {
   shortages lacking;
   for (size_t i = 0; i < needed.size(); ++i)
     lacking[static_cast<size_t>(shortage::cpus) + i] = offered[i] < needed[i];
+  if (!needs.volumes.empty() && !offer_balance{*this}.take_volumes(needs))
+    lacking.set(static_cast<size_t>(shortage::disk));
+  // A fixed port may be listed twice, for TCP and for UDP.
+  std::set<uint32_t> fixed;
+  std::ranges::remove_copy(needs.ports, std::inserter(fixed, fixed.end()), 0U);
   lacking[static_cast<size_t>(shortage::ports)]
-    = ports.count() < needs.ports.size()
-      || std::ranges::any_of(needs.ports, [&](uint32_t port) {
-           return port != 0 && !ports.contains(port);
+    = ports.count() < fixed.size() + std::ranges::count(needs.ports, 0U)
+      || !std::ranges::all_of(fixed, [&](uint32_t port) {
+           return ports.contains(port);
          });
   return lacking;
 }
 
-std::optional<allotment>
-offer_balance::take(const task_needs& needs, std::mt19937_64& random,
-                    const std::vector<uint32_t>& kept) {
-  auto sources = missing(needs).none() ? take_volumes(needs) : std::nullopt;
-  if (!sources)
-    return std::nullopt;
+allotment offer_balance::take(const task_needs& needs, std::mt19937_64& random,
+                              const std::vector<uint32_t>& kept) {
+  auto sources = take_volumes(needs).value_or(std::vector<resource_tag>{});
   auto pool = usable(needs);
   auto free = host_ports_in(pool);
-  allotment made{{}, needs.ports, std::move(*sources)};
+  allotment made{{}, needs.ports, std::move(sources)};
   for (auto port : made.ports)
     if (port != 0)
       free = free.without(single_port(port));

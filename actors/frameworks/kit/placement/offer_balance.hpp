@@ -66,13 +66,12 @@ public:
   /// Takes a task's resources, reserved ones first. A freed host port is reused
   /// last, since clients may still know it.
   /// @param kept The task's earlier ports, which it keeps where it can.
-  /// @returns nothing if they do not fit. Volumes may be taken by then, so try
-  ///          it on a copy.
-  std::optional<allotment> take(const task_needs& needs,
-                                std::mt19937_64& random,
-                                const std::vector<uint32_t>& kept = {});
+  /// @pre Nothing is missing.
+  allotment take(const task_needs& needs, std::mt19937_64& random,
+                 const std::vector<uint32_t>& kept = {});
 
-  /// Takes only the volumes, and returns their sources. Fails as take() does.
+  /// Takes only the volumes, and returns their sources. If they do not all
+  /// fit, it returns nothing and may have taken some.
   std::optional<std::vector<resource_tag>>
   take_volumes(const task_needs& needs);
 

@@ -24,15 +24,10 @@ placement_plan placement_planner::plan(size_t count, std::mt19937_64& random) {
     if (made.is_deferred)
       break;
     auto id = request_.new_id();
-    auto left = balance_of(*index, made);
-    if (auto given = left.take(request_.needs, random)) {
-      made.balances.insert_or_assign(*index, std::move(left));
-      made.placements.push_back({std::move(id), *index,
-                                 count_at(*offers_[*index].offer),
-                                 std::move(*given)});
-    } else {
-      unfit_.insert(*index);
-    }
+    const auto& open = offers_[*index];
+    auto& left = made.balances.try_emplace(*index, open.balance).first->second;
+    made.placements.push_back({std::move(id), *index, count_at(*open.offer),
+                               left.take(request_.needs, random)});
   }
   return made;
 }

@@ -106,11 +106,10 @@ plan_return(const Spec& spec, const std::string& id, kit::open_offer& on,
     return operations;
   auto left = on.balance;
   left.add(stripped(rest, 1));
-  auto resized = left.take(needs, random, given.ports);
-  if (!resized)
+  if (left.missing(needs).any())
     return std::nullopt;
-  given = {refined_by(resized->amount, reservation_for(*on.offer, id)),
-           resized->ports};
+  given = left.take(needs, random, given.ports);
+  given.amount = refined_by(given.amount, reservation_for(*on.offer, id));
   if (!rest.empty())
     operations.push_back(make_operation(wire_operation::UNRESERVE, rest));
   operations.push_back(reserve_as(placed.id, given.amount));

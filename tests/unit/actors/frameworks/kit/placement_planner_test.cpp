@@ -150,5 +150,11 @@ TEST_F(PlacementPlannerTest, AVolumeComesFromOneReservation) {
   EXPECT_EQ(place(2), "b");
 }
 
+TEST_F(PlacementPlannerTest, OnePortServesTcpAndUdp) {
+  add_offer("a", "cpus:2;ports:[53-53]");
+  request.needs.ports = {53, 53};
+  EXPECT_EQ(place(2), "a");
+}
+
 } // namespace
 } // namespace agora::kit

@@ -243,5 +243,13 @@ TEST_F(ResidentTest, APodsContainerMountsTheVolumeAtItsOwnPath) {
   EXPECT_EQ(given.rbegin()->disk().volume().container_path(), "mine");
 }
 
+TEST_F(ResidentTest, ExplainsAVolumeThatFitsNoSingleReservation) {
+  total
+    = *parse_resources("cpus:1;mem:128;ports:[1-9];disk:6;disk(services):6");
+  create();
+  EXPECT_EQ(offer_agent(), "");
+  EXPECT_THAT(to_json(get("/agora/explain/db")), HasSubstr("cannot span"));
+}
+
 } // namespace
 } // namespace agora::service
