@@ -130,5 +130,30 @@ TEST_F(DaemonTest, AnAgentThatWasAwayIsUpgradedOnItsReturn) {
   EXPECT_EQ(count_by(command_of), (counts{{"v2", 3}}));
 }
 
+TEST_F(DaemonTest, LeavesADrainingAgentAfterAllOtherApps) {
+  deploy("'cmd':'shipper'");
+  converge();
+  put("/web", "'cmd':'web'");
+  auto web = offer().at(0);
+  report_health(web, true);
+  auto host = host_of(tasks.at(web));
+  v1::scheduler::Event event;
+  event.mutable_inverse_offers()
+    ->add_inverse_offers()
+    ->mutable_agent_id()
+    ->set_value(host);
+  event.mutable_inverse_offers()
+    ->mutable_inverse_offers(0)
+    ->mutable_id()
+    ->set_value("drain");
+  handle(event);
+  pass(1000);
+  EXPECT_THAT(killed, IsEmpty());
+  update(web, v1::TASK_KILLED);
+  pass(1000);
+  ASSERT_THAT(killed, SizeIs(1));
+  EXPECT_EQ(host_of(tasks.at(*killed.begin())), host);
+}
+
 } // namespace
 } // namespace agora::service

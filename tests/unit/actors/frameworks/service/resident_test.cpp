@@ -251,5 +251,24 @@ TEST_F(ResidentTest, ExplainsAVolumeThatFitsNoSingleReservation) {
   EXPECT_THAT(to_json(get("/agora/explain/db")), HasSubstr("cannot span"));
 }
 
+TEST_F(ResidentTest, RollingBackItsCreationKeepsTheVolume) {
+  create();
+  offer_agent();
+  request("DELETE", "/v2/deployments/"
+                      + get("/v2/deployments").items().at(0)["id"].text());
+  EXPECT_EQ(offer_agent(), "");
+  EXPECT_THAT(tasks, IsEmpty());
+  EXPECT_THAT(explanation_of("/db"), HasSubstr("keeps its volumes"));
+}
+
+TEST_F(ResidentTest, ItsAddressIsListedWhileItIsDown) {
+  start("'numbered':true,");
+  auto port = environment_of(tasks.at(task()))["PORT"];
+  end_task(v1::TASK_FAILED);
+  put("/web", "'cmd':'x','addresses':{'DB':{'app':'/db'}}");
+  suppressed = false;
+  EXPECT_EQ(environment_of(tasks.at(offer().at(0)))["DB"], "a:" + port);
+}
+
 } // namespace
 } // namespace agora::service
