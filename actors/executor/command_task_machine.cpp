@@ -3,6 +3,7 @@
 #include "actors/executor/command_task_machine.hpp"
 
 #include "actors/container/container_config.hpp"
+#include "runtime/validation/framework_roles.hpp"
 
 #include <algorithm>
 #include <cstring>
@@ -26,12 +27,8 @@ void command_task_machine::subscribed(
   framework_ = event.framework_info();
   executor_ = event.executor_info();
   agent_ = event.agent_info().id().value();
-  auto& capabilities = framework_.capabilities();
-  tells_killing_ = std::any_of(
-    capabilities.begin(), capabilities.end(), [](auto& capability) {
-      return capability.type()
-             == v1::FrameworkInfo::Capability::TASK_KILLING_STATE;
-    });
+  tells_killing_
+    = is_capable(framework_, v1::FrameworkInfo::Capability::TASK_KILLING_STATE);
 }
 
 void command_task_machine::launch(const task_launch& where) {

@@ -25,14 +25,6 @@ namespace {
 /// Updates that may be refused yet, in a session; a framework sends few.
 constexpr size_t kept_updates = 16;
 
-bool has_capability(const v1::FrameworkInfo& info,
-                    v1::FrameworkInfo::Capability::Type type) {
-  return std::any_of(info.capabilities().begin(), info.capabilities().end(),
-                     [type](auto& one) {
-                       return one.type() == type;
-                     });
-}
-
 void set_defaults(v1::FrameworkInfo& info,
                   const v1::FrameworkInfo& subscribed) {
   if (!info.has_user() && subscribed.has_user())
@@ -489,8 +481,8 @@ std::optional<driver_machine::time_point> driver_machine::next_wakeup() const {
 }
 
 bool driver_machine::partition_aware() const {
-  return has_capability(wishes_.info,
-                        v1::FrameworkInfo::Capability::PARTITION_AWARE);
+  return is_capable(wishes_.info,
+                    v1::FrameworkInfo::Capability::PARTITION_AWARE);
 }
 
 std::vector<std::string> driver_machine::roles() const {

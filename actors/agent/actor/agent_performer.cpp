@@ -21,10 +21,13 @@ namespace agora {
 namespace {
 
 /// Ends one of the actors under the agent, without being ended with it.
-template <class Handle>
-void stop_child(agent_ptr self, const Handle& child) {
-  self->unlink_from(child.address());
-  self->send_exit(child, caf::exit_reason::user_shutdown);
+template <class Key, class Handle>
+void stop_child(agent_ptr self, std::map<Key, Handle>& children,
+                const Key& key) {
+  if (auto child = children.extract(key)) {
+    self->unlink_from(child.mapped().address());
+    self->send_exit(child.mapped(), caf::exit_reason::user_shutdown);
+  }
 }
 
 status_stream_actor stream_of(agent_ptr self, const framework_id& framework) {
@@ -101,11 +104,7 @@ struct performer {
   }
 
   void operator()(stop_executor& what) {
-    auto found = state.executors.find(what.executor);
-    if (found == state.executors.end())
-      return;
-    stop_child(self, found->second);
-    state.executors.erase(found);
+    stop_child(self, state.executors, what.executor);
   }
 
   void operator()(container_start& what) {
@@ -143,11 +142,7 @@ struct performer {
   }
 
   void operator()(drop_framework& what) {
-    auto found = state.streams.find(what.framework);
-    if (found == state.streams.end())
-      return;
-    stop_child(self, found->second);
-    state.streams.erase(found);
+    stop_child(self, state.streams, what.framework);
   }
 
   void operator()(dial_masters&) {

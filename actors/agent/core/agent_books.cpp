@@ -6,6 +6,7 @@
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "runtime/base/check.hpp"
 #include "runtime/resources/resources_codec.hpp"
+#include "runtime/validation/framework_roles.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -43,14 +44,6 @@ ranges ports_of_task(const v1::TaskInfo& task) {
 }
 
 } // namespace
-
-bool has_capability(const v1::FrameworkInfo& framework,
-                    v1::FrameworkInfo::Capability::Type what) {
-  auto& list = framework.capabilities();
-  return std::any_of(list.begin(), list.end(), [&](auto& capability) {
-    return capability.type() == what;
-  });
-}
 
 agent_books::agent_books(agent_options with, std::string random)
   : options(std::move(with)),
@@ -140,7 +133,7 @@ void agent_books::place(held_executor& executor) {
 bool agent_books::capable(const framework_id& framework,
                           v1::FrameworkInfo::Capability::Type what) const {
   auto found = frameworks.find(framework);
-  return found != frameworks.end() && has_capability(found->second, what);
+  return found != frameworks.end() && is_capable(found->second, what);
 }
 
 void agent_books::drop_if_unused(const framework_id& framework,

@@ -32,10 +32,6 @@ struct moment {
 /// No grace period is longer, whatever a framework asks for.
 inline constexpr std::chrono::hours longest_grace{24 * 30};
 
-/// Whether a framework has the capability.
-bool has_capability(const v1::FrameworkInfo& framework,
-                    v1::FrameworkInfo::Capability::Type what);
-
 /// Everything that an agent knows. agent_machine owns it, and lends it to the
 /// decisions of launch/, tasks/ and executors/.
 struct agent_books {

@@ -8,6 +8,7 @@
 #include "actors/agent/launch/start_tasks.hpp"
 #include "actors/agent/tasks/kill_tasks.hpp"
 #include "actors/agent/tasks/task_statuses.hpp"
+#include "runtime/validation/framework_roles.hpp"
 
 #include <map>
 #include <set>
@@ -90,7 +91,7 @@ void turn_away(agent_books& books, const v1::FrameworkInfo& framework,
                const session::TaskLaunch& launch, const std::string& text,
                moment now, agent_effects& out) {
   auto state = dropped_state(
-    has_capability(framework, v1::FrameworkInfo::Capability::PARTITION_AWARE));
+    is_capable(framework, v1::FrameworkInfo::Capability::PARTITION_AWARE));
   auto executor
     = executor_of(id_of<framework_id>(framework.id()), judge_launch(launch));
   session::AgentMessage message;

@@ -10,6 +10,7 @@
 #include "actors/agent/tasks/kill_tasks.hpp"
 #include "actors/agent/tasks/task_statuses.hpp"
 #include "runtime/resources/tag_codec.hpp"
+#include "runtime/security/crypto.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -18,16 +19,6 @@
 namespace agora {
 
 namespace {
-
-std::string hex_of(const std::string& bytes) {
-  static constexpr char digits[] = "0123456789abcdef";
-  std::string text;
-  for (auto byte : bytes) {
-    text += digits[(static_cast<unsigned char>(byte) >> 4) & 0xf];
-    text += digits[static_cast<unsigned char>(byte) & 0xf];
-  }
-  return text;
-}
 
 void take_stored(held_task& task, const v1::TaskStatus& status) {
   if (status.source() == v1::TaskStatus::SOURCE_EXECUTOR
@@ -141,7 +132,7 @@ void recover_agent(agent_books& books, agent_checkpoint stored,
   identity = std::move(stored.identity);
   auto rebooted = identity.has_boot_id() && identity.boot_id() != boot_id;
   if (identity.uid().empty())
-    identity.set_uid(hex_of(random));
+    identity.set_uid(encode_hex(random));
   identity.set_incarnation(identity.incarnation() + 1);
   identity.set_boot_id(boot_id);
   books.store_identity(out);
