@@ -119,6 +119,10 @@ struct isolation_spec {
   bool terminal = false;
   uint64_t rows = 0;
   uint64_t columns = 0;
+
+  /// The task's own host ports, such as "31000/tcp". They are not encoded but
+  /// passed as arguments, since shims of other versions read the encoding.
+  std::vector<std::string> held_ports;
 };
 
 /// Has no zero byte, unless a text in `spec` has one.

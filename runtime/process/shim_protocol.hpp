@@ -52,7 +52,8 @@ inline constexpr int terminate_signal = SIGTERM;
 /// Makes the shim kill all its descendants.
 inline constexpr int kill_signal = SIGUSR1;
 
-/// A shim's command line is this name and its task's key.
+/// A shim's command line is this name, its task's key, and the ports to hold if
+/// the task ends while no launcher has a read lock on the record's directory.
 inline constexpr std::string_view program_name = "agora-shim";
 
 inline constexpr std::string_view record_magic = "agora-shim";

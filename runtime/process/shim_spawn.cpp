@@ -192,7 +192,7 @@ std::string encode_shim_spec(const launch_spec& spec,
 }
 
 result<spawned_shim> spawn_shim(const std::filesystem::path& program,
-                                const std::string& task_key,
+                                const launch_spec& task,
                                 const std::string& encoded_spec) {
   static const spawn_attributes attributes;
   auto spec = store_spec(encoded_spec);
@@ -209,12 +209,17 @@ result<spawned_shim> spawn_shim(const std::filesystem::path& program,
   if (!actions.good())
     return step_failed("prepare the shim", ENOMEM);
   std::string name{shim::program_name};
-  auto key = task_key;
-  char* arguments[] = {name.data(), key.data(), nullptr};
+  auto key = task.task_key;
+  auto ports
+    = task.isolation ? task.isolation->held_ports : std::vector<std::string>{};
+  std::vector<char*> arguments{name.data(), key.data()};
+  for (auto& port : ports)
+    arguments.push_back(port.data());
+  arguments.push_back(nullptr);
   char* environment[] = {nullptr};
   pid_t pid = 0;
   auto error = posix_spawn(&pid, program.c_str(), actions.get(),
-                           attributes.get(), arguments, environment);
+                           attributes.get(), arguments.data(), environment);
   if (error != 0)
     return step_failed("start the shim " + program.string(), error);
   return spawned_shim{pid, std::move(report)};

@@ -31,7 +31,7 @@ struct spawned_shim {
 /// It costs the same however large this process is, which fork() does not.
 /// Fails: launch_failed, saying at which step.
 result<spawned_shim> spawn_shim(const std::filesystem::path& program,
-                                const std::string& task_key,
+                                const launch_spec& task,
                                 const std::string& encoded_spec);
 
 } // namespace agora

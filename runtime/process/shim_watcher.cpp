@@ -16,6 +16,7 @@
 #include <cerrno>
 #include <csignal>
 #include <cstring>
+#include <fcntl.h>
 #include <unistd.h>
 
 namespace agora {
@@ -214,6 +215,7 @@ bool shim_watcher::run_commands() {
         start(*next.target, *next.spec);
         break;
       case command::kind::reattach:
+        lock_directory(next.target->run_directory);
         watched_.emplace(next.target->number, next.target);
         if (!search(*next.target))
           searched_.push_back(next.target);
@@ -247,7 +249,7 @@ void shim_watcher::start(entry& target, launch_spec& spec) {
        {"SHELL", user->shell.empty() ? "/bin/sh" : user->shell},
        {"USER", user->name}});
   auto ids = ::geteuid() == 0 ? std::optional{*user} : std::nullopt;
-  auto spawned = spawn_shim(options_.shim_program, spec.task_key,
+  auto spawned = spawn_shim(options_.shim_program, spec,
                             encode_shim_spec(spec, options_.boot_id, ids));
   if (!spawned)
     return tell_failed(target, "start shim", 0, text_of(spawned.error()));
@@ -291,7 +293,17 @@ status shim_watcher::ensure_directory(const std::filesystem::path& directory) {
                                    + directory.string() + ": "
                                    + error.message());
   last_directory_ = directory;
+  lock_directory(directory);
   return {};
+}
+
+void shim_watcher::lock_directory(const std::filesystem::path& directory) {
+  if (directory_lock_)
+    return;
+  directory_lock_.reset(::open(directory.c_str(), O_RDONLY | O_CLOEXEC));
+  struct flock lock {};
+  lock.l_type = F_RDLCK;
+  ::fcntl(directory_lock_.get(), F_OFD_SETLK, &lock);
 }
 
 void shim_watcher::remove(entry& target) {

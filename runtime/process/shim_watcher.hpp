@@ -120,6 +120,7 @@ private:
   void start(entry& target, launch_spec& spec);
   result<user_ids> resolve_user(const std::string& name);
   status ensure_directory(const std::filesystem::path& directory);
+  void lock_directory(const std::filesystem::path& directory);
   void remove(entry& target);
   void watch(int operation, int fd, uint32_t events, uint64_t number);
 
@@ -162,6 +163,8 @@ private:
   std::vector<entry_ptr> swept_;
   clock::time_point next_poll_{};
   std::filesystem::path last_directory_;
+  /// Tells the shims of the run directory that a launcher runs.
+  unique_fd directory_lock_;
   std::unordered_map<std::string, cached_user> users_;
 };
 

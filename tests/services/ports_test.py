@@ -247,12 +247,33 @@ class ForeignProcesses(PortsTest):
                     cmd="until rm stop; do sleep 0.1; done; exit 7")
         stop = self.sandbox(eventually(lambda: self.tasks("/web"))[0]) / "stop"
         self.cluster.kill("agent1")
+        self.bind(port).listen()
         stop.touch()
         eventually(lambda: not stop.exists())
-        self.bind(port).listen()
         self.cluster.start("agent1")
         self.await_reason("/web", "exited with status 7")
         self.assertEqual(len(self.read("/v2/deployments")), 1)
+
+    def test_the_port_of_a_dead_task_is_closed_until_its_agent_is_back(self):
+        port, = self.reserve(1)
+        self.start_with([port])
+        self.deploy("/web", mem=64, healthChecks=[CHECK], cmd=(
+            f"{SERVE} $PORT0 & until rm stop; do sleep 0.1; done; exit 7"))
+        old, = self.tasks("/web")
+        # This leaves a socket in TIME_WAIT.
+        request(f"{HOST}:{port}", "/")
+        self.cluster.kill("agent1")
+        (self.sandbox(old) / "stop").touch()
+        record, = self.cluster.directory.glob("agent1/run/*.state")
+        eventually(lambda: "exited 7" in record.read_text())
+        for host in (HOST, ""):
+            with self.assertRaisesRegex(OSError, "already in use"):
+                self.bind(port, host=host).listen()
+        with self.assertRaises(ConnectionRefusedError):
+            socket.create_connection((HOST, port))
+        self.cluster.start("agent1")
+        eventually(lambda: request(f"{HOST}:{port}", "/").status == 200)
+        self.assertIn("exited with status 7", self.explain("/web"))
 
 
 class SlowStarts(PortsTest):

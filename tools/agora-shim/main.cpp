@@ -10,6 +10,7 @@
 #include "runtime/process/shim_protocol.hpp"
 #include "tools/agora-shim/container_cgroups.hpp"
 #include "tools/agora-shim/container_init.hpp"
+#include "tools/agora-shim/port_holder.hpp"
 #include "tools/agora-shim/task_start.hpp"
 #include "tools/agora-shim/task_watch.hpp"
 
@@ -158,6 +159,9 @@ int run(char** arguments) {
   prctl(PR_SET_CHILD_SUBREAPER, 1);
   container_cgroups cgroups;
   auto end = run_task(plan, cgroups, record, failure);
+  // A shutdown of the machine must not have to wait for one more process.
+  if (!end.was_stopped && arguments[1] != nullptr)
+    hold_ports(arguments + 2, plan.spec.record_path);
   auto out_of_memory = cgroups.was_out_of_memory();
   cgroups.destroy();
   if (failure.step != start_step::none)

@@ -12,6 +12,8 @@ namespace agora::shim {
 struct task_end {
   int code = 0;   // CLD_EXITED, CLD_KILLED or CLD_DUMPED
   int status = 0; // exit code or signal
+  /// The shim was told to stop it.
+  bool was_stopped = false;
 };
 
 /// Waits until the task's first process has ended and none of its descendants

@@ -62,7 +62,7 @@ port_claim port_claim_of(containerizer_ptr self, const held_container& which) {
 }
 
 /// On the bridge, the host's rules send a port's traffic to the container,
-/// whoever binds that port later.
+/// even if another process binds that port later.
 bool needs_port_watch(containerizer_ptr self, const held_container& which) {
   return which.machine.phase() == container_phase::running
          && has_exclusive_ports(self, which.what)

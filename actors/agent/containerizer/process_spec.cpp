@@ -173,6 +173,10 @@ result<launch_spec> process_spec(const container_start& what,
     return spec;
   set_streams(what, context, *context.isolation);
   set_parent(what, context, *context.isolation);
+  if (what.config && what.parent.empty()
+      && what.config->options.network == network_mode::host)
+    for (auto port : what.config->exclusive_ports)
+      context.isolation->held_ports.push_back(to_string(port));
   if (context.isolation->takes_parents_user)
     spec.user.clear();
   spec.isolation
