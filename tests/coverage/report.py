@@ -15,7 +15,7 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 # The libraries without actors, sockets, processes or disks.
 DECISIONS = re.compile(
-    r"agora_(.*_decisions|actors_allocator|actors_frameworks_kit_placement"
+    r"agora_(.*_decisions|actors_allocator|actors_frameworks_kit.*"
     r"|actors_frameworks_service_(api|model|names)|actors_mesos_protocol"
     r"|runtime_(resources|security|validation)|storage_(cluster|consensus))")
 

@@ -15,5 +15,5 @@ agora_program(agora-shim
 # launch costs: static, in few pages. Sanitizers need a dynamic program.
 target_compile_options(agora-shim PRIVATE -Os -fno-exceptions -fno-rtti
   -ffunction-sections -fno-pie -fno-sanitize=all)
-target_link_options(agora-shim PRIVATE -static -no-pie -fno-sanitize=all
+target_link_options(agora-shim PRIVATE -static -fno-sanitize=all
   -Wl,--gc-sections -Wl,--build-id=none -s)

@@ -32,9 +32,9 @@
 #include <variant>
 #include <vector>
 
-// libfmt has this function, but until version 10 its header does not say so,
-// and each unit that logs would compile all of the formatting code.
-#if FMT_VERSION / 10000 == 9 && defined(FMT_SHARED)
+// With {fmt} 9, each unit that logs would compile all of the formatting code.
+// runtime/base/format_instance.cpp has the one copy.
+#if FMT_VERSION / 10000 == 9
 extern template void fmt::detail::vformat_to(fmt::detail::buffer<char>&,
                                              fmt::string_view, fmt::format_args,
                                              fmt::detail::locale_ref);
