@@ -110,7 +110,7 @@ status discovery_machine::take_update(source_update update) {
     source->framework = name;
     source->position = {update.snapshot->epoch(), update.snapshot->sequence()};
     tenants = update.snapshot->tenants();
-    catalog_.replace(std::move(*update.snapshot));
+    catalog_.replace(std::move(*update.snapshot), source->root.has_value());
     findings_version_.reset();
   }
   source->is_live = update.is_live && !source->framework.empty();

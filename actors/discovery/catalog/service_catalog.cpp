@@ -74,13 +74,21 @@ void service_catalog::set(const std::string& name, service_ptr service) {
 void service_catalog::update(const std::string& name,
                              std::optional<catalog::Service> listed,
                              uint64_t generation) {
-  if (auto before = find(name)) {
+  if (listed) {
+    // These are discovery's own fields, whatever a framework sends.
+    listed->clear_generation();
+    listed->clear_listed();
+    for (auto& one : *listed->mutable_instances())
+      one.clear_is_unlisted();
+  }
+  auto before = find(name);
+  if (before && before->has_generation()) {
     generation = std::max(generation, before->generation());
     listed = add_unlisted(std::move(listed), *before, generation);
   }
   if (!listed)
     return set(name, nullptr);
-  if (generation > 1)
+  if (generation > 0)
     listed->set_generation(generation);
   put(std::move(*listed));
 }
@@ -92,16 +100,17 @@ void service_catalog::forget(const std::string& name, const std::string& id) {
     std::ranges::find(rest.instances(), id, &catalog::Instance::id));
   put(std::move(rest));
   update(name, listed.has_definition() ? std::optional{listed} : std::nullopt,
-         1);
+         0);
 }
 
-void service_catalog::replace(catalog::Snapshot snapshot) {
+void service_catalog::replace(catalog::Snapshot snapshot, bool is_of_tenant) {
   std::set<std::string> stale;
   for (const auto& [name, service] : services_) {
     if (service->framework() != snapshot.framework())
       continue;
     stale.insert(name);
-    if (snapshot.generation() > service->generation())
+    if (!is_of_tenant && service->has_generation()
+        && snapshot.generation() > service->generation())
       restored_ = snapshot.generation();
   }
   auto generation
@@ -113,8 +122,14 @@ void service_catalog::replace(catalog::Snapshot snapshot) {
     stale.erase(name);
     update(name, std::move(service), generation);
   }
-  for (const auto& name : stale)
-    update(name, std::nullopt, generation);
+  for (const auto& name : stale) {
+    // It was listed since the restore, so a user has deleted it.
+    if (auto before = find(name);
+        before->has_listed() && generation <= before->generation())
+      set(name, nullptr);
+    else
+      update(name, std::nullopt, generation);
+  }
 }
 
 void service_catalog::apply(const std::string& framework,

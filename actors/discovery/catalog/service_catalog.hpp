@@ -24,8 +24,8 @@ public:
   void put(catalog::Service service);
 
   /// Replaces all services of the snapshot's framework, but for their unlisted
-  /// instances.
-  void replace(catalog::Snapshot snapshot);
+  /// instances. A tenant's generation counts for no other framework.
+  void replace(catalog::Snapshot snapshot, bool is_of_tenant = false);
 
   void apply(const std::string& framework, const catalog::Change& change);
 
@@ -62,6 +62,7 @@ public:
 
 private:
   /// Takes what a framework says of a service; nothing if it does not list it.
+  /// `generation` is 0 if it is unknown: older schedulers send none.
   void update(const std::string& name, std::optional<catalog::Service> listed,
               uint64_t generation);
   void set(const std::string& name, service_ptr service);
@@ -78,7 +79,7 @@ private:
   std::map<std::string, uint64_t> generations_;
   /// The generation of the last restore that a snapshot has revealed. It stands
   /// in for tenants that the backup lacks, which send no snapshot.
-  uint64_t restored_ = 1;
+  uint64_t restored_ = 0;
   size_t ready_instances_ = 0;
 };
 

@@ -114,24 +114,32 @@ check_table::owners_at(const std::string& address) const {
   port_owners owners;
   for (auto at = agents_.lower_bound({address, 0});
        at != agents_.end() && at->first.first == address; ++at)
-    for (const auto& [key, one] : at->second.instances)
-      if (!one.is_unreachable)
-        for (auto port : one.tcp_ports)
-          owners[port] = key.first;
+    for (const auto& entry : at->second.instances)
+      if (!entry.second.is_unreachable)
+        for (auto port : entry.second.tcp_ports)
+          owners[port] = &entry;
   return owners;
 }
 
 void check_table::judge(const std::string& address) {
   // A machine that returns as a new agent gives out the ports of the old one.
   std::optional<port_owners> owners;
-  auto has_lost_a_port
-    = [&](const std::string& name, const checked_instance& one) {
-        if (!owners)
-          owners = owners_at(address);
-        return std::ranges::any_of(one.tcp_ports, [&](uint16_t port) {
-          return owners->contains(port) && owners->at(port) != name;
-        });
-      };
+  auto has_lost_a_port = [&](const std::string& name, checked_instance& one) {
+    if (!owners)
+      owners = owners_at(address);
+    return std::ranges::any_of(one.tcp_ports, [&](uint16_t port) {
+      if (!owners->contains(port) || owners->at(port)->first.first == name)
+        return false;
+      // It has ended, though the new owner would answer its probes.
+      if (owners->at(port)->second.is_serving
+          && one.probed.refusals < refusals_limit) {
+        one.probed
+          = {.last = probe_outcome::refused, .refusals = refusals_limit};
+        changed_.insert(name);
+      }
+      return true;
+    });
+  };
   for (auto at = agents_.lower_bound({address, 0});
        at != agents_.end() && at->first.first == address; ++at) {
     auto& agent = at->second;
@@ -144,10 +152,9 @@ void check_table::judge(const std::string& address) {
       agent.has_suspects |= is_suspect;
       if (!is_suspect)
         one.probed = {};
-      auto fails
-        = is_suspect
-          && (fails_checks(agent, one)
-              || (one.is_unreachable && has_lost_a_port(key.first, one)));
+      auto fails = is_suspect
+                   && ((one.is_unreachable && has_lost_a_port(key.first, one))
+                       || fails_checks(agent, one));
       if (std::exchange(one.is_silent, fails) != fails)
         changed_.insert(key.first);
     }

@@ -55,8 +55,6 @@ private:
   using agent_key = std::pair<std::string, uint16_t>;
   /// The service's name, and the instance's id.
   using instance_key = std::pair<std::string, std::string>;
-  /// The name of the service whose reachable instance has each port.
-  using port_owners = std::map<uint16_t, std::string_view>;
 
   struct target {
     probe_outcome last = probe_outcome::unknown;
@@ -77,6 +75,11 @@ private:
     bool is_unreachable = false;
     bool is_silent = false;
   };
+
+  /// By port, the reachable instance that has it.
+  using port_owners
+    = std::map<uint16_t,
+               const std::pair<const instance_key, checked_instance>*>;
 
   struct checked_agent {
     target probed;

@@ -33,7 +33,8 @@ protected:
   port_set routed_with(std::map<uint16_t, probe_outcome> faults) {
     source_update update;
     auto& all = update.snapshot.emplace();
-    all.set_generation(generation);
+    if (generation > 0)
+      all.set_generation(generation);
     all.set_framework("f");
     *all.add_services() = service;
     *all.add_services() = other;
@@ -191,6 +192,40 @@ TEST_F(ChecksTest, UnreachableInstanceLosesItsPortToAnotherApp) {
   lose_first();
   other.mutable_instances(0)->set_ports(0, 1);
   EXPECT_EQ(routed_with({}), second);
+}
+
+TEST_F(ChecksTest, PortStaysLostWhenItsNewOwnerBecomesUnreachable) {
+  lose_first();
+  other.mutable_instances(0)->set_ports(0, 1);
+  routed_with({});
+  other.mutable_instances(0)->set_state(catalog::Instance::UNREACHABLE);
+  EXPECT_EQ(routed_with({}), second);
+}
+
+TEST_F(ChecksTest, FirstGenerationAfterAnUpgradeIsNoRestore) {
+  generation = 0;
+  routed_with({});
+  generation = 7;
+  service.mutable_instances()->DeleteSubrange(0, 1);
+  EXPECT_EQ(routed_with({}), second);
+}
+
+TEST_F(ChecksTest, FrameworkCannotMakeItsInstancesUnlisted) {
+  service.mutable_instances(0)->set_is_unlisted(true);
+  routed_with({});
+  service.mutable_instances()->DeleteSubrange(0, 1);
+  EXPECT_EQ(routed_with({}), second);
+}
+
+TEST_F(ChecksTest, DeletionInASnapshotRemovesUnlistedInstances) {
+  routed_with({});
+  ++generation;
+  other.clear_instances();
+  routed_with({});
+  ASSERT_EQ(machine.services().find("f/b")->instances_size(), 1);
+  other = sample("/c");
+  routed_with({});
+  EXPECT_EQ(machine.services().find("f/b"), nullptr);
 }
 
 TEST_F(ChecksTest, RestartKeepsASilentInstanceOut) {
