@@ -383,6 +383,25 @@ class Restore(ServicesTest):
         self.agora("app", "scale", "/stopped", "1", "--wait")
         self.assertEqual(len(ids("/stopped")), 1)
 
+    def test_an_adoption_leaves_the_number_of_a_late_agent_vacant(self):
+        self.start_cluster()
+        self.start_services()
+        strict = {**AT_MOST_ONE, "numbered": True,
+                  "unreachableStrategy": "disabled"}
+        self.apply(app("db", instances=2, **strict))
+        self.agora("backup", self.backup)
+        self.join()
+        self.agora("deactivate", "S0")
+        self.apply(app("db", mem=40, **strict))
+        self.agora("activate", "S0")
+        self.agora("deactivate", "S1")
+        self.agora("app", "scale", "/db", "2", "--wait")
+        self.restore(late="agent2")
+        self.agora("orphans", "adopt", self.orphan_of("db"))
+        self.await_orphans()
+        self.assertIn("allows no extra", self.explain("/db"))
+        self.assertEqual(len(self.tasks("/db")), 1)
+
     def test_a_later_tenant_on_a_late_agent_stays_routed(self):
         self.start_cluster(secure=True)
         self.start_services("--root")

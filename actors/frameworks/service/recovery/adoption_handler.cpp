@@ -88,7 +88,7 @@ bool adoption_handler::still_awaits_orphans(service_entry& service) {
   if (!service.record.awaits_orphans())
     return false;
   if (service.instances.size() < service.record.target().app().instances()
-      && !was_changed_since_restore(service)) {
+      && !has_chosen_definition(service)) {
     cancel_restored_deployment(service);
     return true;
   }

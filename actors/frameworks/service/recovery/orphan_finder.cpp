@@ -50,9 +50,9 @@ void orphan_finder::resume() {
 }
 
 bool orphan_finder::predates_restore(const instance& which) const {
-  // A generation is the time of its restore.
-  return generation_ > 1
-         && std::cmp_less(which.record.staged_at(), generation_);
+  return is_recovering()
+         || which.record.staged_at()
+              < context_.table.groups.at("/").restore().recovered_at();
 }
 
 bool orphan_finder::is_recovering() const {
@@ -248,6 +248,7 @@ void orphan_finder::finish(const listing& done) {
   if (is_recovering()) {
     auto& restore = *table.groups.at("/").mutable_restore();
     restore.set_generation(generation_);
+    restore.set_recovered_at(context_.now);
     restore.set_version(table.newest_version);
     table.save_group("/");
     for (const auto& entry : table.services)
