@@ -41,7 +41,7 @@ def compile_units(build, files, overlay):
         unit = overlay / f"{number}.cpp"
         unit.write_text(text.replace(f"{ROOT}/", ""))
         words = shlex.split(entry["command"])
-        subprocess.run([*words[:words.index("-o")], "-iquote", overlay, "-O1",
+        subprocess.run([*words[:words.index("-o")], "-iquote", overlay,
                         "-fno-inline-functions", "-w", "-c", unit,
                         "-o", unit.with_suffix(".o")], cwd=build, check=True)
         yield unit.with_suffix(".o")
@@ -85,9 +85,14 @@ def main():
     parser.add_argument("--build", type=pathlib.Path,
                         default=ROOT / "build/release")
     parser.add_argument("--seeds", default="1-300")
+    parser.add_argument("--jobs", help="seeds that run at a time")
+    parser.add_argument("--no-baseline", action="store_true",
+                        help="do not check that the product passes the seed")
     parser.add_argument("names", nargs="*", help="of patches; default: all")
     options = parser.parse_args()
     folder, flags = SIMULATIONS[options.simulation]
+    if options.jobs:
+        flags = [*flags, "--jobs", options.jobs]
     mutants = ROOT / folder / "mutants"
     program = f"bin/{options.simulation}_simulation"
     patches = ([mutants / f"{name}.patch" for name in options.names]
@@ -95,13 +100,17 @@ def main():
     missed = 0
     for patch in patches:
         own_seeds = re.search(r"^Seeds: (.*)", patch.read_text(), re.M)
+        seeds = own_seeds[1] if own_seeds else options.seeds
+        failure = None
         with tempfile.TemporaryDirectory() as overlay:
-            mutant = build_mutant(options.build, program, patch,
-                                  pathlib.Path(overlay))
-            failure = first_failure(
-                [mutant, *flags], own_seeds[1] if own_seeds else options.seeds)
-        if failure and first_failure([options.build / program, *flags],
-                                     failure[0]):
+            try:
+                mutant = build_mutant(options.build, program, patch,
+                                      pathlib.Path(overlay))
+                failure = first_failure([mutant, *flags], seeds)
+            except subprocess.CalledProcessError as error:
+                print(error.cmd[0], "failed", file=sys.stderr)
+        if failure and not options.no_baseline and first_failure(
+                [options.build / program, *flags], failure[0]):
             sys.exit(f"the product itself fails seed {failure[0]}")
         missed += not failure
         print(patch.stem, "seed " + ": ".join(failure) if failure else "MISSED",
