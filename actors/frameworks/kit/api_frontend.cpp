@@ -13,9 +13,9 @@ namespace {
 
 http_response relayed(result<http_response> answer, const std::string& prefix,
                       bool is_read) {
-  if (!answer
-      && (is_read || code_of(answer.error()) == errc::unreachable
-          || code_of(answer.error()) == errc::limit_reached))
+  if (!answer && code_of(answer.error()) == errc::limit_reached)
+    return unavailable("Too many requests are being forwarded");
+  if (!answer && (is_read || code_of(answer.error()) == errc::unreachable))
     return unavailable("The active scheduler cannot be reached");
   if (!answer)
     return message_response(503,
