@@ -393,7 +393,7 @@ class Restore(ServicesTest):
         self.join()
         self.agora("deactivate", "S0")
         self.apply(app("db", mem=40, **strict))
-        self.agora("activate", "S0")
+        self.agora("reactivate", "S0")
         self.agora("deactivate", "S1")
         self.agora("app", "scale", "/db", "2", "--wait")
         self.restore(late="agent2")
