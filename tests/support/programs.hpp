@@ -21,6 +21,7 @@ namespace agora {
 
 /// The path of one of our programs.
 inline std::string program(const std::string& name) {
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no test changes it.
   const auto* folder = std::getenv("AGORA_BIN_DIR");
   AGORA_CHECK(folder != nullptr);
   return std::string{folder} + "/" + name;

@@ -58,6 +58,7 @@ std::vector<volume_link> links_of(containerizer_ptr self,
 /// Runs `work(host)` on a thread of `pool`, and then `then(its result)` in the
 /// actor. The result must be constructible from an error.
 template <class Work, class Then>
+// NOLINTNEXTLINE(performance-unnecessary-value-param): `then` may be mutable.
 void on_host(containerizer_ptr self, thread_pool& pool, Work work, Then then) {
   auto job
     = [weak = self->address(), host = self->state.options.host, work, then] {

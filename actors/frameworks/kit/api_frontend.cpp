@@ -161,8 +161,8 @@ void api_frontend::relay(http_request request, const relay_destination& to,
                           {node_.header_prefix + "Leader", to.url}}};
   auto given
     = parse_authorization(field_value(request.headers, "Authorization"));
-  auto pass_on = [request = std::move(request), next, redirect, to, reply,
-                  proxy = std::weak_ptr{proxy_}](
+  auto pass_on = [request = std::move(request), next = std::move(next),
+                  redirect, to, reply, proxy = std::weak_ptr{proxy_}](
                    const result<session::TokenInfo>& ticket) mutable {
     if (!ticket)
       return reply->send(access_response(ticket.error()));

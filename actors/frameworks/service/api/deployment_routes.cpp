@@ -157,8 +157,11 @@ http_response list_queue(api_call& call) {
     if (key.is_old && demands.contains({key.service}))
       continue;
     const auto& service = *call.table().find(key.service);
-    const auto& spec = key.is_old ? *service.old_spec()
-                                  : *call.table().effective_spec(service);
+    const auto* wanted
+      = key.is_old ? service.old_spec() : call.table().effective_spec(service);
+    if (wanted == nullptr)
+      continue;
+    const auto& spec = *wanted;
     auto left = std::max<timestamp>(demand.delayed_until - call.now(), 0);
     json_value item = json_object{
       {"count", demand.count},

@@ -7,6 +7,7 @@
 
 #include <gmock/gmock.h>
 #include <google/protobuf/text_format.h>
+#include <spdlog/fmt/fmt.h>
 
 namespace agora {
 
@@ -169,7 +170,7 @@ TEST_F(SecureMasterTest, RefusesMalformedTokensPoliciesAndSecrets) {
          {"create_token { level: VIEWER ttl_ns: 0 }", "the ttl"},
          {"revoke: 'a b'", "is no id"},
          {policy + "users: 'a b' }", "is no user"},
-         {policy + "users: '" + large + "' }", "16 KiB"},
+         {fmt::format("{}users: '{}' }}", policy, large), "16 KiB"},
          {policy + "host_paths: 'srv' }", "must be /PATH"},
          {policy + "host_paths: '/srv:rw' }", "must be /PATH"},
          {policy + "host_paths: '/srv:/data:ro' }", "must be /PATH"},
