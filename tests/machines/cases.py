@@ -12,6 +12,7 @@ import random
 import shutil
 import time
 
+import disks
 import routed_network
 from host import until
 from verdict import FAILED, KILLED, SHORT, SLOW
@@ -20,6 +21,8 @@ from workload import RESIDENT, SERVICES, TENANT, App
 # What docs/guarantees.md promises after the loss of a machine, in seconds.
 UNROUTED_WITHIN = 5
 REPLACED_WITHIN = 90
+# A machine without power accepts no connection, so later requests are retried.
+RETRIED_AFTER = 1
 # Longer than it takes for an agent to become unreachable.
 OUTAGE = 120
 # How long the clients go on after a case, to see late effects.
@@ -33,11 +36,12 @@ def case(function):
     return function
 
 
-def lose(cluster, host, fault, seconds):
+def lose(cluster, host, fault, seconds, failing=UNROUTED_WITHIN):
     """Takes a machine away by the context manager `fault`."""
     clients = cluster.clients
     clients.mark_fault(f"the loss of {host.address}")
-    clients.allow(FAILED, SLOW, seconds=UNROUTED_WITHIN)
+    clients.allow(FAILED, seconds=failing)
+    clients.allow(SLOW, seconds=UNROUTED_WITHIN)
     clients.allow(SHORT, seconds=REPLACED_WITHIN)
     clients.lost.add(host.address)
     with fault:
@@ -47,7 +51,7 @@ def lose(cluster, host, fault, seconds):
 
 def power_off(cluster, host, seconds=OUTAGE):
     with cluster.clients.avoiding(host.address):
-        lose(cluster, host, host.powered_off(), seconds)
+        lose(cluster, host, host.powered_off(), seconds, RETRIED_AFTER)
 
 
 def freeze(cluster, host, seconds=OUTAGE):
@@ -345,6 +349,35 @@ def named_network(cluster):
     power_off(cluster, next(host for host in leader_last(cluster)
                             if host.address in used), 20)
     settled_addresses()
+
+
+@case
+def own_disks(cluster):
+    """Mount and path disks: the leader reboots, and one is mounted late."""
+    apps = {"drive": disks.ON_MOUNT, "path": disks.ON_PATH}
+
+    def settled_instances():
+        cluster.settle()
+        found = set()
+        for directory, app in apps.items():
+            found |= (instances := cluster.clients.instances(app.name))
+            assert {one.id for one in instances} == disks.stored_ids(
+                cluster, directory), f"{app.name} is not on its disks"
+        return found
+
+    for host in cluster.masters:
+        disks.attach(host)
+    for app in apps.values():
+        cluster.deploy(app)
+        cluster.clients.add(app.name)
+    before = settled_instances()
+    host = leading_machine(cluster)
+    power_off(cluster, host, 20)
+    until("explain names the disk", lambda: "/srv/mount" in cluster.insist(
+        "explain", "app", disks.ON_MOUNT.name, tenant=TENANT))
+    assert not any((host.disk / "mount").iterdir()), "the root disk was used"
+    host.shell(disks.MOUNT)
+    assert settled_instances() == before, "data are lost"
 
 
 @case
