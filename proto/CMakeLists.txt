@@ -37,7 +37,7 @@ endfunction()
 file(GLOB_RECURSE files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.proto)
 
 # The kernel needs none of these, so frameworks do not link them.
-foreach(folder load service v1/operator)
+foreach(folder job load service v1/operator)
   cmake_path(GET folder FILENAME name)
   file(GLOB part ${CMAKE_CURRENT_SOURCE_DIR}/agora/${folder}/*.proto)
   list(REMOVE_ITEM files ${part})
@@ -46,3 +46,4 @@ foreach(folder load service v1/operator)
   target_compile_options(agora_${name}_proto PRIVATE ${AGORA_COLD_CODE})
 endforeach()
 agora_proto_library(proto ${files})
+target_link_libraries(agora_job_proto PUBLIC agora_service_proto)

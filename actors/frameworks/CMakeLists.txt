@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Each folder below is one target.
 add_subdirectory(batch)
+add_subdirectory(job)
 add_subdirectory(kit)
 add_subdirectory(kit/placement)
 add_subdirectory(service)

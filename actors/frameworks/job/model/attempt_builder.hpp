@@ -1,0 +1,41 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/kit/placement/placement_planner.hpp"
+
+#include "agora/job/definitions.pb.h"
+
+namespace agora::jobs {
+
+/// What an attempt's task is told about itself.
+struct attempt_facts {
+  std::string task_id;
+  std::string run_id;
+  /// In milliseconds since the epoch. For a manual run, when it was requested.
+  int64_t planned_at = 0;
+  uint32_t index = 0;
+  /// Counts from 1, for each index.
+  uint32_t attempt = 1;
+  /// Those that the job does not declare are left out, so a run can pass its
+  /// own on to the jobs after it.
+  std::map<std::string, std::string> parameters = {};
+  /// Chronos' `?arguments=`. Each word is appended to the command as text.
+  std::string arguments = {};
+  /// They override the job's labels.
+  std::map<std::string, std::string> labels = {};
+  /// The scheduler's path, if it is a tenant's.
+  std::string tenant = {};
+};
+
+/// The role, needs, constraints and features of a job's attempts. The caller
+/// adds their count, their ids and the places of their peers.
+kit::placement_request placement_request_of(const Job& job,
+                                            const std::string& home_region);
+
+/// The LAUNCH of one attempt, with what placement has `given` it of `offer`.
+v1::Offer::Operation build_launch(const Job& job, const attempt_facts& facts,
+                                  const v1::Offer& offer,
+                                  const kit::allotment& given);
+
+} // namespace agora::jobs
