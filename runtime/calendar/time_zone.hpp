@@ -31,6 +31,10 @@ public:
   /// @returns errc::not_found if this machine does not know the zone.
   static result<time_zone> find(const std::string& name);
 
+  bool is_utc() const {
+    return rules_ == nullptr;
+  }
+
   zone_span span_at(std::chrono::sys_seconds time) const;
 
   /// The first instant at which the clocks show `reading` or have jumped over

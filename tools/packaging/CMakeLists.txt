@@ -69,7 +69,7 @@ set(CPACK_COMPONENT_SYSTEM_GROUP agora)
 set(CPACK_DEBIAN_AGORA_PACKAGE_NAME agora)
 set(CPACK_DEBIAN_AGORA_DESCRIPTION
   "Master, agent, service framework, discovery and the admin tool.")
-set(CPACK_DEBIAN_AGORA_PACKAGE_DEPENDS "adduser, ca-certificates")
+set(CPACK_DEBIAN_AGORA_PACKAGE_DEPENDS "adduser, ca-certificates, tzdata")
 set(CPACK_DEBIAN_AGORA_PACKAGE_RECOMMENDS logrotate)
 set(CPACK_DEBIAN_AGORA_PACKAGE_SUGGESTS
   "containernetworking-plugins, haproxy, iptables, skopeo, umoci")

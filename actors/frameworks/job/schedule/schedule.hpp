@@ -14,6 +14,9 @@ namespace agora::jobs {
 /// Milliseconds since the Unix epoch.
 using timestamp = int64_t;
 
+constexpr int first_schedule_year = 1970;
+constexpr int last_schedule_year = 2199;
+
 enum class cron_dialect : uint8_t {
   /// Five fields, or a macro such as `@daily`. A day matches if either day
   /// field does, unless one of them begins with `*`.
