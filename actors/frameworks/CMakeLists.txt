@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Each folder below is one target.
 add_subdirectory(batch)
+add_subdirectory(definition)
 add_subdirectory(job)
 add_subdirectory(job/schedule)
 add_subdirectory(kit)

@@ -3,7 +3,7 @@
 #include "tools/agorad/services_node.hpp"
 
 #include "actors/frameworks/kit/scheduler_keeper.hpp"
-#include "actors/frameworks/service/model/framework_codec.hpp"
+#include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/service_host.hpp"
 #include "actors/scheduler/framework_program.hpp"
 #include "runtime/base/logfmt.hpp"

@@ -3,7 +3,7 @@
 #include "actors/discovery/catalog/service_catalog.hpp"
 
 #include "actors/discovery/catalog/unlisted_instances.hpp"
-#include "actors/frameworks/service/model/service_id.hpp"
+#include "actors/frameworks/definition/service_id.hpp"
 #include "runtime/resources/role_name.hpp"
 
 #include <algorithm>

@@ -10,6 +10,9 @@
 
 namespace agora::service {
 
+/// As the master has last reported them; see v1::NetworkGrants.
+using networks_by_role = std::map<std::string, std::vector<std::string>>;
+
 /// What a scheduler's place in the tree of frameworks allows its tasks.
 struct task_scope {
   /// See v1::Lineage. Empty unless a parent runs it.
@@ -18,8 +21,7 @@ struct task_scope {
   std::string role = "*";
   /// For a named network that a definition leaves without a name.
   std::string default_network = {};
-  /// By role, as the master has last reported them; see v1::NetworkGrants.
-  std::map<std::string, std::vector<std::string>> allowed_networks = {};
+  networks_by_role allowed_networks = {};
 };
 
 void validate_scope_role(const App& app, const task_scope& scope,
@@ -35,7 +37,7 @@ bool use_default_network(App& app, const task_scope& scope,
 /// scale-down, a suspension or a rollback.
 void validate_network_policy(const App& app,
                              const std::vector<const App*>& stored,
-                             const task_scope& scope, const std::string& path,
-                             findings& found);
+                             const networks_by_role& allowed,
+                             const std::string& path, findings& found);
 
 } // namespace agora::service

@@ -2,23 +2,18 @@
 # SPDX-License-Identifier: Apache-2.0
 # Discovery shares these.
 agora_library(actors/frameworks/service_names
-  SOURCES model/routing_rule.cpp model/service_id.cpp
-  DEPENDS agora::runtime_base agora::runtime_calendar agora::service_proto)
+  SOURCES model/routing_rule.cpp model/instance_id.cpp
+  DEPENDS agora::actors_frameworks_definition_ids agora::service_proto)
 
 agora_library(actors/frameworks/service_model ACTORS
-  SOURCES model/app_codec.cpp model/app_validator.cpp model/container_codec.cpp
-          model/app_parameters.cpp
-          model/definition_codec.cpp model/definition_keys.cpp
-          model/definition_values.cpp model/extension_codec.cpp
-          model/framework_codec.cpp model/host_ports.cpp
-          model/instance_network.cpp model/network_codec.cpp
-          model/instance.cpp model/routing_view.cpp model/short_form.cpp
-          model/instance_variables.cpp model/pod_codec.cpp
-          model/capacity.cpp model/text_template.cpp model/volume_codec.cpp
-          model/constraint_codec.cpp
-  DEPENDS agora::actors_frameworks_service_names agora::proto
-          agora::runtime_json agora::runtime_pattern agora::runtime_resources
-          agora::runtime_node agora::runtime_validation CAF::core spdlog::spdlog)
+  SOURCES codec/app_codec.cpp codec/app_validator.cpp codec/extension_codec.cpp
+          codec/framework_codec.cpp codec/pod_codec.cpp codec/short_form.cpp
+          codec/volume_codec.cpp model/capacity.cpp model/host_ports.cpp
+          model/instance.cpp model/instance_network.cpp
+          model/instance_variables.cpp model/residency.cpp
+          model/routing_view.cpp model/text_template.cpp
+  DEPENDS agora::actors_frameworks_definition
+          agora::actors_frameworks_service_names)
 
 # The decisions, apart from the API and the actor.
 agora_library(actors/frameworks/service_decisions ACTORS
@@ -30,7 +25,7 @@ agora_library(actors/frameworks/service_decisions ACTORS
           deployment/port_assigner.cpp deployment/rollout_planner.cpp
           deployment/scope_rules.cpp deployment/service_change.cpp
           deployment/restore_planner.cpp state/deleted_table.cpp
-          deployment/step_planner.cpp placement/app_executor.cpp
+          deployment/step_planner.cpp
           placement/agent_directory.cpp
           placement/launch_queue.cpp
           placement/placement_round.cpp placement/unable_agents.cpp

@@ -7,7 +7,7 @@
 #include "actors/frameworks/service/deployment/trial_handler.hpp"
 #include "actors/frameworks/service/deployment/unreachable_planner.hpp"
 #include "actors/frameworks/service/model/capacity.hpp"
-#include "actors/frameworks/service/model/volume_codec.hpp"
+#include "actors/frameworks/service/model/residency.hpp"
 #include "actors/frameworks/service/state/missing_agents.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 #include "runtime/base/words.hpp"

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/simulation/services/service_checker.hpp"
 
+#include "actors/frameworks/service/model/instance_id.hpp"
 #include "storage/cluster/rules/cluster_rules.hpp"
 
 #include <algorithm>

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora-load/runs/discovery_run.hpp"
 
-#include "actors/frameworks/service/model/service_id.hpp"
+#include "actors/frameworks/definition/service_id.hpp"
 #include "runtime/http/http_client.hpp"
 #include "runtime/http/http_server.hpp"
 #include "runtime/node/node_program.hpp"

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/frameworks/service/model/definition_kind.hpp"
-#include "actors/frameworks/service/model/service_id.hpp"
+#include "actors/frameworks/definition/service_id.hpp"
+#include "actors/frameworks/service/codec/definition_kind.hpp"
 #include "runtime/base/await_condition.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/import_command.hpp"
 
-#include "actors/frameworks/service/model/service_id.hpp"
+#include "actors/frameworks/definition/service_id.hpp"
 #include "tools/agora/commands/app_commands.hpp"
 #include "tools/agora/import/marathon_import.hpp"
 #include "tools/agora/import/mesos_import.hpp"

@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/import/marathon_import.hpp"
 
-#include "actors/frameworks/service/model/app_validator.hpp"
-#include "actors/frameworks/service/model/service_id.hpp"
+#include "actors/frameworks/definition/service_id.hpp"
+#include "actors/frameworks/service/codec/app_validator.hpp"
 #include "tools/agora/import/service_import.hpp"
 
 #include <algorithm>

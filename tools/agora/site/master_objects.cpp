@@ -2,9 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/site/master_objects.hpp"
 
-#include "actors/frameworks/service/model/definition_codec.hpp"
-#include "actors/frameworks/service/model/definition_keys.hpp"
-#include "actors/frameworks/service/model/object_change.hpp"
+#include "actors/frameworks/definition/definition_codec.hpp"
+#include "actors/frameworks/definition/definition_keys.hpp"
+#include "actors/frameworks/definition/object_change.hpp"
 #include "runtime/resources/role_config.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "runtime/validation/policy_rules.hpp"

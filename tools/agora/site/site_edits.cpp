@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/site/site_edits.hpp"
 
-#include "actors/frameworks/service/model/definition_values.hpp"
-#include "actors/frameworks/service/model/service_id.hpp"
+#include "actors/frameworks/definition/definition_values.hpp"
+#include "actors/frameworks/definition/service_id.hpp"
 #include "runtime/base/words.hpp"
 
 #include <algorithm>

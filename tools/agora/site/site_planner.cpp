@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/site/site_planner.hpp"
 
-#include "actors/frameworks/service/model/object_change.hpp"
+#include "actors/frameworks/definition/object_change.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/resources/role_name.hpp"
 

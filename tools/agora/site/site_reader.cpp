@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/site/site_reader.hpp"
 
-#include "actors/frameworks/service/model/definition_kind.hpp"
-#include "actors/frameworks/service/model/service_id.hpp"
+#include "actors/frameworks/definition/service_id.hpp"
+#include "actors/frameworks/service/codec/definition_kind.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/resources/role_name.hpp"

@@ -1,13 +1,13 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/definition/definition_codec.hpp"
 #include "actors/frameworks/service/api/app_filter.hpp"
 #include "actors/frameworks/service/api/app_views.hpp"
 #include "actors/frameworks/service/api/definition_routes.hpp"
 #include "actors/frameworks/service/api/route_handlers.hpp"
-#include "actors/frameworks/service/model/app_codec.hpp"
-#include "actors/frameworks/service/model/app_validator.hpp"
-#include "actors/frameworks/service/model/definition_codec.hpp"
-#include "actors/frameworks/service/model/extension_codec.hpp"
+#include "actors/frameworks/service/codec/app_codec.hpp"
+#include "actors/frameworks/service/codec/app_validator.hpp"
+#include "actors/frameworks/service/codec/extension_codec.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
 
 #include <algorithm>

@@ -2,9 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/app_views.hpp"
 
-#include "actors/frameworks/service/model/app_codec.hpp"
-#include "actors/frameworks/service/model/extension_codec.hpp"
-#include "actors/frameworks/service/model/volume_codec.hpp"
+#include "actors/frameworks/service/codec/app_codec.hpp"
+#include "actors/frameworks/service/codec/extension_codec.hpp"
+#include "actors/frameworks/service/model/residency.hpp"
 
 #include <algorithm>
 #include <numeric>

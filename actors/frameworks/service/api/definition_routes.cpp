@@ -3,9 +3,9 @@
 #include "actors/frameworks/service/api/definition_routes.hpp"
 
 #include "actors/frameworks/service/api/group_reader.hpp"
-#include "actors/frameworks/service/model/app_codec.hpp"
-#include "actors/frameworks/service/model/extension_codec.hpp"
-#include "actors/frameworks/service/model/pod_codec.hpp"
+#include "actors/frameworks/service/codec/app_codec.hpp"
+#include "actors/frameworks/service/codec/extension_codec.hpp"
+#include "actors/frameworks/service/codec/pod_codec.hpp"
 
 namespace agora::service {
 

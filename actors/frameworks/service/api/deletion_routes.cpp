@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/route_handlers.hpp"
 #include "actors/frameworks/service/deployment/restore_planner.hpp"
-#include "actors/frameworks/service/model/volume_codec.hpp"
+#include "actors/frameworks/service/model/residency.hpp"
 #include "runtime/resources/tag_codec.hpp"
 
 namespace agora::service {

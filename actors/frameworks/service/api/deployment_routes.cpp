@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/app_views.hpp"
 #include "actors/frameworks/service/api/route_handlers.hpp"
-#include "actors/frameworks/service/model/app_codec.hpp"
-#include "actors/frameworks/service/model/pod_codec.hpp"
+#include "actors/frameworks/service/codec/app_codec.hpp"
+#include "actors/frameworks/service/codec/pod_codec.hpp"
 
 namespace agora::service {
 

@@ -1,11 +1,11 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/definition/definition_codec.hpp"
 #include "actors/frameworks/service/api/route_handlers.hpp"
-#include "actors/frameworks/service/model/app_codec.hpp"
-#include "actors/frameworks/service/model/app_validator.hpp"
-#include "actors/frameworks/service/model/definition_codec.hpp"
-#include "actors/frameworks/service/model/extension_codec.hpp"
-#include "actors/frameworks/service/model/framework_codec.hpp"
+#include "actors/frameworks/service/codec/app_codec.hpp"
+#include "actors/frameworks/service/codec/app_validator.hpp"
+#include "actors/frameworks/service/codec/extension_codec.hpp"
+#include "actors/frameworks/service/codec/framework_codec.hpp"
 
 namespace agora::service {
 

@@ -2,11 +2,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/group_reader.hpp"
 
-#include "actors/frameworks/service/model/app_codec.hpp"
-#include "actors/frameworks/service/model/app_validator.hpp"
-#include "actors/frameworks/service/model/definition_codec.hpp"
-#include "actors/frameworks/service/model/definition_kind.hpp"
-#include "actors/frameworks/service/model/pod_codec.hpp"
+#include "actors/frameworks/definition/definition_codec.hpp"
+#include "actors/frameworks/service/codec/app_codec.hpp"
+#include "actors/frameworks/service/codec/app_validator.hpp"
+#include "actors/frameworks/service/codec/definition_kind.hpp"
+#include "actors/frameworks/service/codec/pod_codec.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
 
 #include <algorithm>

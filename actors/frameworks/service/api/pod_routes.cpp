@@ -4,7 +4,7 @@
 #include "actors/frameworks/service/api/definition_routes.hpp"
 #include "actors/frameworks/service/api/pod_views.hpp"
 #include "actors/frameworks/service/api/route_handlers.hpp"
-#include "actors/frameworks/service/model/pod_codec.hpp"
+#include "actors/frameworks/service/codec/pod_codec.hpp"
 
 namespace agora::service {
 

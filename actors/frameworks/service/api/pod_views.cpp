@@ -3,7 +3,7 @@
 #include "actors/frameworks/service/api/pod_views.hpp"
 
 #include "actors/frameworks/service/api/app_views.hpp"
-#include "actors/frameworks/service/model/pod_codec.hpp"
+#include "actors/frameworks/service/codec/pod_codec.hpp"
 
 #include <algorithm>
 #include <map>

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/request_body.hpp"
 
-#include "actors/frameworks/service/model/definition_keys.hpp"
+#include "actors/frameworks/definition/definition_keys.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/yaml/yaml_reader.hpp"
 

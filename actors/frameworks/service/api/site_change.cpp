@@ -2,12 +2,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/site_change.hpp"
 
+#include "actors/frameworks/definition/definition_keys.hpp"
+#include "actors/frameworks/definition/object_change.hpp"
 #include "actors/frameworks/service/api/group_reader.hpp"
 #include "actors/frameworks/service/api/route_handlers.hpp"
 #include "actors/frameworks/service/api/site_codec.hpp"
-#include "actors/frameworks/service/model/definition_keys.hpp"
-#include "actors/frameworks/service/model/object_change.hpp"
-#include "actors/frameworks/service/model/pod_codec.hpp"
+#include "actors/frameworks/service/codec/pod_codec.hpp"
 
 #include <utility>
 

@@ -2,12 +2,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/site_codec.hpp"
 
-#include "actors/frameworks/service/model/app_codec.hpp"
-#include "actors/frameworks/service/model/definition_codec.hpp"
-#include "actors/frameworks/service/model/framework_codec.hpp"
-#include "actors/frameworks/service/model/object_change.hpp"
-#include "actors/frameworks/service/model/pod_codec.hpp"
-#include "actors/frameworks/service/model/short_form.hpp"
+#include "actors/frameworks/definition/definition_codec.hpp"
+#include "actors/frameworks/definition/object_change.hpp"
+#include "actors/frameworks/service/codec/app_codec.hpp"
+#include "actors/frameworks/service/codec/framework_codec.hpp"
+#include "actors/frameworks/service/codec/pod_codec.hpp"
+#include "actors/frameworks/service/codec/short_form.hpp"
 
 #include <array>
 

@@ -4,7 +4,7 @@
 #include "actors/frameworks/service/api/route_handlers.hpp"
 #include "actors/frameworks/service/api/site_change.hpp"
 #include "actors/frameworks/service/api/site_codec.hpp"
-#include "actors/frameworks/service/model/framework_codec.hpp"
+#include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
 
 namespace agora::service {

@@ -3,6 +3,7 @@
 #include "actors/frameworks/service/api/app_views.hpp"
 #include "actors/frameworks/service/api/pod_views.hpp"
 #include "actors/frameworks/service/api/route_handlers.hpp"
+#include "actors/frameworks/service/model/instance_id.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
 
 #include <algorithm>

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/balancing/balancer_handler.hpp"
 
+#include "actors/frameworks/service/model/instance_id.hpp"
+
 #include <algorithm>
 
 namespace agora::service {

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/balancing/catalog_publisher.hpp"
 
-#include "actors/frameworks/service/model/framework_codec.hpp"
+#include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/model/instance_network.hpp"
 #include "actors/frameworks/service/model/routing_view.hpp"
 #include "actors/frameworks/service/state/service_goal.hpp"

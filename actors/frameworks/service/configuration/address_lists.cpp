@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/configuration/address_lists.hpp"
 
+#include "actors/frameworks/definition/task_network.hpp"
 #include "actors/frameworks/service/balancing/catalog_publisher.hpp"
-#include "actors/frameworks/service/model/instance_network.hpp"
 #include "actors/frameworks/service/model/text_template.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
 

@@ -3,6 +3,7 @@
 #include "actors/frameworks/service/configuration/file_handler.hpp"
 
 #include "actors/frameworks/service/configuration/instance_files.hpp"
+#include "actors/frameworks/service/model/instance_id.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 
 #include <algorithm>

@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/configuration/instance_files.hpp"
 
+#include "actors/frameworks/service/codec/extension_codec.hpp"
 #include "actors/frameworks/service/model/container_command.hpp"
-#include "actors/frameworks/service/model/extension_codec.hpp"
 #include "actors/frameworks/service/model/text_template.hpp"
 
 #include <algorithm>

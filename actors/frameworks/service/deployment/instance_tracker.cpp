@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/deployment/instance_tracker.hpp"
 
-#include "actors/frameworks/service/model/app_codec.hpp"
+#include "actors/frameworks/service/codec/app_codec.hpp"
 #include "actors/frameworks/service/model/instance_network.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 #include "runtime/base/utf8.hpp"

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/frameworks/service/model/instance_id.hpp"
 #include "actors/frameworks/service/state/service_context.hpp"
 
 namespace agora::service {

@@ -5,7 +5,7 @@
 #include "actors/frameworks/service/deployment/daemon_planner.hpp"
 #include "actors/frameworks/service/deployment/numbered_planner.hpp"
 #include "actors/frameworks/service/model/capacity.hpp"
-#include "actors/frameworks/service/model/volume_codec.hpp"
+#include "actors/frameworks/service/model/residency.hpp"
 
 #include <algorithm>
 #include <tuple>

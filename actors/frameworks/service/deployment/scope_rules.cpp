@@ -2,10 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/deployment/scope_rules.hpp"
 
-#include "actors/frameworks/service/model/framework_codec.hpp"
-#include "actors/frameworks/service/model/instance_network.hpp"
-#include "actors/frameworks/service/model/network_codec.hpp"
-#include "actors/frameworks/service/model/volume_codec.hpp"
+#include "actors/frameworks/definition/task_network.hpp"
+#include "actors/frameworks/definition/task_scope.hpp"
+#include "actors/frameworks/service/codec/framework_codec.hpp"
+#include "actors/frameworks/service/model/residency.hpp"
 #include "runtime/resources/role_name.hpp"
 
 #include <algorithm>
@@ -30,47 +30,11 @@ void check_framework(const App& app, const service_scope& scope,
                 "'" + path + "' is the name of the root");
 }
 
-void use_default_network(Spec& spec, const service_scope& scope,
-                         findings& found) {
-  auto& networks = *spec.mutable_app()->mutable_networks();
-  auto nameless = std::ranges::find(networks, std::string{}, &Network::name);
-  if (nameless == networks.end()
-      || !found.require(!scope.default_network.empty(), "/networks",
-                        "needs a name, since `agorad services` has no "
-                        "--default-network"))
-    return;
-  nameless->set_name(scope.default_network);
-  if (spec.has_pod())
-    *spec.mutable_pod()->mutable_networks() = networks;
-  validate_networks(spec.app(), "", found);
-}
-
-/// The master enforces the policy. This check only tells the user at once.
 /// @param known Null for a new service.
-void check_network_policy(const App& app, const service_entry* known,
-                          const service_scope& scope, findings& found) {
-  auto role = app.role();
-  while (!role.empty() && !scope.allowed_networks.contains(role))
-    role = std::string{parent_role(role)};
-  if (role.empty())
-    return;
-  for (const auto& network : app.networks()) {
-    const auto& name = network.name();
-    auto is_in = [&](const Spec& spec) {
-      return std::ranges::count(spec.app().networks(), name, &Network::name)
-             > 0;
-    };
-    // A withdrawn network must not block a scale-down or a rollback.
-    auto is_in_use
-      = known != nullptr
-        && (is_in(known->record.target()) || is_in(known->record.original()));
-    found.require(
-      name.empty() || is_in_use
-        || std::ranges::count(scope.allowed_networks.at(role), name) > 0,
-      "/networks",
-      "the task policy of role " + app.role() + " does not allow the network "
-        + name + "; see `agora policy`");
-  }
+std::vector<const App*> stored_apps(const service_entry* known) {
+  if (known == nullptr)
+    return {};
+  return {&known->record.target().app(), &known->record.original().app()};
 }
 
 } // namespace
@@ -88,14 +52,15 @@ void fit_into_scope(Spec& spec, const service_change& change,
     app.set_role(scope.role);
   if (spec.has_pod())
     spec.mutable_pod()->set_role(app.role());
-  found.require(!is_confined || is_within_role(app.role(), scope.role), "/role",
-                "role " + app.role() + " is outside of role " + scope.role
-                  + ", which " + scope.path + " has");
+  const task_scope of_tasks{scope.path, scope.role, scope.default_network};
+  validate_scope_role(app, of_tasks, "", found);
   const auto* known = table.find(app.id());
   if (has_named_network(app)) {
-    use_default_network(spec, scope, found);
+    if (use_default_network(app, of_tasks, "", found) && spec.has_pod())
+      *spec.mutable_pod()->mutable_networks() = app.networks();
     if (!change.policies_change)
-      check_network_policy(app, known, scope, found);
+      validate_network_policy(app, stored_apps(known), scope.allowed_networks,
+                              "", found);
   }
   found.require(
     !is_scheduler_role(app.role())

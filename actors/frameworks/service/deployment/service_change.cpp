@@ -2,15 +2,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/deployment/service_change.hpp"
 
+#include "actors/frameworks/definition/task_network.hpp"
+#include "actors/frameworks/service/codec/extension_codec.hpp"
+#include "actors/frameworks/service/codec/framework_codec.hpp"
+#include "actors/frameworks/service/codec/volume_codec.hpp"
 #include "actors/frameworks/service/deployment/change_limits.hpp"
 #include "actors/frameworks/service/deployment/port_assigner.hpp"
 #include "actors/frameworks/service/deployment/rollout_planner.hpp"
 #include "actors/frameworks/service/deployment/scope_rules.hpp"
 #include "actors/frameworks/service/model/capacity.hpp"
-#include "actors/frameworks/service/model/extension_codec.hpp"
-#include "actors/frameworks/service/model/framework_codec.hpp"
-#include "actors/frameworks/service/model/instance_network.hpp"
-#include "actors/frameworks/service/model/volume_codec.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
 
 #include <google/protobuf/util/message_differencer.h>

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/frameworks/service/model/findings.hpp"
+#include "actors/frameworks/definition/findings.hpp"
 #include "actors/frameworks/service/state/service_table.hpp"
 
 namespace agora::service {

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/deployment/trial_handler.hpp"
 
+#include "actors/frameworks/service/model/instance_id.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 
 #include <algorithm>

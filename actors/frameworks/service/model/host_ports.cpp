@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/model/host_ports.hpp"
 
-#include "actors/frameworks/service/model/instance_network.hpp"
+#include "actors/frameworks/definition/task_network.hpp"
 
 #include <algorithm>
 

@@ -2,9 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/frameworks/definition/service_id.hpp"
 #include "actors/frameworks/kit/placement/offer_balance.hpp"
 #include "actors/frameworks/kit/placement/room_survey.hpp"
-#include "actors/frameworks/service/model/service_id.hpp"
 
 #include <bit>
 #include <deque>

@@ -2,9 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/placement/launch_queue.hpp"
 
+#include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/model/capacity.hpp"
-#include "actors/frameworks/service/model/framework_codec.hpp"
-#include "actors/frameworks/service/model/volume_codec.hpp"
+#include "actors/frameworks/service/model/instance_id.hpp"
+#include "actors/frameworks/service/model/residency.hpp"
 #include "actors/frameworks/service/placement/placement_round.hpp"
 #include "actors/frameworks/service/placement/spec_needs.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"

@@ -2,10 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/placement/placement_round.hpp"
 
+#include "actors/frameworks/definition/task_network.hpp"
+#include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/configuration/instance_files.hpp"
-#include "actors/frameworks/service/model/framework_codec.hpp"
-#include "actors/frameworks/service/model/instance_network.hpp"
-#include "actors/frameworks/service/model/volume_codec.hpp"
+#include "actors/frameworks/service/model/residency.hpp"
 #include "actors/frameworks/service/placement/reservation_planner.hpp"
 #include "actors/frameworks/service/placement/spec_needs.hpp"
 #include "actors/frameworks/service/placement/task_builder.hpp"

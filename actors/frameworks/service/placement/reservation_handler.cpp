@@ -2,7 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/placement/reservation_handler.hpp"
 
-#include "actors/frameworks/service/model/volume_codec.hpp"
+#include "actors/frameworks/service/model/instance_id.hpp"
+#include "actors/frameworks/service/model/residency.hpp"
 #include "actors/frameworks/service/placement/reservation_planner.hpp"
 #include "actors/frameworks/service/state/missing_agents.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"

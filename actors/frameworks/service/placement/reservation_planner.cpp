@@ -3,7 +3,7 @@
 #include "actors/frameworks/service/placement/reservation_planner.hpp"
 
 #include "actors/frameworks/service/model/container_command.hpp"
-#include "actors/frameworks/service/model/volume_codec.hpp"
+#include "actors/frameworks/service/model/residency.hpp"
 #include "actors/frameworks/service/placement/spec_needs.hpp"
 #include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resource_operations.hpp"

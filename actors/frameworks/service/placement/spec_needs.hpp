@@ -2,10 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/frameworks/kit/placement/constraint_matcher.hpp"
-#include "actors/frameworks/kit/placement/offer_balance.hpp"
+#include "actors/frameworks/definition/task_needs.hpp"
 #include "actors/frameworks/service/state/service_context.hpp"
-#include "runtime/validation/agent_needs.hpp"
 
 namespace agora::service {
 
@@ -24,8 +22,5 @@ kit::constraint_matcher constraints_of(const Spec& spec,
                                        const service_entry& service);
 
 void set_place(InstanceRecord& record, const kit::task_place& place);
-
-/// "hostname:UNIQUE", "rack:LIKE:r[12]".
-std::string describe_constraint(const Constraint& constraint);
 
 } // namespace agora::service

@@ -3,7 +3,8 @@
 #include "actors/frameworks/service/recovery/inferred_instance.hpp"
 
 #include "actors/frameworks/service/configuration/instance_files.hpp"
-#include "actors/frameworks/service/model/volume_codec.hpp"
+#include "actors/frameworks/service/model/instance_id.hpp"
+#include "actors/frameworks/service/model/residency.hpp"
 #include "actors/frameworks/service/placement/reservation_planner.hpp"
 #include "actors/frameworks/service/placement/spec_needs.hpp"
 #include "actors/frameworks/service/placement/task_builder.hpp"

@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/recovery/orphan_finder.hpp"
 
+#include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/model/capacity.hpp"
-#include "actors/frameworks/service/model/framework_codec.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 
 #include <algorithm>

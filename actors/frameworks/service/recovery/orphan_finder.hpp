@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/frameworks/service/deployment/instance_tracker.hpp"
+#include "actors/frameworks/service/model/instance_id.hpp"
 #include "actors/frameworks/service/placement/reservation_handler.hpp"
 #include "actors/frameworks/service/recovery/adoption_handler.hpp"
 

@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/frameworks/definition/service_id.hpp"
 #include "actors/frameworks/kit/commit_queue.hpp"
-#include "actors/frameworks/service/model/service_id.hpp"
 #include "runtime/base/result.hpp"
 
 #include "agora/service/state.pb.h"

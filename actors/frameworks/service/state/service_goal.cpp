@@ -3,7 +3,7 @@
 #include "actors/frameworks/service/state/service_goal.hpp"
 
 #include "actors/frameworks/service/model/capacity.hpp"
-#include "actors/frameworks/service/model/volume_codec.hpp"
+#include "actors/frameworks/service/model/residency.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
 
 #include <algorithm>

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/tenants/cluster_directory.hpp"
 
-#include "actors/frameworks/service/model/framework_codec.hpp"
+#include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/tenants/discovered_services.hpp"
 
 #include <algorithm>

@@ -2,8 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/tenants/framework_handler.hpp"
 
-#include "actors/frameworks/service/model/app_codec.hpp"
-#include "actors/frameworks/service/model/framework_codec.hpp"
+#include "actors/frameworks/service/codec/app_codec.hpp"
+#include "actors/frameworks/service/codec/framework_codec.hpp"
+#include "actors/frameworks/service/model/instance_id.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 
 #include <google/protobuf/util/message_differencer.h>

@@ -2,7 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/tenants/placement_directory.hpp"
 
-#include "actors/frameworks/service/model/service_id.hpp"
+#include "actors/frameworks/definition/service_id.hpp"
+#include "actors/frameworks/service/model/instance_id.hpp"
 #include "actors/frameworks/service/tenants/discovered_services.hpp"
 
 #include <algorithm>

@@ -2,7 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/simulation/services/serving/address_leases.hpp"
 
-#include "actors/frameworks/service/model/service_id.hpp"
+#include "actors/frameworks/definition/service_id.hpp"
+#include "actors/frameworks/service/model/instance_id.hpp"
 
 namespace agora::simulation {
 

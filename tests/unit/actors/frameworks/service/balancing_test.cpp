@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/discovery/catalog/service_catalog.hpp"
+#include "actors/frameworks/service/model/instance_id.hpp"
 #include "tests/unit/actors/frameworks/service/service_fixture.hpp"
 
 namespace agora::service {

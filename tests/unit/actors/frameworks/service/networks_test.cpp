@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/balancing/catalog_publisher.hpp"
-#include "actors/frameworks/service/model/short_form.hpp"
+#include "actors/frameworks/service/codec/short_form.hpp"
 #include "tests/unit/actors/frameworks/service/service_fixture.hpp"
 
 namespace agora::service {

@@ -3,10 +3,11 @@
 //
 // Plays the files of scenarios/ against the planners and the constraint
 // matcher. scenarios/README.md has their language.
+#include "actors/frameworks/service/codec/app_codec.hpp"
 #include "actors/frameworks/service/deployment/rollout_planner.hpp"
 #include "actors/frameworks/service/deployment/unreachable_planner.hpp"
-#include "actors/frameworks/service/model/app_codec.hpp"
-#include "actors/frameworks/service/model/volume_codec.hpp"
+#include "actors/frameworks/service/model/instance_id.hpp"
+#include "actors/frameworks/service/model/residency.hpp"
 #include "actors/frameworks/service/placement/spec_needs.hpp"
 #include "tests/unit/actors/frameworks/service/service_fixture.hpp"
 

@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/kit/api_frontend.hpp"
 #include "actors/frameworks/service/api/service_api.hpp"
+#include "actors/frameworks/service/model/instance_id.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 #include "runtime/resources/attributes.hpp"
 #include "tests/support/recorded_reply.hpp"

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/site_codec.hpp"
-#include "actors/frameworks/service/model/short_form.hpp"
+#include "actors/frameworks/service/codec/short_form.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/yaml/yaml_reader.hpp"
 #include "runtime/yaml/yaml_writer.hpp"

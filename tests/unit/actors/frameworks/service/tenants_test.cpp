@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/frameworks/service/model/framework_codec.hpp"
+#include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "tests/unit/actors/frameworks/service/service_fixture.hpp"
 
 #include <google/protobuf/text_format.h>

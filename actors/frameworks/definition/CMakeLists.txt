@@ -1,0 +1,20 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+# Discovery needs only this.
+agora_library(actors/frameworks/definition_ids
+  SOURCES service_id.cpp
+  DEPENDS agora::runtime_base agora::runtime_calendar)
+
+agora_library(actors/frameworks/definition ACTORS
+  SOURCES app_parameters.cpp constraint_codec.cpp container_codec.cpp
+          definition_codec.cpp definition_defaults.cpp definition_keys.cpp
+          definition_values.cpp network_codec.cpp task_network.cpp
+          task_scope.cpp task_validator.cpp task_variables.cpp volume_sorter.cpp
+          app_executor.cpp task_info.cpp task_needs.cpp
+  DEPENDS agora::actors_frameworks_definition_ids agora::service_proto
+          agora::actors_frameworks_kit_placement agora::runtime_json
+          agora::runtime_node agora::runtime_validation)
+
+foreach(part definition definition_ids)
+  target_compile_options(agora_actors_frameworks_${part} PRIVATE ${AGORA_COLD_CODE})
+endforeach()

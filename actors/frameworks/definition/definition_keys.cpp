@@ -1,0 +1,143 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/definition/definition_keys.hpp"
+
+#include "runtime/base/text_file.hpp"
+#include "runtime/base/words.hpp"
+#include "runtime/node/command_line.hpp"
+
+#include <algorithm>
+#include <array>
+#include <map>
+
+namespace agora::service {
+
+namespace {
+
+using word_pair = std::pair<std::string_view, std::string_view>;
+
+/// By message: the keys that the codecs take before its fields are read, and
+/// those further in that people put here.
+constexpr auto further_keys = std::to_array<word_pair>({
+  {"App",
+   "ipAddress ports uris container.docker container.docker.image "
+   "container.docker.forcePullImage container.portMappings container.volumes "
+   "upgradeStrategy.minimumHealthCapacity upgradeStrategy.maximumOverCapacity"},
+  {"AppContainer", "portMappings docker.network docker.forcePullImage "
+                   "docker.privileged docker.parameters"},
+  {"Container", "resources.cpus resources.mem resources.disk exec.command"},
+  {"Docker", "network portMappings"},
+  {"GroupUpdate", "apps pods groups"},
+  {"HostVolume", "persistent"},
+  {"Job", "args cmd constraints container cpus disk env fetch gpus labels mem "
+          "networks role secrets user container.docker.image schedule.cron "
+          "schedule.timezone schedule.startingDeadline schedule.catchUp "
+          "array.count array.parallelism"},
+  {"Pod", "scaling.instances scheduling.placement.constraints "
+          "scheduling.minReadySeconds scheduling.unreachableStrategy"},
+  {"PortDefinition", "servicePort"},
+});
+
+/// What other schedulers call a key, or apps call that of a pod.
+constexpr auto key_synonyms = std::to_array<word_pair>({
+  {"cmd", "command"},
+  {"command", "cmd"},
+  {"concurrencypolicy", "overlap"},
+  {"count", "instances"},
+  {"dependencies", "after"},
+  {"dependson", "after"},
+  {"dependson", "dependencies"},
+  {"env", "environment"},
+  {"environment", "env"},
+  {"memory", "mem"},
+  {"name", "id"},
+  {"parents", "after"},
+  {"replicas", "instances"},
+  {"retries", "maxconsecutivefailures"},
+});
+
+/// Makes health_checks and HealthChecks the same.
+std::string folded_key(std::string_view key) {
+  return ascii_lower(join_words(split_words(key, "_- "), ""));
+}
+
+/// The keys of `holder`, by their folded last part.
+std::map<std::string, std::string>
+known_keys(const google::protobuf::Descriptor& holder) {
+  std::map<std::string, std::string> keys;
+  for (int i = 0; i < holder.field_count(); ++i)
+    keys.emplace(folded_key(holder.field(i)->name()),
+                 holder.field(i)->json_name());
+  for (auto [message, list] : further_keys)
+    if (message == holder.name())
+      for (const auto& key : split_words(list))
+        keys.emplace(folded_key(key.substr(key.rfind('.') + 1)), key);
+  // These exist only in the stored form.
+  keys.erase("secretenv");
+  keys.erase("hostvolumes");
+  keys.erase("task");
+  return keys;
+}
+
+std::string intended_key(const std::string& key,
+                         const google::protobuf::Descriptor& holder) {
+  auto known = known_keys(holder);
+  auto word = folded_key(key);
+  for (auto [foreign, own] : key_synonyms)
+    if (foreign == word && known.contains(std::string{own}))
+      return known[std::string{own}];
+  std::vector<std::string> candidates;
+  for (const auto& [folded, spelled] : known) {
+    // Swapped letters are too far for nearest_word in a short key.
+    if (folded == word + "seconds" || std::ranges::is_permutation(folded, word))
+      return spelled;
+    candidates.push_back(folded);
+  }
+  auto nearest = nearest_word(word, candidates);
+  return nearest ? known[*nearest] : "";
+}
+
+/// @param path Is extended and restored, as copies would take quadratic time.
+void find_repeated_keys(const json_value& value, std::string& path,
+                        findings& found) {
+  auto size = path.size();
+  for (size_t i = 0; i < value.items().size(); ++i) {
+    path += item_path(size == 0 ? "/" : "", i);
+    find_repeated_keys(value.items()[i], path, found);
+    path.resize(size);
+  }
+  constexpr size_t shown_bytes = 100;
+  std::set<std::string_view> seen;
+  for (const auto& [key, member] : value.members()) {
+    path.append("/").append(key, 0, shown_bytes);
+    if (!seen.insert(key).second)
+      found.warn(path, "given twice; the last value is used");
+    find_repeated_keys(member, path, found);
+    path.resize(size);
+  }
+}
+
+} // namespace
+
+void warn_of_unknown_key(const std::string& key,
+                         const google::protobuf::Descriptor& holder,
+                         const std::string& path, findings& found) {
+  constexpr size_t key_bytes_limit = 64;
+  if ((found.refuses_unknown_keys ? found.errors.size() : found.warnings.size())
+      >= findings::limit)
+    return;
+  auto meant = key.size() <= key_bytes_limit ? intended_key(key, holder) : "";
+  auto hint
+    = meant.empty() || meant == key ? "" : "; did you mean " + meant + "?";
+  if (found.refuses_unknown_keys)
+    found.require(false, path + "/" + key, "unknown key" + hint);
+  else
+    found.warn(path + "/" + key, "unknown key, ignored" + hint);
+}
+
+void warn_of_repeated_keys(const json_value& document, findings& found) {
+  std::string path;
+  find_repeated_keys(document, path, found);
+}
+
+} // namespace agora::service

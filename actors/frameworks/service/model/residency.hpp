@@ -1,0 +1,36 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/resources/resource_tag.hpp"
+
+#include "agora/service/state.pb.h"
+
+namespace agora::service {
+
+/// The role of a resident service that names none: nothing can be reserved for
+/// "*".
+inline constexpr auto default_resident_role = "services";
+
+/// Whether its instances have persistent volumes, and so stay on their agents.
+inline bool is_resident(const App& app) {
+  return !app.container().volumes().empty();
+}
+
+/// Where a persistent volume is linked in the sandbox of a pod's container.
+inline const std::string& link_of(const Container::VolumeMount& mount) {
+  return mount.mount_path().starts_with('/') ? mount.name()
+                                             : mount.mount_path();
+}
+
+/// The id of a reservation's volume, by its place in the definition.
+std::string volume_id_of(const std::string& reservation, int index);
+
+/// Sets `disk_volumes`, before the record's resources are cleared.
+void keep_disk_volumes(ReservationRecord& record);
+
+/// The volume with this id among `disk_volumes`; else the empty tag.
+resource_tag kept_disk_volume(const ReservationRecord& record,
+                              const std::string& volume);
+
+} // namespace agora::service
