@@ -1,0 +1,89 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/job/model/job_validator.hpp"
+#include "actors/frameworks/job/schedule/schedule.hpp"
+
+#include "agora/job/state.pb.h"
+
+namespace agora::jobs {
+
+struct job_parts;
+
+/// Jobs that are deployed and removed in one transaction.
+struct job_change {
+  struct item {
+    /// As read_job() gives it.
+    Job job;
+    /// Its place in the request, for errors.
+    std::string path = {};
+  };
+
+  std::vector<item> deployed = {};
+  /// Unknown ids are ignored. A job's history goes with it.
+  std::set<std::string> removed = {};
+  /// Kills the active runs of removed jobs, which are otherwise a conflict.
+  bool force = false;
+};
+
+struct deployed_job {
+  enum class action : uint8_t { none, create, update };
+
+  action what = action::none;
+  /// Its next times are those after the present.
+  schedule times = {};
+};
+
+struct run_request {
+  std::string job;
+  parameter_map parameters = {};
+  /// Up to 128 printable ASCII characters; empty for none.
+  std::string idempotency_key = {};
+  /// Chronos' `?arguments=`.
+  std::string arguments = {};
+  bool ignores_overlap = false;
+};
+
+/// Every change that a route can make. A command that fails, with not_found,
+/// conflict, limit_reached or invalid_argument, changes nothing. A dry run
+/// gives the same answer and changes nothing either.
+class job_commands {
+public:
+  explicit job_commands(job_parts& parts, bool is_dry_run = false)
+    : parts_(parts), is_dry_run_(is_dry_run) {
+    // nop
+  }
+
+  /// Fits the jobs of `change` into the scope, checks graph and limits, and
+  /// stores them. It fails with invalid_argument if `found` has or gets errors.
+  /// @returns one item for each of `change.deployed`.
+  result<std::vector<deployed_job>> deploy(job_change& change, findings& found);
+
+  /// Active runs go on, and manual ones still start.
+  status set_suspended(const std::string& job, bool suspended);
+
+  /// Starts a manual run, and so a workflow. It is a conflict while the job
+  /// forbids overlap and has an active run.
+  result<Run> start(const run_request& request);
+
+  /// Reopens the runs of this run's workflow that did not succeed, with the
+  /// present definitions. They keep their ids and their succeeded indexes.
+  /// @returns the given run if it was reopened, or else the first that was.
+  result<Run> retry(const std::string& run,
+                    const std::string& idempotency_key = {});
+
+  /// Kills a run's tasks, and gives up the unreachable ones. A run that has
+  /// ended stays as it is.
+  result<Run> stop(const std::string& run);
+  status stop_all(const std::string& job);
+
+  /// Records a successful run without a task, which starts the jobs after it.
+  result<Run> mark_successful(const std::string& job);
+
+private:
+  job_parts& parts_;
+  bool is_dry_run_;
+};
+
+} // namespace agora::jobs

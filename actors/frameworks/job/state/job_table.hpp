@@ -1,0 +1,103 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/job/model/job_graph.hpp"
+#include "actors/frameworks/job/schedule/schedule.hpp"
+#include "actors/frameworks/kit/commit_queue.hpp"
+
+#include "agora/job/state.pb.h"
+
+namespace agora::jobs {
+
+struct job_entry {
+  /// Parses the present definition.
+  Job definition() const {
+    return definition(record.version());
+  }
+
+  /// @pre It is the present version, or that of an active run.
+  Job definition(uint64_t version) const;
+
+  /// The next planned time that has no run record, also while suspended.
+  std::optional<timestamp> next_time() const {
+    return times.next_after(record.planned_until());
+  }
+
+  /// Whether the parent at this position in `after` has succeeded since the
+  /// parents last started this job.
+  bool is_parent_ready(size_t position) const {
+    return position < record.ready_parents().size()
+           && record.ready_parents()[position] != 0;
+  }
+
+  std::string id;
+  JobRecord record;
+  /// Serialized, which takes a fifth of the memory.
+  std::map<uint64_t, std::string> versions;
+  schedule times;
+  /// Why it has no times on this machine, such as a missing time zone.
+  std::string schedule_error;
+  // These are copies from the present definition.
+  bool suspended = false;
+  bool allows_failure = false;
+  Job::Overlap overlap = Job::FORBID;
+  Job::Trigger trigger = Job::EACH;
+  uint32_t history = 0;
+};
+
+/// The stored jobs in memory. Each change is also queued as a write.
+class job_table {
+public:
+  explicit job_table(kit::commit_queue& commits) : commits_(commits) {
+    // nop
+  }
+
+  /// By id.
+  const std::map<std::string, job_entry>& all() const {
+    return jobs_;
+  }
+
+  const job_entry* find(const std::string& id) const;
+  job_entry* find(const std::string& id);
+
+  const job_graph& graph() const {
+    return graph_;
+  }
+
+  /// How many stored definitions have each role.
+  const std::map<std::string, size_t>& roles() const {
+    return roles_;
+  }
+
+  /// Roughly, the memory of all definitions, and of one.
+  size_t bytes() const {
+    return bytes_;
+  }
+
+  static size_t bytes_of(const Job& definition);
+
+  /// Adds a job, or a new version of it. New times are planned from `now`.
+  job_entry& define(const Job& definition, timestamp now);
+  void save(const job_entry& job);
+  void erase_version(job_entry& job, uint64_t version);
+  void erase(job_entry& job);
+
+  /// @returns false unless it is a valid record of this table.
+  bool load(const std::string& key, const std::string& value);
+
+private:
+  void add_version(job_entry& job, uint64_t version, const Job& definition);
+  void index(job_entry& job, const Job& definition);
+
+  kit::commit_queue& commits_;
+  std::map<std::string, job_entry> jobs_;
+  job_graph graph_;
+  std::map<std::string, size_t> roles_;
+  size_t bytes_ = 0;
+};
+
+/// Whether two schedules plan the same times.
+bool has_same_times(const Schedule& one, const Schedule& other);
+
+} // namespace agora::jobs
