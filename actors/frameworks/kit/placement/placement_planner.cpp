@@ -115,7 +115,7 @@ bool placement_planner::should_defer(const placement_plan& plan) {
   constexpr size_t full_batch = 32;
   // The role "*" has no quota, so a small batch has all agents that are free.
   auto may_be_partial = request_.role != "*" || offers_.size() >= full_batch;
-  if (request_.only_agents || least_ == crowding{}
+  if (!request_.may_defer || request_.only_agents || least_ == crowding{}
       || (!may_be_partial && least_.in_groups == crowding{}.in_groups))
     return false;
   if (!std::exchange(has_surveyed_, true))

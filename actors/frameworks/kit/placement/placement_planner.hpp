@@ -31,6 +31,8 @@ struct placement_request {
   size_t next_offer = 0;
   /// An agent that does not meet these counts as violating a constraint.
   agent_needs features;
+  /// Whether to wait a moment for a less crowded agent; see room_survey.
+  bool may_defer = true;
 };
 
 struct placement {

@@ -20,29 +20,12 @@ std::string amount_text(int64_t thousandths) {
 
 json_array offer_reasons(const Spec& spec, const unused_offer& unused) {
   const auto& app = spec.app();
-  json_array reasons(unused.unmet.begin(), unused.unmet.end());
-  if (unused.constraint >= app.constraints_size())
-    reasons.emplace_back(
-      "it is in another region, and the app has no constraint on @region");
-  else if (unused.constraint >= 0)
-    reasons.emplace_back(
-      "constraint " + describe_constraint(app.constraints(unused.constraint)));
-  const auto& needed = unused.needed;
-  for (size_t i = 0; i < needed.size(); ++i)
-    if (unused.offered.at(i) < needed.at(i))
-      reasons.emplace_back(std::string{scalar_names.at(i)} + ": needs "
-                           + amount_text(needed.at(i)) + ", offered "
-                           + amount_text(unused.offered.at(i)));
-  if (!unused.disks.empty())
-    reasons.emplace_back(unused.disks);
-  else if (unused.reasons[static_cast<size_t>(shortage::disk)]
-           && unused.offered[2] >= needed[2])
-    reasons.emplace_back("disk: a volume cannot span several reservations");
-  if (unused.reasons[static_cast<size_t>(shortage::ports)])
-    reasons.emplace_back(app.require_ports()
-                           ? "ports: a required port is not on offer"
-                           : "ports: too few are on offer");
-  return reasons;
+  std::vector<std::string> constraints;
+  for (const auto& one : app.constraints())
+    constraints.push_back(describe_constraint(one));
+  auto reasons
+    = kit::explain_unused(unused, constraints, "app", app.require_ports());
+  return json_array(reasons.begin(), reasons.end());
 }
 
 std::string starting_reason(const InstanceRecord& record) {

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/deployment/instance_tracker.hpp"
 
+#include "actors/frameworks/kit/reconcile_batch.hpp"
 #include "actors/frameworks/service/codec/app_codec.hpp"
 #include "actors/frameworks/service/model/instance_network.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
@@ -409,9 +410,7 @@ instance_tracker::finish_drains(service_entry& service) {
 }
 
 bool instance_tracker::reconcile() {
-  constexpr int tasks_per_call = 1000;
-  auto call = calls::reconcile();
-  auto asked = false;
+  kit::reconcile_batch batch{context_.commits};
   for (const auto& [service_id, service] : context_.table.services) {
     for (const auto& [id, which] : service.instances) {
       // If its launch was lost, no update says when its agent is back or gone.
@@ -419,19 +418,11 @@ bool instance_tracker::reconcile() {
         = which.is_unreachable() && !which.record.has_started_at();
       if (which.confirmed && !may_be_unknown)
         continue;
-      asked = true;
-      if (call.reconcile().tasks_size() >= tasks_per_call)
-        context_.commits.call(std::exchange(call, calls::reconcile()));
-      for (const auto& task : which.record.tasks()) {
-        auto& question = *call.mutable_reconcile()->add_tasks();
-        question.mutable_task_id()->set_value(task_id_of(id, task));
-        question.mutable_agent_id()->set_value(which.record.agent_id());
-      }
+      for (const auto& task : which.record.tasks())
+        batch.ask(task_id_of(id, task), which.record.agent_id());
     }
   }
-  if (asked)
-    context_.commits.call(std::move(call));
-  return asked;
+  return batch.flush();
 }
 
 } // namespace agora::service

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "actors/frameworks/definition/service_id.hpp"
-#include "actors/frameworks/kit/placement/offer_balance.hpp"
 #include "actors/frameworks/kit/placement/room_survey.hpp"
+#include "actors/frameworks/kit/placement/unused_offer.hpp"
 
 #include <bit>
 #include <deque>
@@ -12,26 +12,7 @@
 
 namespace agora::service {
 
-using kit::scalar_names, kit::shortage, kit::shortage_names;
-
-/// Why an agent's last offer was of no use to a service.
-struct unused_offer {
-  std::string offer_id;
-  std::string agent_id;
-  std::string host;
-  kit::shortages reasons;
-  /// The index of the violated constraint; -1 for none.
-  int constraint = -1;
-  kit::scalar_amounts offered{};
-  kit::scalar_amounts needed{};
-  timestamp at = 0;
-  /// See agent_needs::unmet_by().
-  std::vector<std::string> unmet = {};
-  /// All that it has is of roles that the service does not accept.
-  bool lacks_role = false;
-  /// Why its mount and path disks do not hold the volumes; empty if they do.
-  std::string disks = {};
-};
+using kit::scalar_names, kit::shortage, kit::shortage_names, kit::unused_offer;
 
 /// Counts each unused offer once, by the first reason that applies.
 struct decline_counts {

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/placement/launch_queue.hpp"
 
+#include "actors/frameworks/kit/placement/offer_answers.hpp"
 #include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/model/capacity.hpp"
 #include "actors/frameworks/service/model/instance_id.hpp"
@@ -17,8 +18,6 @@
 namespace agora::service {
 
 namespace {
-
-using namespace std::chrono_literals;
 
 /// The roles of waiting schedulers that offers are asked in, and for how long.
 constexpr size_t scheduler_roles = 24;
@@ -197,16 +196,7 @@ void launch_queue::take_offers(const v1::scheduler::Event::Offers& offers) {
     again.remove_if([&](contender& who) {
       return !round.is_full() && !take_turn(who);
     });
-  std::vector<v1::OfferID> unused;
-  for (auto& open : round.offers) {
-    if (open.operations.empty())
-      unused.push_back(open.offer->id());
-    else
-      context_.commits.call(
-        calls::accept({open.offer->id()}, std::move(open.operations), 0ms));
-  }
-  if (!unused.empty())
-    calls_.push_back(calls::decline(unused, round.is_full() ? 100ms : 5'000ms));
+  kit::answer_offers(round.offers, round.is_full(), context_.commits, calls_);
 }
 
 void launch_queue::resubscribed() {
@@ -232,13 +222,7 @@ std::vector<v1::scheduler::Call> launch_queue::take_calls() {
     = static_cast<size_t>(context_.now / scheduler_turn) * scheduler_roles;
   for (size_t i = 0; i < std::min(schedulers.size(), scheduler_roles); ++i)
     wanted.insert(schedulers[(first + i) % schedulers.size()]);
-  // A SUPPRESS goes before the declines, and a REVIVE ends their filters.
-  for (auto& call : roles_.take_calls(std::move(all), wanted))
-    calls_.insert(call.has_revive()
-                    ? calls_.end()
-                    : std::ranges::find(calls_, v1::scheduler::Call::DECLINE,
-                                        &v1::scheduler::Call::type),
-                  std::move(call));
+  kit::add_role_calls(roles_.take_calls(std::move(all), wanted), calls_);
   return std::exchange(calls_, {});
 }
 

@@ -3,6 +3,7 @@
 #include "actors/frameworks/service/placement/placement_round.hpp"
 
 #include "actors/frameworks/definition/task_network.hpp"
+#include "actors/frameworks/kit/placement/offer_answers.hpp"
 #include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/configuration/instance_files.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
@@ -19,10 +20,6 @@
 namespace agora::service {
 
 namespace {
-
-constexpr size_t unused_offers_kept = 32;
-/// Bounds the launches that wait for the log.
-constexpr size_t backlog_bytes = size_t{4} << 20;
 
 /// Empty for an app.
 task_variables scheduler_variables(const service_context& context,
@@ -101,7 +98,7 @@ placement_round::placement_round(service_context& context,
 }
 
 bool placement_round::is_full() const {
-  return backlog_ >= backlog_bytes;
+  return backlog_ >= kit::launch_backlog_bytes;
 }
 
 bool placement_round::place_one(contender& who) {
@@ -255,7 +252,7 @@ void placement_round::note_unused(contender& who, kit::refusal refused) const {
     });
     if (here == who.idle.end()) {
       ++demand.declined.reservation;
-      if (demand.without_reservation.size() < unused_offers_kept)
+      if (demand.without_reservation.size() < kit::unused_offers_kept)
         demand.without_reservation.insert(offer.agent_id().value());
       return;
     }
@@ -267,31 +264,18 @@ void placement_round::note_unused(contender& who, kit::refusal refused) const {
       = {refused.offer,
          balance.missing({needed, needs.ports, {}, needs.accepted_roles})};
   }
-  auto unmet = who.planner.request().features.unmet_by(offer.features());
-  if (!unmet.empty())
-    refused.reasons.set(static_cast<size_t>(shortage::constraint));
-  const auto& reasons = refused.reasons;
+  auto unused = kit::make_unused_offer(offers[refused.offer], refused,
+                                       who.planner.request(), context_.now);
+  unused.needed = needed;
   demand.without_reservation.erase(offer.agent_id().value());
   ++demand.processed_offers;
   ++demand.unused_offers;
-  auto lacks_role = !needs.accepted_roles.empty()
-                    && balance.scalars(needs) == kit::scalar_amounts{}
-                    && balance.scalars({}) != kit::scalar_amounts{};
-  demand.declined.add(lacks_role, reasons);
-  if (refused.offer >= unused_offers_kept || reasons.none())
+  demand.declined.add(unused.lacks_role, unused.reasons);
+  if (refused.offer >= kit::unused_offers_kept || unused.reasons.none())
     return;
-  std::erase_if(demand.last_unused, [&](const unused_offer& earlier) {
-    return earlier.agent_id == offer.agent_id().value();
-  });
-  if (demand.last_unused.size() == unused_offers_kept)
-    demand.last_unused.pop_front();
-  demand.last_unused.push_back({offer.id().value(), offer.agent_id().value(),
-                                offer.hostname(), reasons, refused.violated,
-                                balance.scalars(needs), needed, context_.now,
-                                std::move(unmet), lacks_role});
   if (who.room > 0)
-    demand.last_unused.back().disks
-      = disk_shortage(offers[refused.offer], needs);
+    unused.disks = disk_shortage(offers[refused.offer], needs);
+  kit::remember_unused(demand.last_unused, std::move(unused));
 }
 
 } // namespace agora::service
