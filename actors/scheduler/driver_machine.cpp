@@ -171,7 +171,8 @@ void driver_machine::on_subscribed(const Event& event, time_point now) {
   if (end_if_restored(event.subscribed().master_info())
       || (!options_.key.empty() && !begin_keyed(id, now)))
     return;
-  if (options_.managed)
+  // The master answers only the heartbeats of a scheduler that names its task.
+  if (options_.managed && !options_.managed->task.empty())
     next_heartbeat_ = now + options_.limits.heartbeat_interval;
   new_role_ = {scheduler_role::kind::active};
   id_ = id;

@@ -69,7 +69,8 @@ void http_proxy::forward(http_request request, proxy_destination to,
   // Anything but a slash after the host could make it a URL of another host.
   request.target
     = to.origin + (to.target.starts_with('/') ? "" : "/") + to.target;
-  keep_fields(request.headers, {"accept", "content-type", "last-event-id"});
+  keep_fields(request.headers,
+              {"accept", "content-type", "idempotency-key", "last-event-id"});
   request.headers.insert(request.headers.end(), to.headers.begin(),
                          to.headers.end());
   auto one = std::make_shared<transfer>(

@@ -2,12 +2,15 @@
 # SPDX-License-Identifier: Apache-2.0
 # Machines and APIs, and their unit tests, need no actor.
 agora_library(actors/frameworks/kit ACTORS
-  SOURCES api_frontend.cpp commit_queue.cpp scheduler_api.cpp
-  DEPENDS agora::actors_scheduler agora::runtime_http_server agora::runtime_json)
+  SOURCES api_frontend.cpp commit_queue.cpp scheduler_api.cpp api_event.cpp
+          event_hub.cpp
+  DEPENDS agora::actors_scheduler agora::runtime_http_server agora::runtime_json
+          agora::runtime_calendar)
 
 agora_library(actors/frameworks/kit_host ACTORS
-  SOURCES host_actor.cpp scheduler_keeper.cpp
-  DEPENDS agora::actors_frameworks_kit)
+  SOURCES host_actor.cpp scheduler_keeper.cpp companion_gate.cpp
+          companion_record.cpp companion_runner.cpp
+  DEPENDS agora::actors_frameworks_kit agora::runtime_metrics)
 
 foreach(part kit kit_host)
   target_compile_options(agora_actors_frameworks_${part} PRIVATE ${AGORA_COLD_CODE})

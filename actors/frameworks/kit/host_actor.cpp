@@ -3,6 +3,7 @@
 #include "actors/frameworks/kit/host_actor.hpp"
 
 #include "actors/frameworks/kit/api_frontend.hpp"
+#include "actors/frameworks/kit/companion_runner.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/wakeup_timer.hpp"
@@ -25,17 +26,24 @@ constexpr std::chrono::hours state_timeout{24};
 /// Further updates that arrive while the state loads come again later.
 constexpr size_t early_updates_limit = 100'000;
 constexpr std::chrono::seconds keep_alive_interval{10};
+constexpr std::chrono::seconds clock_check_interval{1};
+/// A smaller difference is the time between the readings of the two clocks.
+constexpr milliseconds least_clock_step{5};
 
 struct scheduler_state {
   static inline const char* name = "scheduler-host";
 
   /// The actor's time at the Unix epoch.
   steady_time origin;
+  /// Set if `origin` follows its steps.
+  wall_clock followed_clock;
+  caf::actor_addr owner;
   framework_driver_actor driver;
   /// As it subscribes, without roles.
   v1::FrameworkInfo info;
   std::unique_ptr<scheduler_machine> machine;
   std::unique_ptr<scheduler_api> api;
+  std::unique_ptr<companion_runner> companion;
   std::optional<api_frontend> frontend;
   size_t loaded_keys = 0;
   enum class phase : uint8_t { waiting, loading, active } at = phase::waiting;
@@ -44,15 +52,29 @@ struct scheduler_state {
   bool flush_sent = false;
   wakeup_timer timer;
   steady_time keep_alive_at;
+
+  scheduler_api& served_api() const {
+    return companion ? companion->gate() : *api;
+  }
 };
 
 using scheduler_ptr = host_actor::stateful_pointer<scheduler_state>;
 
 /// Tells the machine the present time, and returns it.
 timestamp update_time(scheduler_ptr self) {
-  auto now = std::chrono::floor<milliseconds>(self->clock().now()
-                                              - self->state.origin);
-  self->state.machine->set_time(now.count());
+  auto& state = self->state;
+  if (state.followed_clock) {
+    // In this order, a pause between the readings makes nothing start early.
+    auto wall = state.followed_clock().time_since_epoch();
+    steady_time origin = self->clock().now() - wall;
+    if (std::chrono::abs(origin - state.origin) >= least_clock_step)
+      state.origin = origin;
+  }
+  auto now
+    = std::chrono::floor<milliseconds>(self->clock().now() - state.origin);
+  state.machine->set_time(now.count());
+  if (state.companion)
+    state.companion->gate().set_time(now.count());
   return now.count();
 }
 
@@ -65,9 +87,12 @@ void release(scheduler_ptr self, commit done) {
   auto& state = self->state;
   for (auto& call : done.calls)
     self->send(state.driver, std::move(call));
-  state.api->publish(std::move(done.events));
+  state.served_api().publish(std::move(done.events));
   for (const auto& reply : done.replies)
     reply();
+  // The commit may have created the companion that requests wait for.
+  if (state.companion && state.companion->gate().next_deadline())
+    request_flush(self);
 }
 
 transact_state take_writes(commit& from) {
@@ -112,6 +137,15 @@ void flush(scheduler_ptr self) {
   auto next = state.keep_alive_at;
   if (state.at == scheduler_state::phase::active) {
     auto now = update_time(self);
+    auto wake_at = [&](std::optional<timestamp> at) {
+      // Far deadlines would overflow the clock's nanoseconds.
+      if (at && *at < now + 60'000)
+        next = std::min(next, state.origin + milliseconds{*at});
+      if (at && state.followed_clock)
+        next = std::min(next, self->clock().now() + clock_check_interval);
+    };
+    if (state.companion)
+      wake_at(state.companion->settle(*state.frontend, now));
     state.machine->settle();
     for (auto& call : state.machine->take_calls()) {
       if (call.has_update_framework())
@@ -120,9 +154,7 @@ void flush(scheduler_ptr self) {
       self->send(state.driver, std::move(call));
     }
     write_commits(self);
-    // Far deadlines would overflow the clock's nanoseconds.
-    if (auto at = state.machine->next_deadline(); at && *at < now + 60'000)
-      next = std::min(next, state.origin + milliseconds{*at});
+    wake_at(state.machine->next_deadline());
   }
   if (state.timer.arm(next))
     self->scheduled_send(self, next, caf::tick_atom::value);
@@ -136,7 +168,10 @@ void activate(scheduler_ptr self) {
   state.frontend->set_loaded();
   for (const auto& update : std::exchange(state.early_updates, {}))
     state.machine->handle(update);
-  logfmt::info("scheduler active keys={}", state.loaded_keys);
+  logfmt::info("scheduler active keys={} name={}", state.loaded_keys,
+               state.info.name());
+  if (auto owner = caf::actor_cast<host_actor>(state.owner))
+    self->send(owner, caf::ok_atom::value, caf::actor_cast<caf::actor>(self));
   request_flush(self);
 }
 
@@ -146,9 +181,13 @@ void load_state(scheduler_ptr self, std::string after) {
               list_state{{}, std::move(after), 0, true, state_timeout})
     .then(
       [self](state_list& page) {
-        for (const auto& stored : page.values)
+        const auto& companion = self->state.companion;
+        for (const auto& stored : page.values) {
+          if (companion && companion->record().load(stored.key))
+            continue;
           if (auto bad = self->state.machine->load(stored.key, stored.value))
             return self->quit(std::move(bad));
+        }
         self->state.loaded_keys += page.values.size();
         if (page.next)
           load_state(self, std::move(*page.next));
@@ -165,6 +204,8 @@ void handle_event(scheduler_ptr self, const Event& event) {
   if (event.type() == Event::HEARTBEAT)
     return;
   update_time(self);
+  if (state.companion)
+    state.companion->handle(event);
   if (event.type() == Event::SUBSCRIBED)
     state.machine->subscribed(event.subscribed());
   if (state.at == scheduler_state::phase::active) {
@@ -197,7 +238,13 @@ host_actor::behavior_type host_scheduler(scheduler_ptr self,
   auto made = options.make(options.seed);
   state.machine = std::move(made.machine);
   state.api = std::move(made.api);
-  state.frontend.emplace(options.node, *state.machine, *state.api);
+  state.owner = options.owner;
+  if (options.follows_clock)
+    state.followed_clock = options.clock;
+  if (options.companion)
+    state.companion = std::make_unique<companion_runner>(
+      self, options, *state.machine, *state.api);
+  state.frontend.emplace(options.node, *state.machine, state.served_api());
   request_flush(self);
   return {
     [self](const Event& event) {
@@ -216,13 +263,16 @@ host_actor::behavior_type host_scheduler(scheduler_ptr self,
         self->state.machine->disconnected();
       self->state.frontend->set_role(std::move(role));
     },
+    [self](caf::ok_atom, const caf::actor& companion) {
+      self->state.companion->started(caf::actor_cast<host_actor>(companion));
+    },
     [self](caf::tick_atom) {
       auto now = self->clock().now();
       self->state.timer.fired(now);
       if (now >= self->state.keep_alive_at) {
         self->state.keep_alive_at = now + keep_alive_interval;
         update_time(self);
-        self->state.api->keep_streams_alive();
+        self->state.served_api().keep_streams_alive();
       }
       flush(self);
     },

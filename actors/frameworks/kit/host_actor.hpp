@@ -11,11 +11,6 @@
 
 namespace agora::kit {
 
-struct api_request {
-  http_request request;
-  http_reply_ptr reply;
-};
-
 /// HOST: runs one scheduler's machine and API. It loads the state, writes the
 /// commits, and keeps the time.
 using host_actor = scheduler_actor::extend<
@@ -23,16 +18,14 @@ using host_actor = scheduler_actor::extend<
   caf::reacts_to<api_request>,
   // From the driver.
   caf::reacts_to<scheduler_role>,
+  // From the host of its companion, which has become active.
+  caf::reacts_to<caf::ok_atom, caf::actor>,
   // INTERNAL: a delay or a deadline is over.
   caf::reacts_to<caf::tick_atom>,
   // INTERNAL: decide on what has gathered while messages were handled.
   caf::reacts_to<caf::flush_atom>>;
 
-/// What a framework gives to the host. `api` may refer to `machine`.
-struct hosted_scheduler {
-  std::unique_ptr<scheduler_machine> machine;
-  std::unique_ptr<scheduler_api> api;
-};
+struct companion_options;
 
 struct host_options {
   node_description node;
@@ -44,6 +37,22 @@ struct host_options {
   uint64_t seed = 0;
   /// Read once; the actor's own clock counts from there.
   wall_clock clock = system_wall_clock();
+  /// Reads `clock` at each input instead, and every second while a deadline
+  /// waits. The machine's time then steps with it, in both directions.
+  bool follows_clock = false;
+  std::shared_ptr<const companion_options> companion = {};
+  /// In a companion: the host that has started it.
+  caf::actor_addr owner = {};
+};
+
+/// A second scheduler, with a framework of its own, that runs beside the active
+/// one and behind its API. See README.md.
+struct companion_options {
+  /// Such as "jobs". It is stored.
+  std::string name;
+  host_options host;
+  std::function<framework_driver_actor(driver_options, scheduler_factory)>
+    spawn_driver;
 };
 
 /// What a host needs of its driver: standby under `key`, the API's address,

@@ -2,7 +2,35 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/kit/scheduler_api.hpp"
 
+#include "runtime/base/text_file.hpp"
+
 namespace agora::kit {
+
+std::string api_call::parameter(std::string_view name) const {
+  return std::string{field_value(query, name)};
+}
+
+bool api_call::flag(std::string_view name, bool by_default) const {
+  auto value = ascii_lower(field_value(query, name));
+  return value.empty() ? by_default : value == "true";
+}
+
+status check_flags(const http_fields& query,
+                   std::initializer_list<const char*> names) {
+  for (const auto* name : names) {
+    auto value = ascii_lower(field_value(query, name));
+    // Marathon's UI sends "scale=". An empty dryRun must not apply a change.
+    auto is_given
+      = !value.empty()
+        || (name == std::string_view{"dryRun"}
+            && std::ranges::count(query, name, &http_fields::value_type::first)
+                 > 0);
+    if (is_given && value != "true" && value != "false")
+      return fail(errc::invalid_argument,
+                  std::string{name} + " must be true or false");
+  }
+  return {};
+}
 
 bool is_change(const http_request& request) {
   return request.method != "GET" && request.method != "HEAD";
@@ -24,6 +52,21 @@ http_response message_response(int status, const std::string& message) {
 http_response unavailable(const std::string& why) {
   auto response = message_response(503, why);
   response.headers.emplace_back("Retry-After", "1");
+  return response;
+}
+
+http_response not_found(const std::string& kind, const std::string& id) {
+  return message_response(404, kind + " '" + id + "' does not exist");
+}
+
+void list_response::add(const json_value& item) {
+  body_.append(body_.ends_with('[') ? "" : ",").append(to_json(item));
+}
+
+http_response list_response::finish(const json_object& more) {
+  auto response = json_response({});
+  body_.append(more.empty() ? "]" : "],").append(to_json(more), 1);
+  response.body = std::move(body_);
   return response;
 }
 

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/frameworks/kit/commit_queue.hpp"
+#include "actors/frameworks/kit/scheduler_machine.hpp"
 #include "runtime/http/http_server.hpp"
 #include "runtime/http/route_table.hpp"
 #include "runtime/json/json_value.hpp"
@@ -32,6 +32,11 @@ struct node_description {
   }
 };
 
+struct api_request {
+  http_request request;
+  http_reply_ptr reply;
+};
+
 /// An authorized request, as a handler gets it.
 struct api_call {
   api_frontend& frontend;
@@ -42,6 +47,9 @@ struct api_call {
   http_fields query;
   /// What the route's pattern captured.
   std::vector<std::string> captures;
+
+  std::string parameter(std::string_view name) const;
+  bool flag(std::string_view name, bool by_default = false) const;
 };
 
 struct route_result {
@@ -109,16 +117,49 @@ public:
   }
 };
 
+/// What a framework gives to the host. `api` may refer to `machine`.
+struct hosted_scheduler {
+  std::unique_ptr<scheduler_machine> machine;
+  std::unique_ptr<scheduler_api> api;
+};
+
+/// Fails if one of these parameters is neither true nor false.
+status check_flags(const http_fields& query,
+                   std::initializer_list<const char*> names);
+
 /// Whether the method is neither GET nor HEAD.
 bool is_change(const http_request& request);
 
 http_response json_response(const json_value& body, int status = 200);
 http_response text_response(std::string body);
 
+/// The Content-Type of metrics in Prometheus' text format.
+inline constexpr const char* prometheus_type = "text/plain; version=0.0.4";
+
 /// {"message": ...}.
 http_response message_response(int status, const std::string& message);
 
 /// A 503 whose Retry-After tells the client that nothing was done.
 http_response unavailable(const std::string& why);
+
+/// "App '/web' does not exist".
+http_response not_found(const std::string& kind, const std::string& id);
+
+/// {"KEY": [...]}, written item by item, so that a long list is never held as
+/// a document.
+class list_response {
+public:
+  explicit list_response(const std::string& key) : body_("{\"" + key + "\":[") {
+    // nop
+  }
+
+  void add(const json_value& item);
+
+  /// @param more Members after the list.
+  http_response finish(const json_object& more = {});
+
+private:
+  std::string body_;
+};
 
 } // namespace agora::kit

@@ -48,7 +48,7 @@ agora_library(actors/frameworks/service_api ACTORS
   SOURCES api/api_call.cpp api/service_api.cpp api/app_filter.cpp
           api/app_routes.cpp api/app_views.cpp api/balancer_routes.cpp
           api/bamboo_routes.cpp api/callback_sender.cpp api/deletion_routes.cpp
-          api/deployment_routes.cpp api/event_hub.cpp api/explain_route.cpp
+          api/deployment_routes.cpp api/explain_route.cpp
           api/framework_routes.cpp api/group_reader.cpp api/group_routes.cpp
           api/node_routes.cpp api/pod_routes.cpp api/pod_views.cpp
           api/definition_routes.cpp api/request_body.cpp api/tenant_route.cpp

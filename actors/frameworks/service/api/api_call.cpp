@@ -4,7 +4,6 @@
 
 #include "actors/frameworks/service/api/route_handlers.hpp"
 #include "actors/frameworks/service/api/site_codec.hpp"
-#include "runtime/base/text_file.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -21,15 +20,6 @@ json_value dry_run_plan(const api_call& call, const change_outcome& outcome) {
 }
 
 } // namespace
-
-std::string api_call::parameter(std::string_view name) const {
-  return std::string{field_value(query, name)};
-}
-
-bool api_call::flag(std::string_view name, bool by_default) const {
-  auto value = ascii_lower(field_value(query, name));
-  return value.empty() ? by_default : value == "true";
-}
 
 bool api_call::embeds(std::string_view part) const {
   return std::ranges::any_of(query, [&](const auto& field) {
@@ -112,24 +102,9 @@ http_response api_call::invalid() const {
     422);
 }
 
-http_response not_found(const std::string& kind, const std::string& id) {
-  return message_response(404, kind + " '" + id + "' does not exist");
-}
-
 http_response deployment_response(const change_outcome& outcome) {
   return json_response(json_object{{"version", format_time(outcome.version)},
                                    {"deploymentId", outcome.deployment_id}});
-}
-
-void list_response::add(const json_value& item) {
-  body_.append(body_.ends_with('[') ? "" : ",").append(to_json(item));
-}
-
-http_response list_response::finish(const json_object& more) {
-  auto response = json_response({});
-  body_.append(more.empty() ? "]" : "],").append(to_json(more), 1);
-  response.body = std::move(body_);
-  return response;
 }
 
 } // namespace agora::service

@@ -8,7 +8,9 @@
 namespace agora::service {
 
 using kit::json_response;
+using kit::list_response;
 using kit::message_response;
+using kit::not_found;
 using kit::text_response;
 using kit::unavailable;
 
@@ -41,9 +43,6 @@ struct api_call : kit::api_call {
     return "/" + captures.at(0);
   }
 
-  std::string parameter(std::string_view name) const;
-  bool flag(std::string_view name, bool by_default = false) const;
-
   /// Whether `embed=` names `part`, as in "apps.tasks" or "group.apps.tasks".
   bool embeds(std::string_view part) const;
 
@@ -69,27 +68,7 @@ struct api_call : kit::api_call {
   http_response invalid() const;
 };
 
-/// "App '/web' does not exist".
-http_response not_found(const std::string& kind, const std::string& id);
-
 /// {version, deploymentId}.
 http_response deployment_response(const change_outcome& outcome);
-
-/// {"KEY": [...]}, written item by item, so that a long list is never held as
-/// a document.
-class list_response {
-public:
-  explicit list_response(const std::string& key) : body_("{\"" + key + "\":[") {
-    // nop
-  }
-
-  void add(const json_value& item);
-
-  /// @param more Members after the list.
-  http_response finish(const json_object& more = {});
-
-private:
-  std::string body_;
-};
 
 } // namespace agora::service

@@ -6,7 +6,6 @@
 #include "actors/frameworks/service/api/route_handlers.hpp"
 #include "actors/frameworks/service/api/route_table.hpp"
 #include "actors/frameworks/service/api/service_metrics.hpp"
-#include "runtime/base/text_file.hpp"
 #include "runtime/security/security_counters.hpp"
 
 #include <algorithm>
@@ -26,14 +25,6 @@ void split_pod_suffix(std::vector<std::string>& path) {
       return;
     }
   }
-}
-
-std::set<std::string> event_types_of(const kit::api_call& call) {
-  std::set<std::string> types;
-  for (const auto& [name, value] : call.query)
-    if (name == "event_type")
-      types.insert(value);
-  return types;
 }
 
 /// Discovery asks this with the tokens of its own clients.
@@ -63,7 +54,7 @@ std::vector<kit::api_route> service_api::routes() {
     {"GET", "v2/events", "read_events", permission::view,
      {own(&service_api::open_stream), kind::stream}},
     {"GET", "agora/events", "read_events", permission::view,
-     {own(&service_api::recent_events), kind::direct}},
+     {std::bind_front(&kit::event_hub::list_recent, &events_), kind::direct}},
     // The tenant's scheduler decides what the client may do.
     {"GET, POST, PUT, PATCH, DELETE", "tenants/+", "use_tenant",
      permission::identify,
@@ -83,21 +74,8 @@ std::vector<kit::api_route> service_api::routes() {
 
 status service_api::prepare_target(http_target& target) const {
   split_pod_suffix(target.path);
-  const auto& query = target.query;
-  for (const auto* name :
-       {"force", "dryRun", "partialUpdate", "scale", "wipe", "recursive"}) {
-    auto value = ascii_lower(field_value(query, name));
-    // Marathon's UI sends "scale=". An empty dryRun must not apply a change.
-    auto is_given
-      = !value.empty()
-        || (name == std::string_view{"dryRun"}
-            && std::ranges::count(query, name, &http_fields::value_type::first)
-                 > 0);
-    if (is_given && value != "true" && value != "false")
-      return fail(errc::invalid_argument,
-                  std::string{name} + " must be true or false");
-  }
-  return {};
+  return kit::check_flags(target.query, {"force", "dryRun", "partialUpdate",
+                                         "scale", "wipe", "recursive"});
 }
 
 kit::route_result service_api::list_hosts(const kit::api_call& /*call*/) const {
@@ -108,22 +86,13 @@ kit::route_result service_api::list_hosts(const kit::api_call& /*call*/) const {
     200, {{"Content-Type", "application/json"}}, std::move(body)}};
 }
 
-kit::route_result service_api::recent_events(const kit::api_call& call) const {
-  return {http_response{200,
-                        {{"Content-Type", "text/event-stream"}},
-                        events_.recent(event_types_of(call))}};
-}
-
 kit::route_result service_api::open_stream(const kit::api_call& call) {
-  const auto& peer = call.request.peer;
   note_detached();
-  if (!events_.subscribe(call.reply, event_types_of(call),
-                         field_value(call.request.headers, "Last-Event-ID"),
-                         peer))
-    return {unavailable("Too many event streams are open")};
-  machine_.commands().publish("event_stream_attached",
-                              {{"remoteAddress", peer}});
-  return {};
+  auto opened = events_.open_stream(call);
+  if (!opened.response)
+    machine_.commands().publish("event_stream_attached",
+                                {{"remoteAddress", call.request.peer}});
+  return opened;
 }
 
 kit::route_result service_api::open_catalog_stream(const kit::api_call& call) {
@@ -191,7 +160,7 @@ kit::route_result service_api::metrics(const kit::api_call& call) const {
   if (is_active)
     add_framework_metrics(all, machine_.view().directory);
   return {http_response{200,
-                        {{"Content-Type", "text/plain; version=0.0.4"}},
+                        {{"Content-Type", kit::prometheus_type}},
                         to_prometheus_text(all)
                           + to_prometheus_text(security_metrics())}};
 }

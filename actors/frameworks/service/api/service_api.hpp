@@ -2,9 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/frameworks/kit/scheduler_api.hpp"
+#include "actors/frameworks/kit/event_hub.hpp"
 #include "actors/frameworks/service/api/callback_sender.hpp"
-#include "actors/frameworks/service/api/event_hub.hpp"
 #include "actors/frameworks/service/service_machine.hpp"
 
 namespace agora::service {
@@ -31,7 +30,6 @@ public:
 private:
   kit::route_result open_stream(const kit::api_call& call);
   kit::route_result open_catalog_stream(const kit::api_call& call);
-  kit::route_result recent_events(const kit::api_call& call) const;
   kit::route_result metrics(const kit::api_call& call) const;
   kit::route_result list_hosts(const kit::api_call& call) const;
   void note_detached();
@@ -39,8 +37,8 @@ private:
   service_machine& machine_;
   std::string epoch_;
   std::function<std::string()> hosts_;
-  event_hub events_{epoch_};
-  event_hub catalog_events_{epoch_};
+  kit::event_hub events_{epoch_};
+  kit::event_hub catalog_events_{epoch_};
   callback_sender callbacks_;
 };
 

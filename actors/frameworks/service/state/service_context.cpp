@@ -18,14 +18,7 @@ std::string service_context::new_uuid() {
 }
 
 void service_context::publish(const std::string& type, json_object fields) {
-  commits.publish(make_event(type, std::move(fields), now));
-}
-
-kit::api_event make_event(const std::string& type, json_object fields,
-                          timestamp now) {
-  fields.emplace_back("eventType", type);
-  fields.emplace_back("timestamp", format_time(now));
-  return {type, to_json(std::move(fields))};
+  commits.publish(kit::make_event(type, std::move(fields), now));
 }
 
 } // namespace agora::service

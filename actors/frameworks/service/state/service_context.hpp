@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/frameworks/kit/api_event.hpp"
 #include "actors/frameworks/service/framework_key.hpp"
 #include "actors/frameworks/service/state/service_table.hpp"
 #include "runtime/json/json_value.hpp"
@@ -36,8 +37,5 @@ struct service_context {
   /// How long a kill waits for the balancers, at most.
   timestamp drain_timeout = default_drain_timeout.count();
 };
-
-kit::api_event make_event(const std::string& type, json_object fields,
-                          timestamp now);
 
 } // namespace agora::service

@@ -267,7 +267,7 @@ struct recorded_stream : http_reply {
 };
 
 TEST(EventHub, ResumesAfterTheLastIdOrSaysThatItCannot) {
-  event_hub hub{"e"};
+  kit::event_hub hub{"e"};
   auto open = [&](const char* last_id, std::set<std::string> types = {}) {
     auto stream = std::make_shared<recorded_stream>();
     hub.subscribe(stream, std::move(types), last_id, "peer");
@@ -278,7 +278,7 @@ TEST(EventHub, ResumesAfterTheLastIdOrSaysThatItCannot) {
   EXPECT_EQ(open("e-3")->resumed, "true");
   EXPECT_EQ(open("e-4")->resumed, "false");
   EXPECT_EQ(open("other-1")->resumed, "false");
-  hub.publish({{"a", std::string(event_hub::replay_bytes, 'x')}});
+  hub.publish({{"a", std::string(kit::event_hub::replay_bytes, 'x')}});
   EXPECT_EQ(open("e-1")->resumed, "false");
 }
 

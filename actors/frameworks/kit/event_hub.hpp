@@ -2,13 +2,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/frameworks/kit/commit_queue.hpp"
-#include "runtime/http/http_server.hpp"
+#include "actors/frameworks/kit/scheduler_api.hpp"
 
 #include <deque>
 #include <set>
 
-namespace agora::service {
+namespace agora::kit {
 
 /// Fans events out to server-sent event streams, and keeps the newest so that a
 /// client can resume. An event's id is "EPOCH-NUMBER"; each period in which a
@@ -34,12 +33,13 @@ public:
     return missed_after(last_id) <= kept_.size();
   }
 
-  void publish(const std::vector<kit::api_event>& events);
+  void publish(const std::vector<api_event>& events);
 
-  /// The kept events of `types`, or of all types, as a stream has them.
-  std::string recent(const std::set<std::string>& types) const {
-    return *newest(kept_.size(), types);
-  }
+  /// The route that subscribes, with `event_type` and Last-Event-ID.
+  route_result open_stream(const api_call& call);
+
+  /// The route that gives the kept events, as a stream has them.
+  route_result list_recent(const api_call& call) const;
 
   /// Keeps idle streams open through proxies.
   void keep_alive();
@@ -86,4 +86,4 @@ private:
   std::vector<stream> streams_;
 };
 
-} // namespace agora::service
+} // namespace agora::kit

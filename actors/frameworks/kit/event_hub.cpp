@@ -1,10 +1,22 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/frameworks/service/api/event_hub.hpp"
+#include "actors/frameworks/kit/event_hub.hpp"
 
 #include <charconv>
 
-namespace agora::service {
+namespace agora::kit {
+
+namespace {
+
+std::set<std::string> event_types_of(const api_call& call) {
+  std::set<std::string> types;
+  for (const auto& [name, value] : call.query)
+    if (name == "event_type")
+      types.insert(value);
+  return types;
+}
+
+} // namespace
 
 std::shared_ptr<const std::string>
 event_hub::newest(size_t count, const std::set<std::string>& types) const {
@@ -38,7 +50,21 @@ bool event_hub::subscribe(const http_reply_ptr& reply,
   return true;
 }
 
-void event_hub::publish(const std::vector<kit::api_event>& events) {
+route_result event_hub::open_stream(const api_call& call) {
+  if (subscribe(call.reply, event_types_of(call),
+                field_value(call.request.headers, "Last-Event-ID"),
+                call.request.peer))
+    return {};
+  return {unavailable("Too many event streams are open")};
+}
+
+route_result event_hub::list_recent(const api_call& call) const {
+  return {http_response{200,
+                        {{"Content-Type", "text/event-stream"}},
+                        *newest(kept_.size(), event_types_of(call))}};
+}
+
+void event_hub::publish(const std::vector<api_event>& events) {
   for (const auto& event : events) {
     kept_.push_back(
       {event.type, "event: " + event.type + "\r\ndata: " + event.json
@@ -76,4 +102,4 @@ std::vector<std::string> event_hub::take_detached() {
   return peers;
 }
 
-} // namespace agora::service
+} // namespace agora::kit

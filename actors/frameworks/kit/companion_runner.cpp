@@ -1,0 +1,94 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/kit/companion_runner.hpp"
+
+#include "runtime/base/logfmt.hpp"
+
+#include <caf/send.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+namespace agora::kit {
+
+companion_runner::companion_runner(host_actor::pointer self,
+                                   const host_options& options,
+                                   scheduler_machine& machine,
+                                   scheduler_api& api)
+  : self_(self),
+    options_(options.companion),
+    seed_(options.seed),
+    record_(options_->name, options.node.role, machine.commits()),
+    gate_(options_->name, api, record_, [this] {
+      return options_->host.make(++seed_);
+    }) {
+  self->set_down_handler([this](const caf::down_msg& down) {
+    ended(down.reason);
+  });
+}
+
+companion_runner::~companion_runner() {
+  if (driver_)
+    caf::anon_send_exit(driver_, caf::exit_reason::user_shutdown);
+}
+
+void companion_runner::handle(const v1::scheduler::Event& event) {
+  if (auto refused = record_.handle(event))
+    gate_.refuse_held(
+      message_response(409, "The master refuses a framework for "
+                              + options_->name + ": " + text_of(refused)));
+}
+
+std::optional<timestamp> companion_runner::settle(api_frontend& frontend,
+                                                  timestamp now) {
+  constexpr timestamp first_pause = 500;
+  constexpr timestamp last_pause = 30'000;
+  for (auto& again : gate_.settle())
+    frontend.handle(std::move(again.request), again.reply);
+  // A deposed scheduler must not take the companion from its successor.
+  if (!driver_ && frontend.is_active()
+      && record_.state() == companion_record::presence::present) {
+    if (now < next_start_)
+      return std::min(next_start_, gate_.next_deadline().value_or(next_start_));
+    pause_ = now - next_start_ > last_pause
+               ? first_pause
+               : std::clamp(2 * pause_, first_pause, last_pause);
+    next_start_ = now + pause_;
+    start();
+  }
+  return gate_.next_deadline();
+}
+
+void companion_runner::start() {
+  auto host = options_->host;
+  host.seed = ++seed_;
+  host.owner = self_->address();
+  // Its API is found through its owner, and needs no name in DNS or a catalog.
+  host.driver.info.clear_webui_url();
+  host.driver.info.clear_hostname();
+  if (!record_.child_id().empty())
+    host.driver.managed
+      = {framework_id{record_.child_id()}, host.node.role, ""};
+  driver_ = options_->spawn_driver(
+    host.driver,
+    [host](caf::actor_system& system, const framework_driver_actor& driver) {
+      return scheduler_actor{spawn_host(system, driver, host)};
+    });
+  self_->monitor(driver_);
+}
+
+void companion_runner::started(const host_actor& companion) {
+  if (driver_)
+    gate_.open([companion](api_request request) {
+      caf::anon_send(companion, std::move(request));
+    });
+}
+
+void companion_runner::ended(const status& reason) {
+  auto why = reason ? describe(reason) : "it has abdicated";
+  logfmt::warn("companion scheduler ended name={} reason=\"{}\"",
+               options_->name, why);
+  driver_ = nullptr;
+  gate_.close(std::move(why));
+  self_->send(self_, caf::flush_atom::value);
+}
+
+} // namespace agora::kit
