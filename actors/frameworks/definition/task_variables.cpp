@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/definition/task_variables.hpp"
 
+#include "actors/frameworks/definition/container_codec.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/json/json_value.hpp"
 
@@ -51,6 +52,22 @@ void add_resource_variables(task_variables& env, const std::string& prefix,
   env[prefix + "MEM"] = decimal_text(app.mem());
   env[prefix + "DISK"] = decimal_text(app.disk());
   env[prefix + "GPUS"] = std::to_string(app.gpus());
+}
+
+void add_marathon_variables(task_variables& env, const App& app) {
+  // Longer labels are left out, as in Marathon.
+  constexpr size_t label_bytes = 512;
+  add_resource_variables(env, "MARATHON_APP_RESOURCE_", app);
+  if (has_image(app))
+    env["MARATHON_APP_DOCKER_IMAGE"] = app.container().docker().image();
+  auto& names = env["MARATHON_APP_LABELS"];
+  for (const auto& [key, value] :
+       task_variables(app.labels().begin(), app.labels().end())) {
+    if (key.size() > label_bytes || value.size() > label_bytes)
+      continue;
+    names += (names.empty() ? "" : " ") + variable_name(key);
+    env["MARATHON_APP_LABEL_" + variable_name(key)] = value;
+  }
 }
 
 void add_port_variables(task_variables& env, const App& app,

@@ -14,6 +14,9 @@ using task_variables = std::map<std::string, std::string>;
 void add_resource_variables(task_variables& env, const std::string& prefix,
                             const App& app);
 
+/// Sets the MARATHON_APP_ variables of resources, image and labels.
+void add_marathon_variables(task_variables& env, const App& app);
+
 /// Sets PORT, PORTS, PORT0, PORT_NAME and PORT_NUMBER.
 void add_port_variables(task_variables& env, const App& app,
                         const port_list& ports);

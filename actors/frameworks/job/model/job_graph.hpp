@@ -27,9 +27,9 @@ class job_graph {
 public:
   using job_test = std::function<bool(const std::string&)>;
 
-  /// Reports repeated ids, unknown parents, cycles, and removed jobs that others
-  /// still follow. It visits stored jobs only if one of them gains a parent,
-  /// and then only the ancestors of the change.
+  /// Reports repeated ids, unknown parents, cycles, and removed jobs that
+  /// others still follow. It visits stored jobs only if one of them changes its
+  /// parents, and then only the ancestors of the change.
   void validate(const graph_change& change, const job_test& is_stored,
                 service::findings& found) const;
 

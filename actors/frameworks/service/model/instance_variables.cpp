@@ -2,7 +2,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/model/instance_variables.hpp"
 
-#include "actors/frameworks/definition/container_codec.hpp"
 #include "actors/frameworks/definition/service_id.hpp"
 #include "actors/frameworks/definition/task_network.hpp"
 
@@ -27,29 +26,17 @@ void add_endpoint_variables(task_variables& env, const App& app,
 
 task_variables instance_variables(const Spec& spec,
                                   const InstanceRecord& record) {
-  // Longer labels are left out, as in Marathon.
-  constexpr size_t label_bytes = 512;
   const auto& app = spec.app();
   task_variables env{{"HOST", record.host()},
                      {"MARATHON_APP_ID", app.id()},
                      {"MARATHON_APP_VERSION", format_time(spec.version())}};
-  add_resource_variables(env, "MARATHON_APP_RESOURCE_", app);
+  add_marathon_variables(env, app);
   if (spec.has_pod())
     add_endpoint_variables(env, app, record.ports());
   else
     add_port_variables(env, app, record.ports());
   if (record.has_number())
     env["AGORA_INSTANCE"] = std::to_string(record.number());
-  if (has_image(app))
-    env["MARATHON_APP_DOCKER_IMAGE"] = app.container().docker().image();
-  auto& names = env["MARATHON_APP_LABELS"];
-  for (const auto& [key, value] :
-       task_variables(app.labels().begin(), app.labels().end())) {
-    if (key.size() > label_bytes || value.size() > label_bytes)
-      continue;
-    names += (names.empty() ? "" : " ") + variable_name(key);
-    env["MARATHON_APP_LABEL_" + variable_name(key)] = value;
-  }
   return env;
 }
 

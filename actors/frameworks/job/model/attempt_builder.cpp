@@ -1,0 +1,121 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/job/model/attempt_builder.hpp"
+
+#include "actors/frameworks/definition/app_executor.hpp"
+#include "actors/frameworks/definition/service_id.hpp"
+#include "actors/frameworks/definition/task_info.hpp"
+#include "actors/frameworks/definition/task_needs.hpp"
+#include "runtime/base/words.hpp"
+
+namespace agora::jobs {
+
+namespace {
+
+void add_chronos_variables(service::task_variables& env, const Job& job,
+                           const attempt_facts& facts) {
+  const auto& origin = job.origin();
+  env["mesos_task_id"] = facts.task_id;
+  env["CHRONOS_JOB_NAME"]
+    = origin.has_name() ? origin.name() : job.id().substr(1);
+  env["CHRONOS_JOB_OWNER"]
+    = origin.fields().contains("owner") ? origin.fields().at("owner") : "";
+  env["CHRONOS_JOB_RUN_TIME"] = std::to_string(facts.planned_at);
+  env["CHRONOS_JOB_RUN_ATTEMPT"] = std::to_string(facts.attempt - 1);
+  service::task_variables amounts;
+  service::add_resource_variables(amounts, "", job.task());
+  env["CHRONOS_RESOURCE_CPU"] = amounts["CPUS"];
+  env["CHRONOS_RESOURCE_MEM"] = amounts["MEM"];
+  env["CHRONOS_RESOURCE_DISK"] = amounts["DISK"];
+}
+
+service::task_variables attempt_variables(const Job& job,
+                                          const attempt_facts& facts) {
+  service::task_variables env{
+    {"AGORA_JOB_ID", job.id()},
+    {"AGORA_JOB_TENANT", facts.tenant},
+    {"AGORA_JOB_RUN", facts.run_id},
+    {"AGORA_JOB_PLANNED_AT", service::format_time(facts.planned_at)},
+    {"AGORA_JOB_ATTEMPT", std::to_string(facts.attempt)},
+    {"AGORA_JOB_INDEX", std::to_string(facts.index)},
+    {"AGORA_JOB_COUNT",
+     std::to_string(job.has_array() ? job.array().count() : 1)}};
+  if (!job.has_origin())
+    return env;
+  if (job.origin().api() == Origin::CHRONOS) {
+    add_chronos_variables(env, job, facts);
+  } else {
+    // Metronome launches each run as an app of Marathon.
+    env["MARATHON_APP_ID"] = job.id() + "/" + facts.run_id;
+    service::add_marathon_variables(env, job.task());
+  }
+  return env;
+}
+
+void append_arguments(service::App& task, const std::string& arguments) {
+  for (const auto& word : split_words(arguments)) {
+    if (!task.has_cmd()) {
+      task.add_args(word);
+      continue;
+    }
+    // After a final line break, the word would be a command.
+    auto& command = *task.mutable_cmd();
+    command.resize(command.find_last_not_of(" \t\r\n") + 1);
+    command += " " + service::quoted_for_shell(word);
+  }
+}
+
+/// The job's task with the run's parameters, arguments and labels.
+service::App task_of_attempt(const Job& job, const attempt_facts& facts) {
+  auto task = job.task();
+  for (const auto& [name, preset] : job.parameters()) {
+    auto given = facts.parameters.find(name);
+    (*task.mutable_env())[name]
+      = given != facts.parameters.end() ? given->second : preset;
+  }
+  for (const auto& [key, value] : facts.labels)
+    (*task.mutable_labels())[key] = value;
+  append_arguments(task, facts.arguments);
+  return task;
+}
+
+} // namespace
+
+kit::placement_request placement_request_of(const Job& job,
+                                            const std::string& home_region) {
+  const auto& task = job.task();
+  kit::placement_request request;
+  request.role = task.role();
+  request.needs = service::needs_of(task);
+  request.constraints
+    = kit::constraint_matcher{service::constraints_of(task), home_region};
+  service::add_process_needs(task, request.features);
+  service::add_network_needs(task, request.features);
+  return request;
+}
+
+v1::Offer::Operation build_launch(const Job& job, const attempt_facts& facts,
+                                  const v1::Offer& offer,
+                                  const kit::allotment& given) {
+  auto task = task_of_attempt(job, facts);
+  auto ports = service::spread_host_ports(task, given.ports);
+  auto env = attempt_variables(job, facts);
+  env["HOST"] = offer.hostname();
+  service::add_port_variables(env, task, ports);
+  std::vector<kit::task_template> tasks(1);
+  auto& info = tasks[0].info = service::task_info(task, std::move(env));
+  info.set_name(service::reversed_name(job.id()));
+  info.mutable_task_id()->set_value(facts.task_id);
+  service::add_ports(info, task, ports, 0, ports.size());
+  // A job is no service, so DNS and balancers must not list it.
+  info.clear_discovery();
+  if (service::has_own_network(task))
+    service::add_network(task, ports, *info.mutable_container());
+  const auto& agent = offer.agent_id().value();
+  if (task.has_executor())
+    return service::launch_in_executor(task, facts.task_id, std::move(tasks[0]),
+                                       agent, given.amount);
+  return kit::make_launch(std::move(tasks), agent, given.amount);
+}
+
+} // namespace agora::jobs

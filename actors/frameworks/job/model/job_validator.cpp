@@ -1,0 +1,144 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/job/model/job_validator.hpp"
+
+#include "actors/frameworks/definition/network_codec.hpp"
+#include "actors/frameworks/definition/task_network.hpp"
+#include "actors/frameworks/definition/task_validator.hpp"
+#include "actors/frameworks/job/model/job_schedule.hpp"
+#include "runtime/base/words.hpp"
+#include "runtime/resources/role_name.hpp"
+
+namespace agora::jobs {
+
+namespace {
+
+void validate_job_task(const service::App& task, const std::string& path,
+                       findings& found) {
+  service::validate_command(task, path, found);
+  service::validate_placement(task, path, found);
+  service::validate_roles(task, path, found);
+  service::validate_networks(task, path, found);
+  found.require(!is_scheduler_role(task.role()), path + "/role",
+                "is kept for a managed scheduler");
+  found.require(task.container().volumes().empty(), path + "/container/volumes",
+                "a job has no persistent volume; use a hostPath");
+  found.require(task.has_executor() || !task.has_executor_resources(),
+                path + "/executorResources", "needs an executor");
+  for (const auto* variables : {&task.env(), &task.secret_env()})
+    for (const auto& variable : *variables)
+      if (variable.first.starts_with("AGORA_JOB_"))
+        found.require(false, path + "/env/" + variable.first,
+                      "is set by the scheduler");
+}
+
+void validate_schedule(const Schedule& defined, const std::string& path,
+                       findings& found) {
+  if (!found.require(defined.has_cron() != defined.has_repeat(), path,
+                     "must have either cron or repeat"))
+    return;
+  found.require(defined.has_cron() || defined.dialect() == Schedule::VIXIE,
+                path + "/dialect", "is only for cron");
+  if (auto zone = time_zone::find(defined.timezone()); !zone)
+    found.require(false, path + "/timezone", text_of(zone.error()));
+  else if (auto times = schedule_of(defined, 0); !times)
+    found.require(false, path + (defined.has_cron() ? "/cron" : "/repeat"),
+                  text_of(times.error()));
+}
+
+void validate_parameter_names(const Job& job, const std::string& path,
+                              findings& found) {
+  constexpr size_t name_bytes = 128;
+  for (const auto& [name, value] : job.parameters()) {
+    auto place = (path + "/").append(name, 0, name_bytes);
+    found.require(is_token(name, "_", name_bytes)
+                    && name.find_first_of("0123456789") != 0,
+                  place,
+                  "must be a variable's name: up to 128 letters, digits and "
+                  "'_', with no digit first");
+    found.require(!name.starts_with("AGORA_") && !name.starts_with("MESOS_"),
+                  place, "must not begin with AGORA_ or MESOS_");
+    found.require(!job.task().env().contains(name)
+                    && !job.task().secret_env().contains(name),
+                  place, "is in env too");
+  }
+}
+
+void validate_job_numbers(const Job& job, const std::string& path,
+                          findings& found) {
+  auto require_count = [&](uint32_t count, const char* key, uint32_t limit) {
+    found.require(count >= 1 && count <= limit, path + key,
+                  "must be from 1 to " + std::to_string(limit));
+  };
+  if (job.has_array())
+    require_count(job.array().count(), "/array/count", array_count_limit);
+  require_count(job.history(), "/history", job_history_limit);
+  // The scheduler counts milliseconds, and would take less for no limit.
+  for (auto [key, seconds] : {std::pair{"/timeout", job.timeout_seconds()},
+                              {"/retryDeadline", job.retry_deadline_seconds()},
+                              {"/schedule/startingDeadline",
+                               job.schedule().starting_deadline_seconds()}})
+    found.require(seconds == 0 || seconds >= 0.001, path + key,
+                  "must be at least 1ms, or 0 for no limit");
+  found.require(job.backoff_factor() >= 1, path + "/backoffFactor",
+                "must be at least 1");
+  if (job.retries() > 0
+      && job.backoff_seconds() > job.max_launch_delay_seconds())
+    found.warn(path + "/backoffSeconds", "is cut to maxLaunchDelaySeconds");
+  found.require(job.after_size() <= job_parents_limit, path + "/after",
+                "has more than " + std::to_string(job_parents_limit)
+                  + " items");
+  found.require(job.ByteSizeLong() <= job_bytes_limit, path,
+                "is larger than " + std::to_string(job_bytes_limit) + " bytes");
+}
+
+} // namespace
+
+void validate_job(const Job& job, const std::string& path, findings& found) {
+  validate_job_task(job.task(), path, found);
+  validate_job_numbers(job, path, found);
+  if (job.has_schedule()) {
+    validate_schedule(job.schedule(), path + "/schedule", found);
+    found.require(job.after().empty(), path + "/after",
+                  "cannot be combined with a schedule");
+  }
+  validate_parameter_names(job, path + "/parameters", found);
+  validate_parameters(job, job.parameters(), path + "/parameters", found);
+  found.require(!job.has_origin() || job.origin().has_api(),
+                path + "/origin/api", "is required");
+}
+
+void fit_into_scope(Job& job, const Job* before,
+                    const service::task_scope& scope, const std::string& path,
+                    findings& found) {
+  auto& task = *job.mutable_task();
+  if (task.role() == "*")
+    task.set_role(scope.role);
+  service::validate_scope_role(task, scope, path, found);
+  if (!service::has_named_network(task))
+    return;
+  service::use_default_network(task, scope, path, found);
+  std::vector<const service::App*> stored;
+  if (before != nullptr)
+    stored.push_back(&before->task());
+  service::validate_network_policy(task, stored, scope.allowed_networks, path,
+                                   found);
+}
+
+void validate_parameters(const Job& job, const parameter_map& given,
+                         const std::string& path, findings& found) {
+  size_t bytes = 0;
+  for (const auto& [name, value] : given) {
+    auto place = (path + "/").append(name);
+    found.require(job.parameters().contains(name), place,
+                  "is not among the parameters of " + job.id());
+    found.require(value.find('\0') == std::string::npos, place,
+                  "must not contain a zero byte");
+    bytes += name.size() + value.size();
+  }
+  found.require(bytes <= parameters_bytes_limit, path,
+                "are larger than " + std::to_string(parameters_bytes_limit)
+                  + " bytes");
+}
+
+} // namespace agora::jobs
