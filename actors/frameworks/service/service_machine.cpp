@@ -145,6 +145,8 @@ void service_machine::take_report(
 catalog::Facts service_parts::all_facts() const {
   auto all = directory.placements().facts();
   claims.add_all(all);
+  all.set_masters(context.masters);
+  all.set_root_id(context.framework_id);
   return all;
 }
 
