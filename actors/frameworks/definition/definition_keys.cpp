@@ -66,8 +66,9 @@ std::map<std::string, std::string>
 known_keys(const google::protobuf::Descriptor& holder) {
   std::map<std::string, std::string> keys;
   for (int i = 0; i < holder.field_count(); ++i)
-    keys.emplace(folded_key(holder.field(i)->name()),
-                 holder.field(i)->json_name());
+    for (const auto& name :
+         {holder.field(i)->name(), holder.field(i)->json_name()})
+      keys.emplace(folded_key(name), holder.field(i)->json_name());
   for (auto [message, list] : further_keys)
     if (message == holder.name())
       for (const auto& key : split_words(list))

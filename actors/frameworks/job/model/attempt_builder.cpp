@@ -106,6 +106,10 @@ v1::Offer::Operation build_launch(const Job& job, const attempt_facts& facts,
   auto& info = tasks[0].info = service::task_info(task, std::move(env));
   info.set_name(service::reversed_name(job.id()));
   info.mutable_task_id()->set_value(facts.task_id);
+  // The agent enforces it, so it holds in a partition too.
+  if (job.timeout_seconds() > 0)
+    info.mutable_max_completion_time()->set_nanoseconds(
+      service::milliseconds_of(job.timeout_seconds()) * 1'000'000);
   service::add_ports(info, task, ports, 0, ports.size());
   // A job is no service, so DNS and balancers must not list it.
   info.clear_discovery();

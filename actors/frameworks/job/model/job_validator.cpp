@@ -97,6 +97,10 @@ void validate_job_numbers(const Job& job, const std::string& path,
 void validate_job(const Job& job, const std::string& path, findings& found) {
   validate_job_task(job.task(), path, found);
   validate_job_numbers(job, path, found);
+  if (job.task().has_executor() && job.timeout_seconds() > 0)
+    found.warn(
+      path + "/timeout",
+      "has no effect unless the executor enforces max_completion_time");
   if (job.has_schedule()) {
     validate_schedule(job.schedule(), path + "/schedule", found);
     found.require(job.after().empty(), path + "/after",

@@ -8,6 +8,11 @@ agora_test(actors_frameworks_test
           word_count/file_chunks_test.cpp word_count/word_counts_test.cpp
   DEPENDS agora::actors_frameworks_batch agora::actors_frameworks_word_count)
 
+agora_test(actors_job_model_test
+  SOURCES job/attempt_builder_test.cpp job/job_codec_test.cpp
+          job/job_graph_test.cpp
+  DEPENDS agora::actors_frameworks_job_model agora::runtime_yaml)
+
 agora_test(actors_service_test
   SOURCES service/api_test.cpp service/routes_test.cpp
           service/balancing_test.cpp service/site_test.cpp
