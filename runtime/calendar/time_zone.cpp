@@ -8,6 +8,7 @@
 
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 #include <map>
 #include <mutex>
 
@@ -24,19 +25,37 @@ bool is_zone_name(const std::string& name) {
          && name[0] <= 'Z' && name.find("//") == std::string::npos;
 }
 
-/// The machine's database gets updates, so it precedes the copy in a portable
-/// archive.
-std::filesystem::path zone_directory() {
+/// cctz 2.3 computes wrong times from the output of `zic -b slim`. Its first
+/// header has a `charcnt` of 1 (RFC 8536, section 3.1).
+bool is_slim_zone_file(const std::filesystem::path& path) {
+  std::string header(44, '\0');
+  std::ifstream{path, std::ios::binary}.read(header.data(), std::ssize(header));
+  return header.back() == 1;
+}
+
+result<cctz::time_zone> load_zone(const std::string& name) {
   // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread sets variables.
-  if (const char* chosen = std::getenv("TZDIR"); chosen && *chosen == '/')
-    return chosen;
-  const std::filesystem::path system = "/usr/share/zoneinfo";
+  const char* chosen = std::getenv("TZDIR");
+  const std::filesystem::path system
+    = chosen != nullptr && *chosen == '/' ? chosen : "/usr/share/zoneinfo";
   std::error_code error;
   const auto bundled
     = std::filesystem::read_symlink("/proc/self/exe", error).parent_path()
-      / "../share/agora/zoneinfo";
-  return !exists(system / "Europe", error) && exists(bundled, error) ? bundled
-                                                                     : system;
+      / "../lib/agora-bundled/zoneinfo";
+  // The machine's database gets updates, so it precedes a portable archive's.
+  // cctz remembers each failure for ever, so it sees only existing files.
+  for (const auto& path : {system / name, bundled / name})
+    if (cctz::time_zone loaded; is_regular_file(path, error)
+                                && !is_slim_zone_file(path)
+                                && cctz::load_time_zone(path, &loaded))
+      return loaded;
+  if (is_regular_file(system / name, error))
+    return fail(errc::not_found,
+                "cannot use " + (system / name).string()
+                  + "; set TZDIR to the output of `zic -b fat`");
+  return fail(errc::not_found,
+              "unknown time zone " + quoted_excerpt(name)
+                + "; check its spelling, and that tzdata is installed");
 }
 
 } // namespace
@@ -52,17 +71,10 @@ result<time_zone> time_zone::find(const std::string& name) {
   static std::map<std::string, cctz::time_zone> known;
   const std::lock_guard lock{mutex};
   if (!known.contains(name)) {
-    const auto directory = zone_directory();
-    std::error_code error;
-    cctz::time_zone loaded;
-    // cctz remembers each failure for ever, so it sees only existing files.
-    if (!is_regular_file(directory / name, error)
-        || !cctz::load_time_zone(directory / name, &loaded))
-      return fail(errc::not_found,
-                  "unknown time zone " + quoted_excerpt(name)
-                    + "; check its spelling, and that tzdata has it in "
-                    + directory.string());
-    known.emplace(name, loaded);
+    const auto loaded = load_zone(name);
+    if (!loaded)
+      return loaded.error();
+    known.emplace(name, *loaded);
   }
   zone.rules_ = &known.at(name);
   return zone;

@@ -21,6 +21,8 @@ agora_fuzz_target(mesos_calls_fuzz
   DEPENDS agora::actors_mesos_protocol)
 agora_fuzz_target(resources_fuzz
   DEPENDS agora::runtime_resources)
+agora_fuzz_target(schedule_fuzz
+  DEPENDS agora::actors_frameworks_job_schedule)
 agora_fuzz_target(service_api_fuzz
   DEPENDS agora::actors_frameworks_service_api)
 agora_fuzz_target(session_frames_fuzz

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/job/schedule/cron_fields.hpp"
 
+#include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
 
 #include <algorithm>
@@ -136,17 +137,14 @@ bool read_relative_weekday(std::string_view item, cron_fields& into) {
 }
 
 /// The six fields of `text`, in lower case.
-result<std::vector<std::string>> split_cron(std::string text,
+result<std::vector<std::string>> split_cron(std::string_view text,
                                             cron_dialect dialect) {
-  for (char& letter : text)
-    if (letter >= 'A' && letter <= 'Z')
-      letter += 'a' - 'A';
-  auto words = split_words(text, " \t\r\n");
+  auto words = split_words(ascii_lower(text), " \t\r\n");
   const bool vixie = dialect == cron_dialect::vixie;
   if (vixie && words.size() == 1 && words[0].starts_with('@')) {
     for (const auto& [macro, meaning] : cron_macros)
       if (words[0] == macro)
-        return split_cron(std::string{meaning}, dialect);
+        return split_cron(meaning, dialect);
     return fail(errc::invalid_argument,
                 quoted_excerpt(words[0])
                   + " is not @hourly, @daily, @weekly, @monthly or @yearly");
@@ -206,7 +204,7 @@ result<cron_fields> parse_cron_fields(std::string_view text,
     return fail(errc::too_large, "a cron expression has at most "
                                    + std::to_string(cron_bytes_limit)
                                    + " bytes");
-  const auto words = split_cron(std::string{text}, dialect);
+  const auto words = split_cron(text, dialect);
   if (!words)
     return words.error();
   cron_fields fields;
