@@ -23,7 +23,7 @@ struct proxy_destination {
   /// The destinations of one owner get a quarter of the slots, so that one
   /// tenant cannot take them all. Empty: no such limit.
   std::string owner = {};
-  /// Sent in addition to the client's Accept, Content-Type and Last-Event-ID.
+  /// Sent in addition to the few headers of the client that are passed on.
   http_fields headers = {};
   /// As in http_client_options.
   std::function<bool()> is_replaced = {};

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/cluster_hosts.hpp"
 
+#include "actors/frameworks/kit/companion_name.hpp"
 #include "actors/frameworks/service/framework_key.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
@@ -90,7 +91,8 @@ json_array framework_entries(const session::FrameworkList& list) {
   std::set<std::string> taken;
   for (const auto* one : ordered) {
     auto name = wanted_domain(*one);
-    if (name.empty())
+    if (name.empty()
+        || kit::is_companion_name(one->lineage().declaration().name()))
       continue;
     auto role = tenant_role(*one, tenants);
     if (!role.empty() && !is_within_domain(name, tenants.at(role)))

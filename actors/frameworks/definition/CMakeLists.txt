@@ -15,6 +15,11 @@ agora_library(actors/frameworks/definition ACTORS
           agora::actors_frameworks_kit_placement agora::runtime_json
           agora::runtime_node agora::runtime_validation)
 
-foreach(part definition definition_ids)
+agora_library(actors/frameworks/definition_api ACTORS
+  SOURCES definition_api.cpp
+  DEPENDS agora::actors_frameworks_definition agora::actors_frameworks_kit
+          agora::runtime_yaml)
+
+foreach(part definition definition_api definition_ids)
   target_compile_options(agora_actors_frameworks_${part} PRIVATE ${AGORA_COLD_CODE})
 endforeach()

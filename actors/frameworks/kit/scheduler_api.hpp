@@ -155,6 +155,10 @@ public:
 
   void add(const json_value& item);
 
+  size_t bytes() const {
+    return body_.size();
+  }
+
   /// @param more Members after the list.
   http_response finish(const json_object& more = {});
 

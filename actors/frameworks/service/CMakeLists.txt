@@ -51,11 +51,11 @@ agora_library(actors/frameworks/service_api ACTORS
           api/deployment_routes.cpp api/explain_route.cpp
           api/framework_routes.cpp api/group_reader.cpp api/group_routes.cpp
           api/node_routes.cpp api/pod_routes.cpp api/pod_views.cpp
-          api/definition_routes.cpp api/request_body.cpp api/tenant_route.cpp
+          api/definition_routes.cpp api/tenant_route.cpp
           api/route_table.cpp api/service_metrics.cpp api/task_routes.cpp
           api/site_change.cpp api/site_codec.cpp api/site_routes.cpp
   DEPENDS agora::actors_frameworks_service_decisions agora::runtime_http_server
-          agora::runtime_metrics agora::runtime_yaml)
+          agora::runtime_metrics agora::actors_frameworks_definition_api)
 
 agora_library(actors/frameworks/service ACTORS
   SOURCES service_host.cpp

@@ -18,6 +18,10 @@ std::string inner_route(const exchange& asked) {
   return path.empty() ? "" : join_words({path.begin() + 1, path.end()}, "/");
 }
 
+bool is_event_stream(const std::string& route) {
+  return route == "v2/events" || route == "agora/job-events";
+}
+
 proxy_destination make_destination(const exchange& asked, std::string origin,
                                    std::string ticket) {
   const auto& target = asked.request.target;
@@ -25,7 +29,7 @@ proxy_destination make_destination(const exchange& asked, std::string origin,
   return {std::move(origin),
           "/" + percent_encode(route)
             + target.substr(std::min(target.find('?'), target.size())),
-          std::move(ticket), route == "v2/events"};
+          std::move(ticket), is_event_stream(route)};
 }
 
 std::string scheme_for(const exchange& asked) {
@@ -142,7 +146,7 @@ result<proxy_destination> leader_destination(const master_handles& node,
       return proxy_destination{.origin = scheme_for(asked) + one.http_address(),
                                .target = asked.request.target,
                                .token = given ? given->token : "",
-                               .is_stream = inner_route(asked) == "v2/events",
+                               .is_stream = is_event_stream(inner_route(asked)),
                                .is_replaced = is_replaced};
   return fail(errc::unreachable, "No leader elected");
 }

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/api_call.hpp"
 
+#include "actors/frameworks/definition/definition_api.hpp"
 #include "actors/frameworks/service/api/route_handlers.hpp"
 #include "actors/frameworks/service/api/site_codec.hpp"
 
@@ -87,19 +88,7 @@ http_response api_call::respond(const change_outcome& outcome,
 }
 
 http_response api_call::invalid() const {
-  std::map<std::string, json_array> by_path;
-  for (const auto& error : found.errors)
-    by_path[error.path].emplace_back(error.text);
-  return json_response(
-    json_object{
-      {"message", "Object is not valid"},
-      {"details",
-       to_json_array(
-         by_path,
-         [](const auto& entry) {
-           return json_object{{"path", entry.first}, {"errors", entry.second}};
-         })}},
-    422);
+  return invalid_response(found);
 }
 
 http_response deployment_response(const change_outcome& outcome) {

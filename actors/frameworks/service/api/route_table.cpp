@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/route_table.hpp"
 
+#include "actors/frameworks/definition/definition_api.hpp"
 #include "actors/frameworks/service/api/definition_routes.hpp"
-#include "actors/frameworks/service/api/request_body.hpp"
 #include "actors/frameworks/service/api/route_handlers.hpp"
 
 #include <array>
@@ -20,7 +20,7 @@ struct state_handler {
 /// Parses JSON or YAML into `call.body` first.
 template <auto Handler>
 http_response with_body(api_call& call) {
-  auto refusal = parse_request_body(call);
+  auto refusal = parse_request_body(call.request, call.body, call.found);
   return refusal ? *refusal : Handler(call);
 }
 
@@ -117,8 +117,6 @@ constexpr auto all = std::to_array<http_route<state_handler>>({
 
 /// Runs a handler, and adds its warnings as Agora-Warning headers.
 kit::route_result run_route(state_handler handler, api_call call) {
-  constexpr size_t warnings_limit = 20;
-  constexpr size_t warning_bytes = 300;
   auto changes = kit::is_change(call.request)
                  && handler.kind != kit::route_kind::heartbeat;
   if (changes && call.view.orphans.is_recovering())
@@ -127,14 +125,7 @@ kit::route_result run_route(state_handler handler, api_call call) {
   if (changes && response.status < 400 && call.flag("dryRun")
       && !call.sending.is_dry_run)
     call.found.warn("dryRun", "is not supported here; the change was applied");
-  auto& warnings = call.found.warnings;
-  if (warnings.size() > warnings_limit) {
-    warnings.resize(warnings_limit);
-    warnings.emplace_back("there are more warnings");
-  }
-  for (const auto& warning : warnings)
-    response.headers.emplace_back("Agora-Warning",
-                                  warning.substr(0, warning_bytes));
+  add_warning_headers(response, std::move(call.found.warnings));
   call.sending.response = std::move(response);
   return std::move(call.sending);
 }

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/site_change.hpp"
 
+#include "actors/frameworks/definition/definition_api.hpp"
 #include "actors/frameworks/definition/definition_keys.hpp"
 #include "actors/frameworks/definition/object_change.hpp"
 #include "actors/frameworks/service/api/group_reader.hpp"
@@ -14,16 +15,6 @@
 namespace agora::service {
 
 namespace {
-
-std::string error_text(const findings::error& error) {
-  return error.path == "/" ? error.text : error.path + ": " + error.text;
-}
-
-void add_finding(json_array& list, const std::string& text,
-                 const json_value& kind = {}, const json_value& id = {}) {
-  if (list.size() < findings::limit)
-    list.emplace_back(json_object{{"kind", kind}, {"id", id}, {"text", text}});
-}
 
 void read_site_deletion(const std::string& kind, const std::string& id,
                         const service_table& table, site_change& change) {
@@ -101,18 +92,6 @@ void attribute_errors(site_change& change, const service_table& table,
   }
   for (const auto& text : unclaimed)
     add_finding(change.errors, text);
-}
-
-/// An entry of `secrets` that nothing refers to need not exist.
-void add_used_secrets(const App& app, std::set<std::string>& names) {
-  std::set<std::string> keys{app.container().docker().pull_config().secret()};
-  for (const auto& variable : app.secret_env())
-    keys.insert(variable.second);
-  for (const auto& volume : app.container().host_volumes())
-    keys.insert(volume.secret());
-  for (const auto& entry : app.secrets())
-    if (const auto& name = entry.second.source(); keys.contains(entry.first))
-      names.insert(name.substr(name.starts_with('/') ? 1 : 0));
 }
 
 json_array secrets_of(const service_change& change) {

@@ -20,13 +20,31 @@ const v1::FrameworkStatus* find_tenant(const service_parts& view,
   return nullptr;
 }
 
+/// Those with which the paths of Metronome and Chronos begin.
+bool is_job_api_segment(std::string_view segment) {
+  return segment == "v0" || segment == "v1" || segment == "scheduler";
+}
+
+/// Where the tenant's name ends in /tenants/NAME/ROUTE. A tenant may be called
+/// "v1" and a job "api", so the known tenants decide.
+auto find_inner_route(const service_parts& view,
+                      const std::vector<std::string>& path) {
+  auto rest = std::find_if(path.begin() + 1, path.end(), is_api_segment);
+  if (rest != path.end()
+      && find_tenant(view, join_words({path.begin() + 1, rest}, "/"))
+           != nullptr)
+    return rest;
+  return std::min(
+    rest, std::find_if(path.begin() + 2, path.end(), is_job_api_segment));
+}
+
 } // namespace
 
 kit::route_result forward_to_tenant(const service_parts& view,
                                     const kit::api_call& call) {
   auto request = call.request;
-  auto path = parse_target(request.target).value_or(http_target{}).path;
-  auto rest = std::find_if(path.begin() + 1, path.end(), is_api_segment);
+  const auto path = parse_target(request.target).value_or(http_target{}).path;
+  auto rest = find_inner_route(view, path);
   auto name = join_words({path.begin() + 1, rest}, "/");
   if (!view.context.table.scope.is_root || rest == path.end())
     return {
@@ -55,11 +73,12 @@ kit::route_result forward_to_tenant(const service_parts& view,
                   + "' has announced no port of a running task of its own")};
   auto inner = "/" + percent_encode(join_words({rest, path.end()}, "/"));
   request.target.replace(0, request.target.find('?'), inner);
-  call.frontend.relay(
-    std::move(request),
-    {url, role, inner == "/v2/events" || inner == "/agora/catalog/events",
-     "/tenants/" + name},
-    call.reply);
+  call.frontend.relay(std::move(request),
+                      {url, role,
+                       inner == "/v2/events" || inner == "/agora/catalog/events"
+                         || inner == "/agora/job-events",
+                       "/tenants/" + name},
+                      call.reply);
   return {};
 }
 

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/tenants/framework_handler.hpp"
 
+#include "actors/frameworks/kit/companion_name.hpp"
 #include "actors/frameworks/service/codec/app_codec.hpp"
 #include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/model/instance_id.hpp"
@@ -103,6 +104,7 @@ void framework_handler::take_report(
   }
   for (const auto& one : report.frameworks())
     if (one.has_lineage()
+        && !kit::is_companion_name(one.lineage().declaration().name())
         && one.lineage().parent_id().value() == context_.framework_id)
       take_status(one);
   if (!report.ends_snapshot())

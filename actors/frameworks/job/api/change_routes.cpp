@@ -1,0 +1,218 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/definition/definition_values.hpp"
+#include "actors/frameworks/definition/object_change.hpp"
+#include "actors/frameworks/job/api/job_views.hpp"
+#include "actors/frameworks/job/api/native_routes.hpp"
+
+#include <charconv>
+
+namespace agora::jobs::native {
+
+namespace {
+
+using action = deployed_job::action;
+
+const char* action_name(action what) {
+  return what == action::create   ? "create"
+         : what == action::update ? "update"
+                                  : "none";
+}
+
+/// A dry run's `changes`.
+json_array describe_change(const job_context& before, const job_change& change,
+                           const std::vector<deployed_job>& outcomes) {
+  json_array changes;
+  for (size_t i = 0; i < outcomes.size(); ++i) {
+    const auto& job = change.deployed[i].job;
+    if (outcomes[i].what == action::create) {
+      auto fields = definition_view(job, before.scope);
+      fields.take("id");
+      changes.push_back(service::object_change("job", job.id(), {}, fields));
+    } else if (outcomes[i].what == action::update) {
+      auto stored = before.jobs.all().at(job.id()).definition();
+      changes.push_back(service::object_change(
+        "job", job.id(), write_job(stored), write_job(job)));
+    }
+  }
+  for (const auto& id : change.removed)
+    if (before.jobs.find(id) != nullptr)
+      changes.push_back(service::object_change("job", id, json_object{}, {}));
+  return changes;
+}
+
+json_array describe_secrets(const job_change& change) {
+  json_array secrets;
+  for (const auto& [job, path] : change.deployed) {
+    std::set<std::string> names;
+    service::add_used_secrets(job.task(), names);
+    for (const auto& name : names)
+      secrets.emplace_back(json_object{{"kind", "job"},
+                                       {"id", job.id()},
+                                       {"instances", job.suspended() ? 0 : 1},
+                                       {"role", job.task().role()},
+                                       {"name", name}});
+  }
+  return secrets;
+}
+
+job_change read_site(job_call& call, const job_context& before) {
+  job_change change{.force = call.flag("force")};
+  size_t index = 0;
+  for (const auto& object : call.body["objects"].items()) {
+    if (call.found.errors.size() == findings::limit)
+      break;
+    auto path = service::item_path("/", index++);
+    call.found.require(object["kind"].text() == "job", path + "/kind",
+                       "must be job");
+    if (object["delete"].is_true()) {
+      change.removed.insert(object["id"].text());
+      continue;
+    }
+    auto definition = object["fields"];
+    auto job = read_job(definition.set("id", object["id"]), path, call.found);
+    if (const auto* stored = before.jobs.find(job.id()); call.flag("stopped"))
+      job.set_suspended(stored == nullptr || stored->suspended);
+    change.deployed.push_back({std::move(job), path});
+  }
+  return change;
+}
+
+/// Turns "/(2)/cmd: TEXT" into a finding of the third object.
+void add_site_finding(json_array& list, const std::string& text,
+                      const json_array& objects) {
+  auto index = objects.size();
+  if (text.starts_with("/("))
+    std::from_chars(text.data() + 2, text.data() + text.size(), index);
+  if (index >= objects.size())
+    return service::add_finding(list, text);
+  auto rest = text.substr(text.find(')') + 1);
+  service::add_finding(list, rest.substr(rest.starts_with(": ") ? 2 : 0), "job",
+                       objects[index]["id"]);
+}
+
+http_response plan_site(job_call& call, const job_context& before,
+                        job_commands dry_run) {
+  auto change = read_site(call, before);
+  auto outcomes = dry_run.deploy(change, call.found);
+  const auto& objects = call.body["objects"].items();
+  json_array errors;
+  json_array warnings;
+  for (const auto& error : call.found.errors)
+    add_site_finding(errors, service::error_text(error), objects);
+  for (const auto& warning : std::exchange(call.found.warnings, {}))
+    add_site_finding(warnings, warning, objects);
+  if (!outcomes && errors.empty())
+    service::add_finding(errors, text_of(outcomes.error()));
+  return json_response(json_object{
+    {"changes",
+     outcomes ? describe_change(before, change, *outcomes) : json_array{}},
+    {"deletes", json_array{}},
+    {"secrets", outcomes ? describe_secrets(change) : json_array{}},
+    {"errors", std::move(errors)},
+    {"warnings", std::move(warnings)}});
+}
+
+/// A tenant's jobs are checked before the tenant is created.
+http_response plan_new_tenant(job_call& call) {
+  job_machine empty{0,
+                    {call.body["tenant"].text(), call.body["role"].text(),
+                     call.view.scope.default_network},
+                    tenant_job_limits};
+  empty.set_time(call.view.now);
+  empty.begin();
+  return plan_site(call, empty.view(), empty.commands(true));
+}
+
+job_change read_definitions(const json_value& body, findings& found) {
+  job_change change;
+  if (!body.is<json_array>())
+    change.deployed.push_back({read_job(body, "", found)});
+  for (const auto& item : body.items()) {
+    if (found.errors.size() == findings::limit)
+      break;
+    auto path = service::item_path("/", change.deployed.size());
+    change.deployed.push_back({read_job(item, path, found), path});
+  }
+  return change;
+}
+
+/// Checked first, because a job that is read takes far more memory than its
+/// text.
+bool require_few(job_call& call, const json_array& items) {
+  // A site may replace every job by another.
+  auto limit = 2 * call.view.limits.jobs;
+  return call.found.require(items.size() <= limit, "/",
+                            "may have " + std::to_string(limit) + " items");
+}
+
+} // namespace
+
+http_response put_jobs(job_call& call) {
+  if (!require_few(call, call.body.items()))
+    return call.invalid();
+  auto change = read_definitions(call.body, call.found);
+  call.body = {};
+  auto outcomes = call.commands.deploy(change, call.found);
+  if (!outcomes)
+    return call.refusal(outcomes.error());
+  kit::list_response list{"jobs"};
+  for (size_t i = 0; i < outcomes->size(); ++i) {
+    const auto& done = (*outcomes)[i];
+    list.add(plan_view(change.deployed[i].job, done.times, call.view.now,
+                       default_next_times)
+               .set("action", action_name(done.what)));
+  }
+  if (call.flag("dryRun"))
+    return list.finish(
+      {{"changes", describe_change(call.view, change, *outcomes)}});
+  auto response = list.finish();
+  // The audit log takes its target from this header.
+  if (change.deployed.size() == 1)
+    response.headers.emplace_back("Location",
+                                  "/agora/jobs" + change.deployed[0].job.id());
+  return response;
+}
+
+http_response patch_job(job_call& call) {
+  require_keys(call, {"suspended"});
+  auto suspended = service::flag_in(call.body["suspended"]);
+  call.found.require(suspended.has_value(), "/suspended",
+                     "must be true or false");
+  if (!suspended || !call.found.errors.empty())
+    return call.invalid();
+  if (auto failed = call.commands.set_suspended(job_id_in(call), *suspended))
+    return call.refusal(failed);
+  const auto& job = call.view.jobs.all().at(job_id_in(call));
+  return json_response(
+    job_view(call, job, default_next_times).set("suspended", *suspended));
+}
+
+http_response delete_job(job_call& call) {
+  job_change change{.removed = {job_id_in(call)}, .force = call.flag("force")};
+  auto done = call.commands.deploy(change, call.found);
+  return done ? json_response(json_object{{"id", job_id_in(call)}})
+              : call.refusal(done.error());
+}
+
+http_response post_site(job_call& call) {
+  const auto& objects = call.body["objects"];
+  if (!call.found.require(objects.is<json_array>(), "/objects",
+                          "must be an array")
+      || !require_few(call, objects.items()))
+    return call.invalid();
+  auto is_own = call.body["tenant"].text() == call.view.scope.path;
+  if (call.flag("dryRun"))
+    return is_own ? plan_site(call, call.view, call.commands)
+                  : plan_new_tenant(call);
+  // Another tenant's scheduler may have taken over the address.
+  if (!is_own)
+    return message_response(409, "this is the scheduler of another tenant");
+  auto change = read_site(call, call.view);
+  auto done = call.commands.deploy(change, call.found);
+  // The dry run has shown them.
+  call.found.warnings.clear();
+  return done ? json_response(json_object{}) : call.refusal(done.error());
+}
+
+} // namespace agora::jobs::native

@@ -1,0 +1,73 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/job/api/job_api.hpp"
+
+#include "actors/frameworks/job/api/job_metrics.hpp"
+#include "actors/frameworks/job/api/native_routes.hpp"
+
+namespace agora::jobs {
+
+job_api::job_api(job_machine& machine, std::string epoch, route_tables adapters)
+  : machine_(machine), tables_(std::move(adapters)), events_(std::move(epoch)) {
+  tables_.insert(tables_.begin(), native::routes());
+}
+
+std::vector<kit::api_route> job_api::routes() {
+  using kind = kit::route_kind;
+  // clang-format off
+  std::vector<kit::api_route> all{
+    {"GET", "agora/job-events", "read_job_events", permission::view,
+     {std::bind_front(&job_api::open_stream, this), kind::stream}},
+    {"GET", "agora/job-events/recent", "read_job_events", permission::view,
+     {std::bind_front(&kit::event_hub::list_recent, &events_), kind::direct}},
+    {"GET", "metrics", "read_metrics", permission::view_metrics,
+     {std::bind_front(&job_api::metrics, this), kind::local}}};
+  // clang-format on
+  for (auto table : tables_)
+    for (const auto& route : table)
+      all.push_back({route.methods,
+                     route.pattern,
+                     route.action,
+                     route.needs,
+                     {std::bind_front(&job_api::run, this, route)}});
+  return all;
+}
+
+kit::route_result job_api::run(const job_route& route,
+                               const kit::api_call& asked) {
+  if (auto bad = kit::check_flags(
+        asked.query, {"dryRun", "force", "stopped", "active", "failing"}))
+    return {message_response(400, text_of(bad))};
+  auto is_dry_run = asked.flag("dryRun");
+  job_call call{asked, machine_.view(), machine_.parts(),
+                machine_.commands(is_dry_run)};
+  auto response = route.handler(call);
+  service::add_warning_headers(response, std::move(call.found.warnings));
+  return {.response = std::move(response), .is_dry_run = is_dry_run};
+}
+
+kit::route_result job_api::open_stream(const kit::api_call& call) {
+  events_.take_detached();
+  return events_.open_stream(call);
+}
+
+kit::route_result job_api::metrics(const kit::api_call& /*call*/) const {
+  return {http_response{200,
+                        {{"Content-Type", kit::prometheus_type}},
+                        to_prometheus_text(job_metrics(machine_.view()))}};
+}
+
+void job_api::publish(std::vector<kit::api_event>&& events) {
+  events_.publish(events);
+}
+
+void job_api::keep_streams_alive() {
+  events_.take_detached();
+  events_.keep_alive();
+}
+
+void job_api::close_streams() {
+  events_.close_all();
+}
+
+} // namespace agora::jobs

@@ -1,0 +1,56 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/definition/definition_api.hpp"
+#include "actors/frameworks/job/job_machine.hpp"
+
+namespace agora::jobs {
+
+using kit::json_response;
+using kit::message_response;
+
+/// One request on its way through a route of the job scheduler.
+struct job_call : kit::api_call {
+  const job_context& view;
+  const job_parts& parts;
+  /// They change nothing if the request has `dryRun=true`.
+  job_commands commands;
+  json_value body = {};
+  findings found = {};
+
+  /// The 422 for the errors in `found`.
+  http_response invalid() const {
+    return service::invalid_response(found);
+  }
+
+  /// The answer to a command that has failed: invalid(), or else its reason.
+  http_response refusal(const status& failure) const {
+    if (!found.errors.empty())
+      return invalid();
+    switch (code_of(failure)) {
+      case errc::not_found:
+        return message_response(404, text_of(failure));
+      case errc::conflict:
+        return message_response(409, text_of(failure));
+      case errc::limit_reached:
+        return message_response(429, text_of(failure));
+      case errc::unreachable:
+        return kit::unavailable(text_of(failure));
+      default:
+        return message_response(422, text_of(failure));
+    }
+  }
+};
+
+using job_route = http_route<http_response (*)(job_call&)>;
+
+/// Parses JSON or YAML into `call.body` first.
+template <auto Handler>
+http_response with_job_body(job_call& call) {
+  auto unread
+    = service::parse_request_body(call.request, call.body, call.found);
+  return unread ? *unread : Handler(call);
+}
+
+} // namespace agora::jobs

@@ -1,0 +1,70 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/job/api/job_metrics.hpp"
+
+#include "actors/frameworks/job/state/run_queries.hpp"
+#include "runtime/base/text_file.hpp"
+
+namespace agora::jobs {
+
+namespace {
+
+/// Adds a series for each job whose value is not 0.
+/// @returns the number of such jobs.
+size_t add_job_series(std::vector<metric>& all, const job_context& context,
+                      metric series,
+                      const std::function<double(const job_entry&)>& value_of) {
+  constexpr size_t series_limit = 1'000;
+  size_t count = 0;
+  for (const auto& [id, job] : context.jobs.all()) {
+    series.value = value_of(job);
+    // Prometheus has a label "job" of its own.
+    if (series.value > 0 && ++count <= series_limit)
+      all.emplace_back(series).labels = {{"id", id}};
+  }
+  return count;
+}
+
+} // namespace
+
+std::vector<metric> job_metrics(const job_context& context) {
+  std::vector<metric> all;
+  auto failing = add_job_series(all, context,
+                                {"agora_job_consecutive_failures",
+                                 "Failed runs since the job's last success."},
+                                [](const job_entry& job) {
+                                  return static_cast<double>(
+                                    job.record.failures_since_success());
+                                });
+  auto overdue
+    = add_job_series(all, context,
+                     {"agora_job_overdue_seconds",
+                      "How long a run has been due without starting."},
+                     [&](const job_entry& job) {
+                       auto since
+                         = overdue_since(context, job).value_or(context.now);
+                       return static_cast<double>(context.now - since) / 1000;
+                     });
+  auto add = [&](const std::string& name, const char* help, uint64_t value) {
+    all.push_back({"agora_jobs_" + name, help, static_cast<double>(value)});
+  };
+  const auto& counters = context.counters;
+  add("defined", "Jobs.", context.jobs.all().size());
+  add("failing", "Jobs that have failed since their last success.", failing);
+  add("overdue", "Jobs with a run that is due and has not started.", overdue);
+  add("active_runs", "Runs that wait or run.", context.runs.active().size());
+  add("history_bytes", "The memory of ended runs.",
+      context.runs.history_bytes());
+  add("attempts_launched_total", "Tasks launched.", counters.launched_attempts);
+  add("attempts_failed_total", "Tasks that failed.", counters.failed_attempts);
+  add("attempts_lost_total", "Tasks that the cluster lost.",
+      counters.lost_attempts);
+  for (auto state : {Run::SUCCEEDED, Run::FAILED, Run::KILLED, Run::SKIPPED}) {
+    add("runs_ended_total", "Runs that have ended.",
+        counters.ended_runs.at(state));
+    all.back().labels = {{"state", ascii_lower(Run::State_Name(state))}};
+  }
+  return all;
+}
+
+} // namespace agora::jobs

@@ -1,0 +1,120 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/job/api/job_views.hpp"
+#include "actors/frameworks/job/api/native_routes.hpp"
+
+namespace agora::jobs::native {
+
+namespace {
+
+/// A list ends early at this size, which every proxy on its way allows.
+constexpr size_t page_bytes_limit = size_t{2} << 20;
+
+/// The page of jobs that the query selects, with `total` and `next`.
+/// @param more Further members of the answer.
+http_response
+page_of_jobs(const job_call& call, const std::string& key, json_object more,
+             const std::function<json_value(const job_entry&)>& view) {
+  auto limit = count_parameter(call, "limit");
+  if (!limit)
+    return message_response(400, text_of(limit.error()));
+  auto prefix = call.parameter("prefix");
+  auto after = call.parameter("after");
+  auto only_failing = call.flag("failing");
+  kit::list_response list{key};
+  size_t total = 0;
+  auto has_more = false;
+  const auto& all = call.view.jobs.all();
+  for (auto at = all.lower_bound(prefix);
+       at != all.end() && at->first.starts_with(prefix); ++at) {
+    const auto& job = at->second;
+    if (only_failing && job.record.failures_since_success() == 0)
+      continue;
+    ++total;
+    has_more = *limit == 0 || list.bytes() > page_bytes_limit;
+    if (has_more || job.id <= after)
+      continue;
+    list.add(view(job));
+    after = job.id;
+    --*limit;
+  }
+  more.emplace_back("total", total);
+  if (has_more)
+    more.emplace_back("next", after);
+  return list.finish(more);
+}
+
+json_value refused_agent_view(const job_explanation::refused_agent& agent) {
+  return json_object{{"agentId", agent.id},
+                     {"host", agent.host},
+                     {"reasons", to_json_array(agent.reasons)}};
+}
+
+} // namespace
+
+http_response get_jobs(job_call& call) {
+  return page_of_jobs(call, "jobs", {{"frameworkId", call.view.framework_id}},
+                      [&](const job_entry& job) {
+                        return job_view(call, job);
+                      });
+}
+
+http_response get_site(job_call& call) {
+  auto view = [&](const job_entry& job) {
+    auto fields = definition_view(job.definition(), call.view.scope);
+    fields.take("id");
+    return json_object{{"kind", "job"}, {"id", job.id}, {"fields", fields}};
+  };
+  return page_of_jobs(call, "objects", {{"tenant", call.view.scope.path}},
+                      view);
+}
+
+http_response get_job(job_call& call) {
+  constexpr size_t times_limit = 100;
+  auto times = count_parameter(call, "times", default_next_times, times_limit);
+  if (!times)
+    return message_response(400, text_of(times.error()));
+  const auto& jobs = call.view.jobs;
+  const auto& job = jobs.all().at(job_id_in(call));
+  auto view = job_view(call, job, *times);
+  view.set("followers", to_json_array(jobs.graph().children_of(job.id)));
+  view.set("definition", definition_view(job.definition(), call.view.scope));
+  return json_response(view);
+}
+
+http_response get_graph(job_call& call) {
+  const auto& jobs = call.view.jobs;
+  std::deque<std::string> nearest{job_id_in(call)};
+  std::set<std::string> seen{nearest.front()};
+  auto visit = [&](const std::string& id) {
+    if (seen.insert(id).second)
+      nearest.push_back(id);
+  };
+  kit::list_response list{"jobs"};
+  for (size_t count = 0; !nearest.empty() && count < page_items_limit
+                         && list.bytes() < page_bytes_limit;
+       ++count) {
+    const auto& job = jobs.all().at(nearest.front());
+    nearest.pop_front();
+    list.add(job_view(call, job));
+    std::ranges::for_each(jobs.graph().parents_of(job.id), visit);
+    std::ranges::for_each(jobs.graph().children_of(job.id), visit);
+  }
+  return list.finish({{"truncated", !nearest.empty()}});
+}
+
+http_response get_explanation(job_call& call) {
+  const auto& job = call.view.jobs.all().at(job_id_in(call));
+  auto why = explain_job(call.parts, job);
+  return json_response(
+    json_object{{"id", job.id},
+                {"summary", why.summary},
+                {"role", why.role},
+                {"frameworkId", call.view.framework_id},
+                {"waitsForOffers", why.waits_for_offers},
+                {"suspectTask", why.suspect_task},
+                {"reasons", to_json_array(why.reasons)},
+                {"agents", to_json_array(why.agents, refused_agent_view)}});
+}
+
+} // namespace agora::jobs::native

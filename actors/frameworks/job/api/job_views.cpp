@@ -1,0 +1,142 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/job/api/job_views.hpp"
+
+#include "actors/frameworks/job/state/index_set.hpp"
+#include "actors/frameworks/kit/api_event.hpp"
+
+namespace agora::jobs::native {
+
+namespace {
+
+void put_time(json_value& object, std::string_view key, timestamp time) {
+  if (time != 0)
+    object.set(key, kit::format_time(time));
+}
+
+void put_text(json_value& object, std::string_view key,
+              const std::string& text) {
+  if (!text.empty())
+    object.set(key, text);
+}
+
+/// `Record` is a run or an attempt.
+template <class Record>
+void put_outcome(json_value& object, const Record& record) {
+  put_time(object, "startedAt", record.started_at());
+  put_time(object, "endedAt", record.ended_at());
+  if (record.has_exit_code())
+    object.set("exitCode", record.exit_code());
+}
+
+json_value attempt_view(const Attempt& attempt) {
+  json_value view = json_object{{"taskId", attempt.task_id()},
+                                {"index", attempt.index()},
+                                {"number", attempt.number()},
+                                {"state", v1::TaskState_Name(attempt.state())},
+                                {"agentId", attempt.agent_id()},
+                                {"host", attempt.host()}};
+  put_time(view, "launchedAt", attempt.launched_at());
+  put_outcome(view, attempt);
+  put_time(view, "retryAt", attempt.retry_at());
+  put_text(view, "message", attempt.message());
+  return view;
+}
+
+json_value array_view(const job_context& context, const Run& run) {
+  auto counts = progress_of(context, run);
+  json_value view = json_object{{"count", run.count()},
+                                {"waiting", counts.waiting},
+                                {"running", counts.running},
+                                {"succeeded", counts.succeeded},
+                                {"failed", counts.failed}};
+  put_text(view, "failedIndexes", format_indexes(run.failed()));
+  return view;
+}
+
+void put_recent_runs(json_value& view, const job_call& call,
+                     const std::string& job) {
+  auto page = list_runs(call.view, {.job = job, .limit = 10});
+  if (!page->runs.empty())
+    view.set("lastRun", run_view(call, page->runs.front()));
+  view.set("recentStates", to_json_array(page->runs, [](const Run& run) {
+             return Run::State_Name(run.state());
+           }));
+}
+
+} // namespace
+
+json_value plan_view(const Job& job, const schedule& times, timestamp after,
+                     size_t count) {
+  json_array next;
+  for (auto time = times.next_after(after); time && next.size() < count;
+       time = times.next_after(*time))
+    next.emplace_back(kit::format_time(*time));
+  json_value view = json_object{{"id", job.id()},
+                                {"suspended", job.suspended()},
+                                {"after", to_json_array(job.after())},
+                                {"nextTimes", std::move(next)}};
+  const auto& zone = job.schedule().timezone();
+  put_text(view, "schedule",
+           job.schedule().cron() + job.schedule().repeat()
+             + (zone.empty() ? "" : " " + zone));
+  put_text(view, "timezone", zone);
+  return view;
+}
+
+json_value job_view(const job_call& call, const job_entry& job, size_t times) {
+  const auto& record = job.record;
+  auto view = plan_view(job.definition(), job.times,
+                        std::max(call.view.now, record.planned_until()), times);
+  view.set("activeRuns", call.view.runs.of_job(job.id).active.size());
+  view.set("successCount", record.success_count());
+  view.set("failureCount", record.failure_count());
+  view.set("skipCount", record.skip_count());
+  put_time(view, "lastSuccessAt", record.last_success_at());
+  put_time(view, "lastFailureAt", record.last_failure_at());
+  put_recent_runs(view, call, job.id);
+  return view;
+}
+
+json_value definition_view(const Job& job, const service::task_scope& scope) {
+  auto view = short_form(job);
+  // Without a role, a lone accepted one could be read as the role.
+  if (job.task().role() == scope.role
+      && job.task().accepted_resource_roles_size() != 1)
+    view.take("role");
+  return view;
+}
+
+json_value run_view(const job_call& call, const Run& run) {
+  json_value view = json_object{{"id", run.id()},
+                                {"job", run.job()},
+                                {"workflow", run.workflow()},
+                                {"trigger", Run::Trigger_Name(run.trigger())},
+                                {"state", Run::State_Name(run.state())}};
+  if (run.cause() != Run::NONE)
+    view.set("cause", Run::Cause_Name(run.cause()));
+  put_text(view, "reason", run.reason());
+  if (!has_ended(run.state()))
+    put_text(view, "reason", waiting_reason(call.parts, run.id()));
+  put_time(view, "plannedAt", run.planned_at());
+  put_time(view, "createdAt", run.created_at());
+  put_time(view, "retriedAt", run.retried_at());
+  put_outcome(view, run);
+  if (run.started_late())
+    view.set("startedLate", true);
+  if (run.has_count())
+    view.set("array", array_view(call.view, run));
+  return view;
+}
+
+json_value full_run_view(const job_call& call, const Run& run) {
+  const std::map<std::string, std::string> sorted{run.parameters().begin(),
+                                                  run.parameters().end()};
+  auto view = run_view(call, run);
+  view.set("parameters", json_object(sorted.begin(), sorted.end()));
+  view.set("frameworkId", call.view.framework_id);
+  view.set("attempts", to_json_array(run.attempts(), attempt_view));
+  return view;
+}
+
+} // namespace agora::jobs::native
