@@ -380,8 +380,14 @@ result<json_value> parse_yaml(const std::string& text, size_t bytes_limit) {
 }
 
 bool looks_like_yaml(std::string_view text) {
-  return trim_blanks(text).find_first_of("{[/") != 0
-         && text.find(':') != nowhere;
+  if (trim_blanks(text).find_first_of("{[/") != 0)
+    return text.find(':') != nowhere;
+  // Flow style differs from JSON in its first key, which has no quotes.
+  constexpr size_t key_bytes = 64;
+  auto start = text.find_first_not_of("{[ \t\r\n");
+  auto colon = text.find(": ", start);
+  return colon != nowhere
+         && is_token(text.substr(start, colon - start), "", key_bytes);
 }
 
 } // namespace agora
