@@ -10,16 +10,17 @@ agora_library(tools/agora_views
           output/log_views.cpp output/service_views.cpp output/sharing_views.cpp
           output/history_views.cpp output/security_view.cpp
           output/short_id.cpp output/table.cpp output/views.cpp
+          output/job_views.cpp
   DEPENDS agora::proto agora::runtime_base agora::runtime_json
           agora::runtime_messaging agora::runtime_resources
-          agora::runtime_calendar agora::runtime_validation)
+          agora::runtime_calendar agora::runtime_validation agora::runtime_yaml)
 
 # A site's files, and the plan to apply them: plain C++.
 agora_library(tools/agora_site
   SOURCES site/master_objects.cpp site/site_edits.cpp site/site_planner.cpp
           site/dependency_graph.cpp site/site_reader.cpp site/site_writer.cpp
   DEPENDS agora::actors_frameworks_service_model agora::runtime_yaml
-          agora::storage_cluster)
+          agora::storage_cluster agora::actors_frameworks_job_model)
 
 # From the answers of Marathon and Mesos to a site's files.
 agora_library(tools/agora_import
@@ -56,7 +57,10 @@ agora_library(tools/agora_commands
           commands/access/rotation_commands.cpp
           commands/site/site_applier.cpp commands/site/site_cluster.cpp
           commands/site/site_commands.cpp
-          output/console.cpp
+          output/console.cpp commands/event_commands.cpp
+          commands/job/job_change_commands.cpp commands/job/job_commands.cpp
+          commands/job/job_inspect_commands.cpp
+          commands/job/job_run_commands.cpp
   DEPENDS agora::actors_frameworks_batch agora::operator_proto
           agora::actors_frameworks_service_names agora::runtime_http_client
           agora::runtime_json agora::runtime_yaml

@@ -6,10 +6,13 @@
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/http/cluster_request.hpp"
+#include "runtime/security/crypto.hpp"
 #include "runtime/validation/framework_roles.hpp"
 #include "tools/agora/client/cluster_client.hpp"
 #include "tools/agora/client/lookup.hpp"
 #include "tools/agora/output/framework_views.hpp"
+
+#include <spdlog/fmt/fmt.h>
 
 #include <cstdio>
 #include <thread>
@@ -172,7 +175,11 @@ services_client::try_once(http_request request,
       return located.error();
     url_ = *located;
   }
+  auto is_for_jobs = request.target.starts_with("/agora/job")
+                     || request.target.starts_with("/agora/runs");
   request.target.insert(0, url_);
+  if (!idempotency_key_.empty())
+    request.headers.emplace_back("Idempotency-Key", idempotency_key_);
   auto response = http_exchange(request, with_credentials(options, ticket_));
   // The ticket has expired, or has ended with a key rotation.
   if (response && response->status == 401 && ticket_ && locate() == url_)
@@ -201,6 +208,10 @@ services_client::try_once(http_request request,
       std::fprintf(stderr, "agora: warning: %s\n", printable(value).c_str());
   if (response->status == 503 && repeats_changes_)
     return fail(errc::unreachable, text_of(refusal_of(*response)));
+  if (is_for_jobs && response->status == 404
+      && text_of(refusal_of(*response)) == "URI not found")
+    return fail(errc::version_mismatch,
+                "the scheduler is too old for jobs; upgrade and restart it");
   if (response->status / 100 != 2)
     return refusal_of(*response);
   return response;
@@ -253,6 +264,33 @@ result<json_value> services_client::get(const std::string& path) {
   if (!got)
     return got.error();
   return std::move(got->body);
+}
+
+result<json_value> services_client::get_pages(const std::string& path,
+                                              const char* key, size_t limit) {
+  constexpr size_t page_limit = 1000;
+  json_array all;
+  for (std::string after;;) {
+    auto page = get(fmt::format(
+      "{}limit={}{}", path, std::min(page_limit, limit - all.size()), after));
+    if (!page || !(*page)[key].is<json_array>())
+      return page ? fail(errc::malformed_message, "the answer has no list")
+                  : page.error();
+    const auto& items = (*page)[key].items();
+    all.insert(all.end(), items.begin(), items.end());
+    const auto& next = (*page)["next"].text();
+    if (next.empty() || items.empty() || all.size() >= limit) {
+      page->set(key, std::move(all));
+      return page;
+    }
+    after = "&after=" + percent_encode(next);
+  }
+}
+
+void services_client::repeat_under_key() {
+  constexpr size_t key_bytes = 16;
+  idempotency_key_ = encode_hex(secure_random(key_bytes));
+  repeat_changes();
 }
 
 } // namespace agora

@@ -26,12 +26,19 @@ public:
   };
 
   /// Prints the API's warnings on standard error. Fails: errc::not_found,
-  /// errc::unreachable, or errc::conflict with what the API refused.
+  /// errc::unreachable, errc::version_mismatch if it is too old for jobs, or
+  /// errc::conflict with what the API refused.
   result<answer> ask(const std::string& method, const std::string& path,
                      const json_value& body = {});
 
   /// GET, for the body alone.
   result<json_value> get(const std::string& path);
+
+  /// GET, with the list `key` of all pages joined.
+  /// @param path Ends with "?" or "&".
+  /// @param limit If it cuts the list short, the answer has `next`.
+  result<json_value> get_pages(const std::string& path, const char* key,
+                               size_t limit = 1'000'000);
 
   /// Sends `request`, whose target is a path, until a scheduler takes it or the
   /// tool's timeout is over. A change is never sent twice if it may have been
@@ -44,6 +51,10 @@ public:
   void repeat_changes() {
     repeats_changes_ = true;
   }
+
+  /// Likewise for one change that is not: a new Idempotency-Key lets the
+  /// scheduler recognize its repeats.
+  void repeat_under_key();
 
 private:
   /// Also gets the ticket.
@@ -60,6 +71,7 @@ private:
   tool_settings settings_;
   std::string which_;
   std::string url_;
+  std::string idempotency_key_;
   size_t chosen_ = 0;
   bool repeats_changes_ = false;
   /// For a scheduler that the masters have named, which may be a tenant's; a

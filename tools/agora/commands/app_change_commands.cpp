@@ -6,46 +6,24 @@
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/resources/role_name.hpp"
-#include "runtime/yaml/yaml_reader.hpp"
 #include "tools/agora/client/services_client.hpp"
 #include "tools/agora/commands/app_commands.hpp"
 #include "tools/agora/output/change_views.hpp"
 #include "tools/agora/output/history_views.hpp"
+#include "tools/agora/output/progress_printer.hpp"
 #include "tools/agora/output/service_views.hpp"
+#include "tools/agora/site/site_reader.hpp"
 
 #include <algorithm>
 #include <cstdio>
 #include <set>
 #include <thread>
-#include <unistd.h>
 
 namespace agora {
 
 namespace {
 
 using namespace std::chrono_literals;
-
-/// Shows progress on standard error: in one line on a terminal.
-class progress_printer {
-public:
-  ~progress_printer() {
-    clear();
-  }
-
-  void clear() {
-    if (on_terminal_ && !std::exchange(shown_, "").empty())
-      std::fputs("\r\x1b[K", stderr);
-  }
-
-  void show(const std::string& text) {
-    if (std::exchange(shown_, text) != text)
-      std::fprintf(stderr, on_terminal_ ? "\r%s\x1b[K" : "%s\n", text.c_str());
-  }
-
-private:
-  bool on_terminal_ = ::isatty(STDERR_FILENO) == 1;
-  std::string shown_;
-};
 
 /// Gives the balancers a moment to route what a deployment has started.
 void await_balancers(services_client& api, const json_value& ended) {
@@ -193,16 +171,18 @@ result<json_array> plan_wipe(services_client& api, const app_settings& app,
 
 } // namespace
 
-result<json_value> read_definition_file(const std::string& file) {
+result<json_value> read_documents(const std::string& file) {
   constexpr size_t file_bytes = size_t{8} << 20;
   auto text = read_text_file(file, file_bytes);
   if (!text)
     return fail(errc::io_failed, text_of(text.error()));
-  auto is_yaml = file.ends_with(".yaml") || file.ends_with(".yml")
-                 || (!file.ends_with(".json") && looks_like_yaml(*text));
-  auto parsed = is_yaml ? parse_yaml(*text) : parse_authored_json(*text);
+  return parse_definitions(*text, file);
+}
+
+result<json_value> read_definition_file(const std::string& file) {
+  auto parsed = read_documents(file);
   if (!parsed)
-    return fail(errc::malformed_message, file + ": " + text_of(parsed.error()));
+    return parsed;
   // The output of GET /v2/apps/ID and of `agora app show`.
   if (parsed->members().size() == 1 && (*parsed)["app"].is<json_object>())
     return parsed->take("app");
@@ -263,6 +243,13 @@ tool_exit deploy_app(const tool_settings& tool, const app_settings& app) {
   auto definition = read_definition_file(app.file);
   if (!definition)
     return report(definition.error());
+  // As an app, its command would be restarted for ever.
+  for (const auto& one : definition->is<json_array>()
+                           ? definition->items()
+                           : json_array(1, *definition))
+    if (one["kind"].text() == "job")
+      return report(fail(errc::invalid_argument,
+                         app.file + " has a job; use `agora job deploy`"));
   auto owner = tool;
   // A site's file names its tenant.
   if ((*definition)["tenant"].is<std::string>())

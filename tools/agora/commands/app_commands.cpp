@@ -97,7 +97,7 @@ void add_app_commands(command& line, command& explain,
   add(line, "endpoints", show_endpoints,
       "Lists services with their instances, and the balancers that have them.");
   auto& events = add(line, "events", show_events,
-                     "Shows the recent events of the service framework.");
+                     "Shows the recent events of services and jobs.");
   events.flag("-f,--follow", app.follow,
               "show new events as they happen instead");
   events.repeated("--type", app.event_types, "TYPE",

@@ -52,6 +52,9 @@ command& add_change_flags(command& cmd, app_settings& app);
 
 // app_change_commands.cpp
 
+/// Reads JSON or YAML; "-" is standard input.
+result<json_value> read_documents(const std::string& file);
+
 /// Reads an app, a pod, a group or a framework in JSON or YAML.
 result<json_value> read_definition_file(const std::string& file);
 
@@ -87,16 +90,25 @@ tool_exit show_app_logs(const tool_settings& tool, const app_settings& app);
 tool_exit explain_app(const tool_settings& tool, const app_settings& app);
 tool_exit show_deployments(const tool_settings& tool, const app_settings& app);
 tool_exit show_endpoints(const tool_settings& tool, const app_settings& app);
-tool_exit show_events(const tool_settings& tool, const app_settings& app);
 
 /// {"app": ...} for an app, or the status of a pod, which has a "spec".
 result<json_value> find_app_or_pod(services_client& api,
                                    const app_settings& app);
 
-/// What a service waits for, with the master's reasons.
+/// What a service or a job waits for, with the master's reasons.
 result<json_value> explanation_of(services_client& api,
                                   const tool_settings& tool,
-                                  const std::string& path);
+                                  const std::string& path,
+                                  const char* route = "/agora/explain");
+
+using json_view = std::string (*)(const json_value&, const view_style&);
+
+/// Prints an answer as JSON or through `view`, or reports its failure.
+tool_exit show_answer(const tool_settings& tool,
+                      const result<json_value>& answer, json_view view);
+
+// event_commands.cpp
+tool_exit show_events(const tool_settings& tool, const app_settings& app);
 
 tool_exit print_json(const json_value& answer);
 

@@ -1,6 +1,5 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "tools/agora/client/cluster_client.hpp"
@@ -12,23 +11,11 @@
 #include "tools/agora/output/service_views.hpp"
 
 #include <algorithm>
-#include <cstdio>
 #include <future>
-#include <thread>
 
 namespace agora {
 
 namespace {
-
-using json_view = std::string (*)(const json_value&, const view_style&);
-
-tool_exit show_answer(const tool_settings& tool,
-                      const result<json_value>& answer, json_view view) {
-  if (!answer)
-    return report(answer.error());
-  return tool.json() ? print_json(*answer)
-                     : print_text(view(*answer, style_of(tool)));
-}
 
 /// Adds what only the master knows: the quota, reservations and maintenance
 /// that keep agents from an app's role. Without a master, the rest is still
@@ -169,75 +156,15 @@ bool add_tenants_endpoints(tool_settings tool, const app_settings& app,
   return is_whole;
 }
 
-/// Prints the events of a stream that arrives in parts.
-class event_printer {
-public:
-  explicit event_printer(bool as_json) : as_json_(as_json) {
-    // nop
-  }
-
-  /// @returns false if standard output is closed.
-  bool take(std::string_view part) {
-    unread_ += part;
-    std::string_view rest = unread_;
-    std::string text;
-    while (rest.find('\n') != std::string_view::npos) {
-      auto line = trim_blanks(take_line(rest));
-      if (line.starts_with("id: "))
-        last_id = line.substr(4);
-      else if (auto event
-               = parse_json(line.substr(std::min<size_t>(line.size(), 6)));
-               event && line.starts_with("data: "))
-        text += as_json_ ? printable_json(to_json(*event)) + "\n"
-                         : event_view(*event);
-    }
-    unread_.erase(0, unread_.size() - rest.size());
-    is_open = print_text(text) == tool_exit::ok;
-    return is_open;
-  }
-
-  void discard_partial_line() {
-    unread_.clear();
-  }
-
-  std::string last_id;
-  bool is_open = true;
-
-private:
-  bool as_json_;
-  std::string unread_;
-};
-
-tool_exit follow_events(services_client& api, const std::string& query,
-                        event_printer& printer) {
-  constexpr std::chrono::milliseconds pause{200};
-  http_client_options options;
-  options.on_data = [&](std::string_view part) {
-    return printer.take(part);
-  };
-  for (auto was_lost = false; printer.is_open;
-       std::this_thread::sleep_for(pause)) {
-    auto before = printer.last_id;
-    printer.discard_partial_line();
-    auto ended = api.exchange(
-      {"GET",
-       "/v2/events" + query,
-       {{"Accept", "text/event-stream"}, {"Last-Event-ID", before}},
-       {},
-       {}},
-      options);
-    if (!ended && code_of(ended.error()) != errc::unreachable)
-      return report(ended.error());
-    if (printer.is_open
-        && (!std::exchange(was_lost, true) || before != printer.last_id))
-      std::fputs("agora: the event stream broke; reconnecting. Events may be "
-                 "missing after a failover\n",
-                 stderr);
-  }
-  return tool_exit::failed;
-}
-
 } // namespace
+
+tool_exit show_answer(const tool_settings& tool,
+                      const result<json_value>& answer, json_view view) {
+  if (!answer)
+    return report(answer.error());
+  return tool.json() ? print_json(*answer)
+                     : print_text(view(*answer, style_of(tool)));
+}
 
 result<json_value> find_app_or_pod(services_client& api,
                                    const app_settings& app) {
@@ -304,8 +231,8 @@ tool_exit show_app_logs(const tool_settings& tool, const app_settings& app) {
 
 result<json_value> explanation_of(services_client& api,
                                   const tool_settings& tool,
-                                  const std::string& path) {
-  auto explanation = api.get("/agora/explain" + path);
+                                  const std::string& path, const char* route) {
+  auto explanation = api.get(route + path);
   if (explanation && (*explanation)["waitsForOffers"].is_true())
     add_master_reasons(tool, *explanation);
   if (explanation && !(*explanation)["suspectTask"].text().empty()) {
@@ -336,23 +263,6 @@ tool_exit show_endpoints(const tool_settings& tool, const app_settings& app) {
   auto is_whole = !all || add_tenants_endpoints(tool, app, *all);
   return std::max(show_answer(tool, all, endpoints_view),
                   is_whole ? tool_exit::ok : tool_exit::unreachable);
-}
-
-tool_exit show_events(const tool_settings& tool, const app_settings& app) {
-  services_client api{tool, app.services};
-  std::string query;
-  for (const auto& type : app.event_types)
-    query += (query.empty() ? "?event_type=" : "&event_type=")
-             + percent_encode(type);
-  event_printer printer{tool.json()};
-  // With --follow, this only finds out whether there is a framework at all.
-  auto recent = api.exchange(
-    {"GET", app.follow ? "/v2/leader" : "/agora/events" + query, {}, {}, {}});
-  if (!recent)
-    return report(recent.error());
-  if (app.follow)
-    return follow_events(api, query, printer);
-  return printer.take(recent->body) ? tool_exit::ok : tool_exit::failed;
 }
 
 } // namespace agora

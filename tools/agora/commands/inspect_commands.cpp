@@ -234,13 +234,7 @@ tool_exit show_log(const tool_settings& settings, const std::string& id,
   file_request what;
   what.path = path;
   what.follow = follow;
-  auto outcome = read_task_file(
-    settings, id, std::move(what), [](std::string_view chunk) -> status {
-      if (std::fwrite(chunk.data(), 1, chunk.size(), stdout) != chunk.size()
-          || std::fflush(stdout) != 0)
-        return fail(errc::io_failed, "cannot write to standard output");
-      return {};
-    });
+  auto outcome = read_task_file(settings, id, std::move(what), write_output);
   return outcome ? report(outcome) : tool_exit::ok;
 }
 

@@ -35,7 +35,7 @@ tool_commands::tool_commands() {
               "colours; auto: on a terminal unless NO_COLOR is set");
   line.option("--timeout", settings.timeout, "for an answer of the master");
   line.option("--tenant", settings.tenant,
-              "the tenant whose apps, frameworks and tasks are meant");
+              "the tenant whose apps, jobs, frameworks and tasks are meant");
   line.option("--ca-file", settings.ca_file, "ca.pem of a secure cluster");
   line.option("--token-file", settings.token_file,
               "file with a token, in place of AGORA_TOKEN");
@@ -130,6 +130,7 @@ void tool_commands::add_inspection() {
     return explain_offers(settings, id);
   });
   add_app_commands(line, explain, settings, app);
+  add_job_commands(line, explain, settings, app, job);
 }
 
 void tool_commands::add_state() {

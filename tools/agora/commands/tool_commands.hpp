@@ -8,6 +8,7 @@
 #include "tools/agora/commands/backup_command.hpp"
 #include "tools/agora/commands/container_commands.hpp"
 #include "tools/agora/commands/inspect_commands.hpp"
+#include "tools/agora/commands/job/job_commands.hpp"
 #include "tools/agora/commands/log_commands.hpp"
 #include "tools/agora/commands/nesting_commands.hpp"
 #include "tools/agora/commands/run_commands.hpp"
@@ -29,6 +30,7 @@ struct tool_commands {
   work_settings work;
   batch_settings batch;
   app_settings app;
+  job_settings job;
   sharing_settings sharing;
   nesting_settings nesting;
   container_settings containers;

@@ -37,11 +37,16 @@ tool_exit print_json(const google::protobuf::Message& answer) {
   return print_text(printable_json(to_json_answer(answer)) + "\n");
 }
 
-tool_exit print_text(const std::string& text) {
+status write_output(std::string_view text) {
   if (std::fwrite(text.data(), 1, text.size(), stdout) != text.size()
       || std::fflush(stdout) != 0)
-    return report(fail(errc::io_failed, "cannot write to standard output"));
-  return tool_exit::ok;
+    return fail(errc::io_failed, "cannot write to standard output");
+  return {};
+}
+
+tool_exit print_text(const std::string& text) {
+  auto failed = write_output(text);
+  return failed ? report(failed) : tool_exit::ok;
 }
 
 bool asks_first(const tool_settings& settings) {

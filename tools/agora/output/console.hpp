@@ -58,6 +58,9 @@ view_style style_of(const tool_settings& settings);
 /// Prints `answer` as JSON, for programs.
 tool_exit print_json(const google::protobuf::Message& answer);
 
+/// Copies bytes to standard output.
+status write_output(std::string_view text);
+
 /// Prints text for people.
 tool_exit print_text(const std::string& text);
 

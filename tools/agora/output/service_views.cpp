@@ -16,13 +16,6 @@ std::string cell_text(const json_value& value) {
   return value.is<std::string>() ? value.text() : to_json(value);
 }
 
-std::string joined_items(const json_value& list, const char* separator = ",") {
-  std::string text;
-  for (const auto& item : list.items())
-    text += (text.empty() ? "" : separator) + cell_text(item);
-  return text;
-}
-
 const json_value& wanted_instances(const json_value& app) {
   return app[app["matchingAgents"].is_null() ? "instances" : "matchingAgents"];
 }
@@ -50,13 +43,6 @@ table_cell task_health(const json_value& task) {
   return results.front()["alive"].is_true()
            ? table_cell{"healthy", tone::good}
            : table_cell{"unhealthy", tone::bad};
-}
-
-std::string field_line(const std::string& name, const std::string& value) {
-  constexpr size_t name_width = 14;
-  return value.empty() ? ""
-                       : name + std::string(name_width - name.size(), ' ')
-                           + printable(value) + "\n";
 }
 
 std::string action_target(const json_value& action) {
@@ -88,6 +74,20 @@ std::string place_text(const json_value& definition, const json_value& host,
 }
 
 } // namespace
+
+std::string joined_items(const json_value& list, const char* separator) {
+  std::string text;
+  for (const auto& item : list.items())
+    text += (text.empty() ? "" : separator) + cell_text(item);
+  return text;
+}
+
+std::string field_line(const std::string& name, const std::string& value) {
+  constexpr size_t name_width = 14;
+  return value.empty() ? ""
+                       : name + std::string(name_width - name.size(), ' ')
+                           + printable(value) + "\n";
+}
 
 std::string apps_view(const json_value& apps, const json_value& pods,
                       const view_style& style) {
@@ -248,14 +248,14 @@ std::string event_view(const json_value& event) {
   for (const auto* subject :
        {&event["taskId"], &event["instanceId"], &event["appId"],
         &event["groupId"], &event["plan"]["id"], &event["uri"],
-        &event["callbackUrl"], &event["remoteAddress"]}) {
+        &event["callbackUrl"], &event["remoteAddress"], &event["job"]}) {
     if (!subject->is_null()) {
       line += " " + subject->text();
       break;
     }
   }
-  for (const auto* key :
-       {"taskStatus", "condition", "alive", "healthy", "message", "reason"})
+  for (const auto* key : {"run", "state", "taskStatus", "condition", "alive",
+                          "healthy", "message", "reason"})
     if (!event[key].is_null() && !cell_text(event[key]).empty())
       line += std::string{" "} + key + "=" + to_json(event[key]);
   return printable(line) + "\n";

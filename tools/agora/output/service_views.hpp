@@ -9,6 +9,12 @@ namespace agora {
 
 // The answers of the service framework's API, for people.
 
+/// The items of a list as text.
+std::string joined_items(const json_value& list, const char* separator = ",");
+
+/// A line with a name of at most 13 characters; empty if `value` is.
+std::string field_line(const std::string& name, const std::string& value);
+
 /// @param pods Their statuses.
 std::string apps_view(const json_value& apps, const json_value& pods,
                       const view_style& style);

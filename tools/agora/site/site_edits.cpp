@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/definition/definition_values.hpp"
 #include "actors/frameworks/definition/service_id.hpp"
+#include "actors/frameworks/job/model/job_id.hpp"
 #include "runtime/base/words.hpp"
 
 #include <algorithm>
@@ -60,6 +61,32 @@ struct batch_load {
     return objects >= objects_limit || bytes >= bytes_limit
            || patterns >= patterns_limit;
   }
+};
+
+/// The sets of jobs that `after` connects, as a union-find forest.
+class connected_jobs {
+public:
+  void add(const site_object& job) {
+    const auto& after = job.fields["after"];
+    for (const auto& name :
+         after.is<std::string>() ? json_array(1, after) : after.items())
+      if (auto id
+          = jobs::resolve_job_id(name.text(), service::parent_of(job.id)))
+        if (auto root = root_of(*id), own = root_of(job.id); root != own)
+          links_[own] = root;
+  }
+
+  std::string root_of(std::string id) {
+    auto root = id;
+    while (links_.contains(root))
+      root = links_[root];
+    while (id != root)
+      id = std::exchange(links_[id], root);
+    return root;
+  }
+
+private:
+  std::map<std::string, std::string> links_;
 };
 
 } // namespace
@@ -128,6 +155,33 @@ std::vector<site_edits> split_edits(site_edits edits,
   return batches;
 }
 
+std::vector<site_edits> split_job_edits(site_edits edits,
+                                        const site_objects& present) {
+  connected_jobs connected;
+  for (const auto& one : present)
+    connected.add(one);
+  for (const auto& one : edits)
+    connected.add(one);
+  std::map<std::string, site_edits> workflows;
+  for (auto& one : edits) {
+    auto& workflow = workflows[connected.root_of(one.id)];
+    workflow.push_back(std::move(one));
+  }
+  std::vector<site_edits> batches;
+  batch_load load;
+  for (auto& [root, workflow] : workflows) {
+    if (batches.empty() || load.is_full(edit_rank::other)) {
+      batches.emplace_back();
+      load = {};
+    }
+    for (auto& one : workflow) {
+      load.add(one.fields, nullptr);
+      batches.back().push_back(std::move(one));
+    }
+  }
+  return batches;
+}
+
 json_array named_service_ports(const site_edits& edits) {
   json_array ports;
   auto add = [&](const json_value& list, const char* key) {
@@ -158,7 +212,7 @@ json_value site_request(const std::string& tenant, const site_edits& edits) {
 }
 
 result<site_objects> listed_objects(json_value listing,
-                                    const std::string& tenant) {
+                                    const std::string& tenant, bool of_jobs) {
   auto list = listing.take("objects");
   if (!list.is<json_array>() || listing["tenant"].text() != tenant)
     return fail(errc::malformed_message, "the answer is not its site");
@@ -167,8 +221,10 @@ result<site_objects> listed_objects(json_value listing,
     objects.push_back(
       {item["kind"].text(), item["id"].text(), item.take("fields"), tenant});
     const auto& one = objects.back();
-    if (!one.is_of_scheduler() || service::resolve_id(one.id) != one.id
-        || (one.id == "/" && one.kind != "group"))
+    if (of_jobs
+          ? one.kind != "job" || jobs::resolve_job_id(one.id) != one.id
+          : !one.is_of_scheduler() || service::resolve_id(one.id) != one.id
+              || (one.id == "/" && one.kind != "group"))
       return fail(errc::malformed_message,
                   "it lists " + quoted_excerpt(one.name())
                     + ", which this version of agora does not know");

@@ -22,6 +22,11 @@ std::vector<site_edits> split_edits(site_edits edits,
                                     const site_objects& present,
                                     const dependency_graph& graph);
 
+/// Splits edits of jobs likewise. Jobs that follow each other, before or after
+/// the edits, share a request, so that each request is valid alone.
+std::vector<site_edits> split_job_edits(site_edits edits,
+                                        const site_objects& present);
+
 /// The service ports that the edits name.
 json_array named_service_ports(const site_edits& edits);
 
@@ -30,8 +35,10 @@ json_value site_request(const std::string& tenant, const site_edits& edits);
 
 /// The objects in an answer to GET /agora/site. A tenant runs its own
 /// scheduler, so the answer must not be able to define anything outside of it.
+/// @param of_jobs Whether it answers GET /agora/job-site instead.
 /// @returns errc::malformed_message.
 result<site_objects> listed_objects(json_value listing,
-                                    const std::string& tenant);
+                                    const std::string& tenant,
+                                    bool of_jobs = false);
 
 } // namespace agora

@@ -11,7 +11,7 @@ namespace agora {
 
 /// One document of a site. docs/site-files.md has the format.
 struct site_object {
-  /// app, pod, group, rule, framework, tenant, role or policy.
+  /// app, pod, group, rule, framework, tenant, job, role or policy.
   std::string kind;
   /// A role's name for a role or a policy. Otherwise it is absolute within its
   /// scheduler: "/shop/web", or "/ranking" for the tenant search/ranking.
@@ -33,6 +33,8 @@ struct site_object {
     return kind == "framework" || kind == "tenant";
   }
 
+  /// Whether a service scheduler holds it. Jobs have a scheduler and ids of
+  /// their own.
   bool is_of_scheduler() const {
     return kind == "app" || kind == "pod" || kind == "group" || kind == "rule"
            || is_child();

@@ -53,6 +53,7 @@ struct site_planner {
   const plan_options& options;
   /// By tenant. Each entry is removed when its scheduler is planned.
   std::map<std::string, site_objects> wanted = {};
+  std::map<std::string, site_objects> wanted_jobs = {};
   std::map<std::string, site_object> tenants_by_role = {};
   site_plan plan = {};
 
@@ -60,6 +61,9 @@ struct site_planner {
   status visit(const planned_scheduler& scheduler,
                const scheduler_listing& present) {
     const auto& tenant = scheduler.tenant;
+    auto job_batches = select_jobs(scheduler);
+    if (!job_batches)
+      return job_batches.error();
     auto edits
       = select_edits(wanted[tenant], present.objects, scheduler.prunes);
     const dependency_graph graph{present.objects, edits};
@@ -70,11 +74,13 @@ struct site_planner {
     plan.reserved_ports[tenant] = named_service_ports(edits);
     auto batches = split_edits(std::move(edits), present.objects, graph);
     std::map<std::string, json_value> changes;
-    for (const auto& batch : batches)
-      if (auto failed = dry_run(scheduler, batch, changes))
-        return failed;
+    for (const auto* list : {&batches, &*job_batches})
+      for (const auto& batch : *list)
+        if (auto failed = dry_run(scheduler, batch, changes))
+          return failed;
     note_locks(tenant, present);
     wanted.erase(tenant);
+    wanted_jobs.erase(tenant);
     std::map<std::string, planned_scheduler> children;
     for (const auto& one : present.objects)
       if (one.kind == "tenant")
@@ -100,6 +106,7 @@ struct site_planner {
       auto needs = graph.needs_of(batch);
       plan.batches.push_back({std::move(batch), std::move(needs)});
     }
+    add_job_batches(std::move(*job_batches), changes);
     for (const auto& [id, child] : children) {
       visit_child(child, scheduler.prunes);
       // A scheduler that cannot start would hold up --wait.
@@ -107,6 +114,43 @@ struct site_planner {
         plan.deployments.erase({tenant, present.locks.at(id)});
     }
     return {};
+  }
+
+  /// A site without jobs is applied even while the job scheduler is down.
+  result<std::vector<site_edits>>
+  select_jobs(const planned_scheduler& scheduler) {
+    const auto& own = wanted_jobs[scheduler.tenant];
+    auto prunes = scheduler.prunes && options.covers_jobs;
+    auto is_listed = scheduler.asked == scheduler.tenant
+                     && (scheduler.prunes || !own.empty());
+    auto present = is_listed ? ask.list_jobs(scheduler.tenant) : site_objects{};
+    if (!present && own.empty() && !prunes)
+      return std::vector<site_edits>{};
+    if (!present)
+      return present.error();
+    auto edits = select_edits(own, *present, scheduler.prunes);
+    if (std::erase_if(edits,
+                      [&](const site_object& one) {
+                        return !prunes && one.fields.is_null();
+                      })
+        > 0)
+      plan.warnings.push_back(place_of(scheduler.tenant)
+                              + "jobs are not pruned, because site.yaml lacks "
+                                "`jobs: true`; export again, or add that line");
+    return split_job_edits(std::move(edits), *present);
+  }
+
+  void add_job_batches(std::vector<site_edits> batches,
+                       const std::map<std::string, json_value>& changes) {
+    for (auto& batch : batches) {
+      std::erase_if(batch, [&](const site_object& one) {
+        return !changes.contains(one.kind + one.id);
+      });
+      for (const auto& one : batch)
+        record(one, changes.at(one.kind + one.id));
+      if (!batch.empty())
+        plan.batches.push_back({std::move(batch)});
+    }
   }
 
   void note_locks(const std::string& tenant, const scheduler_listing& present) {
@@ -130,7 +174,8 @@ struct site_planner {
     auto is_within = [&](const auto& entry) {
       return is_within_role(entry.first, child.tenant);
     };
-    if (!child.prunes && std::ranges::none_of(wanted, is_within))
+    if (!child.prunes && std::ranges::none_of(wanted, is_within)
+        && std::ranges::none_of(wanted_jobs, is_within))
       return;
     auto present = child.asked == child.tenant ? ask.list(child.tenant)
                                                : scheduler_listing{};
@@ -140,9 +185,11 @@ struct site_planner {
       return;
     plan.skipped[child.tenant] = std::move(failed);
     plan.deletes.resize(deletes);
-    for (const auto& entry : wanted)
-      plan.unchanged -= is_within(entry) ? entry.second.size() : 0;
-    std::erase_if(wanted, is_within);
+    for (auto* left : {&wanted, &wanted_jobs}) {
+      for (const auto& entry : *left)
+        plan.unchanged -= is_within(entry) ? entry.second.size() : 0;
+      std::erase_if(*left, is_within);
+    }
   }
 
   std::string role_of(const site_object& tenant,
@@ -178,9 +225,10 @@ struct site_planner {
                  std::map<std::string, json_value>& changes) {
     auto request = plan.request_for(batch);
     // The scheduler would see the dependencies that an earlier request removes.
-    request.set("ignoreCycles", true)
-      .set("role", scheduler.role)
-      .set("servicePorts", scheduler.service_ports);
+    if (batch.front().is_of_scheduler())
+      request.set("ignoreCycles", true)
+        .set("servicePorts", scheduler.service_ports);
+    request.set("role", scheduler.role);
     auto answer = ask.dry_run(scheduler.asked, request);
     if (!answer)
       return answer.error();
@@ -244,8 +292,9 @@ struct site_planner {
 json_value site_plan::request_for(const site_edits& edits) const {
   const auto& tenant = edits.front().tenant;
   auto request = site_request(tenant, edits);
-  request.set("reservedPorts", reserved_ports.at(tenant))
-    .set("policiesChange", changes_networks);
+  if (edits.front().is_of_scheduler())
+    request.set("reservedPorts", reserved_ports.at(tenant))
+      .set("policiesChange", changes_networks);
   return request;
 }
 
@@ -260,12 +309,15 @@ result<site_plan> plan_site(site_objects wanted, const scheduler_listing& top,
   for (auto& one : wanted) {
     if (one.kind == "policy" && has_other_networks(one, masters))
       plan.changes_networks = true;
-    auto& list = one.is_of_masters() ? of_masters : planner.wanted[one.tenant];
+    auto& list = one.is_of_masters() ? of_masters
+                 : one.kind == "job" ? planner.wanted_jobs[one.tenant]
+                                     : planner.wanted[one.tenant];
     list.push_back(std::move(one));
   }
   if (auto failed = planner.visit(
         {top.tenant, masters.scope, top.tenant, options.prune}, top))
     return failed;
+  planner.wanted.merge(planner.wanted_jobs);
   // After an error, new tenants are not visited.
   if (plan.errors.empty())
     for (const auto& entry : planner.wanted)

@@ -18,12 +18,13 @@ struct scheduler_listing {
   std::map<std::string, std::string> locks;
 };
 
-/// How the planner asks a tenant's scheduler. Neither call changes anything.
+/// How the planner asks a tenant's scheduler. No call changes anything.
 struct scheduler_queries {
   std::function<result<scheduler_listing>(const std::string& tenant)> list;
   std::function<result<json_value>(const std::string& tenant,
                                    const json_value& request)>
     dry_run;
+  std::function<result<site_objects>(const std::string& tenant)> list_jobs;
 };
 
 /// One request to the scheduler of its objects.
@@ -71,6 +72,8 @@ struct plan_options {
   bool force = false;
   /// The tenants within which nothing is pruned.
   std::vector<std::string> incomplete = {};
+  /// Without it, no job is pruned.
+  bool covers_jobs = false;
 };
 
 /// Compares a site with the cluster, and has all that differs validated.

@@ -3,6 +3,7 @@
 #include "tools/agora/site/site_reader.hpp"
 
 #include "actors/frameworks/definition/service_id.hpp"
+#include "actors/frameworks/job/model/job_id.hpp"
 #include "actors/frameworks/service/codec/definition_kind.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
@@ -62,8 +63,15 @@ struct document_reader {
     if (!require(owner.is_null() || !path.empty(),
                  "tenant must be a path, such as search/ranking"))
       return;
+    if (named.is_null()
+        && !(document["schedule"].is_null() && document["after"].is_null()))
+      into.warnings.push_back(
+        file + ": " + document["id"].text()
+        + " is read as a service; a job needs `kind: job`");
     if (kind == "site")
       read_marker(std::move(document), path);
+    else if (kind == "job")
+      add_job(std::move(document), path);
     else
       add({kind, "", std::move(document), path, file}, "/");
   }
@@ -77,18 +85,31 @@ struct document_reader {
             "incomplete must be a list of tenants");
     for (const auto& tenant : incomplete.items())
       into.incomplete.push_back(tenant.text());
+    auto has_jobs = document.take("jobs");
+    into.covers_jobs = has_jobs.is_true() || has_jobs.text() == "true";
+    require(into.covers_jobs || has_jobs.is_null(),
+            "jobs must be true, or be left out");
     for (const auto& member : document.members())
       require(false, "a site has no key " + quoted_excerpt(member.first));
     require(!into.owner, "this is a second site; apply one at a time");
     into.owner = owner;
   }
 
+  void add_job(json_value document, const std::string& tenant) const {
+    auto written = document.take("id").text();
+    auto id = jobs::resolve_job_id(written);
+    if (require(id.has_value(),
+                "a job's id must be a path such as /etl/load, not "
+                  + quoted_excerpt(written)))
+      into.objects.push_back({"job", *id, std::move(document), tenant, file});
+  }
+
   /// @param group What a relative id is resolved against.
   void add(site_object object, const std::string& group) const {
     auto id = object.fields.take("id").text();
     if (!require(object.is_of_masters() || object.is_of_scheduler(),
-                 "kind must be app, pod, group, rule, framework, tenant, role "
-                 "or policy, not "
+                 "kind must be app, pod, group, rule, framework, tenant, job, "
+                 "role or policy, not "
                    + quoted_excerpt(object.kind))
         || !require(!id.empty(), "expected an object with an id")
         || !require(object.tenant.empty()
@@ -132,13 +153,7 @@ result<json_value> parse_site_text(const std::string& text,
   // A failed redirection leaves such a file, and --prune would act on it.
   if (trim_blanks(text).empty())
     return fail(errc::malformed_message, file + ": the file is empty");
-  auto type = extension_of(file);
-  auto is_yaml = type == ".yaml" || type == ".yml"
-                 || (type != ".json" && looks_like_yaml(text));
-  auto parsed = is_yaml ? parse_yaml(text) : parse_authored_json(text);
-  if (!parsed)
-    return fail(errc::malformed_message, file + ": " + text_of(parsed.error()));
-  return parsed;
+  return parse_definitions(text, file);
 }
 
 void add_documents(result<json_value> parsed, const std::string& file,
@@ -212,6 +227,17 @@ list_definition_files(const std::filesystem::path& directory) {
   return files;
 }
 
+result<json_value> parse_definitions(const std::string& text,
+                                     const std::string& file) {
+  auto type = extension_of(file);
+  auto is_yaml = type == ".yaml" || type == ".yml"
+                 || (type != ".json" && looks_like_yaml(text));
+  auto parsed = is_yaml ? parse_yaml(text) : parse_authored_json(text);
+  if (!parsed)
+    return fail(errc::malformed_message, file + ": " + text_of(parsed.error()));
+  return parsed;
+}
+
 void read_site_text(const std::string& text, const std::string& file,
                     site_contents& into) {
   add_documents(parse_site_text(text, file), file, into);
@@ -234,7 +260,7 @@ site_contents read_site(const std::string& path) {
 void settle_site(site_contents& site, const std::string& tenant) {
   std::map<std::string, const site_object*> seen;
   for (auto& object : site.objects) {
-    auto stands_apart = object.is_of_masters() || object.kind == "rule";
+    auto stands_apart = !object.is_of_scheduler() || object.kind == "rule";
     if (object.tenant.empty() && !object.is_of_masters()
         && object.kind != "tenant")
       object.tenant = tenant;
@@ -250,7 +276,7 @@ void settle_site(site_contents& site, const std::string& tenant) {
   // The two may be in different requests, each of which is valid alone.
   for (const auto& [key, object] : seen)
     if (auto below = seen.lower_bound(key + "/");
-        !object->is_of_masters() && object->kind != "rule"
+        object->is_of_scheduler() && object->kind != "rule"
         && object->kind != "group" && below != seen.end()
         && below->first.starts_with(key + "/"))
       site.errors.push_back(

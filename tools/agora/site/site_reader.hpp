@@ -21,6 +21,9 @@ struct site_contents {
   std::optional<std::string> owner;
   /// The tenants that did not answer the export, as site.yaml lists them.
   std::vector<std::string> incomplete;
+  /// Whether site.yaml says that the site has all jobs. One that was exported
+  /// before there were any says nothing about them.
+  bool covers_jobs = false;
   /// Each names its file.
   std::vector<std::string> errors;
   std::vector<std::string> warnings;
@@ -31,6 +34,11 @@ struct site_contents {
 /// @returns errc::io_failed, also for a link to a directory.
 result<std::vector<std::string>>
 list_definition_files(const std::filesystem::path& directory);
+
+/// Parses JSON or YAML, as the file's extension or else its text says.
+/// @returns errc::malformed_message, which names the file.
+result<json_value> parse_definitions(const std::string& text,
+                                     const std::string& file);
 
 /// Adds the documents of one file. Of their keys, it checks only those that say
 /// which object is meant.

@@ -69,11 +69,28 @@ result<scheduler_listing> site_cluster::list(const std::string& tenant) const {
   return listing;
 }
 
+result<site_objects> site_cluster::list_jobs(const std::string& tenant) const {
+  auto answer = scheduler(tenant).get_pages("/agora/job-site?", "objects");
+  if (!answer && code_of(answer.error()) == errc::version_mismatch)
+    return site_objects{};
+  if (!answer)
+    return scheduler_failure(tenant, answer.error());
+  auto owner = tenant.empty() ? (*answer)["tenant"].text() : tenant;
+  auto objects = listed_objects(std::move(*answer), owner, true);
+  if (!objects)
+    return scheduler_failure(tenant, objects.error());
+  return objects;
+}
+
 result<services_client::answer> site_cluster::post(const std::string& tenant,
                                                    const json_value& request,
                                                    bool dry_run) const {
+  const std::string route
+    = request["objects"].items().at(0)["kind"].text() == "job"
+        ? "/agora/job-site"
+        : "/agora/site";
   auto answer = scheduler(tenant).ask("POST",
-                                      "/agora/site?dryRun=" + to_json(dry_run)
+                                      route + "?dryRun=" + to_json(dry_run)
                                         + "&force=" + to_json(app.force)
                                         + "&stopped=" + to_json(app.stopped),
                                       request);

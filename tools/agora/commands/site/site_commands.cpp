@@ -33,11 +33,21 @@ tool_exit report_skipped(const skipped_tenants& skipped, tool_exit otherwise) {
   return otherwise;
 }
 
+result<scheduler_listing> list_with_jobs(const site_cluster& cluster,
+                                         const std::string& tenant) {
+  auto listing = cluster.list(tenant);
+  auto its_jobs = listing ? cluster.list_jobs(tenant) : listing.error();
+  if (!its_jobs)
+    return its_jobs.error();
+  std::ranges::move(*its_jobs, std::back_inserter(listing->objects));
+  return listing;
+}
+
 tool_exit export_site(const tool_settings& tool, const app_settings& app) {
   if (app.file.empty())
     return report(fail(errc::invalid_config, "export: give --out DIRECTORY"));
   site_cluster cluster{tool, app};
-  auto top = cluster.list(tool.tenant);
+  auto top = list_with_jobs(cluster, tool.tenant);
   auto facts = top ? cluster.facts(top->tenant) : top.error();
   if (!facts)
     return report(facts.error());
@@ -47,7 +57,7 @@ tool_exit export_site(const tool_settings& tool, const app_settings& app) {
   for (size_t i = 0; i < objects.size(); ++i) {
     if (objects[i].kind != "tenant")
       continue;
-    if (auto child = cluster.list(objects[i].path()); !child)
+    if (auto child = list_with_jobs(cluster, objects[i].path()); !child)
       skipped[objects[i].path()] = child.error();
     else
       std::ranges::move(child->objects, std::back_inserter(objects));
@@ -131,9 +141,13 @@ result<site_plan> make_site_plan(site_cluster& cluster) {
       if (!answer)
         return answer.error();
       return std::move(answer->body);
+    },
+    [&](const std::string& tenant) {
+      return cluster.list_jobs(tenant);
     }};
   return plan_site(std::move(site->objects), *top, *facts, ask,
-                   {cluster.app.prune, cluster.app.force, site->incomplete});
+                   {cluster.app.prune, cluster.app.force, site->incomplete,
+                    site->covers_jobs});
 }
 
 /// What needs one more flag. A dry run shows its plan all the same.
@@ -246,10 +260,11 @@ void add_site_commands(command& line, const tool_settings& tool,
                "stop waiting after this long; the deployments go on");
   apply.flag("--prune", app.prune, "delete what the site does not have");
   apply.flag("--stopped", app.stopped,
-             "create apps without instances, and scale no others");
+             "create apps without instances and jobs suspended; scale or "
+             "resume no others");
   apply.flag("--force", app.force,
              "take over deployments that are in the way, accept missing "
-             "secrets, and set quota as "
+             "secrets, stop the runs of pruned jobs, and set quota as "
              "`quota set --force` does");
   apply.on_run([&tool, &app] {
     return static_cast<int>(apply_site(tool, app));

@@ -39,8 +39,12 @@ protected:
     read_site_text(text, "f.yaml", site);
     settle_site(site, "");
     const scheduler_queries ask{
-      {}, [&](const std::string&, const json_value& body) {
+      {},
+      [&](const std::string&, const json_value& body) {
         return post("/agora/site?dryRun=true" + flags, body);
+      },
+      [](const std::string&) {
+        return site_objects{};
       }};
     site_plan made;
     made.errors = site.errors;
@@ -370,7 +374,7 @@ TEST_F(SiteTest, ErrorsNameTheirFileAndCause) {
     {"cmd: x", "f.yaml: expected an object with an id"},
     {"id: a\ncmd: x\nid: b", "put a line with ---"},
     {"{kind: site, format: 2}", "reads only `format: 1`"},
-    {"{kind: job, id: a}", "kind must be"},
+    {"{kind: cron, id: a}", "kind must be"},
     {"[{id: a, cmd: x}, {id: /a, cmd: x}]", "is also defined in f.yaml"},
     {"[{id: a, cmd: x}, {id: a/b, cmd: x}]", "cannot lie below app /a"},
     {"{id: g, dependencies: [a], apps: [{id: a, cmd: x}]}", "cyclic"},

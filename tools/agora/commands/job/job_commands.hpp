@@ -1,0 +1,24 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "tools/agora/commands/app_commands.hpp"
+
+namespace agora {
+
+/// The arguments of `agora job`, beyond those in app_settings.
+struct job_settings {
+  /// Each is NAME=VALUE.
+  std::vector<std::string> parameters;
+  std::chrono::milliseconds wait_timeout = std::chrono::hours{24};
+  uint32_t limit = 20;
+  bool active = false;
+  std::optional<uint32_t> index;
+};
+
+/// Declares `job`, and `job` below `explain`.
+void add_job_commands(command& line, command& explain,
+                      const tool_settings& tool, app_settings& app,
+                      job_settings& job);
+
+} // namespace agora

@@ -1,0 +1,132 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/base/utf8.hpp"
+#include "tools/agora/commands/job/job_invocation.hpp"
+#include "tools/agora/output/job_views.hpp"
+#include "tools/agora/output/service_views.hpp"
+
+#include <algorithm>
+#include <set>
+#include <thread>
+
+namespace agora {
+
+namespace {
+
+/// Copies the output of a run's attempts, each once. It asks their agents,
+/// because the master forgets a task long before its sandbox is removed.
+struct attempt_copier {
+  const job_invocation& call;
+  cluster_client cluster{call.tool.masters, call.tool.timeout};
+  std::set<std::string> copied = {};
+  tool_exit worst = tool_exit::ok;
+
+  /// @returns false if standard output is closed.
+  bool copy_new(const json_value& run) {
+    auto attempts = run["attempts"].items();
+    std::erase_if(attempts, [&](const json_value& one) {
+      return (one["startedAt"].is_null() && one["endedAt"].is_null())
+             || (call.job.index && one["index"].number() != *call.job.index);
+    });
+    for (const auto& one : attempts) {
+      if (!copied.insert(one["taskId"].text()).second)
+        continue;
+      if (attempts.size() > 1)
+        print_text("==> " + printable(one["taskId"].text()) + " <==\n");
+      auto failed = copy(run, one);
+      if (failed)
+        worst = std::max(worst, report(failed));
+      if (failed && code_of(failed) == errc::io_failed)
+        return false;
+    }
+    return true;
+  }
+
+  status copy(const json_value& run, const json_value& attempt) {
+    file_request what;
+    what.framework.set_value(run["frameworkId"].text());
+    what.task.set_value(attempt["taskId"].text());
+    what.path = call.app.standard_error ? "stderr" : "stdout";
+    what.follow = call.app.follow && attempt["endedAt"].is_null();
+    what.answer_timeout = call.tool.timeout;
+    if (!what.follow)
+      what.failures_limit = what.away_limit = 0;
+    v1::AgentID agent;
+    agent.set_value(attempt["agentId"].text());
+    return cluster.read(agent, std::move(what), write_output);
+  }
+};
+
+/// The run that the argument names, or the job's latest one that has started.
+/// With --follow, it may still wait.
+result<json_value> find_logged_run(job_invocation& call) {
+  auto found = call.find_run_or_job();
+  if (!found || !(*found)["job"].is_null())
+    return found;
+  auto listed = call.api.get("/agora/runs?limit=1000&job=" + call.app.path());
+  if (!listed)
+    return listed;
+  for (const auto& run : (*listed)["runs"].items())
+    if (const auto& state = run["state"].text();
+        state != "SKIPPED" && (call.app.follow || state != "WAITING"))
+      return call.api.get(route_of_run(run));
+  return fail(errc::not_found, "no recent run of " + call.app.id
+                                 + " has started; see `agora explain job`");
+}
+
+} // namespace
+
+tool_exit list_jobs(job_invocation& call) {
+  return show_answer(
+    call.tool,
+    call.api.get_pages("/agora/jobs?prefix=" + call.app.path() + "&", "jobs"),
+    jobs_view);
+}
+
+tool_exit show_job(job_invocation& call) {
+  auto found = call.find_run_or_job();
+  return show_answer(call.tool, found,
+                     found && (*found)["job"].is_null() ? job_view : run_view);
+}
+
+tool_exit list_runs(job_invocation& call) {
+  if (call.job.limit == 0)
+    return report(fail(errc::invalid_config, "--limit: must be at least 1"));
+  std::string path
+    = call.job.active ? "/agora/runs?active=true&" : "/agora/runs?";
+  if (!call.app.id.empty())
+    path += "job=" + call.app.path() + "&";
+  return show_answer(
+    call.tool, call.api.get_pages(path, "runs", call.job.limit), runs_view);
+}
+
+tool_exit show_job_logs(job_invocation& call) {
+  constexpr std::chrono::milliseconds pause{200};
+  auto run = find_logged_run(call);
+  if (!run)
+    return report(run.error());
+  attempt_copier copier{call};
+  while (copier.copy_new(*run) && call.app.follow
+         && (*run)["endedAt"].is_null()) {
+    std::this_thread::sleep_for(pause);
+    if (auto now = call.api.get(route_of_run(*run)))
+      run = std::move(now);
+    else if (!is_passing_failure(now.error()))
+      return report(now.error());
+  }
+  if (copier.copied.empty())
+    return report(
+      fail(errc::not_found, "run " + (*run)["id"].text()
+                              + " has no record of a started task"
+                              + (call.job.index ? " with this index" : "")));
+  return copier.worst;
+}
+
+tool_exit explain_job(job_invocation& call) {
+  return show_answer(
+    call.tool,
+    explanation_of(call.api, call.tool, call.app.path(), "/agora/job-explain"),
+    explanation_view);
+}
+
+} // namespace agora

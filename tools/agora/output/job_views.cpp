@@ -1,0 +1,190 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agora/output/job_views.hpp"
+
+#include "runtime/base/text_file.hpp"
+#include "runtime/base/utf8.hpp"
+#include "runtime/calendar/time_zone.hpp"
+#include "runtime/calendar/utc_time.hpp"
+#include "runtime/yaml/yaml_writer.hpp"
+#include "tools/agora/output/change_views.hpp"
+#include "tools/agora/output/human.hpp"
+#include "tools/agora/output/service_views.hpp"
+#include "tools/agora/output/table.hpp"
+
+#include <algorithm>
+
+namespace agora {
+
+namespace {
+
+/// @param zone UTC stands in for one that this machine does not know.
+std::string job_time(const json_value& time, const std::string& zone = {}) {
+  auto since_epoch = parse_utc(time.text());
+  if (!since_epoch)
+    return {};
+  auto rules = time_zone::find(zone);
+  return (rules ? *rules : time_zone{})
+    .format("%Y-%m-%d %H:%M:%S %Z", *since_epoch);
+}
+
+/// In the schedule's zone, so that they can be compared with its text.
+json_array next_times_of(const json_value& job) {
+  return to_json_array(job["nextTimes"].items(), [&](const json_value& time) {
+    return job_time(time, job["timezone"].text());
+  });
+}
+
+/// How long a run or an attempt has run.
+std::string run_duration(const json_value& run, const view_style& style) {
+  auto start = parse_utc(run["startedAt"].text());
+  auto end = parse_utc(run["endedAt"].text());
+  if (!start)
+    return {};
+  return human_duration(
+    end ? *end - *start
+        : std::chrono::duration_cast<std::chrono::milliseconds>(
+            std::chrono::nanoseconds{style.now_ns})
+            - *start);
+}
+
+std::string number_if_set(const json_value& number) {
+  return number.is_null() ? "" : to_json(number);
+}
+
+table_cell run_status(const json_value& run) {
+  auto text = ascii_lower(run["state"].text());
+  auto meaning = text == "succeeded"        ? tone::good
+                 : text == "failed"         ? tone::bad
+                 : run["endedAt"].is_null() ? tone::warning
+                                            : tone::dim;
+  const auto& array = run["array"];
+  if (!array.is_null() && text != "skipped")
+    text += " " + to_json(array["succeeded"]) + "/" + to_json(array["count"]);
+  if (array["failed"].number() > 0 && run["endedAt"].is_null())
+    text += " (" + to_json(array["failed"]) + " failed)";
+  if (run["startedLate"].is_true())
+    text += ", started late";
+  return {text, meaning};
+}
+
+std::string job_trigger(const json_value& job) {
+  auto text = job["after"].items().empty()
+                ? job["schedule"].text()
+                : "after " + joined_items(job["after"], ", ");
+  return (text.empty() ? "manually" : text)
+         + (job["suspended"].is_true() ? " (suspended)" : "");
+}
+
+std::string outcome_count(const json_value& count, const json_value& last) {
+  return to_json(count) + (last.is_null() ? "" : ", last at " + job_time(last));
+}
+
+} // namespace
+
+std::string jobs_view(const json_value& listed, const view_style& style) {
+  table rows{{{"ID"},
+              {"STARTS"},
+              {"NEXT"},
+              {"ACTIVE", true},
+              {"LAST RUN"},
+              {"LAST SUCCESS"}}};
+  for (const auto& job : listed["jobs"].items())
+    rows.add({job["id"].text(), job_trigger(job),
+              joined_items(next_times_of(job)), to_json(job["activeRuns"]),
+              run_status(job["lastRun"]), job_time(job["lastSuccessAt"])});
+  return rows.empty() ? "no jobs\n" : rows.render(style.colour);
+}
+
+std::string job_view(const json_value& job, const view_style&) {
+  const auto& last = job["lastRun"];
+  return field_line("job", job["id"].text())
+         + field_line("starts", job_trigger(job))
+         + field_line("next", joined_items(next_times_of(job), ", "))
+         + field_line("followed by", joined_items(job["followers"], ", "))
+         + field_line("active runs", to_json(job["activeRuns"]))
+         + field_line("last run", last.is_null() ? ""
+                                                 : last["id"].text() + ": "
+                                                     + run_status(last).text)
+         + field_line("successes",
+                      outcome_count(job["successCount"], job["lastSuccessAt"]))
+         + field_line("failures",
+                      outcome_count(job["failureCount"], job["lastFailureAt"]))
+         + "\n" + to_yaml(job["definition"]);
+}
+
+std::string deployed_jobs_view(const json_value& answer,
+                               const view_style& style) {
+  table rows{{{"ID"}, {"CHANGE"}, {"STARTS"}, {"NEXT"}}};
+  for (const auto& job : answer["jobs"].items()) {
+    auto times = next_times_of(job);
+    rows.add({job["id"].text(), job["action"].text(), job_trigger(job),
+              times.empty() ? "" : times[0].text()});
+    for (size_t i = 1; i < times.size(); ++i)
+      rows.add({"", "", "", times[i].text()});
+  }
+  auto changes = changes_view(answer["changes"].items(), style);
+  return rows.render(style.colour) + (changes.empty() ? "" : "\n" + changes);
+}
+
+std::string runs_view(const json_value& listed, const view_style& style) {
+  table rows{{{"RUN"},
+              {"JOB"},
+              {"STATE"},
+              {"TRIGGER"},
+              {"PLANNED"},
+              {"TOOK", true},
+              {"REASON"}}};
+  for (const auto& run : listed["runs"].items())
+    rows.add({run["id"].text(), run["job"].text(), run_status(run),
+              ascii_lower(run["trigger"].text()), job_time(run["plannedAt"]),
+              run_duration(run, style), run["reason"].text()});
+  return rows.empty() ? "no runs\n"
+                      : rows.render(style.colour)
+                          + (listed["next"].is_null()
+                               ? ""
+                               : "There are more; raise --limit.\n");
+}
+
+std::string run_view(const json_value& run, const view_style& style) {
+  auto text = field_line("run", run["id"].text())
+              + field_line("job", run["job"].text())
+              + field_line("state", run_status(run).text)
+              + field_line("reason", run["reason"].text())
+              + field_line("failed", run["array"]["failedIndexes"].text())
+              + field_line("trigger", ascii_lower(run["trigger"].text()))
+              + field_line("planned", job_time(run["plannedAt"]))
+              + field_line("started", job_time(run["startedAt"]))
+              + field_line("ended", job_time(run["endedAt"]));
+  for (const auto& [name, value] : run["parameters"].members())
+    text += field_line("parameter", name + "=" + value.text());
+  table rows{{{"TASK"},
+              {"INDEX", true},
+              {"ATTEMPT", true},
+              {"STATE"},
+              {"HOST"},
+              {"TOOK", true},
+              {"MESSAGE"}}};
+  for (const auto& one : run["attempts"].items())
+    rows.add({one["taskId"].text(), number_if_set(one["index"]),
+              number_if_set(one["number"]), one["state"].text(),
+              one["host"].text(), run_duration(one, style),
+              one["message"].text()});
+  return rows.empty() ? text : text + "\n" + rows.render(style.colour);
+}
+
+std::string workflow_progress(const json_value& workflow) {
+  const auto& runs = workflow["runs"].items();
+  auto is_active = [](const json_value& run) {
+    return run["endedAt"].is_null();
+  };
+  auto active = std::ranges::count_if(runs, is_active);
+  auto text = std::to_string(std::ssize(runs) - active) + " ended";
+  if (auto first = std::ranges::find_if(runs, is_active); first != runs.end())
+    text += ", " + (*first)["job"].text() + " " + run_status(*first).text;
+  if (active > 1)
+    text += ", and " + std::to_string(active - 1) + " more";
+  return printable(text);
+}
+
+} // namespace agora

@@ -1,0 +1,27 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/json/json_value.hpp"
+#include "tools/agora/output/views.hpp"
+
+// The answers of the jobs API, for people. docs/jobs-api.md has their keys.
+
+namespace agora {
+
+/// Of {jobs}.
+std::string jobs_view(const json_value& listed, const view_style& style);
+std::string job_view(const json_value& job, const view_style& style);
+
+/// Of the answer to PUT /agora/jobs.
+std::string deployed_jobs_view(const json_value& answer,
+                               const view_style& style);
+
+/// Of {runs}: a list, or a workflow.
+std::string runs_view(const json_value& listed, const view_style& style);
+std::string run_view(const json_value& run, const view_style& style);
+
+/// "1 ended, /etl/convert running 37/100 (2 failed)".
+std::string workflow_progress(const json_value& workflow);
+
+} // namespace agora
