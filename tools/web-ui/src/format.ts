@@ -34,16 +34,33 @@ function toDate(time: number | string): Date {
   return new Date(typeof time === "number" ? time * 1000 : time);
 }
 
-export function ago(time: number | string): string {
-  const seconds = Math.max(0, (Date.now() - toDate(time).getTime()) / 1000);
+export function duration(milliseconds: number): string {
+  const seconds = Math.max(0, milliseconds / 1000);
   const [size, unit] = seconds < 120 ? [1, "s"] : seconds < 7200 ? [60, "min"]
     : seconds < 172_800 ? [3600, "h"] : [86_400, "d"];
-  return time ? `${Math.floor(seconds / size)} ${unit} ago` : "–";
+  return `${Math.floor(seconds / size)} ${unit}`;
+}
+
+export function ago(time?: number | string): string {
+  return time ? `${duration(Date.now() - toDate(time).getTime())} ago` : "–";
+}
+
+export function until(time?: string): string {
+  return time ? `in ${duration(Date.parse(time) - Date.now())}` : "–";
 }
 
 /** In the browser's time zone; Swedish has the order of ISO 8601. */
 export function dateTime(time: number | string): string {
   return toDate(time).toLocaleString("sv");
+}
+
+/** With the zone's name. The browser's stands in for one that it lacks. */
+export function zonedTime(time: string, timeZone?: string): string {
+  try {
+    return toDate(time).toLocaleString("sv", {timeZone, timeZoneName: "short"});
+  } catch {
+    return zonedTime(time);
+  }
 }
 
 export function matches(search: string, ...texts: string[]): boolean {

@@ -7,7 +7,7 @@ import {link} from "./route";
 
 /** The page, its name, and the key that opens it after "g". */
 export const sections = [
-  ["overview", "Overview", "o"], ["apps", "Apps", "a"],
+  ["overview", "Overview", "o"], ["apps", "Apps", "a"], ["jobs", "Jobs", "j"],
   ["tasks", "Tasks", "t"], ["agents", "Agents", "n"],
   ["frameworks", "Frameworks", "f"], ["reservations", "Reservations", "r"],
   ["endpoints", "Endpoints", "e"],

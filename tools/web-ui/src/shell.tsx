@@ -16,8 +16,11 @@ import {Credentials} from "./pages/credentials";
 import {Editor} from "./pages/editor";
 import {Endpoints} from "./pages/endpoints";
 import {FrameworkPage, Frameworks} from "./pages/frameworks";
+import {JobPage} from "./pages/job";
+import {Jobs} from "./pages/jobs";
 import {Overview} from "./pages/overview";
 import {Reservations} from "./pages/reservations";
+import {RunPage} from "./pages/run";
 import {Search} from "./pages/search";
 import {TaskPage} from "./pages/task";
 import {Tasks} from "./pages/tasks";
@@ -29,7 +32,11 @@ const pages = new Map<string, FunctionComponent<{status: Live<Status>}>>(
     overview: Overview, apps: Apps, app: AppPage, edit: Editor, tasks: Tasks,
     task: TaskPage, agents: Agents, agent: AgentPage, frameworks: Frameworks,
     framework: FrameworkPage, reservations: Reservations, endpoints: Endpoints,
-    credentials: Credentials, search: Search}));
+    credentials: Credentials, search: Search, jobs: Jobs, job: JobPage,
+    run: RunPage}));
+
+/** The pages whose names do not say which section they are in. */
+const owners = new Map([["edit", "app"], ["run", "job"]]);
 
 function Staleness({status}: {status: Live<Status>}) {
   const [, redraw] = useState({});
@@ -101,7 +108,7 @@ export function Shell({onLogout}: {onLogout: () => void}) {
         aria-label="Search" value={page === "search" ? parameter("q") : ""}
         onInput={(event) => search(event.currentTarget.value)}/>
       <nav>{sections.map(([name, text]) => <a href={link(name)}
-        aria-current={name.startsWith(page === "edit" ? "app" : page)}>
+        aria-current={name.startsWith(owners.get(page) ?? page)}>
         {text}
       </a>)}
       {who.secure && who.level === "admin" && <a href={link("credentials")}

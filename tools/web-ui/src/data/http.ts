@@ -54,14 +54,15 @@ function refusal(status: number, text: string): ApiError {
 }
 
 export async function send(method: string, path: string, body?: string,
-  signal = AbortSignal.timeout(slowTimeoutMs)): Promise<Response> {
+  signal = AbortSignal.timeout(slowTimeoutMs),
+  more: Record<string, string> = {}): Promise<Response> {
   // Ids come from links and from tenants' schedulers. The browser would resolve
   // "..", and send the request to another tenant.
   if (/^[^?]*\/\.\.?(\/|\?|$)/.test(path)) {
     throw new ApiError(400, "An id may not have “.” or “..” as a part");
   }
   const token = sessionStorage.getItem("token");
-  const headers = new Headers({"Content-Type": "application/json"});
+  const headers = new Headers({"Content-Type": "application/json", ...more});
   if (token) {
     headers.set("Authorization", `Bearer ${token}`);
   }

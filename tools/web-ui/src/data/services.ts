@@ -176,10 +176,13 @@ export interface Gathered<T> {
   failures: string[];
 }
 
-/** Asks one service framework, or all if `only` is empty. */
+/**
+ * Asks one service framework, or all if `only` is empty.
+ * @param key Changes when `load` asks for something else.
+ */
 export function useGathered<T>(only: string,
-  load: (framework: string) => Promise<T[]>) {
-  return useLive<Gathered<T>>(only, async (show) => {
+  load: (framework: string) => Promise<T[]>, key = "") {
+  return useLive<Gathered<T>>(only + key, async (show) => {
     const frameworks = await loadFrameworks();
     const asked = frameworks.filter((one) =>
       one.serves_apps && (!only || one.id === only));
@@ -225,10 +228,12 @@ export interface Explanation {
   summary: string;
   reasons: string[];
   suspectTask?: string;
+  frameworkId?: string;
   agents: {agentId: string, host: string, reasons: string[]}[];
 }
 
-export function useExplanation({framework, id}: ServiceKey) {
-  const url = `${servicesApi(framework)}/agora/explain${encodePath(id)}`;
+export function useExplanation({framework, id}: Omit<ServiceKey, "kind">,
+  route = "explain") {
+  const url = `${servicesApi(framework)}/agora/${route}${encodePath(id)}`;
   return useLive(url, () => get<Explanation>(url));
 }

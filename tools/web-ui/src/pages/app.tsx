@@ -4,13 +4,13 @@ import {useFrameworkName, usePermissions} from "../data/cluster";
 import {encodePath, get, send, withQuery} from "../data/http";
 import {useLive, useServiceEvents} from "../data/live";
 import {type Instance, loadDefinition, loadService, needsAttention,
-  type Service, servicesApi, serviceUrl, useExplanation}
-  from "../data/services";
+  type Service, servicesApi, serviceUrl} from "../data/services";
 import {ago, amounts, counted, dateTime} from "../format";
 import {Action, Ending} from "../parts/action";
 import {Table} from "../parts/table";
-import {Badge, Bar, Card, currentTab, Facts, Heading, Lines, Loaded, Pairs,
-  Tabs} from "../parts/widgets";
+import {Why} from "../parts/why";
+import {Badge, Bar, Card, currentTab, Facts, Heading, Loaded, Pairs, Tabs}
+  from "../parts/widgets";
 import {link, serviceInUrl, serviceLink} from "../route";
 import {LostVolumes} from "./deleted";
 import {Versions} from "./versions";
@@ -106,27 +106,6 @@ function Deployment({app}: {app: Service}) {
   </Card>;
 }
 
-function Why({app}: {app: Service}) {
-  return <Card title="Explanation">
-    <Loaded live={useExplanation(app)}>{(why) => <>
-      <div class="padded">
-        <strong>{why.summary}</strong>
-        <Lines of={why.reasons}/>
-        {why.suspectTask && <a href={link("task",
-          {framework: app.framework, id: why.suspectTask, file: "stderr"})}>
-          Read the output of the failing task
-        </a>}
-      </div>
-      {why.agents.length > 0 && <Table rows={why.agents} empty="" columns={[
-        {name: "Agent", width: 25, cell: (one) =>
-          <a href={link("agent", {id: one.agentId})}>{one.host}</a>},
-        {name: "Why its offer did not fit",
-          text: (one) => one.reasons.join("; ")},
-      ]}/>}
-    </>}</Loaded>
-  </Card>;
-}
-
 function Instances({app}: {app: Service}) {
   const order = (one: Instance) => one.number ?? Date.parse(one.since);
   return <Card><Table
@@ -183,7 +162,7 @@ export function AppPage() {
           <code class="clamped">{app.command}</code>,
       }}/></Card>
       <Deployment app={app}/>
-      {needsAttention(app) && <Why app={app}/>}
+      {needsAttention(app) && <Why of={app}/>}
       <Tabs names={tabs}/>
       {tab === "instances" ? <Instances app={app}/>
         : tab === "versions" ? <Versions app={app}/>

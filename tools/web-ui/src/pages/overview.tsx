@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import {type Framework, type Status, type Usage} from "../data/cluster";
 import {get} from "../data/http";
+import {useJobs} from "../data/jobs";
 import {type Live, useLive} from "../data/live";
 import {needsAttention, type Service, useExplanation, useServices}
   from "../data/services";
@@ -31,7 +32,8 @@ function AppProblem({app, tenant}: {app: Service, tenant?: Framework}) {
   </li>;
 }
 
-function problemsOf(status: Status, frameworks: Framework[]) {
+function problemsOf(status: Status, frameworks: Framework[],
+  failedJobs: number) {
   const lost = status.agents_detached + status.agents_unreachable;
   const problem = (state: string, href: string, name: string, why: string) =>
     <li><Badge state={state}/><div><a href={href}>{name}</a> {why}</div></li>;
@@ -60,11 +62,15 @@ function problemsOf(status: Status, frameworks: Framework[]) {
     ...frameworks.filter((one) => one.state === "disconnected").map((one) =>
       problem(one.state, link("framework", {id: one.id}), one.name,
         `has no scheduler, and ${counted(one.tasks, "task")}.`)),
+    ...failedJobs ? [problem("failed", link("jobs", {failing: "true"}),
+      counted(failedJobs, "job"), "whose last run failed.")] : [],
   ];
 }
 
 export function Overview({status: live}: {status: Live<Status>}) {
   const services = useServices();
+  const failedJobs = useJobs({failing: "true", limit: 1}).data?.items
+    .reduce((sum, one) => sum + one.total, 0) ?? 0;
   const usage = useLive("usage", () =>
     get<{samples: (Usage & {time: number})[]}>("/agora/usage"), 5000);
   const tile = (page: string, label: string, value?: number) =>
@@ -92,7 +98,7 @@ export function Overview({status: live}: {status: Live<Status>}) {
       </div>
       <Card title="Needs attention">
         <Loaded live={services}>{({frameworks, items, failures}) => {
-          const others = problemsOf(status, frameworks);
+          const others = problemsOf(status, frameworks, failedJobs);
           const apps = items.filter(needsAttention);
           return <>
             <Warnings of={failures}/>

@@ -11,6 +11,10 @@ import {Table} from "../parts/table";
 import {Card, Choice, Empty, Failure, Loaded} from "../parts/widgets";
 import {linkWith, parameter} from "../route";
 
+/** What finds a task's files, also after the master has forgotten it. */
+type Sandbox
+  = Pick<Task, "id" | "framework_id" | "agent_id" | "executor_id" | "ended">;
+
 /** How much of a file's end is shown. */
 const tailBytes = 256 * 1024;
 
@@ -18,12 +22,13 @@ const tailBytes = 256 * 1024;
 // eslint-disable-next-line no-control-regex
 const escapes = /\x1b\[[0-?]*[ -/]*[@-~]/g;
 
-export function agentApi(task: Task): string {
+export function agentApi(task: Sandbox): string {
   return `/agora/agent/${encodeURIComponent(task.agent_id)}`;
 }
 
 /** A custom executor's task has no sandbox of its own, but a pod's task has. */
-function askSandbox(task: Task, route: string, path: string, query?: Query) {
+function askSandbox(task: Sandbox, route: string, path: string,
+  query?: Query) {
   const ask = (owner: string) => send("GET", withQuery(
     `${agentApi(task)}/files/${route}`, {...query, path: `/frameworks/${
       task.framework_id}/executors/${owner}/runs/latest/${path}`}));
@@ -33,7 +38,7 @@ function askSandbox(task: Task, route: string, path: string, query?: Query) {
 }
 
 /** Follows a file as it grows. Needs a `key` that changes with the file. */
-function Tail({task, file}: {task: Task, file: string}) {
+function Tail({task, file}: {task: Sandbox, file: string}) {
   const kept = useRef({end: 0, text: ""});
   const view = useRef<HTMLPreElement>(null);
   const follows = useRef(true);
@@ -76,7 +81,7 @@ function Tail({task, file}: {task: Task, file: string}) {
 }
 
 /** A link cannot carry the token, so the page fetches the file itself. */
-function Download({task, file}: {task: Task, file: string}) {
+function Download({task, file}: {task: Sandbox, file: string}) {
   const [error, setError] = useState<ApiError>();
   const download = async () => {
     const response = await askSandbox(task, "download", file);
@@ -95,16 +100,16 @@ function Download({task, file}: {task: Task, file: string}) {
   </>;
 }
 
-export function Logs({task}: {task: Task}) {
+export function Logs({task, title}: {task: Sandbox, title?: string}) {
   const file = parameter("file") || "stdout";
-  return <Card tools={<>
+  return <Card title={title} tools={<>
     <Choice name="file" label="Stream"
       options={[["stdout", "stdout"], ["stderr", "stderr"]]}/>
     <Download task={task} file={file}/>
   </>}><Tail key={file} task={task} file={file}/></Card>;
 }
 
-function Directory({task, path}: {task: Task, path: string}) {
+function Directory({task, path}: {task: Sandbox, path: string}) {
   const live = useLive(path, async () => {
     const files: {
       path: string, mode: string, size: number, mtime: number, uid: string,
@@ -127,7 +132,7 @@ function Directory({task, path}: {task: Task, path: string}) {
     ]}/>}</Loaded>;
 }
 
-export function Files({task}: {task: Task}) {
+export function Files({task}: {task: Sandbox}) {
   const [path, file] = [parameter("path"), parameter("file")];
   const folders = path.split("/").slice(0, -1);
   return <Card tools={<>

@@ -36,17 +36,21 @@ export function Card({title, tools, children}: {
 }
 
 const tones: [string, RegExp][] = [
-  ["good", /^(healthy|running|active|connected|leader|ready)$/],
+  ["good", /^(healthy|running|active|connected|leader|ready|succeeded)$/],
   ["busy", /^(deploying|staging|starting|killing|draining|stopping|learner)$/],
+  ["busy", /^in progress$/],
   ["warn", /^(waiting|degraded|detached|awaited|deactivated|drained)$/],
   ["warn", /^unknown$/],
   ["bad", /^(unhealthy|failed|error|lost|dropped|gone|unreachable|disconn)/],
   ["bad", /^diverged$/],
 ];
 
+export function toneOf(state: string): string {
+  return tones.find(([, states]) => states.test(state))?.[0] ?? "";
+}
+
 export function Badge({state}: {state: string}) {
-  const tone = tones.find(([, states]) => states.test(state))?.[0] ?? "";
-  return <span class={`badge ${tone}`}>{state}</span>;
+  return <span class={`badge ${toneOf(state)}`}>{state}</span>;
 }
 
 export function Bar({part, tone = ""}: {part: number, tone?: string}) {

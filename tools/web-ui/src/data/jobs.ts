@@ -1,0 +1,126 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+// The answers of docs/jobs-api.md.
+import {type ApiError, encodePath, get, type Query, send, withQuery}
+  from "./http";
+import {useLive} from "./live";
+import {type Definition, schedulerTimeoutMs, servicesApi, useGathered}
+  from "./services";
+
+export interface Timed {
+  startedAt?: string;
+  endedAt?: string;
+}
+
+export interface Attempt extends Timed {
+  taskId: string;
+  index?: number;
+  number: number;
+  state: string;
+  agentId: string;
+  host: string;
+  message?: string;
+}
+
+export interface Run extends Timed {
+  id: string;
+  job: string;
+  trigger: string;
+  state: string;
+  reason?: string;
+  parameters?: Record<string, string>;
+  plannedAt: string;
+  startedLate?: boolean;
+  createdAt?: string;
+  array?: {
+    count: number, running: number, succeeded: number, failedIndexes?: string,
+  };
+  /** Lists lack these two. */
+  frameworkId?: string;
+  attempts?: Attempt[];
+}
+
+export interface Job {
+  id: string;
+  schedule?: string;
+  timezone?: string;
+  suspended: boolean;
+  after?: string[];
+  nextTimes?: string[];
+  activeRuns: number;
+  successCount: number;
+  failureCount: number;
+  lastSuccessAt?: string;
+  lastRun?: Run;
+  recentStates?: string[];
+  /** Lists lack these two. */
+  followers?: string[];
+  definition?: Definition & {
+    description?: string, parameters?: Record<string, string>,
+  };
+}
+
+/** Names a job or a run. */
+export interface JobKey {
+  /** The id of the service framework whose port its scheduler shares. */
+  framework: string;
+  id: string;
+}
+
+export function jobsUrl(route: string, {framework, id}: JobKey): string {
+  return `${servicesApi(framework)}/agora/${route}${
+    id && `/${encodePath(id.replace(/^\//, ""))}`}`;
+}
+
+export function useAnswer<T>(url: string, query: Query = {}) {
+  return useLive(withQuery(url, query), () => get<T>(url, query), 2000);
+}
+
+/** The first page of one scheduler's jobs. */
+export interface JobList {
+  framework: string;
+  jobs: Job[];
+  total: number;
+}
+
+/** A search that begins with "/" also finds jobs beyond the first page. */
+export function useJobs({only = "", search = "", failing = "", limit = 1000}) {
+  const query = {prefix: search.startsWith("/") ? search : "", failing, limit};
+  return useGathered(only, (framework) =>
+    get<JobList>(jobsUrl("jobs", {framework, id: ""}), query,
+      schedulerTimeoutMs).then((list) => [{...list, framework}],
+      // An older scheduler has no jobs.
+      (error: ApiError) => error.status === 404 ? [] : Promise.reject(error)),
+  JSON.stringify(query));
+}
+
+/** By request, the keys of those whose outcome is unknown. */
+const unanswered = new Map<string, string>();
+
+/** Starts or retries a run. A repeat after a lost answer starts no second. */
+export async function startRun(url: string, body?: object): Promise<Run> {
+  const text = JSON.stringify(body);
+  const key = unanswered.get(url + text)
+    ?? crypto.getRandomValues(new Uint32Array(4)).join("-");
+  unanswered.set(url + text, key);
+  const run: Run = await (await send("POST", url, text, undefined,
+    {"Idempotency-Key": key})).json();
+  unanswered.delete(url + text);
+  return run;
+}
+
+/** An app that is "running" is green, which would look like a success here. */
+export function runState(state: string): string {
+  return state === "RUNNING" ? "in progress" : state.toLowerCase();
+}
+
+export function jobState({activeRuns, suspended, lastRun}: Job): string {
+  if (activeRuns) {
+    return runState(lastRun && !lastRun.endedAt ? lastRun.state : "RUNNING");
+  }
+  return suspended ? "suspended" : runState(lastRun?.state ?? "new");
+}
+
+export function triggerOf({schedule, after}: Job): string {
+  return after?.length ? `after ${after.join(", ")}` : schedule || "manually";
+}

@@ -1,0 +1,105 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+import {taskState, usePermissions} from "../data/cluster";
+import {send} from "../data/http";
+import {type JobKey, jobsUrl, type Run, runState, startRun, useAnswer}
+  from "../data/jobs";
+import {dateTime, number} from "../format";
+import {Action} from "../parts/action";
+import {Table} from "../parts/table";
+import {Timeline, took} from "../parts/timeline";
+import {Why} from "../parts/why";
+import {Badge, Bar, Card, Facts, Heading, Loaded, Pairs}
+  from "../parts/widgets";
+import {link, linkWith, parameter, serviceInUrl} from "../route";
+import {Logs} from "./sandbox";
+
+function Actions({framework, run}: {framework: string, run: Run}) {
+  const url = jobsUrl("runs", {framework, id: run.id});
+  const retry = async () => {
+    const {id} = await startRun(`${url}/retry`);
+    location.hash = link("run", {framework, id});
+  };
+  return <>
+    {!run.endedAt && <Action label="Stop" title="Stop this run?" danger
+      change={() => send("POST", `${url}/kill`)}>
+      <p>This kills its tasks. The jobs that follow it do not start.</p>
+    </Action>}
+    {["FAILED", "KILLED"].includes(run.state)
+      && <Action label="Retry" title="Retry this run?" change={retry}>
+        <p>This repeats what has not succeeded, and then runs the jobs that
+          follow.</p>
+      </Action>}
+  </>;
+}
+
+function Workflow(key: JobKey) {
+  const {runs = []}
+    = useAnswer<{runs: Run[]}>(`${jobsUrl("runs", key)}/workflow`).data ?? {};
+  return runs.length < 2 ? null : <Card title="Workflow">
+    <Timeline framework={key.framework} runs={runs}/>
+  </Card>;
+}
+
+function Attempts({run}: {run: Run}) {
+  const attempts = [...run.attempts ?? []].reverse();
+  const shown = attempts.find((one) => one.taskId === parameter("task"))
+    ?? attempts.find((one) =>
+      run.state === "FAILED" && one.state !== "TASK_FINISHED")
+    ?? attempts.find((one) => one.startedAt ?? one.endedAt);
+  return <>
+    {shown && <Logs key={shown.taskId} title={`Output of ${shown.taskId}`}
+      task={{id: shown.taskId, framework_id: run.frameworkId ?? "",
+        agent_id: shown.agentId, executor_id: "", ended: !!shown.endedAt}}/>}
+    <Card title="Latest attempts">
+      <Table rows={attempts} empty="No task has been launched." columns={[
+        {name: "Attempt", width: 22, order: (one) => one.index ?? one.number,
+          cell: (one) => <a href={linkWith({task: one.taskId})}
+            aria-current={one === shown}>
+            {run.array && `index ${one.index}, `}attempt {one.number}
+          </a>},
+        {name: "State", order: taskState,
+          cell: (one) => <Badge state={taskState(one)}/>},
+        {name: "Agent", order: (one) => one.host, cell: (one) =>
+          <a href={link("agent", {id: one.agentId})}>{one.host}</a>},
+        {name: "Took", width: 9, cell: took},
+        {name: "Message", width: 38, text: (one) => one.message ?? ""},
+      ]}/>
+    </Card>
+  </>;
+}
+
+export function RunPage() {
+  const key = serviceInUrl();
+  const {framework} = key;
+  const live = useAnswer<Run>(jobsUrl("runs", key));
+  const {operate} = usePermissions();
+  const job = live.data?.job;
+  return <>
+    <Heading title={key.id} state={live.data && runState(live.data.state)}
+      above={job
+        && <a href={link("job", {framework, id: job})}>Runs of {job}</a>}>
+      {operate && live.data && <Actions framework={framework} run={live.data}/>}
+    </Heading>
+    <Loaded live={live}>{(run) => <>
+      <Card><Facts of={{
+        "Trigger": run.trigger.toLowerCase(),
+        "Planned": dateTime(run.plannedAt),
+        "Started": run.startedAt && dateTime(run.startedAt)
+          + (run.startedLate ? ", after its deadline" : ""),
+        "Took": took(run),
+        "Succeeded": run.array && <span class="meter">
+          <Bar part={run.array.succeeded / run.array.count} tone="good"/>
+          {number(run.array.succeeded)} of {number(run.array.count)}
+        </span>,
+        "Failed indexes": run.array?.failedIndexes,
+        "Parameters": run.parameters && <Pairs of={run.parameters}/>,
+        "Reason": run.reason,
+      }}/></Card>
+      {run.state === "WAITING"
+        && <Why of={{framework, id: run.job}} route="job-explain"/>}
+      <Workflow {...key}/>
+      <Attempts run={run}/>
+    </>}</Loaded>
+  </>;
+}

@@ -1,0 +1,30 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+import {type ServiceKey, useExplanation} from "../data/services";
+import {link} from "../route";
+import {Table} from "./table";
+import {Card, Lines, Loaded} from "./widgets";
+
+/** What an app or a job waits for, or why it failed. */
+export function Why({of, route}: {
+  of: Omit<ServiceKey, "kind">, route?: string,
+}) {
+  return <Card title="Explanation">
+    <Loaded live={useExplanation(of, route)}>{(why) => <>
+      <div class="padded">
+        <strong>{why.summary}</strong>
+        <Lines of={why.reasons}/>
+        {why.suspectTask && <a href={link("task", {id: why.suspectTask,
+          framework: why.frameworkId || of.framework, file: "stderr"})}>
+          Read the output of the failing task
+        </a>}
+      </div>
+      {why.agents.length > 0 && <Table rows={why.agents} empty="" columns={[
+        {name: "Agent", width: 25, cell: (one) =>
+          <a href={link("agent", {id: one.agentId})}>{one.host}</a>},
+        {name: "Why its offer did not fit",
+          text: (one) => one.reasons.join("; ")},
+      ]}/>}
+    </>}</Loaded>
+  </Card>;
+}
