@@ -17,7 +17,10 @@ status authorize_kind(const principal_ptr& who, session::PeerKind kind,
     case session::REPLICA:
       return authorize(who, permission::replicate);
     case session::SCHEDULER:
-      return authorize(who, permission::operate, who->role());
+      // A balancer only watches placements; SUBSCRIBE has a check of its own.
+      return who->level() == session::Principal::BALANCER
+               ? authorize(who, permission::balance)
+               : authorize(who, permission::operate, who->role());
     case session::EXECUTOR:
       // The agent knows which executors were started without a token.
       return is_local && who->level() == session::Principal::ANONYMOUS

@@ -63,6 +63,13 @@ void master_machine::handle(const call_origin& from,
       return; // A retry that crossed the answer.
     return frameworks_.subscribe(from, *call.mutable_subscribe());
   }
+  if (!framework && call.type() == v1::scheduler::Call::WATCH_FRAMEWORKS
+      && call.watch_frameworks().whole_cluster()
+      && call.watch_frameworks().with_placements()) {
+    if (auto refusal = watches_.begin_for_balancer(session))
+      frameworks_.refuse(session, text_of(refusal), code_of(refusal));
+    return;
+  }
   if (!framework)
     return frameworks_.refuse(session,
                               name + " came before the framework subscribed");

@@ -82,6 +82,7 @@ void master_machine::session_lost(const session_down& down) {
   context_.watchers.erase(down.number);
   context_.sending.erase(down.number);
   context_.rotation.service_sessions.erase(down.number);
+  context_.rotation.watch_sessions.erase(down.number);
   tasks_.session_lost(down.number);
   agents_.session_lost(down.number, down.reason, down.silent_for);
   frameworks_.session_lost(down.number, down.reason);

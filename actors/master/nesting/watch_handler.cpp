@@ -39,6 +39,9 @@ void watch_handler::drop_ended_watches() {
   std::erase_if(cluster_, [this](const auto& entry) {
     return context_.frameworks.session_of(entry.first) != entry.second.session;
   });
+  std::erase_if(balancers_, [this](const auto& entry) {
+    return !context_.open_sessions.contains(entry.first);
+  });
 }
 
 void watch_handler::begin(const framework_id& watcher, const call_origin& from,
@@ -74,14 +77,8 @@ void watch_handler::begin(const framework_id& watcher, const call_origin& from,
     for (const auto& entry : grants_)
       *report_for(from.session).add_grants() = entry.second;
     context_.state.for_each_framework(add);
-    if (asked.with_placements()) {
-      // Even an empty list tells this master from an older one.
-      report_for(from.session).mutable_placements();
-      context_.state.for_each_agent([&](const agent_record& one) {
-        report_placement(from.session, one.id);
-        return true;
-      });
-    }
+    if (asked.with_placements())
+      report_agents(from.session);
     return continue_snapshot(cluster_[watcher]
                              = {from.session, asked.with_placements()});
   }
@@ -91,6 +88,47 @@ void watch_handler::begin(const framework_id& watcher, const call_origin& from,
   report_networks(watcher, from.session);
   report_for(from.session).set_ends_snapshot(true);
   parents_[watcher] = from.session;
+}
+
+status watch_handler::begin_for_balancer(session_number session) {
+  if (auto denied
+      = authorize(context_.principal_of(session), permission::balance)) {
+    context_.audit_refusal(session, "watch_frameworks", "placements", denied);
+    return denied;
+  }
+  drop_ended_watches();
+  if (balancers_.size() >= balancer_watches_limit)
+    return fail(errc::limit_reached, "too many balancers watch the placements");
+  context_.rotation.watch_sessions.insert(session);
+  context_.out.to_scheduler(session, v1::scheduler::Event::FRAMEWORKS)
+    .mutable_frameworks()
+    ->set_begins_snapshot(true);
+  context_.state.for_each_framework([&](const framework_record& one) {
+    if (!one.has_ended())
+      report_to_balancer(session, one);
+    return true;
+  });
+  report_agents(session);
+  balancers_[session] = {session, true};
+  return {};
+}
+
+void watch_handler::report_to_balancer(session_number session,
+                                       const framework_record& framework) {
+  auto& added = *report_for(session).add_frameworks()
+    = describe_framework(context_, framework);
+  // It holds a definition, which a balancer's token may not read.
+  if (added.has_lineage())
+    added.mutable_lineage()->clear_recovery_data();
+}
+
+void watch_handler::report_agents(session_number session) {
+  // Even an empty list tells this master from an older one.
+  report_for(session).mutable_placements();
+  context_.state.for_each_agent([&](const agent_record& one) {
+    report_placement(session, one.id);
+    return true;
+  });
 }
 
 void watch_handler::continue_snapshot(cluster_watch& watch) {
@@ -109,7 +147,7 @@ void watch_handler::continue_snapshot(cluster_watch& watch) {
       }
       if (watch.with_placements)
         report_placement(watch.session, at->second.key());
-      if (has_catalog)
+      if (has_catalog || balancers_.contains(watch.session))
         continue;
       if (auto found = describe_discovered(context_, at->second)) {
         left -= std::min(left, found->ByteSizeLong() / bytes_per_task);
@@ -134,6 +172,8 @@ void watch_handler::report_framework(const framework_id& id) {
   counts_.erase(id);
   for (const auto& entry : cluster_)
     tell(entry.second.session);
+  for (const auto& entry : balancers_)
+    report_to_balancer(entry.first, *record);
   if (!record->lineage)
     return;
   if (auto parent
@@ -215,6 +255,8 @@ void watch_handler::applied(const applied_entry& what) {
     for (const auto& [watcher, session] : parents_)
       if (context_.frameworks.session_of(watcher) == session)
         report_networks(watcher, session);
+  for (const auto& entry : balancers_)
+    report_placements(entry.first, what);
   if (cluster_.empty())
     return;
   for (const auto& entry : cluster_)
@@ -286,6 +328,12 @@ void watch_handler::tick() {
   for (auto& entry : cluster_)
     if (entry.second.next_task)
       continue_snapshot(entry.second);
+  // All balancers come at once, so only one is served in a turn.
+  for (auto& entry : balancers_)
+    if (entry.second.next_task) {
+      continue_snapshot(entry.second);
+      break;
+    }
   if (cluster_.empty() || context_.now < counts_at_)
     return;
   counts_at_ = context_.now + counts_interval;
@@ -295,6 +343,9 @@ void watch_handler::tick() {
 
 std::optional<watch_handler::time_point> watch_handler::next_deadline() const {
   for (const auto& entry : cluster_)
+    if (entry.second.next_task)
+      return context_.now;
+  for (const auto& entry : balancers_)
     if (entry.second.next_task)
       return context_.now;
   return cluster_.empty() ? std::nullopt

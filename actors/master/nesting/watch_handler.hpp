@@ -11,13 +11,14 @@
 namespace agora {
 
 /// Serves WATCH_FRAMEWORKS: a snapshot, and then what entries change. A watch
-/// ends with its subscription.
+/// ends with its subscription, and a balancer's with its session.
 class watch_handler {
 public:
   using time_point = std::chrono::steady_clock::time_point;
 
   /// Watches of the whole cluster.
   static constexpr size_t cluster_watches_limit = 16;
+  static constexpr size_t balancer_watches_limit = 1'024;
 
   explicit watch_handler(master_context& context) : context_(context) {
     // nop
@@ -26,6 +27,10 @@ public:
   /// Replaces the framework's watch, if it has one.
   void begin(const framework_id& watcher, const call_origin& from,
              const v1::scheduler::Call::WatchFrameworks& asked);
+
+  /// Reports only frameworks and placements, to a session without a framework.
+  /// @returns errc::permission_denied, errc::limit_reached.
+  status begin_for_balancer(session_number session);
 
   /// Reports what an entry has changed.
   void applied(const applied_entry& what);
@@ -50,6 +55,9 @@ private:
   report& report_for(session_number session);
 
   void report_framework(const framework_id& id);
+  void report_to_balancer(session_number session,
+                          const framework_record& framework);
+  void report_agents(session_number session);
   void report_task(const task_key& key, bool has_ended);
   void report_placement(session_number session, const task_key& key);
   void report_placement(session_number session, const agent_id& agent);
@@ -64,6 +72,7 @@ private:
   /// By watcher, the session that watches its children.
   std::map<framework_id, session_number> parents_;
   std::map<framework_id, cluster_watch> cluster_;
+  std::map<session_number, cluster_watch> balancers_;
   /// What the cluster's watchers were last told, serialized.
   std::map<framework_id, std::string> counts_;
   time_point counts_at_;

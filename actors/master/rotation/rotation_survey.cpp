@@ -59,7 +59,8 @@ void survey_servers(const master_context& context, const std::string& old_admin,
   // Those of older releases never report, and only their sessions show them.
   for (const auto& [session, who] : context.principals) {
     auto serves = book.service_sessions.contains(session)
-                  || who->level() == session::Principal::BALANCER;
+                  || (who->level() == session::Principal::BALANCER
+                      && !book.watch_sessions.contains(session));
     if (serves && is_authenticated(who)
         && seen.emplace(who->id(), who->address()).second)
       facts.servers.push_back({holder_name(*who)});

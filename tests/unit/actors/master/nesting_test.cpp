@@ -280,6 +280,39 @@ TEST_F(NestingTest, WatchReportsPlacementsIfAsked) {
   EXPECT_FALSE(all.tasks(1).has_hostname());
 }
 
+TEST_F(NestingTest, OnlyABalancerOfTheClusterWatchesWithoutAFramework) {
+  auto session_of = [this](session::Principal::Level level, const char* role) {
+    auto who = std::make_shared<session::Principal>();
+    who->set_level(level);
+    who->set_role(role);
+    peer made{bench.open(), {}};
+    bench.machine().session_opened(made.session, who);
+    send(made, "type: WATCH_FRAMEWORKS watch_frameworks {whole_cluster: true "
+               "with_placements: true}");
+    return made.session;
+  };
+  EXPECT_FALSE(bench.is_open(session_of(session::Principal::OPERATOR, "a")));
+  EXPECT_FALSE(bench.is_open(session_of(session::Principal::BALANCER, "a")));
+  auto other = subscribe();
+  auto announced = command_task("announced", "");
+  announced.mutable_discovery()->set_visibility(v1::DiscoveryInfo::CLUSTER);
+  launch(other, {announced});
+  auto balancer = session_of(session::Principal::BALANCER, "");
+  bench.advance(1s);
+  report(agent, other, "announced", v1::TASK_FAILED, "u1");
+  read(balancer);
+  event::Frameworks all;
+  for (const auto& got : all_events[balancer])
+    all.MergeFrom(got.frameworks());
+  EXPECT_TRUE(all.ends_snapshot());
+  EXPECT_TRUE(all.tasks().empty());
+  ASSERT_EQ(all.placements().tasks_size(), 2);
+  EXPECT_TRUE(all.placements().tasks(0).has_hostname());
+  EXPECT_FALSE(all.placements().tasks(1).has_hostname());
+  bench.call(balancer, subscribe_call());
+  EXPECT_FALSE(bench.is_open(balancer));
+}
+
 TEST_F(NestingTest, WatchReportsOnlyTheAddressesThatALaunchAskedFor) {
   auto other = subscribe();
   std::vector both{command_task("joined", ""), command_task("claims", "")};
