@@ -46,8 +46,10 @@ target_include_directories(agora_actors_discovery_outputs SYSTEM PRIVATE
 agora_library(actors/discovery ACTORS
   SOURCES discovery_actor.cpp discovery_api.cpp
           source/source_actor.cpp checks/socket_prober.cpp client_identity.cpp
+          source/master_watch_actor.cpp source/placement_follower.cpp
   DEPENDS agora::actors_discovery_outputs agora::runtime_http_server
-          agora::runtime_metrics)
+          agora::runtime_metrics agora::actors_client
+          agora::actors_frameworks_service_decisions)
 
 foreach(part discovery discovery_decisions discovery_outputs)
   target_compile_options(agora_actors_${part} PRIVATE ${AGORA_COLD_CODE})

@@ -4,6 +4,7 @@
 
 #include "actors/discovery/checks/socket_prober.hpp"
 #include "actors/discovery/discovery_api.hpp"
+#include "actors/discovery/source/master_watch_actor.hpp"
 #include "actors/discovery/source/source_actor.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/wakeup_timer.hpp"
@@ -31,6 +32,9 @@ struct discovery_state {
   source_options common;
   /// The URLs of the configured sources, by number.
   std::vector<std::vector<std::string>> configured;
+  std::vector<node_address> masters;
+  /// By number, for each root that is away.
+  std::map<size_t, master_watch_actor> watches;
   std::vector<output_actor> outputs;
   socket_prober prober;
   wakeup_timer timer;
@@ -71,6 +75,7 @@ void start_source(discovery_ptr self, size_t number,
   if (tenant != nullptr) {
     options.framework = tenant->framework;
     options.root_urls = self->state.configured.at(tenant->root.value_or(0));
+    options.ticket = {tenant->root.value_or(0), tenant->role};
   }
   auto source = spawn_source(self->system(), self, std::move(options));
   self->link_to(source);
@@ -101,7 +106,39 @@ void follow_tenants(discovery_ptr self) {
   }
 }
 
+/// Watches the masters for as long as the source is a root that is away.
+void review_watch(discovery_ptr self, size_t source) {
+  auto& state = self->state;
+  const auto* root = state.machine->absent_root(source);
+  if (root == nullptr) {
+    if (auto ended = state.watches.extract(source)) {
+      self->unlink_from(ended.mapped());
+      self->send_exit(ended.mapped(), caf::exit_reason::user_shutdown);
+    }
+    return;
+  }
+  if (state.watches.contains(source))
+    return;
+  auto masters
+    = state.masters.empty() ? parse_addresses(root->masters) : state.masters;
+  if (masters)
+    self->link_to(state.watches[source] = spawn_master_watch(
+                    self->system(), self, {source, root->id, *masters}));
+}
+
 void flush(discovery_ptr self);
+
+void take_from_watch(discovery_ptr self, const master_update& update) {
+  auto watch = self->state.watches.find(update.root);
+  // What an ended watch has sent may be older than the root's facts.
+  if (watch == self->state.watches.end()
+      || self->current_sender()
+           != caf::actor_cast<caf::strong_actor_ptr>(watch->second))
+    return;
+  self->state.machine->take_master_update(update, self->clock().now());
+  follow_tenants(self);
+  flush(self);
+}
 
 void start_sync(discovery_ptr self, size_t index, output_batch batch) {
   // An output limits its own waits.
@@ -186,6 +223,7 @@ void start_parts(discovery_ptr self, const discovery_options& options) {
   state.common.name = options.name;
   state.common.unregisters_at_exit = options.unregisters_at_exit;
   state.common.keeps_proxies = options.keeps_proxies;
+  state.masters = options.masters;
   state.configured = options.sources;
   for (const auto& urls : options.sources)
     start_source(self, state.sources.size(), urls);
@@ -201,11 +239,22 @@ run_discovery(discovery_ptr self,
   self->send(self, caf::tick_atom::value);
   return {
     [self](source_update& update) -> caf::result<caf::ok_atom> {
+      auto source = update.source;
       if (auto bad = self->state.machine->take_update(std::move(update)))
         return bad;
+      review_watch(self, source);
       follow_tenants(self);
       flush(self);
       return caf::ok_atom::value;
+    },
+    [self](const master_update& update) {
+      take_from_watch(self, update);
+      return caf::ok_atom::value;
+    },
+    [self](const ticket_request& wanted) -> caf::result<std::string> {
+      if (!self->state.watches.contains(wanted.root))
+        return fail(errc::unreachable, "the masters are not being asked");
+      return self->delegate(self->state.watches.at(wanted.root), wanted);
     },
     [self](api_request& what) {
       self->state.api.handle(std::move(what.request), what.reply,

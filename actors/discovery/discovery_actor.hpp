@@ -4,6 +4,7 @@
 
 #include "actors/discovery/interfaces.hpp"
 #include "actors/discovery/routing/app_routes.hpp"
+#include "runtime/messaging/address.hpp"
 
 #include <atomic>
 
@@ -16,6 +17,8 @@ struct discovery_options {
   std::string url;
   /// For each framework, the URLs of its schedulers.
   std::vector<std::vector<std::string>> sources;
+  /// If set, they replace those that a root names.
+  std::vector<node_address> masters;
   routing_options routing;
   std::vector<std::shared_ptr<output>> outputs;
   /// What the catalog's store holds.

@@ -89,7 +89,7 @@ source_state* discovery_machine::find_source(size_t number) {
 
 void discovery_machine::set_tenants(size_t root,
                                     const catalog::Tenants& tenants,
-                                    steady_time now) {
+                                    steady_time now, bool keeps_others) {
   std::map<std::string, std::string> urls;
   std::map<std::string, std::string> roles;
   std::map<std::string, size_t> counts;
@@ -103,6 +103,10 @@ void discovery_machine::set_tenants(size_t root,
   std::erase_if(sources_, [&](const source_state& one) {
     if (one.root != root || urls.contains(one.framework))
       return false;
+    if (keeps_others) {
+      roles.emplace(one.framework, one.role);
+      return false;
+    }
     catalog::Snapshot nothing;
     nothing.set_framework(one.framework);
     listed_.replace(std::move(nothing));
@@ -215,7 +219,7 @@ status discovery_machine::take_update(source_update update) {
     findings_version_.reset();
   if (tenants && !source->root) {
     routes_.put_root(source->framework, *tenants);
-    set_tenants(update.source, *tenants, update.received);
+    set_tenants(update.source, *tenants, update.received, false);
     forget_unknown_frameworks();
   }
   has_catalog_
@@ -228,6 +232,22 @@ status discovery_machine::take_update(source_update update) {
   if (has_catalog_)
     distribute(update.received);
   return {};
+}
+
+const root_identity* discovery_machine::absent_root(size_t source) const {
+  auto found = verifiers_.find(source);
+  return found != verifiers_.end() ? found->second.absent_root() : nullptr;
+}
+
+void discovery_machine::take_master_update(const master_update& update,
+                                           steady_time now) {
+  if (absent_root(update.root) == nullptr)
+    return;
+  verifiers_.at(update.root).take_placements(update.facts);
+  if (update.tenants)
+    set_tenants(update.root, *update.tenants, now, true);
+  if (has_catalog_)
+    distribute(now);
 }
 
 void discovery_machine::take_probe_results(

@@ -77,6 +77,13 @@ public:
   ///          same framework.
   status take_update(source_update update);
 
+  /// Null unless the source is a root that is away, and has named its masters.
+  const root_identity* absent_root(size_t source) const;
+
+  /// Ignored unless its root is away. It removes no tenant, because only the
+  /// root knows whether a restore has lost one.
+  void take_master_update(const master_update& update, steady_time now);
+
   /// Nothing while the output is busy or not due, and before there is a
   /// catalog: a first start must not empty a proxy that has routes.
   std::optional<output_batch> take_batch(size_t output, steady_time now);
@@ -128,7 +135,7 @@ private:
   void collect_findings();
   source_state* find_source(size_t number);
   void set_tenants(size_t root, const catalog::Tenants& tenants,
-                   steady_time now);
+                   steady_time now, bool keeps_others);
   void forget_unknown_frameworks();
 
   std::string url_;

@@ -26,10 +26,23 @@ struct exchange_event {
   std::function<void()> handle;
 };
 
+/// Asks the masters for a ticket while the tenant's root is away.
+struct ticket_request {
+  /// The root's number as a source.
+  size_t root = 0;
+  std::string role;
+};
+
+inline constexpr std::chrono::seconds ticket_timeout{2};
+
 /// DISCOVERY: owns the catalog and the routes.
 using discovery_actor = caf::typed_actor<
   // From a source, which waits for the answer. Fails: errc::conflict.
   caf::replies_to<source_update>::with<caf::ok_atom>,
+  // From a master watch, which waits for the answer.
+  caf::replies_to<master_update>::with<caf::ok_atom>,
+  // From a source. Fails: errc::unreachable, and as the master watch.
+  caf::replies_to<ticket_request>::with<std::string>,
   // From the HTTP server's thread.
   caf::reacts_to<api_request>,
   // INTERNAL: an output, a watch or a probe is due.
@@ -55,7 +68,9 @@ using output_actor
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::api_request)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::balancer_report)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::exchange_event)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::master_update)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::output_batch)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::output_report)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::source_moved)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::source_update)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::ticket_request)

@@ -30,6 +30,15 @@ struct source_update {
   steady_time received;
 };
 
+/// What the masters say in place of a root that is away.
+struct master_update {
+  /// The root's number as a source.
+  size_t root = 0;
+  catalog::Facts facts;
+  /// All of them, if a framework has changed.
+  std::optional<catalog::Tenants> tenants;
+};
+
 /// A tenant's scheduler has a new address.
 struct source_moved {
   std::string url;

@@ -129,18 +129,43 @@ class CatalogsTest(Balancers):
             503, "no port of a running task")
         self.assertRaises(BlockingIOError, self.outsider.accept)
 
-    def test_a_tenant_deploys_while_the_root_is_away(self):
-        alpha = eventually(self.urls)["alpha"].rpartition(":")[2]
-        app = self.from_root("/tenants/alpha/v2/apps/web")["app"]
+    @contextlib.contextmanager
+    def root_away(self):
+        eventually(lambda: self.metric("sources_down") == 0)
         self.cluster.kill("services")
         try:
+            yield
+        finally:
+            self.cluster.start("services")
+            for name in "alpha", "bravo":
+                eventually(lambda: self.from_root(f"/tenants/{name}/v2/apps"))
+
+    def test_a_tenant_deploys_while_the_root_is_away(self):
+        port = self.start_mock("wrong", [service(
+            "/other", "other.example",
+            self.task_of("alpha", "web")["ports"][0])])
+        eventually(lambda: self.mock_state(port)["findings"])
+        alpha = eventually(self.urls)["alpha"].rpartition(":")[2]
+        app = self.from_root("/tenants/alpha/v2/apps/web")["app"]
+        with self.root_away():
             answer = self.ask_task(alpha, "PUT", "/v2/apps/web?force=true",
                                    {"args": [*app["args"][:-1], "new"]})
             self.assertEqual(answer.status, 200, answer.data)
             self.await_server("new", "alpha.example")
-        finally:
-            self.cluster.start("services")
-        for tenant in "alpha", "bravo":
-            eventually(lambda: self.from_root(f"/tenants/{tenant}/v2/apps"))
+            self.assertEqual(self.metric("refused_services"), 1)
+            self.assertEqual(self.served_by("other.example"), {None})
         eventually(lambda: self.metric("sources_down") == 0)
         self.await_server("new", "alpha.example")
+
+    def test_a_new_tenant_is_followed_without_the_root(self):
+        with self.root_away():
+            self.cluster.kill("master1")
+            self.cluster.start("master1")
+            eventually(lambda: self.tool(
+                "--tenant", "alpha", "app", "list").returncode == 0)
+            self.agora("tenant", "create", "alpha/kid")
+            self.addCleanup(
+                self.agora, "tenant", "remove", "alpha/kid", "--recursive")
+            self.tokens["kid"] = self.create_token("--tenant", "alpha/kid")
+            self.serve("kid", "web", VHOST="kid.example")
+            self.await_server("kid", "kid.example")

@@ -47,6 +47,7 @@ read_discovery_options(const discovery_node_settings& settings) {
       return urls.error();
     options.sources.push_back(std::move(*urls));
   }
+  options.masters = settings.masters;
   options.routing = {split_words(settings.groups, ", "), settings.route_by_id};
   if (!settings.certificates.empty())
     options.routing.certificates

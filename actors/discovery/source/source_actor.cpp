@@ -9,6 +9,7 @@
 #include "runtime/http/cluster_request.hpp"
 
 #include <caf/actor_system.hpp>
+#include <caf/scoped_actor.hpp>
 #include <caf/send.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <sys/utsname.h>
@@ -54,7 +55,7 @@ std::optional<std::string> token_for_source(source_ptr self) {
     return state.ticket;
   auto path = "/tenants/" + state.options.framework + "/agora/catalog/events";
   http_client_options options;
-  options.timeout = 2s;
+  options.timeout = ticket_timeout;
   for (auto& root : state.options.root_urls) {
     auto answer = http_exchange({"GET", root + path, {}, {}, {}},
                                 with_credentials(options));
@@ -66,8 +67,18 @@ std::optional<std::string> token_for_source(source_ptr self) {
       return state.ticket;
     }
   }
-  // While the root is away, the old ticket may still do.
-  state.ticket_due = self->clock().now() + (state.ticket.empty() ? 1s : 30s);
+  const caf::scoped_actor blocking{self->system()};
+  blocking->request(state.owner, ticket_timeout, state.options.ticket)
+    .receive(
+      [&](std::string& ticket) {
+        state.ticket = std::move(ticket);
+        state.ticket_due = self->clock().now() + 10min;
+      },
+      [&](const caf::error&) {
+        // The old ticket may still do.
+        state.ticket_due
+          = self->clock().now() + (state.ticket.empty() ? 1s : 30s);
+      });
   return state.ticket;
 }
 

@@ -22,6 +22,8 @@ struct source_options {
   std::string framework = {};
   /// Of a tenant: the schedulers of its root.
   std::vector<std::string> root_urls = {};
+  /// Of a tenant: for when those give it no ticket.
+  ticket_request ticket = {};
 };
 
 /// Starts to follow a service framework, and passes what it learns to `owner`.

@@ -11,16 +11,23 @@ void catalog_verifier::note_change(const std::string& topic) {
 }
 
 void catalog_verifier::take_facts(const catalog::Facts& facts) {
+  outdated_.merge(claims_.take(facts));
+  if (facts.is_complete()) {
+    identity_ = {facts.masters(), facts.root_id()};
+    root_is_away_ = false;
+    // The record may have claims of tenants that were removed meanwhile.
+    for (const auto& name : claims_.review({}))
+      services_.try_emplace(name);
+  }
+  take_placements(facts);
+}
+
+void catalog_verifier::take_placements(const catalog::Facts& facts) {
   for (const auto& topic : placed_.take(facts))
     note_change(topic);
-  outdated_.merge(claims_.take(facts));
   if (!facts.is_complete())
     return;
   has_placements_ = facts.has_placements();
-  root_is_away_ = false;
-  // The record may have claims of tenants that were removed meanwhile.
-  for (const auto& name : claims_.review({}))
-    services_.try_emplace(name);
   for (const auto& entry : services_)
     outdated_.insert(entry.first);
 }

@@ -7,6 +7,12 @@
 
 namespace agora::discovery {
 
+/// See catalog::Facts::masters and root_id.
+struct root_identity {
+  std::string masters;
+  std::string id;
+};
+
 /// Checks the services of one root and its tenants against that root's facts,
 /// and tracks which must be checked again. No clock, no I/O.
 class catalog_verifier {
@@ -17,6 +23,14 @@ public:
   }
 
   void take_facts(const catalog::Facts& facts);
+
+  /// Takes only the tasks and agents, which the masters know too.
+  void take_placements(const catalog::Facts& facts);
+
+  /// Null unless the root is away, and has named its masters.
+  const root_identity* absent_root() const {
+    return root_is_away_ && !identity_.masters.empty() ? &identity_ : nullptr;
+  }
 
   /// @param roles Of all its tenants, by the framework's name.
   void set_tenants(std::map<std::string, std::string> roles);
@@ -49,6 +63,7 @@ private:
   void remember(const std::string& name, checked_service checked);
 
   std::string root_;
+  root_identity identity_;
   std::map<std::string, std::string> roles_;
   std::set<std::string> live_;
   bool has_placements_ = false;

@@ -109,19 +109,10 @@ bool instance_filter::check_address(const std::string& key,
   correct_agent_port(one, before);
   if (!runs)
     topics.insert({root_topic, one.host()});
-  if (!has_lost_address(key, one, runs)
-      && (is_placed
-          || (before != nullptr && before->has_is_confirmed()
-              && is_serving(*before) && is_in_grace(one))))
-    return true;
-  if (!root_is_away_ || one.state() == catalog::Instance::UNREACHABLE
-      || !placed_.is_offered(one.host(), 0))
-    return false;
-  // It gets no route and no name. It stays since, without the root, only
-  // catalogs tell that the address of an unreachable instance was reused.
-  one.set_state(catalog::Instance::STARTING);
-  one.clear_number();
-  return true;
+  return !has_lost_address(key, one, runs)
+         && (is_placed
+             || (before != nullptr && before->has_is_confirmed()
+                 && is_serving(*before) && is_in_grace(one)));
 }
 
 /// @returns whether anything is left of the instance.
@@ -147,10 +138,6 @@ bool instance_filter::check_tenants(const std::string& key,
     else
       return false;
   }
-  // Without the root, only catalogs tell that the port of an unreachable
-  // instance has passed to another task, which must not get its requests.
-  if (root_is_away_)
-    one.set_is_confirmed(true);
   correct_agent_port(one, before);
   return true;
 }
@@ -163,13 +150,9 @@ bool instance_filter::accepts(const std::string& key,
   topics.insert(root_topic);
   if (placed_.find(key, host, port) != nullptr)
     return !is_reused(key, host, port);
-  auto is_offered = placed_.is_offered(host, port);
-  // The last owner of the port may have ended since the root went away.
-  if (root_is_away_ && is_offered
-      && one.state() != catalog::Instance::UNREACHABLE)
-    return true;
   // What an older release has routed was never checked.
-  return before != nullptr && (before->has_is_confirmed() || is_offered)
+  return before != nullptr
+         && (before->has_is_confirmed() || placed_.is_offered(host, port))
          && (port == 0 || std::ranges::count(before->ports(), port) > 0)
          && !is_reused(key, host, port) && is_in_grace(one);
 }

@@ -9,12 +9,10 @@ namespace agora::discovery {
 /// One pass over the instances of one service. A listed port is accepted if:
 ///
 /// - a reachable task of that instance has it, which *confirms* it;
-/// - the root is away and an agent offers it, so that tenants can still heal;
 /// - no other task has it, and its own task is unreachable or it was accepted
 ///   before. The masters may lack a task that serves, as after a restore.
 ///
-/// On a named network, the task's address is checked in place of its ports. No
-/// agent offers those addresses, so a new one waits for the root.
+/// On a named network, the task's address is checked in place of its ports.
 class instance_filter {
 public:
   /// How long an instance stays without a task while its agent is connected.

@@ -159,26 +159,11 @@ void cluster_directory::rebuild(const std::string& id) {
   context_.changed.insert(id);
 }
 
-bool cluster_directory::is_tenant(const v1::FrameworkStatus& framework) const {
-  if (!framework.lineage().declaration().has_tenancy()
-      && !framework.has_own_catalog())
-    return false;
-  for (const auto* at = &framework; at->has_lineage();) {
-    auto parent = known_.frameworks.find(at->lineage().parent_id().value());
-    if (parent == known_.frameworks.end())
-      return false;
-    if (parent->first == context_.framework_id)
-      return true;
-    at = &parent->second;
-  }
-  return false;
-}
-
 std::map<std::string, const v1::FrameworkStatus*>
 cluster_directory::tenants_by_path() const {
   std::map<std::string, const v1::FrameworkStatus*> all;
   for (const auto& [id, one] : known_.frameworks)
-    if (is_tenant(one))
+    if (is_tenant_of(context_.framework_id, one, known_.frameworks))
       all[one.lineage().path()] = &one;
   return all;
 }
@@ -186,10 +171,7 @@ cluster_directory::tenants_by_path() const {
 catalog::Tenants cluster_directory::tenants() const {
   catalog::Tenants all;
   for (const auto& [path, one] : tenants_by_path()) {
-    auto& added = *all.add_items();
-    added.set_framework(framework_name_of(path));
-    added.set_url(known_.placements.url_of(*one));
-    added.set_role(one->lineage().declaration().role());
+    auto& added = *all.add_items() = known_.placements.describe_tenant(*one);
     const auto* own = context_.table.find("/" + path);
     if (own != nullptr && own->last_spec().app().tenant().has_service_ports())
       *added.mutable_service_ports()

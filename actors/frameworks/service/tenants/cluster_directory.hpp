@@ -65,7 +65,6 @@ private:
     placement_directory placements;
   };
 
-  bool is_tenant(const v1::FrameworkStatus& framework) const;
   void take_framework(view& into, const v1::FrameworkStatus& reported);
   void take_task(view& into, const v1::DiscoveredTask& task);
   void forget_task(view& from, const task_place& task);

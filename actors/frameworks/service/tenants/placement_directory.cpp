@@ -3,6 +3,7 @@
 #include "actors/frameworks/service/tenants/placement_directory.hpp"
 
 #include "actors/frameworks/definition/service_id.hpp"
+#include "actors/frameworks/service/framework_key.hpp"
 #include "actors/frameworks/service/model/instance_id.hpp"
 #include "actors/frameworks/service/tenants/discovered_services.hpp"
 
@@ -40,6 +41,23 @@ catalog::Facts::Task fact_of(const v1::Placements::Task& task,
 }
 
 } // namespace
+
+bool is_tenant_of(const std::string& root_id,
+                  const v1::FrameworkStatus& framework,
+                  const std::map<std::string, v1::FrameworkStatus>& by_id) {
+  if (!framework.lineage().declaration().has_tenancy()
+      && !framework.has_own_catalog())
+    return false;
+  for (const auto* at = &framework; at->has_lineage();) {
+    auto parent = by_id.find(at->lineage().parent_id().value());
+    if (parent == by_id.end())
+      return false;
+    if (parent->first == root_id)
+      return true;
+    at = &parent->second;
+  }
+  return false;
+}
 
 void placement_directory::take_framework(const v1::FrameworkStatus& reported,
                                          bool is_root) {
@@ -118,6 +136,15 @@ placement_directory::url_of(const v1::FrameworkStatus& framework) const {
     return {};
   return (url.starts_with("https://") ? "https://" : "http://")
          + to_string(node_address{task->second.hostname(), address->port});
+}
+
+catalog::Tenants::Tenant placement_directory::describe_tenant(
+  const v1::FrameworkStatus& framework) const {
+  catalog::Tenants::Tenant made;
+  made.set_framework(framework_name_of(framework.lineage().path()));
+  made.set_url(url_of(framework));
+  made.set_role(framework.lineage().declaration().role());
+  return made;
 }
 
 } // namespace agora::service

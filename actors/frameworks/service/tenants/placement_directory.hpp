@@ -12,6 +12,11 @@
 
 namespace agora::service {
 
+/// Whether `framework` has a catalog of its own, at any depth below the root.
+bool is_tenant_of(const std::string& root_id,
+                  const v1::FrameworkStatus& framework,
+                  const std::map<std::string, v1::FrameworkStatus>& by_id);
+
 /// Turns the placements that the master reports into the facts of a root.
 class placement_directory {
 public:
@@ -30,6 +35,10 @@ public:
   /// Where a managed scheduler's API is: on its task's agent, whatever host it
   /// announces. Empty if the announced port is not that task's.
   std::string url_of(const v1::FrameworkStatus& framework) const;
+
+  /// All but its service ports, which only its parent knows.
+  catalog::Tenants::Tenant
+  describe_tenant(const v1::FrameworkStatus& framework) const;
 
 private:
   struct framework_tasks {

@@ -44,6 +44,7 @@ protected:
     all.set_framework("root");
     *all.mutable_tenants() = said;
     *all.mutable_facts() = parsed<catalog::Facts>(facts + R"( is_complete: true
+      masters: 'm:1'
       agents {id: '1' host: 'h' http_port: 51
               ports {ranges {first: 100 last: 199}}})");
     deliver(std::move(update));
@@ -58,6 +59,13 @@ protected:
 
   void tell_facts(const std::string& text, const std::string& from = "root") {
     tell(from, parsed<catalog::Change>("facts {" + text + "}"));
+  }
+
+  void tell_as_masters(const std::string& facts,
+                       std::optional<catalog::Tenants> tenants = {}) {
+    machine.take_master_update(
+      {0, parsed<catalog::Facts>(facts), std::move(tenants)}, clock);
+    sync();
   }
 
   static std::string task(const std::string& tenant, const std::string& id,
@@ -172,8 +180,7 @@ TEST_F(VerificationTest, AnEndedTasksRouteGoesWhenAnyTaskGetsItsAddress) {
   EXPECT_THAT(routed("a"), IsEmpty());
 }
 
-TEST_F(VerificationTest,
-       WithoutTheRootANewAddressOnlyDisplacesAnUnreachableOne) {
+TEST_F(VerificationTest, WithoutTheRootTheMastersConfirmAnAddress) {
   tell_facts(task("a", "1", 100, "addresses: '10.1.0.1' is_unreachable: true")
              + task("a", "2", 101, "addresses: '10.1.0.2'"));
   list_at("a", "1", "10.1.0.1", instance::UNREACHABLE);
@@ -182,8 +189,11 @@ TEST_F(VerificationTest,
   deliver({}, false);
   list_at("b", "3", "10.1.0.1");
   list_at("b", "4", "10.1.0.2");
-  EXPECT_THAT(routed("a"), ElementsAre("10.1.0.2:80"));
+  EXPECT_EQ(routed("a").size(), 2U);
   EXPECT_THAT(routed("b"), IsEmpty());
+  tell_as_masters(task("b", "3", 102, "addresses: '10.1.0.1'"));
+  EXPECT_THAT(routed("a"), ElementsAre("10.1.0.2:80"));
+  EXPECT_THAT(routed("b"), ElementsAre("10.1.0.1:80"));
 }
 
 TEST_F(VerificationTest, OnlyPlacedEndpointsAreRoutedAndProbed) {
@@ -222,10 +232,13 @@ TEST_F(VerificationTest, ReusedPortIsNoticedWhileTheRootIsAway) {
   list("a", "1", 100, instance::UNREACHABLE);
   list("a", "2", 101);
   deliver({}, false);
-  EXPECT_THAT(routed("a"), ElementsAre("h:100", "h:101"));
   list("b", "1", 100);
   list("b", "2", 101);
+  EXPECT_THAT(routed("a"), ElementsAre("h:100", "h:101"));
+  EXPECT_THAT(routed("b"), IsEmpty());
+  tell_as_masters(task("b", "1", 100));
   EXPECT_THAT(routed("a"), ElementsAre("h:101"));
+  EXPECT_THAT(routed("b"), ElementsAre("h:100"));
 }
 
 TEST_F(VerificationTest, DrainWaitsUntilTheSuccessorIsRouted) {
@@ -253,18 +266,30 @@ TEST_F(VerificationTest, DrainWaitsForEveryPortOfTheSuccessor) {
   EXPECT_THAT(routed("a"), ElementsAre("h:101"));
 }
 
-TEST_F(VerificationTest, OfferedPortsAreRoutedWhileTheRootIsAway) {
-  list("a", "true", 100);
+TEST_F(VerificationTest, WithoutTheRootOnlyPlacedPortsAreRouted) {
   deliver({}, false);
   list("a", "false", 101);
-  list("a", "ssh", 22);
-  list("a", "far", 100, instance::READY, "elsewhere");
-  EXPECT_THAT(routed("a"), ElementsAre("h:100", "h:101"));
+  list("a", "far", 100, instance::READY, "new");
+  EXPECT_THAT(routed("a"), IsEmpty());
+  tell_as_masters("tasks {id: 'f' instance: 'a /web far' host: 'new' "
+                  "ports {ranges {first: 100 last: 100}}}");
+  EXPECT_THAT(routed("a"), ElementsAre("new:100"));
   restart();
-  EXPECT_THAT(routed("a"), ElementsAre("h:100", "h:101"));
-  connect_root("has_placements: true " + task("a", "true", 100));
-  pass_grace_period();
+  EXPECT_THAT(routed("a"), ElementsAre("new:100"));
+}
+
+TEST_F(VerificationTest, RestoredMastersTakeNoRouteAndNoDateAway) {
+  record_claims();
+  tell_facts(task("a", "1", 100));
+  list("a", "1", 100);
+  record_claims();
+  deliver({}, false);
+  tell_as_masters("is_complete: true has_placements: true", catalog::Tenants{});
+  list("a", "false", 101);
   EXPECT_THAT(routed("a"), ElementsAre("h:100"));
+  deliver({});
+  EXPECT_EQ(machine.absent_root(0), nullptr);
+  EXPECT_THAT(report_to("root").claims(), IsEmpty());
 }
 
 TEST_F(VerificationTest, InstanceThatARestoreHasLostWaitsForItsAgent) {
