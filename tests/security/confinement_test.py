@@ -320,14 +320,17 @@ class ConfinementTest(ConfinedTenantsTest):
             call = {**who, "type": "UPDATE", "update": {"status": status}}
             self.assertEqual(post(self.agent, path, call, login).status, 202)
             arrived = scheduler.status(name, state)["container_status"]
-            # A tenant cannot claim a named network.
-            self.assertNotIn("name", arrived["network_infos"][0])
+            self.assertEqual(arrived["network_infos"], [{"name": "blue"}])
 
         def refusals():
             return int(self.inside("alpha", "first", f"{python(BIND)} {port}"))
 
         events.expect("LAUNCH")
         report("first", "TASK_RUNNING")
+        # A restored master would learn that the network is only claimed.
+        self.assertIn(
+            "agora/unverified", str(self.cluster.get("/state", "agent1"))
+        )
         self.inside("alpha", "first", f"test ! -e {self.work_dir}/run")
         self.assertEqual(refusals(), 4)
         wanted = [*scalars(cpus=0.1, mem=32), ports]

@@ -7,6 +7,7 @@
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "runtime/base/check.hpp"
 #include "runtime/resources/resources_codec.hpp"
+#include "runtime/validation/claimed_networks.hpp"
 #include "runtime/validation/framework_roles.hpp"
 #include "runtime/validation/network_options.hpp"
 
@@ -40,8 +41,7 @@ bool has_named_network(const held_task& task, const held_executor* executor) {
 }
 
 /// Discovery trusts the addresses of the named networks that a launch asked
-/// for. Other executors may report networks that they manage. A tenant's lose
-/// their names, since a restored master may not know the launch.
+/// for. Other executors may report networks that they manage.
 void set_executors_networks(const held_task& task,
                             const held_executor& executor,
                             v1::TaskStatus& news) {
@@ -52,10 +52,6 @@ void set_executors_networks(const held_task& task,
       executor.networks.begin(), executor.networks.end());
   else if (is_named)
     news.clear_container_status(); // Not re-attached yet: it is inherited.
-  else if (executor.confinement.has_tenant() && news.has_container_status())
-    for (auto& network :
-         *news.mutable_container_status()->mutable_network_infos())
-      network.clear_name();
 }
 
 /// Mesos names the container and its address in every status, and gives no
@@ -166,6 +162,8 @@ void agent_books::complete(const held_task& task, v1::TaskStatus& news,
   else if (news.state() == v1::TASK_RUNNING
            && !news.container_status().has_container_id())
     name_container(task, news);
+  if (runner != nullptr && !runner->built_in() && !has_named_network(task, runner))
+    mark_claimed_networks(news);
 }
 
 void agent_books::record(held_task& task, v1::TaskStatus news,

@@ -2,6 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/machine/attachment.hpp"
 
+#include "runtime/validation/claimed_networks.hpp"
+#include "runtime/validation/network_options.hpp"
+
 #include <set>
 #include <string>
 #include <utility>
@@ -45,6 +48,14 @@ void describe_task(const held_task& task, session::HeldTask& held) {
     state.mutable_executor_id()->set_value(latest.executor_id().value());
 }
 
+/// A status that an older release has stored lacks the mark.
+bool has_unmarked_claim(const agent_books& books, const held_task& task) {
+  const auto* runner = books.executors.find(task.executor);
+  return runner != nullptr && !runner->built_in()
+         && network_names(runner->info.container()).empty()
+         && !has_claimed_networks(task.latest);
+}
+
 void add_held_tasks(const agent_books& books, session::AttachAgent& attach) {
   std::vector<const held_task*> listed;
   books.tasks.for_each([&](const held_task& task) {
@@ -81,6 +92,7 @@ void add_held_tasks(const agent_books& books, session::AttachAgent& attach) {
     if (const auto& container = listed[at]->latest.container_status();
         !container.network_infos().empty()
         && container.network_infos(0).has_name()
+        && !has_unmarked_claim(books, *listed[at])
         && fits(container.ByteSizeLong()))
       *attach.mutable_tasks(static_cast<int>(at))
          ->mutable_latest_status()

@@ -3,6 +3,7 @@
 #include "actors/master/agents/attachment_sorter.hpp"
 
 #include "actors/master/tasks/task_kills.hpp"
+#include "actors/master/nesting/framework_reports.hpp"
 #include "actors/master/tasks/task_statuses.hpp"
 #include "runtime/validation/task_states.hpp"
 
@@ -87,6 +88,7 @@ void attachment_sorter::take_over(const task_record& task,
       !container.network_infos().empty()
       && container.ByteSizeLong() <= container_bytes) {
     *newer.mutable_container_status() = container;
+    screen_networks(context_, task, newer);
     newer.DiscardUnknownFields();
   }
   newer.mutable_task_id()->set_value(*task.id);

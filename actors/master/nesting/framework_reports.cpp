@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/nesting/framework_reports.hpp"
 
+#include "runtime/validation/claimed_networks.hpp"
 #include "runtime/validation/framework_roles.hpp"
 #include "runtime/validation/network_options.hpp"
 #include "storage/cluster/access/task_policies.hpp"
@@ -59,6 +60,12 @@ void add_port_ranges(const ranges& ports, Message& into) {
   }
 }
 
+/// A group's task that was adopted after a restore has no executor on record.
+bool has_launch_on_record(const task_record& task) {
+  return task.group || task.executor.text().empty()
+         || task_has_field(task.task_info, v1::TaskInfo::kExecutorFieldNumber);
+}
+
 /// Those on the named networks that its launch has asked for. An older agent
 /// passes on whatever an executor claims, but runs no such launch.
 std::vector<std::string> named_addresses(const task_record& task) {
@@ -72,9 +79,8 @@ std::vector<std::string> named_addresses(const task_record& task) {
     return {};
   const auto& asked
     = info.has_executor() ? info.executor().container() : info.container();
-  // A group's task that was adopted after a restore has no executor on record.
-  auto is_on_record = info.has_executor() || task.executor.text().empty();
-  if (is_on_record && network_names(asked).empty())
+  if (has_launch_on_record(task) ? network_names(asked).empty()
+                                 : has_claimed_networks(latest))
     return {};
   std::vector<std::string> addresses;
   for (const auto& network : latest.container_status().network_infos())
@@ -102,9 +108,14 @@ bool announces_host_port(const task_record& task,
 
 } // namespace
 
-bool has_named_address(const v1::TaskStatus& update) {
-  return std::ranges::any_of(update.container_status().network_infos(),
-                             &v1::NetworkInfo::has_name);
+void screen_networks(const master_context& context, const task_record& task,
+                     v1::TaskStatus& update) {
+  if (!has_named_address(update))
+    return;
+  if (has_launch_on_record(task))
+    unmark_claimed_networks(update);
+  else if (!context.agents.confines(task.agent->id))
+    mark_claimed_networks(update); // Such an old agent has no named networks.
 }
 
 v1::NetworkGrants describe_network_grants(const cluster_state& state,

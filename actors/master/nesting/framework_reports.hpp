@@ -33,8 +33,10 @@ std::optional<v1::Placements::Task> describe_placement(const task_record& task);
 v1::NetworkGrants describe_network_grants(const cluster_state& state,
                                           const std::string& role);
 
-/// Whether a status reports a named network.
-bool has_named_address(const v1::TaskStatus& update);
+/// Leaves the mark of claimed networks on an agent's status only where the log
+/// lacks the launch, so other frameworks read just what their executor wrote.
+void screen_networks(const master_context& context, const task_record& task,
+                     v1::TaskStatus& update);
 
 v1::Placements::Agent describe_placement(const master_context& context,
                                          const agent_id& id);

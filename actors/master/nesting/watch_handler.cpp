@@ -3,6 +3,7 @@
 #include "actors/master/nesting/watch_handler.hpp"
 
 #include "actors/master/nesting/framework_reports.hpp"
+#include "runtime/validation/claimed_networks.hpp"
 
 namespace agora {
 

@@ -3,6 +3,7 @@
 #include "actors/master/tasks/task_desk.hpp"
 
 #include "actors/master/tasks/task_kills.hpp"
+#include "actors/master/nesting/framework_reports.hpp"
 #include "actors/master/tasks/task_statuses.hpp"
 #include "runtime/validation/framework_roles.hpp"
 #include "storage/cluster/rules/cluster_rules.hpp"
@@ -139,6 +140,7 @@ void task_desk::take_status(const agent_id& agent,
       && is_long_away(key.framework))
     return acknowledge_to_agent(agent, key, update.uuid());
   explain_kill(*task, update);
+  screen_networks(context_, *task, update);
   cluster::Entry entry;
   auto& logged = *entry.mutable_task_status();
   copy_id(logged.mutable_framework_id(), reported.framework_id());

@@ -1,5 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/master/nesting/framework_reports.hpp"
+#include "runtime/validation/claimed_networks.hpp"
 #include "tests/unit/actors/master/sharing_fixture.hpp"
 
 namespace agora::test {
@@ -337,6 +339,39 @@ TEST_F(NestingTest, WatchReportsOnlyTheAddressesThatALaunchAskedFor) {
     EXPECT_EQ(last.tasks().rbegin()->has_address(), name == "joined");
     EXPECT_EQ(last.placements().tasks().rbegin()->addresses().empty(),
               name == "claims");
+  }
+}
+
+TEST_F(NestingTest, AnAdoptedGroupTaskHasNoAddressThatItsExecutorClaims) {
+  auto other = subscribe();
+  bench.may_be_overdrawn = true;
+  for (const std::string name : {"joined", "claims", "old-agent"}) {
+    auto hello = attach_message(name, 1, "cpus:4;mem:1024");
+    hello.mutable_attach()->set_confines(name != "old-agent");
+    auto& held = *hello.mutable_attach()->add_tasks()
+      = held_task(other.id, name, v1::TASK_RUNNING);
+    held.mutable_executor_id()->set_value("group");
+    auto number = bench.open();
+    bench.from_agent(number, hello);
+    session::ToolRequest request;
+    auto& orphan = *request.mutable_resolve_orphan();
+    *orphan.mutable_agent_id()
+      = bench.take_agent(number).at(0).attached().agent_id();
+    *orphan.mutable_framework_id() = held.framework_id();
+    *orphan.mutable_task_id() = held.task_id();
+    orphan.set_decision(session::ResolveOrphan::ADOPT);
+    ASSERT_TRUE(bench.ask(request).has_done());
+    auto runs = status_message(other.id, name, v1::TASK_RUNNING, name);
+    auto& news = *runs.mutable_statuses()->mutable_entries(0)->mutable_status();
+    auto& network = *news.mutable_container_status()->add_network_infos();
+    network.add_ip_addresses()->set_ip_address("10.1.0.3");
+    network.set_name("blue");
+    if (name == "claims")
+      mark_claimed_networks(news);
+    bench.from_agent(number, runs);
+    const auto& task = *find(other, name);
+    EXPECT_TRUE(has_named_address(task.latest_status())) << name;
+    EXPECT_EQ(describe_placement(task).has_value(), name == "joined") << name;
   }
 }
 
