@@ -432,6 +432,12 @@ agent_actor::behavior_type agent(agent_ptr self, agent_options options,
       perform(self);
     },
     [self](session::UnrequestedDisk& report) {
+      // Masters remember retained volumes, so each session gets one empty report.
+      const auto& leader = self->state.masters.leader();
+      if (!report.uses().empty())
+        self->state.told_no_disk = {};
+      else if (std::exchange(self->state.told_no_disk, leader) == leader)
+        return;
       session::AgentMessage message;
       *message.mutable_unrequested_disk() = std::move(report);
       send_to_master(self, std::move(message));

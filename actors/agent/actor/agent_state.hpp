@@ -50,6 +50,8 @@ struct agent_state {
 
   // -- sessions ---------------------------------------------------------------
   master_sessions masters;
+  /// The leader that was last told that there is no unrequested disk.
+  leader_session told_no_disk;
   bool attached = false;
   /// Of the leader that it attached to last; empty if that one is older.
   std::string master_hostname;

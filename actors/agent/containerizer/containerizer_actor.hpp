@@ -113,8 +113,6 @@ struct containerizer_state {
   clock_jumps jumps;
   volume_locks volumes;
   leftover_table leftovers;
-  /// The last report of unrequested disk was not empty.
-  bool reports_disk = false;
   bool watches_ports = false;
   /// The first one is in progress.
   std::deque<port_question> port_questions;

@@ -152,9 +152,6 @@ void report_unrequested(containerizer_ptr self,
                         session::UnrequestedDisk report) {
   // One message must hold them.
   trim_fairly(report, 2'000);
-  const auto& uses = report.uses();
-  if (!std::exchange(self->state.reports_disk, !uses.empty()) && uses.empty())
-    return;
   if (auto agent = caf::actor_cast<agent_actor>(self->state.options.agent))
     self->send(agent, std::move(report));
 }

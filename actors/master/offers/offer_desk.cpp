@@ -267,7 +267,7 @@ void offer_desk::accept(const framework_id& framework, const call_origin& from,
       && std::ranges::count(isolation->features(), "userns") > 0;
   request.agent_confines = context_.agents.confines(first.agent);
   request.check_volumes = [this](const auto& wanted) {
-    return context_.disk_quota.check_volumes(context_.state, context_.agents, wanted);
+    return context_.disk_quota.check_volumes(context_.state, wanted);
   };
   request.pending_operations = &context_.overlay.operations_of(framework);
   for (auto& offer : taken.offers)

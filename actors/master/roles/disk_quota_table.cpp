@@ -8,6 +8,7 @@
 #include "storage/cluster/rules/role_rules.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <tuple>
 #include <utility>
 
@@ -37,7 +38,8 @@ constexpr std::chrono::seconds disk_review_interval{1};
 
 bool counts_against_quota(const cluster_state& state, const agent_record& agent,
                           const disk_use& use) {
-  if (check_role_path(use.role()) || tenant_of(state, use.role()).empty()
+  if (agent.state == cluster::AGENT_GONE || check_role_path(use.role())
+      || tenant_of(state, use.role()).empty()
       || effective_policy(state, use.role()).bursting())
     return false;
   if (use.has_container())
@@ -51,6 +53,12 @@ bool counts_against_quota(const cluster_state& state, const agent_record& agent,
                                    return tag.role() == use.role()
                                           && tag.volume()->id == use.volume();
                                  });
+}
+
+template <class Predicate>
+void erase_uses(session::UnrequestedDisk& disk, Predicate is_erased) {
+  auto& uses = *disk.mutable_uses();
+  uses.erase(std::remove_if(uses.begin(), uses.end(), is_erased), uses.end());
 }
 
 bool is_kept_before(const disk_claim& lhs, const disk_claim& rhs) {
@@ -100,10 +108,13 @@ disk_quota_table::take(const cluster_state& state, const agent_book& agents,
   if (now < next_review_)
     return {};
   next_review_ = now + disk_review_interval;
-  // What an agent said in an earlier session may be long gone.
+  // Of an earlier session, only the retained volumes are likely to be left.
+  for (auto& [id, known] : reports_)
+    if (agents.session_of(id) != known.number)
+      erase_uses(known.disk, std::not_fn(&disk_use::has_retained));
   std::erase_if(reports_, [&](const auto& entry) {
     return entry.second.disk.uses().empty()
-           || agents.session_of(entry.first) != entry.second.number;
+           || state.find_agent(entry.first) == nullptr;
   });
   return reclaim(state);
 }
@@ -180,12 +191,11 @@ status disk_quota_table::check_limits(const cluster_state& state,
 }
 
 std::vector<disk_quota_table::retained_volume>
-disk_quota_table::retained(const cluster_state& state, const agent_book& agents,
+disk_quota_table::retained(const cluster_state& state,
                            std::string_view role) const {
   std::vector<retained_volume> all;
   for (const auto& [id, report] : reports_)
-    if (const auto* agent = state.find_agent(id);
-        agent != nullptr && agents.session_of(id) == report.number)
+    if (const auto* agent = state.find_agent(id))
       for (const auto& use : report.disk.uses())
         if (use.has_retained() && is_within_role(use.role(), role)
             && counts_against_quota(state, *agent, use))
@@ -196,11 +206,19 @@ disk_quota_table::retained(const cluster_state& state, const agent_book& agents,
   return all;
 }
 
+void disk_quota_table::note_purge(const agent_id& agent, session_number session,
+                                  const session::UnrequestedDisk& purged) {
+  if (auto& report = reports_.at(agent); report.number != session)
+    erase_uses(report.disk, [&](const disk_use& use) {
+      return std::ranges::count(purged.uses(), use.retained(),
+                                &disk_use::retained)
+             > 0;
+    });
+}
+
 status disk_quota_table::check_volumes(const cluster_state& state,
-                                       const agent_book& agents,
                                        const volume_request& wanted) const {
-  auto all
-    = retained(state, agents, wanted.role.substr(0, wanted.role.find('/')));
+  auto all = retained(state, wanted.role.substr(0, wanted.role.find('/')));
   size_t returning = 0;
   for (const auto& id : wanted.restored) {
     // Of several under one id, a RESTORE takes the newest.

@@ -42,9 +42,14 @@ public:
   };
 
   /// Those that count against quota in `role` and below it, oldest first.
+  /// They count until their agent reports otherwise or is gone.
   std::vector<retained_volume> retained(const cluster_state& state,
-                                        const agent_book& agents,
                                         std::string_view role) const;
+
+  /// Forgets these volumes if the agent has not reported in this session. An
+  /// older agent never reports that they expired while it was away.
+  void note_purge(const agent_id& agent, session_number session,
+                  const session::UnrequestedDisk& purged);
 
   struct volume_request {
     agent_id agent;
@@ -57,7 +62,7 @@ public:
 
   /// Fails if retained volumes leave no room for new ones. Otherwise a tenant
   /// could fill a disk by deleting one volume after another.
-  status check_volumes(const cluster_state& state, const agent_book& agents,
+  status check_volumes(const cluster_state& state,
                        const volume_request& wanted) const;
 
   /// Containers and sandboxes that this leader has reclaimed.

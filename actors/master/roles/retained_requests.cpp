@@ -23,7 +23,7 @@ void tool_desk::get_retained(session_number session,
                              const session::ToolRequest& request) {
   auto& out = *context_.out.to_tool(session, request.id()).mutable_retained();
   for (const auto& one : context_.disk_quota.retained(
-         context_.state, context_.agents, request.get_retained().role())) {
+         context_.state, request.get_retained().role())) {
     if (out.volumes_size() == listed_retained_limit)
       break;
     auto& shown = *out.add_volumes();
@@ -39,8 +39,8 @@ void tool_desk::purge_retained(session_number session,
   const auto& query = request.purge_retained();
   std::set<std::string> names{query.names().begin(), query.names().end()};
   disk_quota_table::uses_by_agent orders;
-  for (const auto& one : context_.disk_quota.retained(
-         context_.state, context_.agents, query.role()))
+  for (const auto& one :
+       context_.disk_quota.retained(context_.state, query.role()))
     if (names.erase(name_of_retained(one)) > 0)
       *orders[one.agent->id].add_uses() = *one.use;
   if (orders.empty() || !names.empty())
@@ -49,9 +49,21 @@ void tool_desk::purge_retained(session_number session,
       fail(errc::not_found,
            "role " + quoted_excerpt(query.role()) + " has no retained volume"
              + (names.empty() ? "" : " " + quoted_excerpt(*names.begin()))));
-  for (auto& [agent, order] : orders)
-    if (auto to = context_.agents.session_of(agent))
+  std::string away;
+  for (auto& [agent, order] : orders) {
+    if (auto to = context_.agents.session_of(agent)) {
+      context_.disk_quota.note_purge(agent, *to, order);
       *context_.out.to_agent(*to).mutable_reclaim_disk() = std::move(order);
+    } else {
+      away = agent.text();
+    }
+  }
+  if (!away.empty())
+    return failed(session, request.id(),
+                  fail(errc::conflict,
+                       "only volumes on connected agents were purged; those on "
+                         + away
+                         + " count until it returns, or until `agora gone`"));
   context_.out.to_tool(session, request.id()).mutable_done();
 }
 

@@ -84,6 +84,7 @@ protected:
   void report_disk(const peer& agent,
                    const std::map<std::string, uint64_t>& uses) {
     session::AgentMessage report;
+    report.mutable_unrequested_disk();
     for (const auto& [text, mib] : uses) {
       auto& use = *report.mutable_unrequested_disk()->add_uses()
         = parse<session::UnrequestedDisk::Use>("role: 'alpha' " + text);
@@ -91,6 +92,12 @@ protected:
     }
     bench.advance(1s);
     bench.from_agent(agent.session, report);
+  }
+
+  /// Whether alpha may create a volume of 10 MiB.
+  bool has_room() {
+    return !bench.machine().context().disk_quota.check_volumes(
+      bench.state(), {{}, "alpha", {}, 10'000});
   }
 
   std::string reclaimed(const peer& agent) {
@@ -207,7 +214,7 @@ TEST_F(ConfinementTest, RetainedVolumesKeepOutNewOnesButCanBeRestored) {
                   std::vector<std::string> restored = {}) {
     const auto& context = bench.machine().context();
     return !context.disk_quota.check_volumes(
-      bench.state(), context.agents,
+      bench.state(),
       {agent_id{agent.id}, role, std::move(restored), mib * 1000});
   };
   report_disk(agent, {{"retained: '1' volume: 'v'", 14}});
@@ -219,6 +226,32 @@ TEST_F(ConfinementTest, RetainedVolumesKeepOutNewOnesButCanBeRestored) {
               {{"retained: '1' volume: 'v'", 14}, {"retained: '2'", 30}});
   EXPECT_TRUE(fits("alpha", 20, {"v"}));
   EXPECT_FALSE(fits("alpha", 0, {"v", "new"}));
+}
+
+TEST_F(ConfinementTest, RetainedVolumesCountWhileTheirAgentIsAway) {
+  auto other = attach("other");
+  for (const std::string end : {"expiry", "purge", "gone"}) {
+    SCOPED_TRACE(end);
+    auto agent = attach(end);
+    report_disk(agent, {{"retained: '1'", 14}, {"ended: 'e'", 2}});
+    bench.lose(agent.session);
+    report_disk(other, {});
+    EXPECT_EQ(bench.machine().context().disk_quota.sums()["alpha"], 14U << 20U);
+    auto purge = parse<session::ToolRequest>(
+      "purge_retained {role: 'alpha' names: '" + agent.id + "/1'}");
+    EXPECT_THAT(bench.ask(purge).error().text(), HasSubstr("until it returns"));
+    EXPECT_FALSE(has_room());
+    agent = attach(end, "cpus:4;mem:1024", 2);
+    EXPECT_FALSE(has_room());
+    if (end == "expiry")
+      report_disk(agent, {});
+    else if (end == "purge")
+      bench.ask(purge);
+    else
+      bench.ask(parse<session::ToolRequest>(
+        "mark_agent_gone {force: true agent_id {value: '" + agent.id + "'}}"));
+    EXPECT_TRUE(has_room());
+  }
 }
 
 TEST_F(ConfinementTest, ALimitBelowTheUnrequestedDiskNeedsForce) {
