@@ -199,9 +199,10 @@ cluster_authority::issue(const Principal& who,
   if (auto bad = is_agent ? status{} : check_server_hosts(who, request, state))
     return bad;
   // A scheduler gets the host name that its agent has claimed.
-  if (authorize(&who, permission::operate))
+  if (auto own = read_certificate(this->certificate());
+      authorize(&who, permission::operate))
     terms.hosts = permitted_hosts(who, std::move(terms.hosts), state.access(),
-                                  settings_.agent_hosts);
+                                  settings_.agent_hosts, own ? own->name : "");
   auto certificate
     = issue_certificate(key().text(), request.public_key(), terms);
   if (!certificate)

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <set>
 
 namespace agora {
@@ -34,24 +35,45 @@ bool matches_any_host(const std::string& host,
   });
 }
 
+/// The names and addresses of the masters on other machines than a client's.
+/// @param local The certificate's name of a master known to be on its machine.
+std::set<std::string> hosts_of_remote_masters(const access_table& access,
+                                              const std::string& address,
+                                              const std::string& local) {
+  // A machine is named by the address from which its master has connected.
+  std::map<std::string, std::set<std::string>> machines_by_host;
+  std::set<std::string> own{address};
+  for (const auto& [key, record] : access.range(access_keys::tokens)) {
+    const auto& holder = record.token().principal();
+    if (holder.level() != session::Principal::MASTER)
+      continue;
+    auto machine = canonical_host(holder.address());
+    machines_by_host[machine].insert(machine);
+    for (const auto& host : holder.hosts())
+      machines_by_host[canonical_host(host)].insert(machine);
+    if (!local.empty() && holder.id() == local)
+      own.insert(machine);
+  }
+  // An address of several machines is that of a balancer or a gateway.
+  if (const auto& machines = machines_by_host[address]; machines.size() == 1)
+    own.insert(*machines.begin());
+  std::set<std::string> remote;
+  for (const auto& [host, machines] : machines_by_host)
+    if (!std::ranges::includes(own, machines))
+      remote.insert(host);
+  return remote;
+}
+
 } // namespace
 
 std::vector<std::string>
 permitted_hosts(const session::Principal& who, std::vector<std::string> wanted,
                 const access_table& access,
-                const std::vector<std::string>& patterns) {
-  std::set<std::string> of_masters;
-  for (const auto& [key, record] : access.range(access_keys::tokens))
-    if (const auto& holder = record.token().principal();
-        holder.level() == session::Principal::MASTER) {
-      of_masters.insert(canonical_host(holder.address()));
-      for (const auto& host : holder.hosts())
-        of_masters.insert(canonical_host(host));
-    }
+                const std::vector<std::string>& patterns,
+                const std::string& issuer) {
   auto address = canonical_host(who.address());
-  // An agent on a master's machine shares its names.
-  if (who.is_local() || of_masters.contains(address))
-    of_masters.clear();
+  auto of_masters
+    = hosts_of_remote_masters(access, address, who.is_local() ? issuer : "");
   auto omitted = std::erase_if(wanted, [&](const std::string& given) {
     auto host = canonical_host(given);
     return host != address && host != "localhost" && host != "127.0.0.1"

@@ -13,9 +13,11 @@ namespace agora {
 /// scheduler, may have; at least the client's address. The rest are omitted and
 /// not refused, since a failed renewal would in the end lock the agent out.
 /// @param patterns Each NAME or *.DOMAIN. Empty: any but a master's.
+/// @param issuer The name in this master's certificate.
 std::vector<std::string>
 permitted_hosts(const session::Principal& who, std::vector<std::string> wanted,
                 const access_table& access,
-                const std::vector<std::string>& patterns);
+                const std::vector<std::string>& patterns,
+                const std::string& issuer = {});
 
 } // namespace agora

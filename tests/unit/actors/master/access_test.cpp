@@ -115,6 +115,22 @@ TEST(AgentHosts, OmitThoseOfMastersAndThoseOutsideThePatterns) {
             (hosts{"a.example", "localhost"}));
   agent.set_address(master.address());
   EXPECT_EQ(permitted_hosts(agent, wanted, access, {}), wanted);
+
+  // A second master shares the name m.example and a gateway with the first.
+  master.set_id("second");
+  master.set_address("192.0.2.2");
+  master.add_hosts("m2.example");
+  access.put(record, 0, changes);
+  const hosts of_masters{"localhost", "m.example", "m2.example"};
+  for (const auto* address : {"192.0.2.1", "2001:db8::1"}) {
+    agent.set_address(address);
+    EXPECT_EQ(permitted_hosts(agent, of_masters, access, {}, "second"),
+              hosts{"localhost"});
+  }
+  agent.set_address("127.0.0.1");
+  agent.set_is_local(true);
+  EXPECT_EQ(permitted_hosts(agent, of_masters, access, {}, "second"),
+            (hosts{"localhost", "m2.example"}));
 }
 
 TEST(AgentTicket, OnlyItsAgentCanUseIt) {
