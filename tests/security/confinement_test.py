@@ -289,6 +289,11 @@ class ConfinementTest(ConfinedTenantsTest):
             self.output("bravo", f"{bind} 31000 31999"), "4 0 0 0 4 4\n"
         )
 
+    def test_a_task_cannot_take_the_port_of_a_node(self):
+        self.need("ports")
+        bind = f"{python(BIND)} {self.agent.split(':')[1]} 5050 8080 8081"
+        self.assertEqual(self.output("bravo", bind), "4 4 4 0\n")
+
     def test_an_executor_has_the_ports_of_its_present_tasks(self):
         self.need("ports")
         token = self.tokens["alpha"]

@@ -19,6 +19,7 @@
 #include "storage/store/rocksdb_store.hpp"
 #include "tools/agorad/http_listener.hpp"
 #include "tools/agorad/node_end.hpp"
+#include "tools/agorad/protected_ports.hpp"
 #include "tools/agorad/resources_flag.hpp"
 #include "tools/agorad/security/secure_start.hpp"
 #include "tools/agorad/work_directory.hpp"
@@ -231,6 +232,15 @@ bool has_containers(const std::filesystem::path& work_dir) {
   return false;
 }
 
+result<std::shared_ptr<container_host>> make_agent_host(const agent_node_settings& settings, agent_options& options) {
+  auto ports = protected_ports(settings);
+  if (!ports)
+    return ports.error();
+  auto flags = settings.isolation;
+  flags.settings.ports = std::move(*ports);
+  return make_container_host(flags, options);
+}
+
 result<running_node> start(const agent_node_settings& settings,
                            const std::filesystem::path& work_dir,
                            bound_socket listener, std::unique_ptr<store>& disk,
@@ -249,7 +259,7 @@ result<running_node> start(const agent_node_settings& settings,
   options->executor_key = *security ? (*security)->executor_key : "";
   if (auto err = prepare_cgroups(settings.isolation, *options))
     return err;
-  auto containers = make_container_host(settings.isolation, *options);
+  auto containers = make_agent_host(settings, *options);
   if (!containers)
     return containers.error();
   disk = std::move(*opened);
@@ -364,7 +374,7 @@ result<agent_options> probe_agent(const agent_node_settings& settings,
   auto options = make_options(settings, work_dir, 0);
   if (!options)
     return options;
-  if (auto host = make_container_host(settings.isolation, *options); !host)
+  if (auto host = make_agent_host(settings, *options); !host)
     return host.error();
   return options;
 }

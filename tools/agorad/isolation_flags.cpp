@@ -46,6 +46,9 @@ void add_isolation_options(command& cmd, isolation_flags& flags) {
   cmd.list("--hidden-paths", settings.hidden_paths, "DIRECTORY",
            "what tenants' tasks do not see, beside the work directory and "
            "/var/lib/agora");
+  cmd.option("--protected-ports", flags.protected_ports,
+             "ports that tenants' tasks cannot bind, as 8080,10000-29999; by "
+             "default those of Agora's nodes");
   cmd.option("--image-cache-size", flags.image_cache,
              "disk space for unpacked images");
   cmd.option("--image-pull-timeout", settings.pull_timeout,
@@ -117,7 +120,7 @@ make_container_host(const isolation_flags& flags, agent_options& options) {
   if (auto above = options.work_dir.parent_path(); is_local_cluster(above))
     settings.hidden_paths.push_back(above);
   if (auto offered = resources_from_wire(options.info.resources())) {
-    settings.ports = offered->ports();
+    settings.ports = settings.ports.united(offered->ports());
     for (const auto& disk : sources_of(*offered))
       settings.hidden_paths.push_back(
         settings.disk_directories.emplace_back(disk_directory(disk.root)));

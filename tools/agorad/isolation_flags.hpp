@@ -18,6 +18,8 @@ struct isolation_flags {
   isolation_settings settings;
   /// Empty: strict on a secure agent, and else auto.
   std::string mode;
+  /// Empty: those of the nodes; see protected_ports().
+  std::string protected_ports;
   byte_size image_cache{settings.image_cache_bytes};
   byte_size log_file{output_settings{}.file_bytes};
   uint32_t log_files = output_settings{}.files;

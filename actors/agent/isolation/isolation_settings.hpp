@@ -34,7 +34,7 @@ struct isolation_settings {
   std::vector<std::string> disk_directories;
   /// Has the profiles that containers may name; empty: there are none.
   std::string seccomp_profile_dir;
-  /// All that the agent offers.
+  /// All that the agent offers or protects.
   ranges ports;
 
   uint64_t image_cache_bytes = uint64_t{20} << 30;
