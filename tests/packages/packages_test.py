@@ -92,6 +92,16 @@ class OneMachine(unittest.TestCase):
     def setUp(self):
         self.machine, = self.enterContext(machines(1))
 
+    def test_the_agent_lifts_the_limits_that_tenants_would_share(self):
+        self.machine.shell(INSTALL)
+        # Plain files stand in for the host's settings.
+        self.assertEqual(self.machine.shell("""
+            mount -t tmpfs settings /proc/sys/fs && cd /proc/sys/fs &&
+            mkdir epoll && touch epoll/max_user_watches pipe-user-pages-soft &&
+            systemctl start agora-agent &&
+            cat epoll/max_user_watches pipe-user-pages-soft
+            """).split(), [str(2**40), "0"])
+
     def test_manuals_completions_logs_and_removal(self):
         shell = self.machine.shell
         shell(f"{INSTALL} ./agora-libmesos_*.deb fish logrotate man-db zsh")

@@ -44,7 +44,11 @@ agora_unit(agent root StateDirectory=agora/agent
   "# Tasks survive a restart of the agent, and the OOM kill of another task."
   KillMode=process OOMPolicy=continue TasksMax=infinity
   "# Without this, a reload of systemd may move tasks out of their cgroups."
-  Delegate=yes)
+  Delegate=yes
+  "# These must hold before the first reboot, too."
+  "ExecStartPre=-/lib/systemd/systemd-sysctl --prefix=fs.epoll --prefix=fs.pipe-user-pages-soft")
+install(FILES sysctl.conf DESTINATION /lib/sysctl.d RENAME 50-agora.conf
+        ${system})
 configure_file(agora-tasks.service.in agora-tasks.service @ONLY)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/agora-tasks.service
         DESTINATION /lib/systemd/system ${system})
