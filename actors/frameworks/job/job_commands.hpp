@@ -2,38 +2,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/frameworks/job/model/job_validator.hpp"
-#include "actors/frameworks/job/schedule/schedule.hpp"
-
-#include "agora/job/state.pb.h"
+#include "actors/frameworks/job/runs/job_deployment.hpp"
 
 namespace agora::jobs {
 
 struct job_parts;
-
-/// Jobs that are deployed and removed in one transaction.
-struct job_change {
-  struct item {
-    /// As read_job() gives it.
-    Job job;
-    /// Its place in the request, for errors.
-    std::string path = {};
-  };
-
-  std::vector<item> deployed = {};
-  /// Unknown ids are ignored. A job's history goes with it.
-  std::set<std::string> removed = {};
-  /// Kills the active runs of removed jobs, which are otherwise a conflict.
-  bool force = false;
-};
-
-struct deployed_job {
-  enum class action : uint8_t { none, create, update };
-
-  action what = action::none;
-  /// Its next times are those after the present.
-  schedule times = {};
-};
 
 struct run_request {
   std::string job;

@@ -10,6 +10,10 @@
 
 namespace agora::jobs {
 
+/// As in cron, a clock that goes back by more than three hours was wrong
+/// before.
+inline constexpr timestamp clock_correction = 10'800'000;
+
 struct job_entry {
   /// Parses the present definition.
   Job definition() const {

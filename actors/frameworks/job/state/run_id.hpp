@@ -12,6 +12,8 @@ namespace agora::jobs {
 std::string make_run_id(std::string_view job, timestamp planned_at,
                         std::string_view origin = {});
 
+std::string job_of_run(std::string_view id);
+
 struct planned_name {
   std::string job;
   timestamp planned_at = 0;

@@ -17,6 +17,9 @@ std::optional<Run> find_series(const job_context& context,
 /// The schedule whose times a series stands for.
 schedule times_of(const Run::Series& series);
 
+/// The record for the times of a series from `first` to `last`.
+Run part_of_series(Run series, timestamp first, timestamp last);
+
 struct run_query {
   /// Empty for any.
   std::string job = {};

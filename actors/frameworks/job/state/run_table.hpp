@@ -99,6 +99,7 @@ public:
     return longest_histories_;
   }
 
+  /// The sum of active_run::running().
   size_t attempt_count() const {
     return attempt_count_;
   }

@@ -1,0 +1,184 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/job/job_commands.hpp"
+
+#include "actors/frameworks/job/job_parts.hpp"
+#include "actors/frameworks/job/runs/job_deployment.hpp"
+#include "actors/frameworks/job/runs/planned_times.hpp"
+#include "actors/frameworks/job/runs/run_lifecycle.hpp"
+#include "actors/frameworks/job/runs/run_review.hpp"
+#include "actors/frameworks/job/runs/workflow_progress.hpp"
+#include "actors/frameworks/job/state/run_id.hpp"
+#include "actors/frameworks/job/state/run_queries.hpp"
+
+namespace agora::jobs {
+
+namespace {
+
+status no_such_job(const std::string& id) {
+  return fail(errc::not_found, "job '" + id + "' does not exist");
+}
+
+result<Run> require_run(const job_context& context, const std::string& id) {
+  if (auto run = find_run(context, id))
+    return std::move(*run);
+  return fail(errc::not_found,
+              "run '" + id + "' does not exist, or has left the history");
+}
+
+Run make_manual_run(job_context& context, const job_entry& job) {
+  std::string id;
+  while (id.empty() || context.runs.find(id) != nullptr)
+    id = make_run_id(job.id, context.now, std::to_string(context.random()));
+  return make_run(context, job, std::move(id), Run::MANUAL, context.now);
+}
+
+/// The same for each repeat of a request.
+std::string canonical_text(const run_request& request) {
+  auto text = request.job + '\0' + request.arguments;
+  for (const auto& [name, value] : std::map<std::string, std::string>{
+         request.parameters.begin(), request.parameters.end()})
+    text.append(1, '\0').append(name).append("=").append(value);
+  return text;
+}
+
+status validate_run_request(const job_entry& job, const run_request& request) {
+  findings found;
+  validate_parameters(job.definition(), request.parameters, "/parameters",
+                      found);
+  found.require(request.arguments.size() <= parameters_bytes_limit,
+                "/arguments", "has more than 16 KiB");
+  return first_error_of(found);
+}
+
+} // namespace
+
+result<std::vector<deployed_job>> job_commands::deploy(job_change& change,
+                                                       findings& found) {
+  auto plan = plan_deployment(parts_.context, change, found);
+  if (plan && !is_dry_run_) {
+    apply_deployment(parts_.context, change, *plan);
+    parts_.restore.jobs_added();
+  }
+  return plan;
+}
+
+status job_commands::set_suspended(const std::string& job, bool suspended) {
+  const auto* entry = parts_.context.jobs.find(job);
+  if (entry == nullptr)
+    return no_such_job(job);
+  if (is_dry_run_ || entry->suspended == suspended)
+    return {};
+  // It is not validated again: nothing may keep a job from being suspended.
+  job_change change{{{entry->definition()}}};
+  change.deployed[0].job.set_suspended(suspended);
+  apply_deployment(parts_.context, change, {{deployed_job::action::update}});
+  return {};
+}
+
+result<Run> job_commands::start(const run_request& request) {
+  auto& context = parts_.context;
+  auto text = canonical_text(request);
+  auto earlier = context.requests.find(request.idempotency_key, text);
+  if (!earlier || !earlier->empty())
+    return earlier ? require_run(context, *earlier) : earlier.error();
+  const auto* job = context.jobs.find(request.job);
+  if (job == nullptr)
+    return no_such_job(request.job);
+  if (auto bad = validate_run_request(*job, request))
+    return bad;
+  auto run = make_manual_run(context, *job);
+  *run.mutable_parameters() = request.parameters;
+  run.set_arguments(request.arguments);
+  run.set_ignores_overlap(request.ignores_overlap);
+  auto verdict = plan_admission(context, *job, run);
+  if (verdict.obstacle != Run::NONE)
+    return fail(verdict.obstacle == Run::LIMIT ? errc::limit_reached
+                                               : errc::conflict,
+                verdict.reason);
+  if (!is_dry_run_)
+    context.commits.atomically([&] {
+      open_run(context, run, verdict.replaces);
+      context.requests.add(request.idempotency_key, text, run.id());
+    });
+  return run;
+}
+
+result<Run> job_commands::retry(const std::string& run,
+                                const std::string& idempotency_key) {
+  auto& context = parts_.context;
+  auto earlier = context.requests.find(idempotency_key, run);
+  if (!earlier || !earlier->empty())
+    return earlier ? require_run(context, *earlier) : earlier.error();
+  auto named = require_run(context, run);
+  if (!named)
+    return named;
+  auto runs = plan_workflow_retry(context, *named);
+  if (runs.empty())
+    return fail(errc::conflict,
+                "the workflow of run '" + run + "' has no failed run to retry");
+  constexpr size_t key_bytes = 200;
+  auto blocked = blocked_by(context, runs);
+  auto bytes = (blocked.size() + runs.size()) * key_bytes;
+  for (const auto& one : runs) {
+    if (auto full = check_room(context, one.job(), runs.size()))
+      return full;
+    bytes += one.ByteSizeLong();
+  }
+  if (bytes > change_bytes_limit)
+    return fail(errc::limit_reached, "too many runs of this workflow have "
+                                     "failed to retry them; start it anew");
+  if (is_dry_run_)
+    return runs.front();
+  context.commits.atomically([&] {
+    for (auto number : blocked)
+      context.runs.erase(number);
+    for (const auto& one : runs) {
+      take_from_series(context, one);
+      open_run(context, one);
+    }
+    context.requests.add(idempotency_key, run, runs.front().id());
+  });
+  return runs.front();
+}
+
+result<Run> job_commands::stop(const std::string& run) {
+  auto& context = parts_.context;
+  if (auto* active = context.runs.find_active(run);
+      active != nullptr && !is_dry_run_) {
+    stop_run(context, *active, Run::REQUESTED, "killed on request");
+    review_run(context, *active);
+  }
+  return require_run(context, run);
+}
+
+status job_commands::stop_all(const std::string& job) {
+  auto& context = parts_.context;
+  if (context.jobs.find(job) == nullptr)
+    return no_such_job(job);
+  for (auto number : run_numbers{context.runs.of_job(job).active})
+    if (auto run
+        = stop(std::string{context.runs.active_at(number).record.id()});
+        !run)
+      return run.error();
+  return {};
+}
+
+result<Run> job_commands::mark_successful(const std::string& job) {
+  auto& context = parts_.context;
+  const auto* entry = context.jobs.find(job);
+  if (entry == nullptr)
+    return no_such_job(job);
+  auto run = make_manual_run(context, *entry);
+  run.set_state(Run::SUCCEEDED);
+  run.set_succeeded(run.count());
+  run.clear_waiting();
+  if (is_dry_run_)
+    return run;
+  context.commits.atomically([&] {
+    end_run(context, run, Run::SUCCEEDED, Run::NONE, "marked as successful");
+  });
+  return require_run(context, run.id());
+}
+
+} // namespace agora::jobs

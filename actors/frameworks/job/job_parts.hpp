@@ -1,0 +1,33 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/job/placement/run_queue.hpp"
+#include "actors/frameworks/job/runs/history_trimmer.hpp"
+#include "actors/frameworks/job/runs/restore_handler.hpp"
+#include "actors/frameworks/job/state/wakeup_table.hpp"
+
+namespace agora::jobs {
+
+/// The state and the handlers of one job_machine.
+struct job_parts {
+  job_parts(uint64_t seed, service::task_scope scope, job_limits limits)
+    : context(seed, std::move(scope), limits) {
+    // nop
+  }
+
+  /// Without a master nothing can start, so the times that pass are missed.
+  bool is_paused() const {
+    return !context.is_connected || restore.is_recovering();
+  }
+
+  job_context context;
+  attempt_tracker attempts{context};
+  restore_handler restore{context, attempts};
+  run_queue queue{context, attempts};
+  history_trimmer history{context};
+  wakeup_table job_wakeups;
+  wakeup_table run_wakeups;
+};
+
+} // namespace agora::jobs

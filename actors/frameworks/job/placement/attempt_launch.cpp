@@ -1,0 +1,159 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/job/placement/attempt_launch.hpp"
+
+#include "actors/frameworks/definition/task_needs.hpp"
+#include "actors/frameworks/job/model/attempt_builder.hpp"
+#include "actors/frameworks/job/runs/run_lifecycle.hpp"
+#include "actors/frameworks/job/state/index_set.hpp"
+#include "actors/frameworks/job/state/run_id.hpp"
+
+#include <algorithm>
+
+namespace agora::jobs {
+
+namespace {
+
+/// The request without what depends on other runs.
+kit::placement_request own_request(const Job& job, const active_run& run,
+                                   const std::string& home_region) {
+  auto request = placement_request_of(job, home_region);
+  request.features.wrong_architectures = run.wrong_architectures;
+  // If this agent is offered it has returned, and an update is on the way.
+  for (const auto& [at, index] : run.retries)
+    if (const auto& attempt = run.attempts.at(index); !attempt.has_ended_at())
+      request.ignored_agents.insert(attempt.agent_id());
+  return request;
+}
+
+template <class List>
+void add_to_key(std::string& key, const List& items) {
+  for (const auto& item : items) {
+    if constexpr (std::is_integral_v<std::decay_t<decltype(item)>>)
+      key += std::to_string(item);
+    else
+      key += item;
+    key += '\0';
+  }
+  key += '\1';
+}
+
+Attempt next_attempt(job_context& context, const active_run& run,
+                     uint32_t index, const v1::Offer& offer) {
+  Attempt attempt;
+  attempt.set_task_id(make_task_id({run.record.id(), index, context.generation},
+                                   context.random()));
+  attempt.set_index(index);
+  attempt.set_number(1);
+  attempt.set_agent_id(offer.agent_id().value());
+  attempt.set_host(offer.hostname());
+  attempt.set_launched_at(context.now);
+  if (auto last = run.attempts.find(index); last != run.attempts.end()) {
+    attempt.set_number(last->second.number() + 1);
+    attempt.set_failures(last->second.failures());
+    attempt.set_losses(last->second.losses());
+  }
+  return attempt;
+}
+
+std::string recovery_data_of(const Run& run, const Attempt& attempt) {
+  RecoveryData data;
+  auto& head = *data.mutable_run();
+  head.set_id(run.id());
+  head.set_job(run.job());
+  head.set_workflow(run.workflow());
+  head.set_trigger(run.trigger());
+  head.set_planned_at(run.planned_at());
+  head.set_created_at(run.created_at());
+  head.set_arguments(run.arguments());
+  *head.mutable_parameters() = run.parameters();
+  *data.mutable_attempt() = attempt;
+  return data.SerializeAsString();
+}
+
+} // namespace
+
+bool depends_on_peers(const Job& job) {
+  using kind = kit::constraint::kind;
+  return std::ranges::any_of(
+    service::constraints_of(job.task()), [](const kit::constraint& one) {
+      return one.what == kind::unique || one.what == kind::group_by
+             || one.what == kind::max_per
+             || (one.what == kind::cluster && one.value.empty());
+    });
+}
+
+std::string demand_key_of(const Job& job, const active_run& run) {
+  auto request = own_request(job, run, {});
+  const auto& features = request.features;
+  std::vector texts{request.role, depends_on_peers(job) ? job.id() : ""};
+  for (const auto& one : job.task().constraints())
+    texts.push_back(service::describe_constraint(one));
+  std::string key = job.high_priority() ? "!" : " ";
+  add_to_key(key, texts);
+  add_to_key(key, request.needs.scalars);
+  add_to_key(key, request.needs.ports);
+  add_to_key(key, request.needs.accepted_roles);
+  add_to_key(key, request.ignored_agents);
+  for (const auto* names :
+       {&features.features, &features.users, &features.wrong_architectures,
+        &features.networks, &features.seccomp_profiles})
+    add_to_key(key, *names);
+  return key;
+}
+
+kit::placement_request request_for(const job_context& context, const Job& job,
+                                   const active_run& run) {
+  auto request = own_request(job, run, context.home_region);
+  request.count = SIZE_MAX;
+  request.may_defer = false;
+  request.new_id = [] {
+    return std::string{};
+  };
+  if (!depends_on_peers(job))
+    return request;
+  for (auto number : context.runs.of_job(job.id()).active)
+    for (const auto& [index, peer] : context.runs.active_at(number).attempts)
+      if (const auto& values = peer.constraint_values(); !peer.has_retry_at())
+        request.constraints.add_peer(
+          {peer.agent_id(), {}, {values.begin(), values.end()}});
+  return request;
+}
+
+v1::Offer::Operation launch_attempt(job_context& context, const Job& job,
+                                    active_run& run, uint32_t index,
+                                    const v1::Offer& offer,
+                                    const kit::placement& placed) {
+  auto& record = run.record;
+  auto attempt = next_attempt(context, run, index, offer);
+  attempt.mutable_constraint_values()->Assign(placed.place.values.begin(),
+                                              placed.place.values.end());
+  auto launch = build_launch(
+    job,
+    {.task_id = attempt.task_id(),
+     .run_id = record.id(),
+     .planned_at = record.planned_at(),
+     .index = index,
+     .attempt = attempt.number(),
+     .parameters = {record.parameters().begin(), record.parameters().end()},
+     .arguments = record.arguments(),
+     .tenant = context.scope.path},
+    offer, placed.given);
+  launch.mutable_launch()->mutable_task_infos(0)->set_recovery_data(
+    recovery_data_of(record, attempt));
+  context.commits.atomically([&] {
+    if (!remove_index(*record.mutable_waiting(), index))
+      archive_attempt(context, record, run.attempts.at(index));
+    if (record.state() == Run::WAITING) {
+      record.set_state(Run::RUNNING);
+      context.changed_jobs.insert(record.job());
+      publish_run(context, record);
+    }
+    context.runs.put_attempt(run, std::move(attempt));
+    context.runs.save(run);
+  });
+  ++context.counters.launched_attempts;
+  return launch;
+}
+
+} // namespace agora::jobs

@@ -1,0 +1,35 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/job/state/job_context.hpp"
+
+namespace agora::jobs {
+
+/// The id that a job's run has in the workflow of `member`.
+std::string run_id_in_workflow(const std::string& job, const Run& member);
+
+/// What becomes of a job that has no run in a workflow yet.
+struct follower_plan {
+  enum class step : uint8_t {
+    /// A parent is active in the workflow, or may become so.
+    wait,
+    start,
+    /// A parent has not succeeded in the workflow.
+    skip,
+    /// It lacks a parent outside of the workflow, whose run will start it.
+    pass,
+  };
+
+  step what = step::wait;
+  /// The parent that makes it skip.
+  std::string parent = {};
+};
+
+/// @param member A run of the workflow. If it has ended, it counts as closed.
+/// @param undecided Jobs without a run that will be planned after this one.
+follower_plan plan_follower(const job_context& context, const job_entry& job,
+                            const Run& member,
+                            const std::set<std::string>& undecided);
+
+} // namespace agora::jobs

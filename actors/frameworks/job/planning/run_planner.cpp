@@ -1,0 +1,76 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/job/planning/run_planner.hpp"
+
+#include <algorithm>
+
+namespace agora::jobs {
+
+namespace {
+
+bool may_have_started(const active_run& run) {
+  auto is_dropped = [](const Attempt& attempt) {
+    return attempt.state() == v1::TASK_DROPPED;
+  };
+  return run.record.has_started_at() || !run.record.failed().bounds().empty()
+         || !std::ranges::all_of(run.record.attempts(), is_dropped)
+         || !std::ranges::all_of(run.attempts, [&](const auto& entry) {
+              return is_dropped(entry.second);
+            });
+}
+
+bool awaits_earlier_run(const job_context& context, const Job& job,
+                        const Run& run) {
+  if (job.overlap() == Job::ALLOW || run.ignores_overlap()
+      || run.state() != Run::WAITING)
+    return false;
+  // A later run may have started under another rule.
+  return std::ranges::any_of(
+    context.runs.of_job(run.job()).active, [&](uint64_t number) {
+      return number < run.number()
+             || context.runs.all().at(number).state == Run::RUNNING;
+    });
+}
+
+/// Each index that awaits a retry has a record, so an array that only fails
+/// must not go through all of its indexes first.
+bool has_too_many_retries(const job_context& context, const active_run& run) {
+  constexpr size_t retries_limit = 1'000;
+  auto is_full = context.runs.active_bytes() >= context.limits.active_bytes / 2;
+  return run.retries.size() >= (is_full ? 1 : retries_limit);
+}
+
+} // namespace
+
+run_plan plan_run(const job_context& context, const Job& job,
+                  const active_run& run) {
+  using step = run_plan::step;
+  const auto& record = run.record;
+  auto has_more = !record.stopping() && !record.waiting().bounds().empty()
+                  && record.failed().bounds_size() < 2 * failed_ranges_limit;
+  if (!has_more && run.attempts.empty())
+    return {step::end};
+  auto parallelism = job.array().parallelism();
+  if (record.stopping() || (parallelism > 0 && run.running() >= parallelism))
+    return {step::await_tasks};
+  std::optional<timestamp> wake_at;
+  if (record.has_start_by() && !may_have_started(run)) {
+    if (context.now > record.start_by())
+      return {step::expire};
+    wake_at = record.start_by() + 1;
+  }
+  if (awaits_earlier_run(context, job, record))
+    return {step::await_earlier_run, 0, wake_at};
+  if (!run.retries.empty()) {
+    auto [at, index] = *run.retries.begin();
+    if (at <= context.now)
+      return {step::launch, index, wake_at};
+    wake_at = std::min(at, wake_at.value_or(at));
+  }
+  if (has_more && !has_too_many_retries(context, run))
+    return {step::launch, record.waiting().bounds(0), wake_at};
+  return {run.retries.empty() ? step::await_tasks : step::await_retry, 0,
+          wake_at};
+}
+
+} // namespace agora::jobs

@@ -1,0 +1,35 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/job/state/job_context.hpp"
+
+namespace agora::jobs {
+
+/// An array whose failed indexes make this many ranges starts no further ones.
+inline constexpr int failed_ranges_limit = 1'000;
+
+/// What an active run does next.
+struct run_plan {
+  enum class step : uint8_t {
+    await_tasks,
+    await_earlier_run,
+    await_retry,
+    launch,
+    end,
+    /// Its starting deadline has passed, and nothing of it can have run.
+    expire,
+  };
+
+  step what = step::await_tasks;
+  /// What it launches.
+  uint32_t index = 0;
+  /// When the plan changes without any input.
+  std::optional<timestamp> wake_at = {};
+};
+
+/// @param job The definition that the run uses.
+run_plan plan_run(const job_context& context, const Job& job,
+                  const active_run& run);
+
+} // namespace agora::jobs

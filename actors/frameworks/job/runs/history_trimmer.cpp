@@ -1,0 +1,42 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/job/runs/history_trimmer.hpp"
+
+namespace agora::jobs {
+
+void history_trimmer::trim(const job_entry& job) {
+  auto& runs = context_.runs;
+  const auto& ended = runs.of_job(job.id).ended;
+  auto excess = std::ssize(ended) - std::max<ptrdiff_t>(job.history, 1);
+  if (excess <= 0)
+    return;
+  // A long run stays until a newer one ends, or nobody could read its result.
+  auto newest_end = runs.all().at(*ended.rbegin()).record().ended_at();
+  for (auto next = ended.begin(); excess > 0; --excess)
+    if (auto run = runs.all().at(*next++).record();
+        !runs.open_workflows().contains(run.workflow())
+        && (run.ended_at() <= newest_end || run.ended_at() > context_.now))
+      runs.erase(run.number());
+}
+
+void history_trimmer::trim_total() {
+  constexpr timestamp search_pause = 5'000;
+  while (context_.runs.history_bytes() > context_.limits.history_bytes
+         && std::abs(context_.now - searched_at_) >= search_pause)
+    if (!erase_one())
+      searched_at_ = context_.now;
+}
+
+bool history_trimmer::erase_one() {
+  auto& runs = context_.runs;
+  for (const auto& [count, job] : runs.longest_histories())
+    for (auto number : runs.of_job(job).ended)
+      if (!runs.open_workflows().contains(
+            runs.all().at(number).record().workflow())) {
+        runs.erase(number);
+        return true;
+      }
+  return false;
+}
+
+} // namespace agora::jobs

@@ -1,0 +1,119 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/job/runs/run_review.hpp"
+
+#include "actors/frameworks/job/runs/run_lifecycle.hpp"
+#include "actors/frameworks/job/state/index_set.hpp"
+
+namespace agora::jobs {
+
+namespace {
+
+std::string failure_reason(const Run& run) {
+  if (!run.has_count())
+    return run.reason();
+  auto text = std::to_string(count_indexes(run.failed())) + " of "
+              + std::to_string(run.count()) + " indexes failed";
+  if (auto left = count_indexes(run.waiting()); left > 0)
+    text += ", so " + std::to_string(left) + " were not started";
+  return text + ": " + run.reason();
+}
+
+void conclude_run(job_context& context, const Run& run) {
+  if (run.stopping())
+    end_run(context, run, Run::KILLED, run.cause(), run.reason());
+  else if (run.failed().bounds().empty())
+    end_run(context, run, Run::SUCCEEDED);
+  else
+    end_run(context, run, Run::FAILED, run.cause(), failure_reason(run));
+}
+
+void give_up_index(job_context& context, active_run& run, uint32_t index) {
+  context.commits.atomically([&] {
+    close_index(context, run, run.attempts.at(index));
+  });
+}
+
+/// Only a user gives up the unreachable task of an atMostOnce job.
+void give_up_unreachable(job_context& context, active_run& run) {
+  for (auto next = run.attempts.begin(); next != run.attempts.end();)
+    if (const auto& attempt = (next++)->second;
+        attempt.state() == v1::TASK_UNREACHABLE)
+      give_up_index(context, run, attempt.index());
+}
+
+/// Its launches were all dropped, so their indexes have not failed.
+void expire_run(job_context& context, active_run& run) {
+  while (!run.attempts.empty())
+    context.commits.atomically([&] {
+      auto index = run.attempts.begin()->first;
+      add_indexes(*run.record.mutable_waiting(), index, index + 1);
+      archive_attempt(context, run.record, run.attempts.at(index));
+      context.runs.erase_attempt(run, index);
+      context.runs.save(run);
+    });
+  context.commits.atomically([&] {
+    end_run(context, run.record, Run::SKIPPED, Run::DEADLINE);
+  });
+}
+
+} // namespace
+
+run_plan review_run(job_context& context, active_run& run) {
+  auto& record = run.record;
+  const auto& job = *context.jobs.find(record.job());
+  if (record.state() == Run::WAITING
+      && record.version() != job.record.version()) {
+    use_present_definition(job, record);
+    context.runs.save(run);
+    context.changed_jobs.insert(job.id);
+  }
+  if (record.stopping())
+    cancel_retries(context, run);
+  if (record.stopping() && record.cause() == Run::REQUESTED)
+    give_up_unreachable(context, run);
+  auto plan = plan_run(context, context.definition_of(record), run);
+  if (plan.what == run_plan::step::expire)
+    expire_run(context, run);
+  else if (plan.what == run_plan::step::end)
+    context.commits.atomically([&] {
+      conclude_run(context, record);
+    });
+  return plan;
+}
+
+void review_job(job_context& context, job_entry& job) {
+  const auto& active = context.runs.of_job(job.id).active;
+  if (!active.empty())
+    context.changed_runs.insert(
+      context.runs.active_at(*active.begin()).record.id());
+  if (job.versions.size() == 1)
+    return;
+  std::set used{job.record.version()};
+  for (auto number : active)
+    used.insert(context.runs.active_at(number).record.version());
+  for (auto next = job.versions.begin(); next != job.versions.end();)
+    if (auto version = (next++)->first; !used.contains(version))
+      context.jobs.erase_version(job, version);
+}
+
+void cancel_retries(job_context& context, active_run& run) {
+  while (!run.retries.empty())
+    give_up_index(context, run, run.retries.begin()->second);
+}
+
+void shorten_backoffs(job_context& context, active_run& run) {
+  for (const auto& [at, index] : std::set{run.retries}) {
+    auto attempt = run.attempts.at(index);
+    auto since = attempt.has_ended_at() ? attempt.ended_at() : at;
+    if (since <= context.now)
+      continue;
+    attempt.set_retry_at(context.now + at - since);
+    if (attempt.has_ended_at())
+      attempt.set_ended_at(context.now);
+    context.runs.put_attempt(run, std::move(attempt));
+    context.changed_runs.insert(run.record.id());
+  }
+}
+
+} // namespace agora::jobs

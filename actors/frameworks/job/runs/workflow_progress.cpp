@@ -1,0 +1,151 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/job/runs/workflow_progress.hpp"
+
+#include "actors/frameworks/job/planning/follower_planner.hpp"
+#include "actors/frameworks/job/runs/run_lifecycle.hpp"
+#include "actors/frameworks/job/state/index_set.hpp"
+#include "actors/frameworks/job/state/run_queries.hpp"
+
+#include <algorithm>
+
+namespace agora::jobs {
+
+namespace {
+
+void mark_parent(job_context& context, job_entry& child,
+                 const std::string& parent, bool is_ready) {
+  const auto& parents = context.jobs.graph().parents_of(child.id);
+  auto position = std::ranges::find(parents, parent) - parents.begin();
+  if (parents.size() == 1 || child.is_parent_ready(position) == is_ready)
+    return;
+  auto& marks = *child.record.mutable_ready_parents();
+  marks.resize(parents.size());
+  marks.at(position) = is_ready ? '\1' : '\0';
+  context.jobs.save(child);
+}
+
+void record_follower(job_context& context, job_entry& job, const Run& member,
+                     const follower_plan& plan) {
+  auto run = make_run(context, job, run_id_in_workflow(job.id, member),
+                      Run::DEPENDENCY, member.planned_at());
+  run.set_workflow(member.workflow());
+  *run.mutable_parameters() = member.parameters();
+  if (plan.what == follower_plan::step::skip)
+    return end_run(context, std::move(run), Run::SKIPPED, Run::PARENT,
+                   plan.parent + " did not succeed");
+
+  if (member.catches_up())
+    run.set_catches_up(true);
+  if (job.record.has_ready_parents()) {
+    job.record.clear_ready_parents();
+    context.jobs.save(job);
+  }
+  auto verdict = job.suspended ? admission{Run::SUSPENDED}
+                               : plan_admission(context, job, run);
+  if (verdict.obstacle == Run::NONE)
+    open_run(context, std::move(run), verdict.replaces);
+  else
+    end_run(context, std::move(run), Run::SKIPPED, verdict.obstacle,
+            verdict.reason);
+}
+
+/// A tolerated failure and a suspended job are retried only by their own id.
+bool needs_retry(const job_entry& job, const Run& run, bool is_named) {
+  if (!has_ended(run.state()) || run.state() == Run::SUCCEEDED
+      || run.cause() == Run::PARENT)
+    return false;
+  return is_named
+         || !(satisfies_followers(job, run.state())
+              || (run.cause() == Run::SUSPENDED && job.suspended));
+}
+
+} // namespace
+
+void release_followers(job_context& context, Run ended) {
+  auto is_ready
+    = satisfies_followers(*context.jobs.find(ended.job()), ended.state());
+  const auto& children = context.jobs.graph().children_of(ended.job());
+  for (const auto& id : children) {
+    auto& child = *context.jobs.find(id);
+    if (context.runs.find(run_id_in_workflow(id, ended)) == nullptr
+        && (is_ready
+            || (child.trigger == Job::LATEST && ended.state() != Run::SKIPPED)))
+      mark_parent(context, child, ended.job(), is_ready);
+  }
+  consider_followers(context, ended, children);
+  ended.clear_awaits_followers();
+  context.runs.put(std::move(ended));
+}
+
+void consider_followers(job_context& context, const Run& member,
+                        std::set<std::string> jobs) {
+  while (!jobs.empty()) {
+    auto* job = context.jobs.find(jobs.extract(jobs.begin()).value());
+    if (job == nullptr
+        || context.runs.find(run_id_in_workflow(job->id, member)) != nullptr)
+      continue;
+    auto plan = plan_follower(context, *job, member, jobs);
+    // Jobs further down may have waited for one that passes.
+    if (const auto& children = context.jobs.graph().children_of(job->id);
+        plan.what == follower_plan::step::pass)
+      jobs.insert(children.begin(), children.end());
+    else if (plan.what != follower_plan::step::wait)
+      context.commits.atomically([&] {
+        record_follower(context, *job, member, plan);
+      });
+  }
+}
+
+Run reopened(const job_entry& job, Run run) {
+  run.set_state(Run::WAITING);
+  run.clear_number();
+  run.clear_cause();
+  run.clear_reason();
+  run.clear_exit_code();
+  run.clear_started_at();
+  run.clear_ended_at();
+  run.clear_start_by();
+  run.clear_started_late();
+  run.clear_catches_up();
+  run.clear_awaits_followers();
+  use_present_definition(job, run);
+  return run;
+}
+
+std::vector<Run> plan_workflow_retry(const job_context& context,
+                                     const Run& named) {
+  std::vector<Run> runs;
+  auto consider = [&](const Run& ended, bool is_named) {
+    const auto& job = *context.jobs.find(ended.job());
+    if (!needs_retry(job, ended, is_named))
+      return;
+    auto& run = runs.emplace_back(reopened(job, ended));
+    add_indexes(*run.mutable_waiting(), run.failed());
+    run.clear_failed();
+    run.set_retried_at(context.now);
+  };
+  consider(named, true);
+  for (auto number : context.runs.of_workflow(named.workflow()))
+    if (auto run = context.runs.all().at(number).record();
+        run.id() != named.id() && !run.has_series())
+      consider(run, false);
+  return runs;
+}
+
+run_numbers blocked_by(const job_context& context,
+                       const std::vector<Run>& runs) {
+  std::vector<std::string> jobs;
+  std::ranges::transform(runs, std::back_inserter(jobs), &Run::job);
+  run_numbers blocked;
+  for (size_t i = 0; i < jobs.size(); ++i)
+    for (const auto& child : context.jobs.graph().children_of(jobs[i]))
+      if (const auto* entry
+          = context.runs.find(run_id_in_workflow(child, runs.front()));
+          entry != nullptr && entry->record().cause() == Run::PARENT
+          && blocked.insert(entry->number).second)
+        jobs.push_back(child);
+  return blocked;
+}
+
+} // namespace agora::jobs

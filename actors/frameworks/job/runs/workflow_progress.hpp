@@ -1,0 +1,33 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/job/state/job_context.hpp"
+
+// A workflow has no record of its own. Its progress is its runs, whose ids
+// follow from their jobs and the workflow's id.
+namespace agora::jobs {
+
+/// Considers the jobs after a run that has `awaits_followers`, and clears that
+/// last. Each step can be repeated, so a failover in between loses nothing.
+void release_followers(job_context& context, Run ended);
+
+/// Starts or skips those of `jobs` that no longer wait in `member`'s workflow.
+void consider_followers(job_context& context, const Run& member,
+                        std::set<std::string> jobs);
+
+/// The runs that a retry of `named` reopens, as they are then stored. `named`
+/// is the first, if it is among them.
+std::vector<Run> plan_workflow_retry(const job_context& context,
+                                     const Run& named);
+
+/// An ended run as it is once it waits again. Its indexes are unchanged.
+Run reopened(const job_entry& job, Run run);
+
+/// The runs that were skipped because of `runs`. They are erased when those are
+/// reopened.
+/// @param runs Some of one workflow.
+run_numbers blocked_by(const job_context& context,
+                       const std::vector<Run>& runs);
+
+} // namespace agora::jobs

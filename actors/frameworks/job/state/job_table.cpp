@@ -1,0 +1,154 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/job/state/job_table.hpp"
+
+#include "actors/frameworks/job/model/job_schedule.hpp"
+#include "actors/frameworks/job/state/record_keys.hpp"
+
+#include <algorithm>
+#include <cstring>
+
+namespace agora::jobs {
+
+namespace {
+
+std::string definition_key(const std::string& id, uint64_t version) {
+  return definition_prefix + id + "@" + std::to_string(version);
+}
+
+/// The job's ready parents, at their positions in a new definition.
+std::string keep_ready_parents(const job_entry& job, const Job& before,
+                               const Job& after) {
+  std::set<std::string_view> ready;
+  for (int i = 0; i < before.after_size(); ++i)
+    if (job.is_parent_ready(i))
+      ready.insert(before.after(i));
+  std::string marks;
+  for (const auto& parent : after.after())
+    marks += ready.contains(parent) ? '\1' : '\0';
+  return marks;
+}
+
+} // namespace
+
+bool has_same_times(const Schedule& one, const Schedule& other) {
+  return one.cron() == other.cron() && one.dialect() == other.dialect()
+         && one.repeat() == other.repeat()
+         && one.timezone() == other.timezone();
+}
+
+Job job_entry::definition(uint64_t version) const {
+  Job parsed;
+  parsed.ParseFromString(versions.at(version));
+  return parsed;
+}
+
+const job_entry* job_table::find(const std::string& id) const {
+  auto found = jobs_.find(id);
+  return found != jobs_.end() ? &found->second : nullptr;
+}
+
+job_entry* job_table::find(const std::string& id) {
+  auto found = jobs_.find(id);
+  return found != jobs_.end() ? &found->second : nullptr;
+}
+
+size_t job_table::bytes_of(const Job& definition) {
+  constexpr size_t entry_bytes = 1024;
+  constexpr size_t edge_bytes = 160;
+  auto id_bytes = definition.id().size();
+  auto bytes = entry_bytes + definition.ByteSizeLong() + 4 * id_bytes;
+  for (const auto& parent : definition.after())
+    bytes += edge_bytes + parent.size() + id_bytes;
+  return bytes;
+}
+
+job_entry& job_table::define(const Job& definition, timestamp now) {
+  auto& job = jobs_[definition.id()];
+  auto& record = job.record;
+  auto before = job.versions.empty() ? Job{} : job.definition();
+  if (!has_same_times(before.schedule(), definition.schedule())) {
+    record.set_scheduled_since(now);
+    if (record.planned_until() < now
+        || record.planned_until() > now + clock_correction)
+      record.set_planned_until(now);
+  }
+  if (record.has_ready_parents())
+    record.set_ready_parents(keep_ready_parents(job, before, definition));
+  record.set_version(record.version() + 1);
+  record.set_deployed_at(now);
+  add_version(job, record.version(), definition);
+  index(job, definition);
+  commits_.write(definition_key(job.id, record.version()),
+                 job.versions.at(record.version()));
+  save(job);
+  return job;
+}
+
+void job_table::add_version(job_entry& job, uint64_t version,
+                            const Job& definition) {
+  job.id = definition.id();
+  job.versions[version] = definition.SerializeAsString();
+  bytes_ += bytes_of(definition);
+  ++roles_[definition.task().role()];
+}
+
+void job_table::index(job_entry& job, const Job& definition) {
+  job.suspended = definition.suspended();
+  job.allows_failure = definition.allow_failure();
+  job.overlap = definition.overlap();
+  job.trigger = definition.trigger();
+  job.history = definition.history();
+  graph_.set_parents(job.id,
+                     {definition.after().begin(), definition.after().end()});
+  auto times
+    = definition.has_schedule()
+        ? schedule_of(definition.schedule(), job.record.scheduled_since())
+        : schedule{};
+  job.times = times ? *times : schedule{};
+  job.schedule_error = times ? "" : text_of(times.error());
+}
+
+void job_table::save(const job_entry& job) {
+  commits_.write(job_prefix + job.id, job.record.SerializeAsString());
+}
+
+void job_table::erase_version(job_entry& job, uint64_t version) {
+  auto definition = job.definition(version);
+  bytes_ -= bytes_of(definition);
+  if (--roles_.at(definition.task().role()) == 0)
+    roles_.erase(definition.task().role());
+  job.versions.erase(version);
+  commits_.write(definition_key(job.id, version), std::nullopt);
+}
+
+void job_table::erase(job_entry& job) {
+  while (!job.versions.empty())
+    erase_version(job, job.versions.begin()->first);
+  graph_.set_parents(job.id, {});
+  commits_.write(job_prefix + job.id, std::nullopt);
+  jobs_.erase(jobs_.find(job.id));
+}
+
+bool job_table::load(const std::string& key, const std::string& value) {
+  if (key.starts_with(definition_prefix)) {
+    auto rest = std::string_view{key}.substr(key.rfind('@') + 1);
+    auto version = take_key_number<uint64_t>(rest);
+    Job definition;
+    if (!version || !definition.ParseFromString(value)
+        || key != definition_key(definition.id(), *version))
+      return false;
+    add_version(jobs_[definition.id()], *version, definition);
+    return true;
+  }
+  auto* job = key.starts_with(job_prefix)
+                ? find(key.substr(std::strlen(job_prefix)))
+                : nullptr;
+  if (job == nullptr || !job->record.ParseFromString(value)
+      || !job->versions.contains(job->record.version()))
+    return false;
+  index(*job, job->definition());
+  return true;
+}
+
+} // namespace agora::jobs

@@ -1,0 +1,72 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/job/state/run_id.hpp"
+
+#include "actors/frameworks/job/state/record_keys.hpp"
+#include "runtime/calendar/utc_time.hpp"
+
+#include <algorithm>
+
+namespace agora::jobs {
+
+namespace {
+
+std::string base36_digits(uint64_t number, size_t count) {
+  std::string text;
+  for (; text.size() < count; number /= 36)
+    text += "0123456789abcdefghijklmnopqrstuvwxyz"[number % 36];
+  return text;
+}
+
+} // namespace
+
+uint64_t stable_hash(std::string_view text) {
+  uint64_t hash = 0xcbf29ce484222325;
+  for (auto byte : text)
+    hash = (hash ^ static_cast<uint8_t>(byte)) * 0x100000001b3;
+  return hash;
+}
+
+std::string make_run_id(std::string_view job, timestamp planned_at,
+                        std::string_view origin) {
+  std::string id{job.substr(1)};
+  std::ranges::replace(id, '/', '~');
+  id += format_utc(".%Y%m%dT%H%M%SZ", std::chrono::milliseconds{planned_at});
+  return origin.empty() ? id : id + "-" + base36_digits(stable_hash(origin), 8);
+}
+
+std::string job_of_run(std::string_view id) {
+  auto job = "/" + std::string{id.substr(0, id.rfind('.'))};
+  std::ranges::replace(job, '~', '/');
+  return job;
+}
+
+std::optional<planned_name> parse_planned_id(std::string_view id) {
+  constexpr size_t time_bytes = 16;
+  std::string text{id.substr(id.rfind('.') + 1)};
+  if (text.size() != time_bytes)
+    return std::nullopt;
+  auto time = parse_utc(
+    text.insert(13, ":").insert(11, ":").insert(6, "-").insert(4, "-"));
+  auto job = job_of_run(id);
+  if (!time || make_run_id(job, time->count()) != id)
+    return std::nullopt;
+  return planned_name{std::move(job), time->count()};
+}
+
+std::string make_task_id(const attempt_name& name, uint64_t nonce) {
+  return name.run + "." + std::to_string(name.index) + "-"
+         + std::to_string(name.generation) + "-" + base36_digits(nonce, 7);
+}
+
+attempt_name parse_task_id(std::string_view id) {
+  auto dot = id.rfind('.');
+  auto rest = id.substr(dot + 1);
+  auto index = take_key_number<uint32_t>(rest);
+  auto generation = take_key_number<uint64_t>(rest);
+  if (dot == std::string_view::npos || !index || !generation)
+    return {};
+  return {std::string{id.substr(0, dot)}, *index, *generation};
+}
+
+} // namespace agora::jobs

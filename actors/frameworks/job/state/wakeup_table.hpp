@@ -1,0 +1,39 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+namespace agora::jobs {
+
+/// When to look at each job, or each run, again.
+class wakeup_table {
+public:
+  /// Replaces its earlier time.
+  void set(const std::string& id, std::optional<int64_t> at) {
+    if (auto old = times_.extract(id))
+      order_.erase({old.mapped(), old.key()});
+    if (at)
+      order_.emplace(*at, times_.emplace(id, *at).first->first);
+  }
+
+  void take_due(int64_t now, std::set<std::string>& due) {
+    while (!order_.empty() && order_.begin()->first <= now)
+      set(*due.emplace(order_.begin()->second).first, std::nullopt);
+  }
+
+  std::optional<int64_t> next() const {
+    return order_.empty() ? std::nullopt : std::optional{order_.begin()->first};
+  }
+
+private:
+  std::map<std::string, int64_t> times_;
+  /// Refers to the keys of `times_`.
+  std::set<std::pair<int64_t, std::string_view>> order_;
+};
+
+} // namespace agora::jobs
