@@ -155,8 +155,9 @@ json_value short_task(const service::App& task) {
     container.take("portMappings");
     full.set("container", std::move(container));
   }
-  json_value defaults
-    = json_object{{"portDefinitions", json_array{}}, {"tty", false}};
+  json_value defaults = json_object{{"portDefinitions", json_array{}},
+                                    {"networks", json_array{}},
+                                    {"tty", false}};
   service::add_container_defaults(task, defaults);
   auto brief = service::shortened(full, service::App::descriptor(), defaults);
   // It has dropped the one mapping that is an app's default.

@@ -78,8 +78,7 @@ TEST(JobCodecTest, ReportsEachMistakeOnceWithItsPlace) {
 
 TEST(JobCodecTest, ComparesMeaning) {
   auto plain = valid_job(job_keys(""));
-  EXPECT_TRUE(
-    is_same_job(plain, valid_job(job_keys("networks: [{mode: host}]"))));
+  EXPECT_TRUE(is_same_job(plain, valid_job(job_keys("tty: false"))));
   EXPECT_FALSE(
     is_same_job(plain, valid_job(job_keys("taskKillGracePeriodSeconds: 0"))));
 }
