@@ -76,6 +76,19 @@ class JobsTest(unittest.TestCase):
         self.services = self.cluster.start_services(*flags)
         self.api = JobsApi(self.services)
 
+    def gated(self, name, **fields):
+        """A job that notes each start, and then waits for open_gate()."""
+        at = self.cluster.directory
+        return job(name, f"echo $AGORA_JOB_RUN >>{at}/starts; "
+                   f"until [ -e {at}/gate ]; do sleep 0.05; done", **fields)
+
+    def open_gate(self):
+        (self.cluster.directory / "gate").touch()
+
+    def starts(self):
+        """The run of each start of a gated job."""
+        return (self.cluster.directory / "starts").read_text().split()
+
     def frameworks(self):
         """The names of those that have not ended."""
         listed = self.cluster.get("/frameworks")["frameworks"]

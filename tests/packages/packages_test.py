@@ -83,7 +83,13 @@ class Production(unittest.TestCase):
         self.upgrade_under_load(second)
         second.shell("systemctl stop agora-discovery\n"
                      + until("! grep -sqx haproxy /proc/*/comm"))
+        first.shell("""agora job deploy - <<END
+{id: /nightly, cmd: exit 0, cpus: 0.1,
+ schedule: {cron: '@daily', timezone: Europe/Berlin}}
+END
+agora job run /nightly --wait""")
         first.switch_off()
+        third.shell(until("agora job run /nightly --wait"))
         third.shell(until("agora app scale /web 2 --force"))
         third.shell(until('curl -fsm 3 -H "Host: web.example" 10.0.0.3'))
 

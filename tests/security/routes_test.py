@@ -249,6 +249,7 @@ class RoutesTest(SecureTest):
     def test_every_route_of_the_service_framework(self):
         routes = listed_routes(self.root)
         self.assertGreater(len(routes), 70)
+        self.assertIn(("POST", "/agora/runs/app/kill"), routes)
         tenant = re.search(
             r"https://(\S+?)\"",
             json.dumps(

@@ -23,7 +23,7 @@ agora_program(agorad ACTORS
           host_directory.cpp protected_ports.cpp
   DEPENDS agora::actors_agent agora::actors_agent_isolation
           agora::actors_client agora::actors_discovery
-          agora::actors_frameworks_service
+          agora::actors_frameworks_job agora::actors_frameworks_service
           agora::actors_gateway agora::actors_master agora::actors_mesos_api
           agora::runtime_resources agora::storage_inspection
           agora::storage_store

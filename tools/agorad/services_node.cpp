@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/services_node.hpp"
 
+#include "actors/frameworks/job/job_host.hpp"
 #include "actors/frameworks/kit/scheduler_keeper.hpp"
 #include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/service_host.hpp"
@@ -95,6 +96,22 @@ result<service::service_scope> scope_of(const services_node_settings& settings,
   return scope;
 }
 
+std::shared_ptr<const kit::companion_options> job_companion(
+  caf::actor_system& system, const std::vector<node_address>& masters,
+  const kit::node_description& node, const service::service_scope& scope) {
+  auto spawn = [&system, masters](driver_options driver,
+                                  scheduler_factory scheduler) {
+    framework_options framework;
+    framework.driver = std::move(driver);
+    framework.masters = masters;
+    return spawn_framework(system, std::move(framework), std::move(scheduler));
+  };
+  auto host = jobs::job_host_options(
+    node, {scope.path, scope.role, scope.default_network});
+  return std::make_shared<const kit::companion_options>(
+    kit::companion_options{"jobs", std::move(host), spawn});
+}
+
 result<running_node> start_services(services_node_settings settings,
                                     caf::actor_system& system,
                                     node_control& control) {
@@ -131,6 +148,7 @@ result<running_node> start_services(services_node_settings settings,
   auto host = service::service_host_options(
     node, *scope, settings.drain_timeout,
     std::bind_front(&host_directory::read, hosts));
+  host.companion = job_companion(system, settings.masters, node, *scope);
   framework.driver = host.driver;
   framework.driver.managed = std::move(managed);
   auto keeper = std::make_shared<kit::scheduler_keeper>(

@@ -1,6 +1,7 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 # Each part is a library of its own.
+add_subdirectory(api)
 add_subdirectory(model)
 
 agora_library(actors/frameworks/job_core ACTORS
@@ -18,3 +19,8 @@ agora_library(actors/frameworks/job_core ACTORS
           agora::actors_frameworks_kit_placement)
 target_compile_options(agora_actors_frameworks_job_core PRIVATE
                        ${AGORA_COLD_CODE})
+
+agora_library(actors/frameworks/job ACTORS
+  SOURCES job_host.cpp
+  DEPENDS agora::actors_frameworks_job_api agora::actors_frameworks_kit_host)
+target_compile_options(agora_actors_frameworks_job PRIVATE ${AGORA_COLD_CODE})

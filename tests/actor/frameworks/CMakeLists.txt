@@ -5,6 +5,6 @@ agora_test(actors_frameworks_actor_test
           run_scheduler_test.cpp word_count_actors_test.cpp
   DEPENDS agora::actors_frameworks_batch agora::actors_frameworks_word_count)
 agora_test(durable_batch_cluster_test
-  SOURCES durable_batch_cluster_test.cpp kit_test.cpp
+  SOURCES durable_batch_cluster_test.cpp kit_test.cpp companion_test.cpp
   DEPENDS agora::actors_frameworks_batch agora::actors_frameworks_kit_host
           agora::testing)

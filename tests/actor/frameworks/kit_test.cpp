@@ -25,6 +25,10 @@ protected:
     const kit::node_description node{"counter", "", "test", ""};
     kit::host_options options{node, kit::host_driver_options("counter", node),
                               std::move(make)};
+    options.follows_clock = follows_clock;
+    options.clock = [this] {
+      return wall_time{} + 24h + cluster.passed() + step;
+    };
     // There is no HTTP here: a standby answers 503.
     options.driver.info.clear_webui_url();
     auto number = cluster.add_framework(
@@ -44,6 +48,8 @@ protected:
     return reply->response;
   }
 
+  bool follows_clock = false;
+  std::chrono::seconds step{0};
   simulation::test_cluster cluster;
 };
 
@@ -51,6 +57,17 @@ TEST_F(KitHostTest, WakesTheMachineAtItsDeadline) {
   EXPECT_EQ(ask(start(), "POST", "/runs").body, "1");
   cluster.run_for(1s);
   EXPECT_TRUE(cluster.tasks().empty());
+  cluster.run_for(2s);
+  EXPECT_EQ(cluster.tasks().size(), 1U);
+}
+
+TEST_F(KitHostTest, DeadlinesFollowStepsOfTheWallClock) {
+  follows_clock = true;
+  ask(start(), "POST", "/runs");
+  step = -1h;
+  cluster.run_for(10s);
+  EXPECT_TRUE(cluster.tasks().empty());
+  step = 0s;
   cluster.run_for(2s);
   EXPECT_EQ(cluster.tasks().size(), 1U);
 }

@@ -1,0 +1,91 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+"""The jobs of two tenants on a secure cluster."""
+import json
+import unittest
+
+from cluster import eventually
+from job_fixture import JobsApi, job
+from secure import IS_ROOT, TASK_USER
+from two_tenants import TwoTenantsTest
+
+
+class TenantJobsTest(TwoTenantsTest):
+    # Their schedulers bind host ports, which other suites must not offer.
+    shape = {"resources": "cpus:16;mem:4096;disk:1024;ports:[30600-30699]"}
+    tenants = {"alpha": ("--limit", "cpus:1"), "v1": ()}
+
+    def jobs(self, tenant, token=None):
+        return JobsApi(self.root, f"/tenants/{tenant}",
+                       token or self.tokens.get(tenant))
+
+    def outcome(self, api, definition):
+        api.deploy(definition)
+        run = api.start(definition["id"])
+        api.await_workflow(run)
+        return api.run(run)
+
+    def test_each_has_its_own_jobs_secrets_and_audit_records(self):
+        for tenant in self.tenants:
+            self.as_tenant(tenant, "secret", "set", "name", stdin=tenant)
+            run = self.outcome(self.jobs(tenant), job(
+                "/api", f'test "$NAME $(id -un)" = "{tenant} {TASK_USER}"',
+                env={"NAME": {"secret": "s"}},
+                secrets={"s": {"source": "name"}}))
+            self.assertEqual(run["state"], "SUCCEEDED", run)
+            self.await_audit(action="start_run", principal=tenant, role=tenant,
+                             target=f"/agora/runs/{run['id']}")
+            self.assertEqual(self.jobs(tenant).get("/v1/jobs/api")["id"], "api")
+        alpha = self.jobs("alpha")
+        alpha.call("GET", f"/agora/runs/{run['id']}", expect=404)
+        alpha.call("PUT", "/agora/jobs", job("/x", role="v1"), 422)
+        self.assertEqual(alpha.send("GET", "/agora/job-events").status, 307)
+        self.assertEqual(JobsApi(self.root).get("/agora/jobs")["jobs"], [])
+        for token, statuses in (
+            (self.tokens["v1"], [403, 403, 403]),
+            (self.create_token("--tenant", "alpha", "--level", "viewer"),
+             [200, 200, 403]),
+            (self.create_token("--level", "metrics"), [200, 403, 403]),
+        ):
+            send = self.jobs("alpha", token).send
+            answers = [send("GET", "/metrics/prometheus"),
+                       send("GET", "/agora/jobs/api"),
+                       send("DELETE", "/agora/jobs/api")]
+            self.assertEqual([one.status for one in answers], statuses)
+        self.assertIn(b"\nagora_jobs_defined ", answers[0].data)
+
+    def test_a_run_waits_for_quota_across_a_restart(self):
+        alpha = self.jobs("alpha")
+        alpha.deploy(job("/large", cpus=2))
+        run = alpha.start("/large", "key")
+        self.agora("framework", "restart", "alpha", "--wait")
+        self.assertEqual(alpha.start("/large", "key"), run)
+        eventually(lambda: "cpus" in json.dumps(
+            alpha.get("/agora/job-explain/large")["agents"]))
+        self.assertEqual(alpha.run(run)["state"], "WAITING")
+        self.agora("tenant", "update", "alpha", "--limit", "cpus:3")
+        self.assertEqual(alpha.await_workflow(run), {"/large": "SUCCEEDED"})
+
+    @unittest.skipUnless(IS_ROOT, "tasks change their user")
+    def test_the_present_policy_chooses_and_limits_the_user(self):
+        api = self.jobs("v1")
+        refused = self.outcome(api, job("/who", user="daemon", role="v1/etl"))
+        self.assertIn("does not allow the user", refused["reason"])
+        self.agora("policy", "set", "v1/etl", "--users", "daemon",
+                   "--any-agent")
+        run = self.outcome(
+            api, job("/who", "test $(id -un) = daemon", role="v1/etl"))
+        self.assertEqual(run["state"], "SUCCEEDED", run)
+
+    def test_removing_a_tenant_ends_its_jobs_for_good(self):
+        self.agora("tenant", "create", "v1/gone")
+        api = self.jobs("v1/gone")
+        api.deploy(job("/sleeper", "exec sleep 600"))
+        api.await_start(api.start("/sleeper"))
+        self.assertFails("--recursive", "tenant", "remove", "v1/gone")
+        self.agora("tenant", "remove", "v1/gone", "--recursive")
+        eventually(lambda: "sleeper" not in json.dumps(
+            self.cluster.get("/state", "agent1")["frameworks"]))
+        self.agora("tenant", "create", "v1/gone")
+        api.deploy(job("/other"))
+        self.assertEqual(api.get("/agora/jobs")["total"], 1)
