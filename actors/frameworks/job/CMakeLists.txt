@@ -1,6 +1,7 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 # Each part is a library of its own.
+add_subdirectory(adapter)
 add_subdirectory(api)
 add_subdirectory(model)
 
@@ -22,5 +23,6 @@ target_compile_options(agora_actors_frameworks_job_core PRIVATE
 
 agora_library(actors/frameworks/job ACTORS
   SOURCES job_host.cpp
-  DEPENDS agora::actors_frameworks_job_api agora::actors_frameworks_kit_host)
+  DEPENDS agora::actors_frameworks_job_api agora::actors_frameworks_kit_host
+          agora::actors_frameworks_job_adapters)
 target_compile_options(agora_actors_frameworks_job PRIVATE ${AGORA_COLD_CODE})

@@ -3,6 +3,8 @@
 #include "actors/frameworks/job/job_host.hpp"
 
 #include "actors/frameworks/job/api/job_api.hpp"
+#include "actors/frameworks/job/chronos/chronos_routes.hpp"
+#include "actors/frameworks/job/metronome/metronome_routes.hpp"
 
 namespace agora::jobs {
 
@@ -22,7 +24,8 @@ kit::host_options job_host_options(kit::node_description node,
     auto machine = std::make_unique<job_machine>(
       seed, scope, scope.path.empty() ? job_limits{} : tenant_job_limits);
     auto api = std::make_unique<job_api>(
-      *machine, std::to_string(static_cast<uint32_t>(seed)));
+      *machine, std::to_string(static_cast<uint32_t>(seed)),
+      std::vector{chronos::routes(), metronome::routes()});
     return kit::hosted_scheduler{std::move(machine), std::move(api)};
   };
   return {.node = std::move(node),
