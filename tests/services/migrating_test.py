@@ -30,9 +30,14 @@ def shop(web_port, db_port):
         container={"type": "MESOS", "volumes": [{
             "containerPath": "data", "mode": "RW",
             "persistent": {"type": "root", "size": 8, "constraints": []}}]})
+    report = {"id": "shop.report",
+              "run": {"cmd": "true", "cpus": 0.1, "mem": 32, "disk": 0},
+              "schedules": [{"id": "nightly", "cron": "0 2 * * *"}]}
     return {**marathon(group("/", groups=[group("/shop", [web, db])]),
                        role="slave_public"),
-            **mesos(), "/v2/apps/shop/web": {}, "/v2/apps/shop/db": {}}
+            **mesos(), "/v2/apps/shop/web": {}, "/v2/apps/shop/db": {},
+            "/v1/jobs": [report], "/v1/scheduler/jobs": [],
+            "/v1/jobs/shop.report/schedules/nightly": {}}
 
 
 class MigratingTest(ServicesTest):
@@ -44,6 +49,7 @@ class MigratingTest(ServicesTest):
         page = (ROOT / "docs/migrating.md").read_text()
         for documented, actual in {
                 "old:8080": self.old.address, "old:5050": self.old.address,
+                "old:9000": self.old.address, "old:4400": self.old.address,
                 "127.0.0.1:8080": self.services,
                 "127.0.0.1:8000": self.cluster.reserve(),
                 "127.0.0.1:8090": self.cluster.reserve(),
@@ -80,6 +86,11 @@ class MigratingTest(ServicesTest):
         volume, = directory.glob("agent1/volumes/slave_public/*")
         self.run_block(OLD_VOLUME="copy", NEW_VOLUME=str(volume))
         eventually(lambda: (volume / "read").read_text() == "42")
+
+        for enabled in b'"enabled":false', b'"enabled":true':
+            self.run_block()
+            self.assertIn(enabled, request(
+                self.services, "/v1/jobs/shop.report/schedules").data)
 
         self.run_block()
         eventually(lambda: not self.tasks("/shop/web"))

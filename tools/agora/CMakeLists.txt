@@ -22,12 +22,14 @@ agora_library(tools/agora_site
   DEPENDS agora::actors_frameworks_service_model agora::runtime_yaml
           agora::storage_cluster agora::actors_frameworks_job_model)
 
-# From the answers of Marathon and Mesos to a site's files.
+# From the answers of other schedulers to a site's files.
 agora_library(tools/agora_import
   SOURCES import/import_report.cpp import/marathon_import.cpp
           import/mesos_import.cpp import/service_import.cpp
-          import/source_reader.cpp
-  DEPENDS agora::actors_discovery_decisions agora::runtime_http_client
+          import/source_reader.cpp import/crontab_import.cpp
+          import/job_import.cpp
+  DEPENDS agora::actors_frameworks_job_translation
+          agora::actors_discovery_decisions agora::runtime_http_client
           agora::tools_agora_site)
 
 agora_library(tools/agora_client ACTORS

@@ -3,6 +3,7 @@
 #include "tools/agora/import/import_report.hpp"
 
 #include "actors/frameworks/definition/service_id.hpp"
+#include "actors/frameworks/job/model/job_id.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/yaml/yaml_writer.hpp"
@@ -102,11 +103,15 @@ site_files render_import(import_report& report) {
       continue;
     }
     // An invalid id may be too long for a file's name.
+    const auto valid_id = object.kind == "job" ? jobs::resolve_job_id(object.id)
+                                               : service::resolve_id(object.id);
     one.file
-      = service::resolve_id(object.id) == object.id && object.id != "/"
+      = valid_id == object.id && object.id != "/"
           ? site_path_of(object) + ".todo"
           : "invalid-ids/" + std::to_string(++invalid_ids) + ".yaml.todo";
     auto document = object.fields;
+    if (object.kind == "job")
+      document.set("kind", object.kind);
     if (!object.tenant.empty())
       document.set("tenant", object.tenant);
     files[one.file]

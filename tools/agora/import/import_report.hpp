@@ -9,7 +9,7 @@
 
 namespace agora {
 
-/// What became of one object of Marathon or Mesos.
+/// What became of one object of a source.
 struct imported_object {
   /// Its fields are null if it gets no file, as an agent does not.
   site_object object;

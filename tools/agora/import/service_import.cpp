@@ -208,6 +208,11 @@ void review_balancing(const service::Spec& spec, imported_object& one) {
 
 } // namespace
 
+void review_task(const service::App& task, imported_object& one) {
+  review_data(task, one);
+  review_surroundings(task, one);
+}
+
 imported_object import_service(site_object given,
                                const std::string& marathon_role) {
   imported_object one{std::move(given)};

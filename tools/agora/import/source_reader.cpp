@@ -89,8 +89,11 @@ public:
     auto response = ask_leader();
     if (!response)
       return response.error();
+    if (response->status == 404 && route.older_path != nullptr)
+      return ask({route.older_path, route.required_key, route.is_required},
+                 answers, notes);
     if ((response->status == 404 || response->status == 405)
-        && route.required_key == nullptr) {
+        && !route.is_required) {
       notes.push_back(
         request_.target
         + " was not read: the server lacks it, as older versions do");
@@ -122,7 +125,10 @@ private:
     if (code / 100 == 3)
       return ", a redirect to a login page or another URL" + login;
     if (code == 404)
-      return "; behind DC/OS, the URLs end with /service/marathon and /mesos";
+      return "; behind DC/OS, the URL ends with "
+             + (source_.flag == "--mesos"
+                  ? "/mesos"
+                  : "/service/" + source_.flag.substr(2));
     return code == 401 || code == 403 ? login : "";
   }
 

@@ -13,9 +13,9 @@
 
 namespace agora {
 
-/// Marathon or Mesos, as the command line names it.
+/// A server to import from, as the command line names it.
 struct import_source {
-  /// "--marathon" or "--mesos", for messages.
+  /// Such as "--marathon", for messages.
   std::string flag;
   /// One URL, or files with saved answers.
   std::vector<std::string> places = {};
@@ -32,8 +32,12 @@ struct source_options {
 
 struct source_route {
   const char* path;
-  /// A key that the answer must have. Null if older versions lack the route.
+  /// A key that the answer must have.
   const char* required_key = nullptr;
+  /// False if older versions lack the route.
+  bool is_required = required_key != nullptr;
+  /// Asked if the server lacks `path`.
+  const char* older_path = nullptr;
 };
 
 struct source_answer {

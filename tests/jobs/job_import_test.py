@@ -1,0 +1,118 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+"""`agora import` from Metronome, Chronos and crontabs."""
+import json
+import pathlib
+import subprocess
+import tempfile
+
+import yaml
+
+from cluster import BIN
+from job_fixture import JobsTest
+from old_jobs import (FULL_CHRONOS_JOB, FULL_METRONOME_JOB, chronos_job,
+                      metronome_job)
+from old_site import OldServer
+
+CRONTAB = r"""MAILTO=ops
+GREETING = "it's $HOME"
+# Nightly backup
+30 2 * * Mon-Fri  cd /srv && LANG=C ./DB_backup.sh $(date +\%F)
+SHELL=/bin/bash
+CRON_TZ=Asia/Tokyo
+@daily echo {1..2} "$GREETING"; cat%it's 5\%%done
+@reboot serve
+0 0 30 2 * never
+0 1 * * * tar cf $(date +%F).tar .
+0 1 * * * root run-parts
+export A=1
+"""
+
+
+class JobImportTest(JobsTest):
+    def setUp(self):
+        self.directory = pathlib.Path(
+            self.enterContext(tempfile.TemporaryDirectory()))
+
+    def attempt(self, *flags, given=b""):
+        self.site = pathlib.Path(tempfile.mkdtemp(dir=self.directory))
+        return subprocess.run(
+            [BIN / "agora", "--output", "json", "import", "--out", self.site,
+             *flags], input=given, capture_output=True, timeout=60)
+
+    def imported(self, *flags, given=b""):
+        """The definitions that are ready, and the others' decisions, by id."""
+        done = self.attempt(*flags, given=given)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return {one["id"]: " ".join(one["decisions"])
+                or yaml.safe_load((self.site / one["file"]).read_text())
+                for one in json.loads(done.stdout)["objects"]}
+
+    def test_imported_jobs_apply_and_old_clients_see_them(self):
+        times = {"id": "late", "cron": "0 0 13 * 5 2190", "enabled": False}
+        old = self.enterContext(OldServer({
+            "/scheduler/jobs": [
+                FULL_CHRONOS_JOB, chronos_job("Next", parents=["Full job #1"]),
+                chronos_job("spent", schedule="R0/2014-01-01T00:00:00Z/P1D"),
+                chronos_job("twin"), chronos_job("lost", parents=["nobody"])],
+            "/v1/jobs": [
+                metronome_job("prod.a", schedules=[times]),
+                metronome_job("twin", schedules=[]), metronome_job("bare"),
+                {**FULL_METRONOME_JOB, "schedules": []},
+                metronome_job("b", dependencies=[{"id": "prod.full"}])]}))
+        found = self.imported("--metronome", old.url, "--chronos", old.url)
+        self.assertEqual(old.seen, {("GET", None)})
+        for name, reason in {
+                "/prod/full": "secret", "/b": "undecided", "/lost": "missing",
+                "/twin-2": "has its id", "/bare": "embed=schedules"}.items():
+            self.assertIn(reason, found[name])
+
+        self.start(secure=False, agents=0)
+        self.cluster.agora("apply", str(self.site))
+        full, child, spent = self.api.get("/scheduler/jobs")
+        self.assertEqual(full, {**full, **FULL_CHRONOS_JOB})
+        self.assertEqual(child["parents"], ["Full job #1"])
+        self.assertRegex(spent["schedule"], "^R0/")
+        stored = self.api.get("/v1/jobs/prod.a/schedules/late")
+        self.assertEqual(stored, {**stored, **times})
+        again = self.imported("--chronos", f"http://{self.services}")
+        self.assertEqual(again, {name: found[name] for name in (
+            "/Full_job__1", "/Next", "/spent")})
+
+    def test_a_wrong_source_gives_no_files(self):
+        old = self.enterContext(OldServer({}))
+        saved = json.dumps([chronos_job("a")]).encode()
+        self.assertIn("/a", self.imported("--chronos", "-", given=saved))
+        for flags in (("--chronos", old.url), ("--metronome", "-"),
+                      ("--crontab", "-", "--crontab-timezone", "Mars")):
+            self.assertNotEqual(self.attempt(*flags, given=saved).returncode, 0)
+            self.assertEqual(list(self.site.iterdir()), [])
+
+    def test_a_crontab_keeps_its_meaning(self):
+        flags = "--crontab", "-", "--crontab-timezone", "Europe/Berlin"
+        found = self.imported(*flags, given=CRONTAB.encode())
+        self.assertEqual(found, self.imported(
+            *flags, given=CRONTAB.replace("\n", "\r\n").encode("utf-16")))
+        backup, echo, *undecided = found.values()
+        self.assertEqual(backup, {
+            "kind": "job", "id": "/cron/crontab/db-backup", "overlap": "allow",
+            "cmd": "cd /srv && LANG=C ./DB_backup.sh $(date +%F)",
+            "description": "Nightly backup",
+            "env": {"MAILTO": "ops", "GREETING": "it's $HOME"},
+            "schedule": {"cron": "30 2 * * Mon-Fri", "startingDeadline": 900,
+                         "timezone": "Europe/Berlin"}})
+        self.assertEqual(echo["schedule"]["timezone"], "Asia/Tokyo")
+        self.assertEqual(
+            subprocess.check_output(echo["cmd"], shell=True, env=echo["env"]),
+            b"1 2 it's $HOME\nit's 5%\ndone\n")
+        for decision, reason in zip(undecided, [
+                ":8: .*app", ":9: .*never comes", ":10: .*first %",
+                ":11: .*--system-crontab", ":12: .*NAME=VALUE"], strict=True):
+            self.assertRegex(decision, reason)
+
+    def test_a_system_crontab_names_users(self):
+        found = self.imported("--system-crontab", "-",
+                              given=b"@daily ann sync\n1 * * * *\tbob\tsync")
+        self.assertEqual(
+            {name: one["user"] for name, one in found.items()},
+            {"/cron/crontab/sync": "ann", "/cron/crontab/sync.2": "bob"})
