@@ -117,6 +117,8 @@ result<Run> job_commands::retry(const std::string& run,
   if (runs.empty())
     return fail(errc::conflict,
                 "the workflow of run '" + run + "' has no failed run to retry");
+  if (auto bad = check_resumable(context, runs))
+    return bad;
   constexpr size_t key_bytes = 200;
   auto blocked = blocked_by(context, runs);
   auto bytes = (blocked.size() + runs.size()) * key_bytes;

@@ -4,6 +4,19 @@
 
 namespace agora::jobs {
 
+namespace {
+
+/// After a correction of the clock, only its record keeps a time that has run
+/// early from running again.
+bool is_erasable(const job_context& context, const Run& run) {
+  return !context.runs.open_workflows().contains(run.workflow())
+         && (run.trigger() != Run::SCHEDULE
+             || run.planned_at()
+                  <= context.jobs.find(run.job())->record.planned_until());
+}
+
+} // namespace
+
 void history_trimmer::trim(const job_entry& job) {
   auto& runs = context_.runs;
   const auto& ended = runs.of_job(job.id).ended;
@@ -14,7 +27,7 @@ void history_trimmer::trim(const job_entry& job) {
   auto newest_end = runs.all().at(*ended.rbegin()).record().ended_at();
   for (auto next = ended.begin(); excess > 0; --excess)
     if (auto run = runs.all().at(*next++).record();
-        !runs.open_workflows().contains(run.workflow())
+        is_erasable(context_, run)
         && (run.ended_at() <= newest_end || run.ended_at() > context_.now))
       runs.erase(run.number());
 }
@@ -31,8 +44,7 @@ bool history_trimmer::erase_one() {
   auto& runs = context_.runs;
   for (const auto& [count, job] : runs.longest_histories())
     for (auto number : runs.of_job(job).ended)
-      if (!runs.open_workflows().contains(
-            runs.all().at(number).record().workflow())) {
+      if (is_erasable(context_, runs.all().at(number).record())) {
         runs.erase(number);
         return true;
       }

@@ -104,21 +104,21 @@ bool holds_backlog(const job_context& context, const job_entry& job) {
 
 /// A clock that jumped far ahead has skipped times that are yet to come. They
 /// are planned again once it is corrected. A clock that is wrongly far behind
-/// finds no such series, and so repeats nothing.
+/// finds no such record, and so repeats nothing.
 void withdraw_future_skips(job_context& context, job_entry& job) {
   auto next = job.times.next_after(context.now);
-  auto series = next ? find_series(context, job.id, *next) : std::nullopt;
-  if (!series || series->cause() == Run::RESTORED)
+  auto coming
+    = next ? find_run(context, make_run_id(job.id, *next)) : std::nullopt;
+  if (!coming || coming->state() != Run::SKIPPED
+      || coming->cause() == Run::RESTORED)
     return;
   context.commits.atomically([&] {
+    take_from_series(context, *coming);
     for (auto number : run_numbers{context.runs.of_job(job.id).ended})
       if (auto run = context.runs.all().at(number).record();
           run.state() == Run::SKIPPED && run.trigger() == Run::SCHEDULE
           && run.planned_at() >= *next)
         context.runs.erase(number);
-    auto first = series->planned_at();
-    if (auto last = times_of(series->series()).last_in(first - 1, context.now))
-      context.runs.put(part_of_series(*series, first, *last));
     job.record.set_planned_until(context.now);
     context.jobs.save(job);
   });

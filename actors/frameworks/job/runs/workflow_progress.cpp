@@ -60,6 +60,41 @@ bool needs_retry(const job_entry& job, const Run& run, bool is_named) {
               || (run.cause() == Run::SUSPENDED && job.suspended));
 }
 
+/// Also those whose record has left the history.
+std::set<std::string> jobs_blocked_by(const job_context& context,
+                                      const std::vector<Run>& runs) {
+  std::vector<std::string> jobs;
+  std::ranges::transform(runs, std::back_inserter(jobs), &Run::job);
+  std::set<std::string> blocked;
+  for (size_t i = 0; i < jobs.size(); ++i)
+    for (const auto& child : context.jobs.graph().children_of(jobs[i]))
+      if (const auto* entry
+          = context.runs.find(run_id_in_workflow(child, runs.front()));
+          (entry == nullptr || entry->record().cause() == Run::PARENT)
+          && blocked.insert(child).second)
+        jobs.push_back(child);
+  return blocked;
+}
+
+/// Whether a job has no run in a workflow, although it follows only from that.
+bool lacks_run(const job_context& context, const std::string& job,
+               const Run& member) {
+  std::vector jobs{job};
+  std::set<std::string> seen;
+  for (size_t i = 0; i < jobs.size(); ++i) {
+    auto id = run_id_in_workflow(jobs[i], member);
+    if (id == member.workflow() || context.runs.find(id) != nullptr)
+      continue;
+    const auto& parents = context.jobs.graph().parents_of(jobs[i]);
+    if (parents.empty())
+      return false;
+    for (const auto& parent : parents)
+      if (seen.insert(parent).second)
+        jobs.push_back(parent);
+  }
+  return context.runs.find(run_id_in_workflow(job, member)) == nullptr;
+}
+
 } // namespace
 
 void release_followers(job_context& context, Run ended) {
@@ -135,17 +170,27 @@ std::vector<Run> plan_workflow_retry(const job_context& context,
 
 run_numbers blocked_by(const job_context& context,
                        const std::vector<Run>& runs) {
-  std::vector<std::string> jobs;
-  std::ranges::transform(runs, std::back_inserter(jobs), &Run::job);
   run_numbers blocked;
-  for (size_t i = 0; i < jobs.size(); ++i)
-    for (const auto& child : context.jobs.graph().children_of(jobs[i]))
-      if (const auto* entry
-          = context.runs.find(run_id_in_workflow(child, runs.front()));
-          entry != nullptr && entry->record().cause() == Run::PARENT
-          && blocked.insert(entry->number).second)
-        jobs.push_back(child);
+  for (const auto& job : jobs_blocked_by(context, runs))
+    if (const auto* entry
+        = context.runs.find(run_id_in_workflow(job, runs.front())))
+      blocked.insert(entry->number);
   return blocked;
+}
+
+status check_resumable(const job_context& context,
+                       const std::vector<Run>& runs) {
+  auto blocked = jobs_blocked_by(context, runs);
+  auto seen = blocked;
+  std::ranges::transform(runs, std::inserter(seen, seen.end()), &Run::job);
+  for (const auto& job : blocked)
+    for (const auto& parent : context.jobs.graph().parents_of(job))
+      if (seen.insert(parent).second
+          && lacks_run(context, parent, runs.front()))
+        return fail(errc::conflict,
+                    "the history has no run of " + parent
+                      + " in this workflow any more; start the workflow anew");
+  return {};
 }
 
 } // namespace agora::jobs

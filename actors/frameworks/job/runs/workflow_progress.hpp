@@ -30,4 +30,9 @@ Run reopened(const job_entry& job, Run run);
 run_numbers blocked_by(const job_context& context,
                        const std::vector<Run>& runs);
 
+/// Fails with a conflict if a job after `runs` needs the result of a run that
+/// has left the history.
+status check_resumable(const job_context& context,
+                       const std::vector<Run>& runs);
+
 } // namespace agora::jobs

@@ -199,11 +199,16 @@ std::optional<timestamp> overdue_since(const job_context& context,
                                        const job_entry& job) {
   for (auto number : context.runs.of_job(job.id).active)
     if (const auto& run = context.runs.active_at(number).record;
-        run.trigger() == Run::SCHEDULE && !run.has_started_at()
-        && !run.has_retried_at())
-      return run.planned_at();
+        !run.has_started_at())
+      return run.has_retried_at()             ? run.retried_at()
+             : run.trigger() == Run::SCHEDULE ? run.planned_at()
+                                              : run.created_at();
+  auto position = job.record.planned_until();
+  // A clock that was far ahead has used up the times that are passing now.
+  if (position > context.now + clock_correction)
+    position = context.now - clock_correction;
   auto next
-    = job.schedule_error.empty() ? job.next_time() : job.record.planned_until();
+    = job.schedule_error.empty() ? job.times.next_after(position) : position;
   return !job.suspended && next && *next <= context.now ? next : std::nullopt;
 }
 

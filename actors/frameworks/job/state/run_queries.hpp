@@ -58,8 +58,7 @@ Run::State workflow_state(const job_context& context,
 std::set<std::string> pending_jobs(const job_context& context,
                                    const std::string& workflow);
 
-/// The earliest planned time of a job that is due and has neither started nor
-/// been skipped.
+/// Since when a run or a planned time of a job has waited for its start.
 std::optional<timestamp> overdue_since(const job_context& context,
                                        const job_entry& job);
 
