@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/frameworks/service/api/event_hub.hpp"
+#include "actors/frameworks/kit/event_hub.hpp"
 #include "tests/unit/actors/frameworks/service/service_fixture.hpp"
 
 namespace agora::service {
