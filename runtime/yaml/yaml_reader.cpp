@@ -4,6 +4,7 @@
 
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
+#include "runtime/base/words.hpp"
 #include "runtime/json/syntax_error.hpp"
 
 #include <algorithm>
