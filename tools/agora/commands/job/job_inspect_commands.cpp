@@ -6,6 +6,7 @@
 #include "tools/agora/output/service_views.hpp"
 
 #include <algorithm>
+#include <cstdio>
 #include <set>
 #include <thread>
 
@@ -114,6 +115,14 @@ tool_exit show_job_logs(job_invocation& call) {
     else if (!is_passing_failure(now.error()))
       return report(now.error());
   }
+  auto ended = (*run)["array"]["succeeded"].number()
+               + (*run)["array"]["failed"].number();
+  if (static_cast<double>(copier.copied.size())
+      < (call.job.index ? std::min(ended, 1.0) : ended))
+    std::fprintf(stderr,
+                 "agora: warning: a run remembers only its latest tasks; for "
+                 "others, try `agora logs %s.INDEX-`\n",
+                 printable((*run)["id"].text()).c_str());
   if (copier.copied.empty())
     return report(
       fail(errc::not_found, "run " + (*run)["id"].text()

@@ -17,11 +17,13 @@ namespace {
 
 using namespace std::chrono_literals;
 
+/// The last, because an earlier failure may be one that its job allows.
 /// @returns null if none is in that state.
-json_value first_run_in(const json_value& workflow, std::string_view state) {
-  for (const auto& run : workflow["runs"].items())
-    if (run["state"].text() == state)
-      return run;
+json_value last_run_in(const json_value& workflow, std::string_view state) {
+  const auto& runs = workflow["runs"].items();
+  for (auto run = runs.rbegin(); run != runs.rend(); ++run)
+    if ((*run)["state"].text() == state)
+      return *run;
   return {};
 }
 
@@ -48,7 +50,7 @@ result<json_value> await_workflow(job_invocation& call, const json_value& run) {
     if (is_over || clock::now() >= deadline)
       return seen;
     // A run that fits nowhere would otherwise look slow until the timeout.
-    auto waiting = seen ? first_run_in(*seen, "WAITING") : json_value{};
+    auto waiting = seen ? last_run_in(*seen, "WAITING") : json_value{};
     if (waiting_id != waiting["id"].text()) {
       waiting_id = waiting["id"].text();
       waiting_since = clock::now();
@@ -70,7 +72,7 @@ tool_exit report_workflow(job_invocation& call, const json_value& workflow) {
     return printed;
   if (workflow["state"].text() == "RUNNING")
     return report(fail(errc::timeout, "the runs go on after --wait-timeout"));
-  auto failed = first_run_in(workflow, "FAILED");
+  auto failed = last_run_in(workflow, "FAILED");
   if (failed.is_null())
     return report(fail(errc::conflict, "a run was stopped or skipped"));
   print_job_explanation(call, failed);
