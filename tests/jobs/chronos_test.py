@@ -60,6 +60,18 @@ class ChronosTest(JobsTest):
             eventually(lambda: state == self.api.get(
                 "/v1/scheduler/jobs/summary")["jobs"][0]["state"])
 
+    def test_a_new_scheduler_starts_no_overlapping_run(self):
+        # hashicorp/nomad#11052: a new leader did.
+        self.client.add(chronos_job("a", "exec sleep 600", schedule="R//PT1S"))
+        first, = eventually(lambda: [
+            run for run in self.api.runs("/a") if "startedAt" in run])
+        self.cluster.kill("services")
+        self.cluster.start("services")
+        known = len(self.api.runs("/a"))
+        eventually(lambda: len(self.api.runs("/a")) > known)
+        self.assertEqual([run["id"] for run in self.api.runs("/a")
+                          if run["state"] == "RUNNING"], [first["id"]])
+
     def test_each_version_treats_a_past_start_in_its_own_way(self):
         older = chronos.connect(self.services, scheduler_api_version=None)
         past = "R2/2014-03-08T20:00:00-05:00/P100Y"

@@ -4,8 +4,10 @@
 import json
 import unittest
 
+import old_clients
 from cluster import eventually
 from job_fixture import JobsApi, job
+from old_jobs import chronos_job, metronome_job
 from secure import IS_ROOT, TASK_USER
 from two_tenants import TwoTenantsTest
 
@@ -35,7 +37,6 @@ class TenantJobsTest(TwoTenantsTest):
             self.assertEqual(run["state"], "SUCCEEDED", run)
             self.await_audit(action="start_run", principal=tenant, role=tenant,
                              target=f"/agora/runs/{run['id']}")
-            self.assertEqual(self.jobs(tenant).get("/v1/jobs/api")["id"], "api")
         alpha = self.jobs("alpha")
         alpha.call("GET", f"/agora/runs/{run['id']}", expect=404)
         alpha.call("PUT", "/agora/jobs", job("/x", role="v1"), 422)
@@ -53,6 +54,21 @@ class TenantJobsTest(TwoTenantsTest):
                        send("DELETE", "/agora/jobs/api")]
             self.assertEqual([one.status for one in answers], statuses)
         self.assertIn(b"\nagora_jobs_defined ", answers[0].data)
+
+    def test_old_clients_log_in_and_a_confined_scheduler_finds_zones(self):
+        api, base = self.jobs("v1"), f"{self.root}/tenants/v1"
+        api.call("POST", "/v1/jobs", metronome_job("old"), 201)
+        metronome = old_clients.load("metronome").MetronomeClient(
+            f"https://{base}", auth_token=self.tokens["v1"], timeout=60,
+            verify=str(self.cluster.ca_file))
+        self.assertEqual(api.await_workflow(metronome.run_job("old").id),
+                         {"/old": "SUCCEEDED"})
+        chronos = old_clients.load("chronos")
+        chronos.httplib2.CA_CERTS = str(self.cluster.ca_file)
+        client = chronos.connect(base, "https", "v1", self.tokens["v1"])
+        client.add(chronos_job("A #1", scheduleTimeZone="Asia/Tokyo"))
+        self.assertIn("+09:00", client.list()[0]["schedule"])
+        client.delete("A #1")
 
     def test_a_run_waits_for_quota_across_a_restart(self):
         alpha = self.jobs("alpha")

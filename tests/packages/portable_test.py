@@ -87,6 +87,7 @@ class Debian12Test(unittest.TestCase):
             mkdir -p 'a b' /etc/pki/tls/certs
             tar xf agora-*.tar.gz --strip-components 1 -C 'a b'
             cp -al 'a b' other
+            rm -rf /usr/share/zoneinfo
             ln -s '/tmp/a b'/bin/agora{,d} /usr/bin
             agorad local --root --secure --work-dir /tmp/work >&2 &
             export AGORA_CA_FILE=work/ca.pem AGORA_TOKEN_FILE=work/admin.token
@@ -99,6 +100,9 @@ class Debian12Test(unittest.TestCase):
             app 'cmd: exec sleep 600' \\
               'fetch: [{uri: "https://127.0.0.1:5050/health"}]'
             eventually shop app list
+            echo '{id: a, cmd: a,
+              schedule: {cron: "@daily", timezone: Japan}}' |
+              shop job deploy --dry-run -
             shop app deploy app.yml --wait""")
 
 

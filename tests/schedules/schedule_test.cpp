@@ -46,8 +46,12 @@ TEST(Cron, FixedTimeInAGapRunsOnceAtItsEnd) {
             "03-08 03:00-0700, 03-08 03:30-0700, 03-09 02:00-0700");
 }
 
-// jmrozanec/cron-utils#333: an endless loop.
+// jmrozanec/cron-utils#332 and PrefectHQ/prefect#5957: endless loops.
 TEST(Cron, PassesAGapAtMidnight) {
+  EXPECT_EQ(three_times("0 6 * * *", "2018-08-11", "America/Santiago"),
+            "08-11 06:00-0400, 08-12 06:00-0300, 08-13 06:00-0300");
+  EXPECT_EQ(three_times("0 0 * * 0", "2022-09-01", "America/Santiago"),
+            "09-04 00:00-0400, 09-11 01:00-0300, 09-18 00:00-0300");
   EXPECT_EQ(three_times("@daily", "2018-11-03", "America/Sao_Paulo"),
             "11-03 00:00-0300, 11-04 01:00-0200, 11-05 00:00-0200");
 }
