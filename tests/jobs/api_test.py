@@ -84,7 +84,7 @@ class ApiTest(JobsTest):
             ("DELETE", "jobs/a", None, 422, "/b"),
             ("DELETE", "jobs/c", None, 409, "/c"),
             ("DELETE", "jobs/d", None, 404, "/d"),
-            ("POST", "runs", {"job": "/c"}, 409, "/c"),
+            ("POST", "runs", {"job": "/c"}, 409, run),
             ("POST", "runs", {"job": "/a", "parameters": {"X": 1}}, 422, "X"),
             ("POST", "runs/none/kill", None, 404, "none"),
             ("POST", "job-site", {"tenant": "t", "objects": []}, 409, "tenant"),

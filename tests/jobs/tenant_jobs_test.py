@@ -37,6 +37,8 @@ class TenantJobsTest(TwoTenantsTest):
             self.assertEqual(run["state"], "SUCCEEDED", run)
             self.await_audit(action="start_run", principal=tenant, role=tenant,
                              target=f"/agora/runs/{run['id']}")
+            self.assertEqual(self.jobs(tenant).call(
+                "GET", "/v1/jobs/api", expect=404)["message"], "Job not found")
         alpha = self.jobs("alpha")
         alpha.call("GET", f"/agora/runs/{run['id']}", expect=404)
         alpha.call("PUT", "/agora/jobs", job("/x", role="v1"), 422)
