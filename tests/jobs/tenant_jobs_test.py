@@ -72,6 +72,11 @@ class TenantJobsTest(TwoTenantsTest):
         self.assertIn("+09:00", client.list()[0]["schedule"])
         client.delete("A #1")
 
+    def test_a_request_that_could_exhaust_the_scheduler_is_refused(self):
+        env = {f"V{i}": "x" for i in range(240)}
+        jobs = [job(f"/j{i}", env=env) for i in range(400)]
+        self.jobs("alpha").call("PUT", "/agora/jobs?dryRun=true", jobs, 413)
+
     def test_a_run_waits_for_quota_across_a_restart(self):
         alpha = self.jobs("alpha")
         alpha.deploy(job("/large", cpus=2))
@@ -100,6 +105,7 @@ class TenantJobsTest(TwoTenantsTest):
         api = self.jobs("v1/gone")
         api.deploy(job("/sleeper", "exec sleep 600"))
         api.await_start(api.start("/sleeper"))
+        self.assertFails("teardown", "framework", "remove", "v1/gone/_jobs")
         self.assertFails("--recursive", "tenant", "remove", "v1/gone")
         self.agora("tenant", "remove", "v1/gone", "--recursive")
         eventually(lambda: "sleeper" not in json.dumps(

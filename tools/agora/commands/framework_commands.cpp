@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/kit/companion_name.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/resources/role_name.hpp"
@@ -94,6 +95,12 @@ result<managed_child> find_child(const tool_settings& tool,
     return found.error();
   if (kind == "tenant" && !is_tenant(*found))
     return fail(errc::not_found, path + " is a framework, but no tenant");
+  if (kit::is_companion_name(found->lineage().declaration().name()))
+    return fail(errc::conflict, path
+                                  + " runs in its parent's scheduler, and "
+                                    "restarts with it; `agora teardown "
+                                  + found->info().id().value()
+                                  + "` deletes it with all that it stores");
   managed_child child{*found, subtree_of(*all, found->info().id().value()),
                       tool, app};
   child.in_parent.id = "/" + found->lineage().declaration().name();

@@ -20,24 +20,25 @@ const char* action_name(action what) {
 }
 
 /// A dry run's `changes`.
-json_array describe_change(const job_context& before, const job_change& change,
-                           const std::vector<deployed_job>& outcomes) {
-  json_array changes;
+kit::list_response describe_change(const job_context& before,
+                                   const job_change& change,
+                                   const std::vector<deployed_job>& outcomes) {
+  kit::list_response changes{"changes"};
   for (size_t i = 0; i < outcomes.size(); ++i) {
     const auto& job = change.deployed[i].job;
     if (outcomes[i].what == action::create) {
       auto fields = definition_view(job, before.scope);
       fields.take("id");
-      changes.push_back(service::object_change("job", job.id(), {}, fields));
+      changes.add(service::object_change("job", job.id(), {}, fields));
     } else if (outcomes[i].what == action::update) {
       auto stored = before.jobs.all().at(job.id()).definition();
-      changes.push_back(service::object_change(
-        "job", job.id(), write_job(stored), write_job(job)));
+      changes.add(service::object_change("job", job.id(), write_job(stored),
+                                         write_job(job)));
     }
   }
   for (const auto& id : change.removed)
     if (before.jobs.find(id) != nullptr)
-      changes.push_back(service::object_change("job", id, json_object{}, {}));
+      changes.add(service::object_change("job", id, json_object{}, {}));
   return changes;
 }
 
@@ -104,13 +105,13 @@ http_response plan_site(job_call& call, const job_context& before,
     add_site_finding(warnings, warning, objects);
   if (!outcomes && errors.empty())
     service::add_finding(errors, text_of(outcomes.error()));
-  return json_response(json_object{
-    {"changes",
-     outcomes ? describe_change(before, change, *outcomes) : json_array{}},
-    {"deletes", json_array{}},
-    {"secrets", outcomes ? describe_secrets(change) : json_array{}},
-    {"errors", std::move(errors)},
-    {"warnings", std::move(warnings)}});
+  auto changes = outcomes ? describe_change(before, change, *outcomes)
+                          : kit::list_response{"changes"};
+  return changes.finish(
+    {{"deletes", json_array{}},
+     {"secrets", outcomes ? describe_secrets(change) : json_array{}},
+     {"errors", std::move(errors)},
+     {"warnings", std::move(warnings)}});
 }
 
 /// A tenant's jobs are checked before the tenant is created.
@@ -156,17 +157,18 @@ http_response put_jobs(job_call& call) {
   auto outcomes = call.commands.deploy(change, call.found);
   if (!outcomes)
     return call.refusal(outcomes.error());
-  kit::list_response list{"jobs"};
+  json_array plans;
   for (size_t i = 0; i < outcomes->size(); ++i) {
     const auto& done = (*outcomes)[i];
-    list.add(plan_view(change.deployed[i].job, done.times, call.view.now,
-                       default_next_times)
-               .set("action", action_name(done.what)));
+    plans.push_back(plan_view(change.deployed[i].job, done.times, call.view.now,
+                              default_next_times)
+                      .set("action", action_name(done.what)));
   }
+  json_object answer;
+  answer.emplace_back("jobs", std::move(plans));
   if (call.flag("dryRun"))
-    return list.finish(
-      {{"changes", describe_change(call.view, change, *outcomes)}});
-  auto response = list.finish();
+    return describe_change(call.view, change, *outcomes).finish(answer);
+  auto response = json_response(std::move(answer));
   // The audit log takes its target from this header.
   if (change.deployed.size() == 1)
     response.headers.emplace_back("Location",

@@ -45,12 +45,29 @@ struct job_call : kit::api_call {
 
 using job_route = http_route<http_response (*)(job_call&)>;
 
+/// Roughly, the memory of a parsed document.
+inline size_t document_bytes(const json_value& value) {
+  auto bytes = sizeof value + value.text().size();
+  for (const auto& item : value.items())
+    bytes += document_bytes(item);
+  for (const auto& [key, member] : value.members())
+    bytes += sizeof value + key.size() + document_bytes(member);
+  return bytes;
+}
+
 /// Parses JSON or YAML into `call.body` first.
 template <auto Handler>
 http_response with_job_body(job_call& call) {
   auto unread
     = service::parse_request_body(call.request, call.body, call.found);
-  return unread ? *unread : Handler(call);
+  if (unread)
+    return *unread;
+  // Reading it takes several times as much, which a tenant's scheduler lacks.
+  if (document_bytes(call.body) > call.view.limits.definition_bytes)
+    return message_response(
+      413,
+      "The request is too large for this scheduler; send fewer jobs at once");
+  return Handler(call);
 }
 
 } // namespace agora::jobs
