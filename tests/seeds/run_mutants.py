@@ -21,6 +21,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 # The folder of each simulation, and its options.
 SIMULATIONS = {
     "cluster": ("tests/simulation", []),
+    "job": ("tests/simulation/jobs", []),
     "log": ("tests/log_simulation", []),
     "service": ("tests/simulation/services", ["--profile", "serving"]),
 }

@@ -75,3 +75,5 @@ if(NOT AGORA_TEST_PATIENCE GREATER 1)
   set_tests_properties(cluster_simulation.plays_a_seed_the_same_again PROPERTIES
     TIMEOUT 900 LABELS simulation)
 endif()
+
+add_subdirectory(jobs)

@@ -1,0 +1,29 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "tests/simulation/jobs/timeline.hpp"
+
+#include "agora/job/definitions.pb.h"
+
+#include <set>
+
+namespace agora::jobs::simulated {
+
+/// The year has faults, and the time after it is for healing.
+inline constexpr int64_t simulation_end = year_end + 40 * day;
+
+struct catalog_entry {
+  Job definition;
+  /// Its planned times, worked out without the product's calendar.
+  std::set<int64_t> times;
+};
+
+/// By id.
+using job_catalog = std::map<std::string, catalog_entry>;
+
+/// A diamond with an array, a job after two schedules, and single jobs. The
+/// seed chooses their rules for overlap, retries and downtime.
+job_catalog make_catalog(timeline& time);
+
+} // namespace agora::jobs::simulated

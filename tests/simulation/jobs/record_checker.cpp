@@ -1,0 +1,270 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/simulation/jobs/record_checker.hpp"
+
+#include <spdlog/fmt/chrono.h>
+
+#include <algorithm>
+
+namespace agora::jobs::simulated {
+
+namespace {
+
+bool is_in_progress(const Run& run) {
+  return run.state() == Run::WAITING || run.state() == Run::RUNNING;
+}
+
+std::string utc_text(int64_t time) {
+  return fmt::format("{:%FT%T}", fmt::gmtime(time / second));
+}
+
+std::string time_name(const std::string& job, int64_t time) {
+  return job + " at " + utc_text(time);
+}
+
+/// What must cause no second run.
+std::string origin_of(const Run& run) {
+  if (run.trigger() == Run::SCHEDULE)
+    return time_name(run.job(), run.planned_at());
+  return run.trigger() == Run::MANUAL ? run.parameters().at("KEY")
+                                      : run.job() + " in " + run.workflow();
+}
+
+/// The records that a commit stores under a prefix, by the rest of their keys.
+template <class Record>
+std::map<std::string, Record> written(const kit::commit& commit,
+                                      std::string_view prefix) {
+  std::map<std::string, Record> records;
+  for (const auto& [key, value] : commit.writes)
+    if (value && key.starts_with(prefix))
+      records[key.substr(prefix.size())].ParseFromString(*value);
+  return records;
+}
+
+} // namespace
+
+record_checker::record_checker(timeline& time, const job_catalog& catalog,
+                               task_checker& tasks)
+  : time_(time), catalog_(catalog), tasks_(tasks) {
+  for (const auto& entry : catalog)
+    for (auto at : entry.second.times)
+      time.after(at + second - time.now(), [this, &id = entry.first, at] {
+        // A long backlog waits in the schedule.
+        if (time_.disturbed_until < at && jobs_[id].active.size() < 16)
+          time_.require(jobs_[id].recorded.contains(at), time_name(id, at),
+                        "has no record in time");
+      });
+  watch_for_stalls();
+}
+
+/// The next failover would hide a run that the scheduler has forgotten.
+void record_checker::watch_for_stalls() {
+  if (tasks_.idle_time() > hour
+      && std::max(last_progress_, time_.disturbed_until) + hour < time_.now())
+    for (const auto& [id, job] : jobs_)
+      for (const auto& run : job.active)
+        time_.require(false, run, "waits in an idle cluster");
+  time_.after(hour, [this] {
+    watch_for_stalls();
+  });
+}
+
+void record_checker::begin_commit() {
+  last_progress_ = time_.now();
+  for (auto& [id, job] : jobs_) {
+    job.was_suspended = job.is_suspended;
+    job.was_active = !job.active.empty();
+    for (auto& [parent, credit] : job.credits)
+      credit = std::min(credit, 1);
+  }
+}
+
+void record_checker::committed(const kit::commit& commit) {
+  begin_commit();
+  for (const auto& [key, job] : written<Job>(commit, "definition/")) {
+    jobs_[job.id()].is_suspended = job.suspended();
+    jobs_[job.id()].was_suspended |= job.suspended();
+  }
+  for (const auto& [key, attempt] : written<Attempt>(commit, "task/"))
+    stored_tasks_.insert(attempt.task_id());
+  auto runs = written<Run>(commit, "run/");
+  std::vector<const Run*> followers;
+  for (const auto& [id, run] : runs) {
+    if (run.trigger() == Run::DEPENDENCY && run.cause() != Run::PARENT
+        && (!runs_.contains(id) || runs_[id]->cause() == Run::PARENT))
+      followers.push_back(&run);
+    take_run(run);
+  }
+  for (const auto* run : followers)
+    check_parents(*run);
+  for (const auto& [id, run] : runs) {
+    if (run.trigger() == Run::SCHEDULE)
+      take_planned_times(run);
+    else if (run.state() == Run::SKIPPED)
+      time_.require(may_skip(run, 0), id, "is skipped without a cause");
+  }
+  for (const auto& [id, job] : written<JobRecord>(commit, "job"))
+    take_position(id.substr(id.rfind('/')), job.planned_until());
+}
+
+void record_checker::take_run(const Run& run) {
+  if (time_.is_verbose())
+    time_.note("records", run.ShortDebugString());
+  auto origin = origins_.try_emplace(origin_of(run), run.id()).first;
+  time_.require(origin->second == run.id(), origin->first, "has two runs");
+  auto& job = jobs_[run.job()];
+  auto& known = job.runs[run.workflow()];
+  if (!is_in_progress(known) && known.state() != Run::SKIPPED)
+    time_.require(known.state() == run.state()
+                    || known.retried_at() != run.retried_at(),
+                  run.id(), "has ended, and begins again");
+  if (run.state() == Run::SUCCEEDED && known.state() != Run::SUCCEEDED)
+    for (auto& [id, other] : jobs_)
+      ++other.credits[run.job()];
+  known = run;
+  runs_[run.id()] = &known;
+  job.was_active |= run.state() != Run::SKIPPED;
+  if (is_in_progress(run)) {
+    job.active.insert(run.id());
+  } else {
+    job.active.erase(run.id());
+    tasks_.check_result(run);
+  }
+}
+
+void record_checker::take_planned_times(const Run& run) {
+  const auto& times = catalog_.at(run.job()).times;
+  auto last = run.has_series() ? run.series().last() : run.planned_at();
+  time_.require(times.contains(run.planned_at()) && times.contains(last),
+                run.id(), "was not planned");
+  time_.require(last <= time_.highest_wall(), run.id(), "is early");
+  auto& recorded = jobs_[run.job()].recorded;
+  for (auto at = times.find(run.planned_at()); at != times.end() && *at <= last;
+       ++at) {
+    auto is_new = !recorded.contains(*at);
+    auto& state = recorded[*at];
+    time_.require(*at == run.planned_at() || is_new || state == Run::SKIPPED,
+                  time_name(run.job(), *at), "has a run, and is in a series");
+    if (state == run.state())
+      continue;
+    state = run.state();
+    if (state == Run::SKIPPED)
+      time_.require(may_skip(run, *at) && !run.reason().empty(),
+                    time_name(run.job(), *at), "is skipped without a cause");
+  }
+}
+
+bool record_checker::may_skip(const Run& run, int64_t planned_at) {
+  const auto& [job, times] = catalog_.at(run.job());
+  auto deadline
+    = second * static_cast<int64_t>(job.schedule().starting_deadline_seconds());
+  auto next = times.upper_bound(planned_at);
+  switch (run.cause()) {
+    case Run::MISSED:
+      return job.schedule().catch_up() == Schedule::LATEST
+             && next != times.end() && *next <= time_.highest_wall();
+    case Run::DEADLINE:
+      return deadline > 0 && planned_at + deadline < time_.highest_wall();
+    case Run::OVERLAP:
+      return job.overlap() == Job::FORBID && jobs_[job.id()].was_active;
+    case Run::SUSPENDED:
+      return jobs_[job.id()].was_suspended;
+    case Run::PARENT:
+      return std::ranges::any_of(job.after(), [&](const auto& parent) {
+        return jobs_[parent].runs.contains(run.workflow())
+               && !has_succeeded(parent, run.workflow());
+      });
+    default:
+      return false;
+  }
+}
+
+void record_checker::take_position(const std::string& job,
+                                   int64_t planned_until) {
+  auto& facts = jobs_[job];
+  const auto& times = catalog_.at(job).times;
+  // After a correction of the clock, skipped times are planned again.
+  if (planned_until < facts.planned_until)
+    std::erase_if(facts.recorded, [&](const auto& entry) {
+      return entry.first > planned_until && entry.second == Run::SKIPPED;
+    });
+  for (auto at = times.upper_bound(facts.planned_until);
+       at != times.end() && *at <= planned_until; ++at)
+    time_.require(facts.recorded.contains(*at), time_name(job, *at), "is lost");
+  facts.planned_until = planned_until;
+}
+
+bool record_checker::descends_from(const std::string& job,
+                                   const std::string& root) const {
+  return job == root
+         || std::ranges::any_of(catalog_.at(job).definition.after(),
+                                [&](const std::string& parent) {
+                                  return descends_from(parent, root);
+                                });
+}
+
+bool record_checker::has_succeeded(const std::string& job,
+                                   const std::string& workflow) {
+  const auto& runs = jobs_[job].runs;
+  return runs.contains(workflow) && runs.at(workflow).state() == Run::SUCCEEDED;
+}
+
+void record_checker::check_parents(const Run& run) {
+  for (const auto& parent : catalog_.at(run.job()).definition.after()) {
+    auto& credit = jobs_[run.job()].credits[parent];
+    time_.require(descends_from(parent, runs_.at(run.workflow())->job())
+                    ? has_succeeded(parent, run.workflow())
+                    : credit > 0,
+                  run.id(), "starts before its parents have succeeded");
+    credit = std::max(credit - 1, 0);
+  }
+}
+
+void record_checker::called(const v1::scheduler::Call& call) {
+  for (const auto& operation : call.accept().operations())
+    for (const auto& task : operation.launch().task_infos())
+      check_launch(task);
+}
+
+void record_checker::check_launch(const v1::TaskInfo& task) {
+  const auto& id = task.task_id().value();
+  std::map<std::string, std::string> told;
+  for (const auto& variable : task.command().environment().variables())
+    told[variable.name()] = variable.value();
+  auto run = runs_.find(told["AGORA_JOB_RUN"]);
+  if (run == runs_.end() || stored_tasks_.erase(id) == 0)
+    return time_.require(false, id, "is launched before it is durable");
+  auto planned_at = runs_.at(run->second->workflow())->planned_at();
+  time_.require(told["AGORA_JOB_PLANNED_AT"].starts_with(utc_text(planned_at)),
+                id, "is told a wrong planned time");
+  tasks_.launched(id, *run->second, std::stoul(told["AGORA_JOB_INDEX"]));
+}
+
+void record_checker::check_known(const std::string& run) {
+  time_.require(runs_.contains(run), run, "is acknowledged, and not durable");
+}
+
+void record_checker::check_settled() {
+  for (const auto& [id, entry] : catalog_) {
+    const auto& job = jobs_[id];
+    for (const auto& run : job.active)
+      time_.require(false, run, "does not end");
+    time_.require(job.recorded.size() == entry.times.size(), id,
+                  "has planned times without a record");
+    for (const auto& [at, state] : job.recorded)
+      ++time_.counts[state == Run::SKIPPED ? "times-skipped" : "times-run"];
+    const auto& parents = entry.definition.after();
+    if (parents.empty())
+      continue;
+    for (const auto& first : jobs_[parents[0]].runs)
+      if (std::ranges::all_of(parents, [&](const std::string& parent) {
+            return has_succeeded(parent, first.first);
+          }))
+        time_.require(job.runs.contains(first.first)
+                        && job.runs.at(first.first).cause() != Run::PARENT,
+                      id + " in " + first.first,
+                      "has not followed its parents");
+  }
+}
+
+} // namespace agora::jobs::simulated

@@ -1,0 +1,64 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/kit/commit_queue.hpp"
+#include "tests/simulation/jobs/task_checker.hpp"
+
+namespace agora::jobs::simulated {
+
+/// Checks each durable commit against the catalog. It calls none of the
+/// scheduler's code, and remembers the runs that have left the history.
+class record_checker {
+public:
+  record_checker(timeline& time, const job_catalog& catalog,
+                 task_checker& tasks);
+
+  void committed(const kit::commit& commit);
+  void called(const v1::scheduler::Call& call);
+
+  /// A user has been told of this run.
+  void check_known(const std::string& run);
+
+  /// All runs have ended, and no planned time or follower lacks its record.
+  void check_settled();
+
+private:
+  struct job_facts {
+    /// The state of each planned time that has had a record.
+    std::map<int64_t, Run::State> recorded;
+    int64_t planned_until = year_begin;
+    /// The latest record in each workflow.
+    std::map<std::string, Run> runs;
+    std::set<std::string> active;
+    bool is_suspended = false;
+    /// These hold if they did at any point of the present commit.
+    bool was_suspended = false;
+    bool was_active = false;
+    /// For each parent, its successes that may still start this job.
+    std::map<std::string, int> credits;
+  };
+
+  void begin_commit();
+  void take_run(const Run& run);
+  void take_planned_times(const Run& run);
+  void take_position(const std::string& job, int64_t planned_until);
+  bool may_skip(const Run& run, int64_t planned_at);
+  void check_parents(const Run& run);
+  bool descends_from(const std::string& job, const std::string& root) const;
+  bool has_succeeded(const std::string& job, const std::string& workflow);
+  void check_launch(const v1::TaskInfo& task);
+  void watch_for_stalls();
+
+  timeline& time_;
+  const job_catalog& catalog_;
+  task_checker& tasks_;
+  std::map<std::string, job_facts> jobs_;
+  std::map<std::string, const Run*> runs_;
+  /// The run of each planned time, request, and job in a workflow.
+  std::map<std::string, std::string> origins_;
+  std::set<std::string> stored_tasks_;
+  int64_t last_progress_ = 0;
+};
+
+} // namespace agora::jobs::simulated

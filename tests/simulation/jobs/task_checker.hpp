@@ -1,0 +1,70 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "tests/simulation/jobs/job_catalog.hpp"
+
+#include "agora/job/state.pb.h"
+#include "agora/v1/scheduler/scheduler.pb.h"
+
+namespace agora::jobs::simulated {
+
+enum class process_state : uint8_t {
+  unstarted,
+  running,
+  succeeded,
+  failed,
+  /// By a kill, a drain or a reboot.
+  interrupted,
+};
+
+/// Checks what really runs on the agents, whatever the scheduler believes.
+class task_checker {
+public:
+  task_checker(timeline& time, const job_catalog& catalog)
+    : time_(time), catalog_(catalog) {
+    // nop
+  }
+
+  /// @param run The durable record at the time of the launch.
+  void launched(const std::string& task, const Run& run, uint32_t index);
+  void started(const std::string& task);
+  void ended(const std::string& task, process_state how);
+  /// The master has called it unreachable or gone, so it may be replaced.
+  void lost(const std::string& task);
+
+  /// The record of an ended run must say what its processes did.
+  void check_result(const Run& run);
+
+  /// For how long no process has run.
+  int64_t idle_time() const {
+    return running_.empty() ? time_.now() - last_end_ : 0;
+  }
+
+private:
+  /// A job and a workflow: one run, whatever its id.
+  using step = std::pair<std::string, std::string>;
+
+  struct process {
+    step of;
+    uint32_t index = 0;
+    /// Tells the rounds of `job retry` apart.
+    int64_t retried_at = 0;
+    process_state state = process_state::unstarted;
+    bool is_lost = false;
+    int64_t started_at = 0;
+  };
+
+  void check_repetition(const std::string& task, const process& next);
+  void check_concurrency(const std::string& task, const process& next);
+  bool has_succeeded(const step& which);
+
+  timeline& time_;
+  const job_catalog& catalog_;
+  std::map<std::string, process> processes_;
+  std::map<step, std::vector<const process*>> started_;
+  std::vector<const process*> running_;
+  int64_t last_end_ = 0;
+};
+
+} // namespace agora::jobs::simulated
