@@ -5,6 +5,7 @@
 #include "tools/agora-load/log/log_member.hpp"
 #include "tools/agora-load/log/log_run.hpp"
 #include "tools/agora-load/runs/discovery_run.hpp"
+#include "tools/agora-load/runs/jobs_run.hpp"
 #include "tools/agora-load/runs/runs.hpp"
 #include "tools/agora-load/runs/services_run.hpp"
 #include "tools/agora-load/runs/tenants_run.hpp"
@@ -138,6 +139,23 @@ int main(int argc, char** argv) {
                           "of the event stream");
   services_command.on_run([&] {
     return run_services(services);
+  });
+
+  jobs_load_settings jobs;
+  auto& jobs_command = line.subcommand(
+    "jobs", "Runs many scheduled jobs, a chain of real steps and a large "
+            "array, and kills the active scheduler.");
+  jobs_command.flags_only();
+  jobs_command.option("--agents", jobs.cluster.agents,
+                      "how many agents, with room for 16 runs each");
+  jobs_command.option("--schedules", jobs.schedules, "how many scheduled jobs");
+  jobs_command.option("--steps", jobs.steps, "of the chain");
+  jobs_command.option("--bursts", jobs.bursts,
+                      "how often all schedules are due at once");
+  jobs_command.option("--seconds", jobs.seconds,
+                      "of each steady load, and of the idle period");
+  jobs_command.on_run([&] {
+    return run_jobs(jobs);
   });
 
   tenants_load_settings tenants;

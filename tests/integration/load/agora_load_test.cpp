@@ -4,6 +4,7 @@
 // Each run of agora-load, small: its figures are there, nothing is lost, and
 // nothing is left behind. No figure is judged: machines differ.
 #include "runtime/json/json_codec.hpp"
+#include "runtime/json/json_value.hpp"
 #include "tests/support/child_process.hpp"
 #include "tests/support/scratch_directory.hpp"
 
@@ -227,6 +228,20 @@ TEST_F(agora_load_test, discovery_changes_servers_without_a_reload) {
   auto second = load.out().find("among_all");
   EXPECT_NE(load.out().find("\"reloads\":0", second), std::string::npos)
     << load.out();
+  EXPECT_TRUE(is_clean());
+}
+
+TEST_F(agora_load_test, JobsStartEveryPlannedRun) {
+  auto load = start({"jobs", "--agents", "2", "--schedules", "70", "--steps",
+                     "3", "--bursts", "1", "--seconds", "1"});
+  ASSERT_EQ(load.wait(longest_run), 0) << load.err();
+  auto figures = parse_json(load.out());
+  ASSERT_TRUE(figures) << load.out();
+  EXPECT_EQ((*figures)["every_minute"]["runs"].number(), 2);
+  EXPECT_GE((*figures)["tasks_started"].number(), 1 + 2 + 70);
+  for (const auto* name :
+       {"chain_s", "idle_rss_bytes", "array_accepted_ms", "takeover_s"})
+    EXPECT_GT((*figures)[name].number(), 0) << name;
   EXPECT_TRUE(is_clean());
 }
 
