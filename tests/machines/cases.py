@@ -15,6 +15,7 @@ import time
 import disks
 import routed_network
 from host import until
+from job_workload import JobWorkload
 from verdict import FAILED, KILLED, SHORT, SLOW
 from workload import RESIDENT, SERVICES, TENANT, App
 
@@ -378,6 +379,27 @@ def own_disks(cluster):
     assert not any((host.disk / "mount").iterdir()), "the root disk was used"
     host.shell(disks.MOUNT)
     assert settled_instances() == before, "data are lost"
+
+
+@case
+def scheduled_jobs(cluster):
+    """Jobs repeat through a split into halves and a leader's power loss."""
+    minority = [leading_machine(cluster), cluster.hosts[-1]]
+    majority = [host for host in cluster.hosts if host not in minority]
+    jobs = JobWorkload(cluster)
+    time.sleep(10)
+    # Two machines have no room for the services' three instances.
+    with cluster.allowing(FAILED, SLOW, KILLED, SHORT):
+        jobs.mark_fault("the split")
+        with minority[0].cut_from(majority), minority[1].cut_from(majority):
+            time.sleep(100)
+        time.sleep(20)
+        leader = cluster.leader()
+        with cluster.clients.avoiding(leader.address):
+            jobs.mark_fault("the power loss")
+            with leader.powered_off():
+                time.sleep(20)
+    jobs.check()
 
 
 @case

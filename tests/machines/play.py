@@ -41,7 +41,7 @@ def parse_options():
     add("--nginx", action="store_true", help="in place of HAProxy")
     add("--jobs", type=int, default=4, help="cases at a time (4)")
     add("--minutes", type=float, default=20, help="of the mix (20)")
-    add("--seed", type=int, default=1, help="of the mix (1)")
+    add("--seed", type=int, default=1, help="of the mix and the jobs (1)")
     add("--quick", action="store_true",
         help="for busy cores: allow slow requests, and skip the aftermath")
     add("--keep", action="store_true", help="keep the logs even if all pass")

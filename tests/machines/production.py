@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The secure cluster of docs/production.md, with a fourth machine for room."""
 import contextlib
+import http.client
 import json
 import logging
 import os
@@ -9,6 +10,7 @@ import pathlib
 import re
 import shutil
 import socket
+import ssl
 import subprocess
 import time
 
@@ -130,6 +132,21 @@ class Production:
 
     def read(self, *arguments, **options):
         return json.loads(self.insist("--output=json", *arguments, **options))
+
+    def get(self, path, tenant=""):
+        """Reads from the schedulers' API, as soon as that answers."""
+        trust = ssl.create_default_context(cafile=self.directory / "ca.pem")
+        token = (self.directory / "admin.token").read_text().strip()
+
+        def attempt():
+            link = http.client.HTTPSConnection(
+                self.masters[0].address, 8080, timeout=10, context=trust)
+            with contextlib.suppress(OSError), contextlib.closing(link):
+                link.request("GET", (tenant and f"/tenants/{tenant}") + path,
+                             headers={"Authorization": f"Bearer {token}"})
+                answer = link.getresponse()
+                return answer.status == 200 and json.load(answer)
+        return until(f"GET {path} succeeds", attempt)
 
     def deploy(self, service, program="python3"):
         file = self.directory / f"{service.name}.json"
