@@ -72,7 +72,7 @@ std::string random_job_keys(std::mt19937& random) {
     = ", container: {portMappings: [{name: default}]}";
   const std::vector<std::vector<std::string>> alternatives{
     {"cmd: 'false'", "cmd: '', args: ['1.10', '']",
-     "executor: own, executorResources: {}"},
+     "executor: own, executorResources: {}, disk: 1"},
     {bridge, named, bridge + default_port, named + default_port,
      named + ", container: {portMappings: [{hostPort: 0}]}",
      "portDefinitions: [{name: default}]", "portDefinitions: [{}]",
