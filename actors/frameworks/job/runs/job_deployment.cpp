@@ -116,8 +116,8 @@ std::vector<pending_steps> steps_to_reconsider(const job_context& context,
     return all;
   for (const auto& [workflow, count] : context.runs.open_workflows())
     if (auto jobs = pending_jobs(context, workflow); !jobs.empty()) {
-      auto number = *context.runs.of_workflow(workflow).begin();
-      all.push_back({context.runs.all().at(number).record(), std::move(jobs)});
+      all.push_back({leading_run_of(context, workflow), std::move(jobs)});
+      // No run counts as closed before its followers were considered.
       all.back().member.clear_job();
     }
   return all;

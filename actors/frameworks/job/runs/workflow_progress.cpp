@@ -30,7 +30,7 @@ void record_follower(job_context& context, job_entry& job, const Run& member,
   auto run = make_run(context, job, run_id_in_workflow(job.id, member),
                       Run::DEPENDENCY, member.planned_at());
   run.set_workflow(member.workflow());
-  *run.mutable_parameters() = member.parameters();
+
   if (plan.what == follower_plan::step::skip)
     return end_run(context, std::move(run), Run::SKIPPED, Run::PARENT,
                    plan.parent + " did not succeed");
@@ -43,11 +43,12 @@ void record_follower(job_context& context, job_entry& job, const Run& member,
   }
   auto verdict = job.suspended ? admission{Run::SUSPENDED}
                                : plan_admission(context, job, run);
-  if (verdict.obstacle == Run::NONE)
-    open_run(context, std::move(run), verdict.replaces);
-  else
-    end_run(context, std::move(run), Run::SKIPPED, verdict.obstacle,
-            verdict.reason);
+  if (verdict.obstacle != Run::NONE)
+    return end_run(context, std::move(run), Run::SKIPPED, verdict.obstacle,
+                   verdict.reason);
+  // Skipped runs have none, since no limit would bound their memory.
+  *run.mutable_parameters() = member.parameters();
+  open_run(context, std::move(run), verdict.replaces);
 }
 
 /// A tolerated failure and a suspended job are retried only by their own id.
@@ -132,6 +133,15 @@ void consider_followers(job_context& context, const Run& member,
   }
 }
 
+Run leading_run_of(const job_context& context, const std::string& workflow) {
+  Run run;
+  for (auto number : context.runs.of_workflow(workflow))
+    if (run = context.runs.all().at(number).record();
+        run.state() != Run::SKIPPED)
+      break;
+  return run;
+}
+
 Run reopened(const job_entry& job, Run run) {
   run.set_state(Run::WAITING);
   run.clear_number();
@@ -150,6 +160,7 @@ Run reopened(const job_entry& job, Run run) {
 
 std::vector<Run> plan_workflow_retry(const job_context& context,
                                      const Run& named) {
+  auto leading = leading_run_of(context, named.workflow());
   std::vector<Run> runs;
   auto consider = [&](const Run& ended, bool is_named) {
     const auto& job = *context.jobs.find(ended.job());
@@ -159,6 +170,7 @@ std::vector<Run> plan_workflow_retry(const job_context& context,
     add_indexes(*run.mutable_waiting(), run.failed());
     run.clear_failed();
     run.set_retried_at(context.now);
+    *run.mutable_parameters() = leading.parameters();
   };
   consider(named, true);
   for (auto number : context.runs.of_workflow(named.workflow()))
@@ -180,6 +192,12 @@ run_numbers blocked_by(const job_context& context,
 
 status check_resumable(const job_context& context,
                        const std::vector<Run>& runs) {
+  if (runs.front().trigger() == Run::DEPENDENCY
+      && leading_run_of(context, runs.front().workflow()).state()
+           == Run::SKIPPED)
+    return fail(
+      errc::conflict,
+      "the runs before it have left the history; start the workflow anew");
   auto blocked = jobs_blocked_by(context, runs);
   auto seen = blocked;
   std::ranges::transform(runs, std::inserter(seen, seen.end()), &Run::job);

@@ -16,6 +16,10 @@ void release_followers(job_context& context, Run ended);
 void consider_followers(job_context& context, const Run& member,
                         std::set<std::string> jobs);
 
+/// A workflow's oldest run that was not skipped, and so has its parameters; or
+/// else any.
+Run leading_run_of(const job_context& context, const std::string& workflow);
+
 /// The runs that a retry of `named` reopens, as they are then stored. `named`
 /// is the first, if it is among them.
 std::vector<Run> plan_workflow_retry(const job_context& context,

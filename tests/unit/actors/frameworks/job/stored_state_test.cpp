@@ -1,0 +1,123 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/unit/actors/frameworks/job/machine_fixture.hpp"
+
+#include <fstream>
+
+namespace agora::jobs {
+namespace {
+
+class JobStateTest : public JobMachineTest {
+protected:
+  void restore(std::map<std::string, std::string> backup) {
+    stored = std::move(backup);
+    ++generation;
+    fail_over();
+  }
+
+  void list_orphans(const task_ids& running) {
+    EXPECT_EQ(take(Call::LIST_ORPHANS).size(), 1U);
+    Event event;
+    auto& page = *event.mutable_orphans();
+    for (const auto& task : running) {
+      auto& orphan = *page.add_orphans();
+      *orphan.mutable_status()
+        = update_of(task, v1::TASK_RUNNING).update().status();
+      orphan.set_recovery_data(tasks.at(task).recovery_data());
+    }
+    handle(event);
+  }
+
+  /// Each record is "KEY SIZE\n" and its value.
+  void read_fixture(const std::string& name) {
+    std::ifstream file{AGORA_JOB_FIXTURES "/" + name, std::ios::binary};
+    std::string key;
+    for (std::streamsize size = 0; file >> key >> size;) {
+      stored[key].resize(size);
+      file.ignore().read(stored[key].data(), size);
+    }
+  }
+};
+
+TEST_F(JobStateTest, ARestoreAdoptsWhatRunsAndRepeatsNothing) {
+  deploy("/a", "schedule: {cron: '* * * * *', catchUp: all}");
+  deploy("/b", "after: a");
+  wait(one_minute);
+  auto first = launch("/a");
+  auto backup = stored;
+  finish(first);
+  finish(launch("/b"));
+  wait(one_minute);
+  auto second = launch("/a");
+  wait(one_minute);
+  restore(backup);
+  report(first, v1::TASK_DROPPED, TaskStatus::REASON_RECONCILIATION);
+  list_orphans({second});
+  EXPECT_EQ(take(Call::ADOPT).size(), 1U);
+  EXPECT_THAT(offer(), IsEmpty());
+  EXPECT_EQ(history("/a"), "RESTORED RESTORED RUNNING");
+  finish(second);
+  launch("/b");
+  EXPECT_THAT(take_kills(), IsEmpty());
+}
+
+TEST_F(JobStateTest, TheOrphanOfALateAgentReopensItsArray) {
+  deploy("/a", "array: 3");
+  auto run = start("/a");
+  auto backup = stored;
+  auto task = offer().at(1);
+  restore(backup);
+  list_orphans({});
+  EXPECT_EQ(history("/a"), "RESTORED");
+  finish(task);
+  list_orphans({task});
+  EXPECT_EQ(history("/a"), "RESTORED");
+  retry(run);
+  EXPECT_THAT(values(offer(), "AGORA_JOB_INDEX"), ElementsAre("0", "2"));
+}
+
+TEST_F(JobStateTest, SparesAnOrphanUntilItsJobIsDeployedAgain) {
+  auto backup = stored;
+  deploy("/a");
+  start("/a");
+  auto task = launch("/a");
+  restore(backup);
+  list_orphans({task});
+  report(task, v1::TASK_RUNNING);
+  list_orphans({task});
+  EXPECT_THAT(take_kills(), IsEmpty());
+  deploy("/a");
+  list_orphans({task});
+  EXPECT_EQ(history("/a"), "RUNNING");
+}
+
+TEST_F(JobStateTest, RefusesDamagedAndNewerRecords) {
+  for (const auto* key : {"definition/a@1", "job/a", "run/a", "task/a/0",
+                          "request/1", "scheduler", "other"})
+    EXPECT_EQ(code_of(job_machine{1}.load(key, "\xff")), errc::store_corrupt);
+  EXPECT_EQ(code_of(job_machine{1}.load("scheduler", "\x08\x02")),
+            errc::version_mismatch);
+}
+
+// It has /a each minute, the array /b after it, and /c after /b and /other. Of
+// /b, which was redefined midway, index 1 awaits a retry, 2 runs and 3 waits.
+TEST_F(JobStateTest, ResumesTheFirstStoredFormat) {
+  read_fixture("state-1.records");
+  seed = 100;
+  fail_over(3 * one_minute + 1'000);
+  ASSERT_EQ(history("/a"), "MISSED MISSED SUCCEEDED");
+  EXPECT_EQ(record(start("/other", "key")).state(), jobs::Run::SUCCEEDED);
+  auto run = list_runs(view(), {"/b"})->runs.at(0);
+  finish(run.attempts().rbegin()->task_id());
+  auto ids = offer();
+  EXPECT_THAT(values(ids, "AGORA_JOB_INDEX"), ElementsAre("1", "3"));
+  EXPECT_THAT(values(ids, "V"), ElementsAre("old", "old"));
+  for (const auto& task : ids)
+    finish(task);
+  finish(launch("/c"));
+  wait(one_minute);
+  launch("/a");
+}
+
+} // namespace
+} // namespace agora::jobs
