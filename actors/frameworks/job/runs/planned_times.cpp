@@ -79,9 +79,12 @@ void start_time(job_context& context, job_entry& job, timestamp at) {
 
 void take_step(job_context& context, job_entry& job, schedule_step step,
                const std::string& reason) {
+  // A time may have run while the clock was wrong, and no series may hide that.
+  auto recorded = context.runs.first_recorded(job.id, step.first, step.last);
+  if (recorded > step.first)
+    step.last = *job.times.last_in(step.first - 1, *recorded - 1);
   context.commits.atomically([&] {
-    // It has run already while the clock was wrong.
-    if (context.runs.find(make_run_id(job.id, step.first)) != nullptr)
+    if (recorded == step.first)
       step.last = step.first;
     else if (step.cause == Run::NONE)
       start_time(context, job, step.first);

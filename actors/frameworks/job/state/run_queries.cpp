@@ -53,7 +53,7 @@ void add_to_page(const job_context& context, const run_entry& entry,
                         entry.number == from.number ? from.time : INT64_MAX);
   for (auto at = times.last_in(run.planned_at(), until);
        at && page.next.empty(); at = times.last_in(run.planned_at(), *at - 1))
-    // After a correction of the clock, a time may have run early.
+    // A new schedule may plan it again once the clock has gone far back.
     if (auto one = part_of_series(run, *at, *at);
         context.runs.find(one.id()) == nullptr)
       add(std::move(one));

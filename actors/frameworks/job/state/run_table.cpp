@@ -51,6 +51,17 @@ active_run* run_table::find_active(const std::string& id) {
   return entry != nullptr ? entry->active.get() : nullptr;
 }
 
+std::optional<int64_t> run_table::first_recorded(const std::string& job,
+                                                 int64_t first,
+                                                 int64_t last) const {
+  auto end = numbers_.upper_bound(make_run_id(job, last));
+  for (auto next = numbers_.lower_bound(make_run_id(job, first)); next != end;
+       ++next)
+    if (auto name = parse_planned_id(next->first); name && name->job == job)
+      return name->planned_at;
+  return std::nullopt;
+}
+
 const job_runs& run_table::of_job(const std::string& job) const {
   static const job_runs none;
   auto found = by_job_.find(job);

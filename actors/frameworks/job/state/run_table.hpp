@@ -69,6 +69,10 @@ public:
   const active_run* find_active(const std::string& id) const;
   active_run* find_active(const std::string& id);
 
+  /// A job's earliest planned time in [first, last] that is the id of a record.
+  std::optional<int64_t> first_recorded(const std::string& job, int64_t first,
+                                        int64_t last) const;
+
   /// By number.
   const std::map<uint64_t, run_entry>& all() const {
     return runs_;

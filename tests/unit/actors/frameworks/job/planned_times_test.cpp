@@ -163,6 +163,18 @@ TEST_F(JobMachineTest, ATimeThatRanEarlyDoesNotRunAgain) {
   launch("/a");
 }
 
+TEST_F(JobMachineTest, NoSeriesHidesATimeThatRanEarly) {
+  deploy("/a", each_minute);
+  step_clock(300 * one_minute);
+  auto ran_at = now;
+  finish(launch("/a"));
+  step_clock(-300 * one_minute);
+  step_clock(600 * one_minute);
+  EXPECT_TRUE(find_series(view(), "/a", ran_at - one_minute));
+  EXPECT_FALSE(find_series(view(), "/a", ran_at));
+  EXPECT_TRUE(find_series(view(), "/a", ran_at + one_minute));
+}
+
 TEST_F(JobMachineTest, AMissingZoneHoldsOnlyItsJob) {
   deploy("/a", each_minute);
   deploy("/b", each_minute);
