@@ -26,6 +26,8 @@ CRON_TZ=Asia/Tokyo
 0 1 * * * tar cf $(date +%F).tar .
 0 1 * * * root run-parts
 export A=1
+SHELL=/bin/sh # portable
+@daily last
 """
 
 
@@ -107,7 +109,8 @@ class JobImportTest(JobsTest):
             b"1 2 it's $HOME\nit's 5%\ndone\n")
         for decision, reason in zip(undecided, [
                 ":8: .*app", ":9: .*never comes", ":10: .*first %",
-                ":11: .*--system-crontab", ":12: .*NAME=VALUE"], strict=True):
+                ":11: .*--system-crontab", ":12: .*NAME=VALUE",
+                ":14: .*comment"], strict=True):
             self.assertRegex(decision, reason)
 
     def test_a_system_crontab_names_users(self):

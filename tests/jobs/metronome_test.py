@@ -66,7 +66,8 @@ class MetronomeTest(JobsTest):
                 metronome_job("slow", "exec sleep 600", schedules=[
                     {"id": "off", "cron": "0 0 1 1 *", "enabled": False,
                      "concurrencyPolicy": "FORBID"}]),
-                metronome_job("big", run={"cpus": 999}), metronome_job("a"),
+                metronome_job("big", run={"cpus": 999, "disk": None}),
+                metronome_job("a"),
                 metronome_job("b", "false", dependencies=[{"id": "a"}])):
             self.api.call("POST", "/v0/scheduled-jobs", one, 201)
         first, second = client.run_job("slow"), client.run_job("slow")

@@ -6,6 +6,7 @@ import logging
 import os
 import pathlib
 import sys
+import warnings
 
 INSTALLED = pathlib.Path(__file__).resolve().parents[2] / "build/clients/python"
 
@@ -16,4 +17,5 @@ def load(module):
     os.environ["no_proxy"] = "*"
     sys.path.append(str(INSTALLED))
     logging.getLogger(module).setLevel(logging.CRITICAL)
-    return importlib.import_module(module)
+    with warnings.catch_warnings(action="ignore"):
+        return importlib.import_module(module)

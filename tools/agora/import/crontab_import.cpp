@@ -100,6 +100,10 @@ void review_entry(const jobs::crontab_entry& entry, jobs::crontab_form form,
   auto texts = entry.command + entry.input;
   for (const auto& [name, value] : entry.variables) {
     texts += value;
+    if (before_comment(value) != value
+        && found.require(name != "SHELL", place,
+                         "cron takes the comment as a part of SHELL"))
+      found.warn(name, "keeps what follows its #, as in cron");
     if (name == "MAILTO" && !value.empty())
       found.warn(name, "no mail is sent; see `agora job logs`");
     if (name == "RANDOM_DELAY")

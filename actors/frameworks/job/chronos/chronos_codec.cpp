@@ -101,7 +101,10 @@ translated_job read_chronos_job(const json_value& spec, const Job* stored,
   for (const auto* counter : {"/successCount", "/errorCount", "/lastSuccess",
                               "/lastError", "/errorsSinceLastSuccess"})
     job.take(counter);
-  return job.finish(false);
+  auto read = job.finish(false);
+  if (read.job.description().empty())
+    read.job.clear_description();
+  return read;
 }
 
 json_value write_chronos_job(const Job& job) {

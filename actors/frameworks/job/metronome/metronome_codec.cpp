@@ -172,8 +172,8 @@ translated_job read_metronome_job(const json_value& spec, const Job* stored,
   job.put("/origin/api", "metronome");
   job.put("/overlap", "allow");
   job.put("/maxLaunchDelaySeconds", 3600);
-  for (const auto& [key, least] :
-       {std::pair{"cpus", 0.01}, {"mem", 32}, {"disk", 0}})
+  // Metronome's schema requires `disk` too, but its manual leaves it out.
+  for (const auto& [key, least] : {std::pair{"cpus", 0.01}, {"mem", 32}})
     found.require(service::number_in(spec["run"][key]) >= least,
                   std::string{"/run/"} + key,
                   "must be a number of at least " + to_json(least));
