@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/master/access/cluster_authority.hpp"
 #include "actors/master/nesting/framework_reports.hpp"
 #include "runtime/validation/claimed_networks.hpp"
 #include "tests/unit/actors/master/sharing_fixture.hpp"
@@ -282,24 +283,43 @@ TEST_F(NestingTest, WatchReportsPlacementsIfAsked) {
   EXPECT_FALSE(all.tasks(1).has_hostname());
 }
 
-TEST_F(NestingTest, OnlyABalancerOfTheClusterWatchesWithoutAFramework) {
-  auto session_of = [this](session::Principal::Level level, const char* role) {
-    auto who = std::make_shared<session::Principal>();
-    who->set_level(level);
-    who->set_role(role);
-    peer made{bench.open(), {}};
-    bench.machine().session_opened(made.session, who);
-    send(made, "type: WATCH_FRAMEWORKS watch_frameworks {whole_cluster: true "
-               "with_placements: true}");
-    return made.session;
-  };
-  EXPECT_FALSE(bench.is_open(session_of(session::Principal::OPERATOR, "a")));
-  EXPECT_FALSE(bench.is_open(session_of(session::Principal::BALANCER, "a")));
+v1::scheduler::Call placement_watch() {
+  v1::scheduler::Call made;
+  made.set_type(v1::scheduler::Call::WATCH_FRAMEWORKS);
+  made.mutable_watch_frameworks()->set_whole_cluster(true);
+  made.mutable_watch_frameworks()->set_with_placements(true);
+  return made;
+}
+
+TEST(BalancerWatch, IsNotForTenantsAndAllowsNoSubscription) {
+  using session::Principal;
+  master_settings settings;
+  settings.authority = std::make_shared<cluster_authority>(
+    cluster_key::generate({}), nullptr, authority_settings{});
+  master_bench bench{settings};
+  auto allows
+    = [&](Principal::Level level, const char* role, const auto& what) {
+        auto who = std::make_shared<Principal>();
+        who->set_level(level);
+        who->set_role(role);
+        auto number = bench.open();
+        bench.machine().session_opened(number, who);
+        bench.call(number, what);
+        return bench.is_open(number);
+      };
+  EXPECT_TRUE(allows(Principal::BALANCER, "", placement_watch()));
+  EXPECT_FALSE(allows(Principal::BALANCER, "a", placement_watch()));
+  EXPECT_FALSE(allows(Principal::OPERATOR, "a", placement_watch()));
+  EXPECT_FALSE(allows(Principal::BALANCER, "", subscribe_call()));
+}
+
+TEST_F(NestingTest, ABalancerWatchesPlacementsWithoutAFramework) {
   auto other = subscribe();
   auto announced = command_task("announced", "");
   announced.mutable_discovery()->set_visibility(v1::DiscoveryInfo::CLUSTER);
   launch(other, {announced});
-  auto balancer = session_of(session::Principal::BALANCER, "");
+  auto balancer = bench.open();
+  bench.call(balancer, placement_watch());
   bench.advance(1s);
   report(agent, other, "announced", v1::TASK_FAILED, "u1");
   read(balancer);
@@ -311,8 +331,6 @@ TEST_F(NestingTest, OnlyABalancerOfTheClusterWatchesWithoutAFramework) {
   ASSERT_EQ(all.placements().tasks_size(), 2);
   EXPECT_TRUE(all.placements().tasks(0).has_hostname());
   EXPECT_FALSE(all.placements().tasks(1).has_hostname());
-  bench.call(balancer, subscribe_call());
-  EXPECT_FALSE(bench.is_open(balancer));
 }
 
 TEST_F(NestingTest, WatchReportsOnlyTheAddressesThatALaunchAskedFor) {
