@@ -160,7 +160,7 @@ private:
   }
 
   status check_volume_room(const v1::Offer::Operation& operation) {
-    if (!operation.has_create() || !request_.check_volumes
+    if ((!operation.has_create() && !operation.has_grow_volume()) || !request_.check_volumes
         || !screen_.confinement().has_disk_role())
       return {};
     disk_quota_table::volume_request wanted{

@@ -231,15 +231,20 @@ status disk_quota_table::check_volumes(const cluster_state& state,
       ++returning;
     }
   }
-  if (all.empty() || (returning > 0 && returning == wanted.restored.size()))
+  if (all.empty())
     return {};
+  auto is_restore = returning > 0 && returning == wanted.restored.size();
   for (const auto& [role, room] : unrequested_room(state)) {
     if (!is_within_role(wanted.role, role))
       continue;
     uint64_t bytes = 0;
     for (const auto& one : all)
       bytes += is_within_role(one.use->role(), role) ? one.use->bytes() : 0;
-    if (bytes > 0 && disk_milli(bytes) + wanted.taken_milli > room)
+    // A restore may exceed the quota, but not without end: a tenant could
+    // restore small volumes one by one, fill each and delete it again.
+    if (is_restore ? disk_milli(bytes) / 2
+                       > state.roles().at(std::string{role}).limits.at("disk")
+                   : bytes > 0 && disk_milli(bytes) + wanted.taken_milli > room)
       return fail(errc::limit_reached,
                   "the disk quota has no room for a new volume beside "
                     + std::to_string(bytes >> 20U)

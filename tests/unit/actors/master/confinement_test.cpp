@@ -226,6 +226,8 @@ TEST_F(ConfinementTest, RetainedVolumesKeepOutNewOnesButCanBeRestored) {
               {{"retained: '1' volume: 'v'", 14}, {"retained: '2'", 30}});
   EXPECT_TRUE(fits("alpha", 20, {"v"}));
   EXPECT_FALSE(fits("alpha", 0, {"v", "new"}));
+  report_disk(agent, {{"retained: '1' volume: 'v'", 1}, {"retained: '2'", 41}});
+  EXPECT_FALSE(fits("alpha", 20, {"v"}));
 }
 
 TEST_F(ConfinementTest, RetainedVolumesCountWhileTheirAgentIsAway) {

@@ -68,6 +68,37 @@ TEST_F(OperationsTest, WrongOperationsAreAnsweredAndChangeNothing) {
   EXPECT_EQ(total(agent), machine);
 }
 
+TEST_F(SharingTest, AVolumeCannotGrowIntoTheRoomOfRetainedOnes) {
+  auto root = subscribe();
+  bench.call(root.session, call_of(call::SUPPRESS, root.id));
+  auto tenant = call_of(call::SET_CHILD, root.id);
+  auto& child = *tenant.mutable_set_child()->mutable_child();
+  child.set_name("db");
+  child.set_role("db");
+  (*child.mutable_tenancy()->mutable_limits())["disk"] = 30;
+  bench.call(root.session, tenant);
+  auto agent = attach("a1", "cpus:4;disk:100;mem:1024");
+  EXPECT_EQ(change(agent, operation::RESERVE, reserved("db", "disk:30")), "");
+  EXPECT_EQ(change(agent, operation::CREATE, volume("v")), "");
+  session::AgentMessage message;
+  auto& retained = *message.mutable_unrequested_disk()->add_uses();
+  retained.set_role("db");
+  retained.set_retained("1");
+  retained.set_bytes(20U << 20U);
+  bench.from_agent(agent.session, message);
+  operation grow;
+  grow.set_type(operation::GROW_VOLUME);
+  grow.mutable_id()->set_value("g");
+  *grow.mutable_grow_volume()->mutable_volume()
+    = resources_to_wire(volume("v"))[0];
+  *grow.mutable_grow_volume()->mutable_addition()
+    = resources_to_wire(reserved("db", "disk:20"))[0];
+  auto db = subscribe({"", {"db"}});
+  accept(db, {grow});
+  EXPECT_THAT(outcomes(db),
+              testing::ElementsAre(testing::HasSubstr("volume purge")));
+}
+
 TEST_F(OperationsTest, OnlyDiskBecomesAVolume) {
 
   auto create = make_operation(operation::CREATE, volume("v"));
