@@ -37,7 +37,7 @@ class JobTasksTest(TwoTenantsTest):
         return json.loads(answer.data)
 
     def run_job(self, name, state, given=(), **keys):
-        """Returns the attempts of a run that has ended in `state`."""
+        """Returns a run that has ended in `state`."""
         self.call("PUT", "jobs", {"id": name, "cpus": 0.5, "mem": 64, **keys})
         run = self.call("POST", "runs",
                         {"job": name, "parameters": dict(given)})
@@ -45,7 +45,7 @@ class JobTasksTest(TwoTenantsTest):
         eventually(lambda: "endedAt" in self.call("GET", path))
         run = self.call("GET", path)
         self.assertEqual(run["state"], state, run)
-        return run["attempts"]
+        return run
 
     def test_image_secret_artifact_and_parameter(self):
         self.as_tenant("etl", "secret", "set", "word", stdin="sesame\n")
@@ -60,7 +60,8 @@ class JobTasksTest(TwoTenantsTest):
             env={"WORD": {"secret": "s"}},
             container={
                 "docker": {"image": self.image},
-                "volumes": [{"containerPath": "/etc/word", "secret": "s"}]})
+                "volumes": [{"containerPath": "/etc/word", "secret": "s"}]},
+        )["attempts"]
         self.assertEqual(
             self.as_tenant("etl", "logs", attempt["taskId"]).splitlines(),
             ["NAME=TestOS", "fetched", "sesame", "sesame", day,
@@ -72,11 +73,10 @@ class JobTasksTest(TwoTenantsTest):
             attempts = self.run_job(
                 f"/{operator}", "SUCCEEDED", cmd='test "$PORT0" -gt 0',
                 array=3, portDefinitions=[{}],
-                constraints=[["rack", operator, "far"]])
+                constraints=[["rack", operator, "far"]])["attempts"]
             self.assertEqual([one["agentId"] == far for one in attempts],
                              [operator == "LIKE"] * 3)
 
-    def test_a_timeout_fails_the_attempt(self):
-        [attempt] = self.run_job("/slow", "FAILED", cmd="sleep 600",
-                                 timeout="100ms")
-        self.assertRegex(attempt["message"], "completion|timeout")
+    def test_a_timeout_fails_the_run(self):
+        run = self.run_job("/slow", "FAILED", cmd="sleep 600", timeout="100ms")
+        self.assertIn("exceeded its timeout", run["reason"])
