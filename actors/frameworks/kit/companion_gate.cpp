@@ -170,9 +170,9 @@ void companion_gate::open(delivery deliver) {
     deliver_(std::move(waiting));
 }
 
-void companion_gate::close(std::string reason) {
+void companion_gate::close(const std::string& reason) {
   deliver_ = nullptr;
-  failure_ = "The scheduler of " + name_ + " has stopped: " + std::move(reason);
+  failure_ = "The scheduler of " + name_ + " has stopped: " + reason;
   refuse_held(unavailable(failure_));
 }
 

@@ -38,7 +38,7 @@ public:
   void open(delivery deliver);
 
   /// The companion has ended. Requests get 503 with `reason`.
-  void close(std::string reason);
+  void close(const std::string& reason);
 
   /// Answers the requests that wait.
   void refuse_held(const http_response& refusal);

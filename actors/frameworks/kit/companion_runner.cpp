@@ -87,7 +87,7 @@ void companion_runner::ended(const status& reason) {
   logfmt::warn("companion scheduler ended name={} reason=\"{}\"",
                options_->name, why);
   driver_ = nullptr;
-  gate_.close(std::move(why));
+  gate_.close(why);
   self_->send(self_, caf::flush_atom::value);
 }
 

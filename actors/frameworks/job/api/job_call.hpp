@@ -55,19 +55,23 @@ inline size_t document_bytes(const json_value& value) {
   return bytes;
 }
 
-/// Parses JSON or YAML into `call.body` first.
+/// Parses JSON or YAML into `call.body` first. A document takes many times the
+/// memory of its text, so one that could exhaust a tenant's scheduler is
+/// refused.
 template <auto Handler>
 http_response with_job_body(job_call& call) {
-  auto unread
-    = service::parse_request_body(call.request, call.body, call.found);
-  if (unread)
-    return *unread;
-  // Reading it takes several times as much, which a tenant's scheduler lacks.
-  if (document_bytes(call.body) > call.view.limits.definition_bytes)
-    return message_response(
-      413,
-      "The request is too large for this scheduler; send fewer jobs at once");
-  return Handler(call);
+  auto limit = call.view.limits.definition_bytes;
+  auto commas = static_cast<size_t>(std::ranges::count(call.request.body, ','));
+  if (commas <= limit / sizeof(json_value)) {
+    if (auto unread
+        = service::parse_request_body(call.request, call.body, call.found))
+      return *unread;
+    if (document_bytes(call.body) <= limit)
+      return Handler(call);
+  }
+  return message_response(
+    413,
+    "The request is too large for this scheduler; send fewer jobs at once");
 }
 
 } // namespace agora::jobs
