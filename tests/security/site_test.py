@@ -24,7 +24,8 @@ def files_in(directory):
             for path in directory.rglob("*") if path.is_file()}
 
 
-class SiteTest(SecureTest):
+class StoredSiteTest(SecureTest):
+    """Each test begins with the site `stored`, and has a copy of it."""
     maxDiff = None
 
     @classmethod
@@ -39,9 +40,10 @@ class SiteTest(SecureTest):
         return super().tool(*arguments, "--timeout", timeout, **options)
 
     def setUp(self):
-        self.agora("apply", STORED, "--prune", "--yes", "--force", "--wait")
+        self.agora("apply", self.stored, "--prune", "--yes", "--force",
+                   "--wait")
         scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.site = shutil.copytree(STORED, scratch / "site")
+        self.site = shutil.copytree(self.stored, scratch / "site")
         self.out = scratch / "out"
 
     def apply(self, *arguments, **options):
@@ -58,6 +60,10 @@ class SiteTest(SecureTest):
     def assertClusterIs(self, site):
         self.agora("export", "--out", self.out, "--force")
         self.assertEqual(files_in(self.out), files_in(site))
+
+
+class SiteTest(StoredSiteTest):
+    stored = STORED
 
     def await_message(self, text, *arguments):
         """Interrupts the admin tool once it has printed that."""

@@ -92,6 +92,30 @@ class LoginTest(TwoTenants):
             viewer=self.create_token("--tenant", "mine", "--level", "viewer"))
 
 
+class JobsTest(TwoTenants):
+    def test_jobs(self):
+        def deploy(flags, *jobs):
+            self.agora("job", "deploy", "-", *flags, stdin=json.dumps(
+                [{"cmd": "sleep 1", "cpus": 0.1, **job} for job in jobs]))
+        deploy(
+            [], {"id": "/etl/extract", "cmd": 'sleep 1; echo "$NOTE"',
+                 "parameters": {"NOTE": "none"}, "description": MARKUP,
+                 "schedule": {"cron": "30 2 1 * *", "timezone": "Asia/Tokyo"}},
+            {"id": "/etl/convert", "after": ["extract"], "array": 4,
+             "cmd": "sleep 1; echo part $AGORA_JOB_INDEX; "
+                    "test $AGORA_JOB_INDEX != 2"},
+            {"id": "/etl/check", "after": ["extract"]},
+            {"id": "/etl/load", "after": ["extract", "convert", "check"]},
+            {"id": "/huge", "cpus": 99})
+        for tenant in "mine", "other":
+            deploy(["--tenant", tenant],
+                   {"id": f"/{tenant}-job", "cmd": "echo runs as $(id -un)",
+                    "schedule": {"repeat": "R5//PT3S"}, "overlap": "allow"})
+        self.run_scenario(
+            "jobs", admin=self.cluster.token, markup=MARKUP,
+            viewer=self.create_token("--tenant", "mine", "--level", "viewer"))
+
+
 class SsoTest(TwoTenants):
     shape = {"masters": 3}
 

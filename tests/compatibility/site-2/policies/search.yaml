@@ -1,0 +1,4 @@
+kind: policy
+id: search
+bursting: true
+anyAgent: true

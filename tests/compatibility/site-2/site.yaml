@@ -1,0 +1,3 @@
+kind: site
+format: 1
+jobs: true

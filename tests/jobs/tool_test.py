@@ -1,0 +1,197 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+"""`agora job`, and the example in docs/jobs.md."""
+import http.server
+import json
+import os
+import pathlib
+import re
+import shlex
+import subprocess
+import threading
+import unittest
+
+from cluster import BIN, Cluster, eventually, request
+
+MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/jobs.md"
+
+
+class JobCommandsTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.enterClassContext(Cluster(secure=False))
+        cls.services = cls.cluster.start_services()
+        cls.directory = cls.cluster.directory
+
+    def spawn(self, line):
+        tool = self.enterContext(subprocess.Popen(
+            [BIN / "agora", "--timeout", "60s", *shlex.split(line)], text=True,
+            env={**os.environ, "AGORA_MASTER": self.cluster.master_list},
+            cwd=self.directory, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE))
+        self.addCleanup(tool.kill)
+        return tool
+
+    def agora(self, line, status=0, stdin=""):
+        """Returns its output, followed after a failure by standard error."""
+        tool = self.spawn(line)
+        output, errors = tool.communicate(stdin, timeout=120)
+        self.assertEqual(tool.returncode, status, f"{line}\n{output}{errors}")
+        return output + errors if status else output
+
+    def ask(self, line):
+        return json.loads(self.agora(f"{line} --output json"))
+
+    def deploy(self, job, cmd="true", **fields):
+        self.agora("job deploy -", stdin=json.dumps(
+            {"id": job, "cmd": cmd, **fields}))
+
+    def states(self, job):
+        return [run["state"] for run in self.ask(f"job runs {job}")["runs"]]
+
+    def proxy(self, alter):
+        """The flag for a proxy that answers `alter(path, status, body)`.
+
+        It closes the connection instead if that is None.
+        """
+        services = self.services
+
+        class Handler(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                body = self.rfile.read(int(self.headers["Content-Length"] or 0))
+                real = request(services, self.path, body, dict(self.headers),
+                               self.command)
+                if answer := alter(self.path, real.status, real.data):
+                    self.send_response_only(answer[0])
+                    self.end_headers()
+                    self.wfile.write(answer[1])
+            do_POST = do_GET
+
+        server = self.enterContext(
+            http.server.HTTPServer(("127.0.0.1", 0), Handler))
+        threading.Thread(target=server.serve_forever, args=[0.02]).start()
+        self.addCleanup(server.shutdown)
+        return f"--services http://127.0.0.1:{server.server_port}"
+
+    def test_the_example_in_the_manual(self):
+        jobs, commands = re.findall(
+            r"```\w+\n(.*?)```", MANUAL.read_text(), re.S)[:2]
+        (self.directory / "etl.yml").write_text(
+            jobs.replace("./", f"cd {self.directory} && sh "))
+        for name, text in [
+                ("extract", "echo extract >>steps"),
+                ("convert", "echo $1 | tee -a steps"),
+                ("load", "echo loading; mkdir tried || exit 0; exit 7")]:
+            (self.directory / name).write_text(text)
+        deploy, run, runs, logs, explain, retry = re.findall(
+            r"agora ([^#;\n]*)", commands)
+
+        # On the day of the change to summer time, 02:30 does not exist.
+        self.assertEqual(len(re.findall(
+            "(02:30|03:00):00 CES?T", self.agora(deploy))), 3)
+        self.agora("job suspend /etl/extract")
+        failed, = re.findall(r"job retry (\S+)` goes", self.agora(run, 7))
+        self.assertRegex(self.agora(runs), f"{failed} .* failed +dependency")
+        self.assertEqual(self.agora(logs), "loading\n")
+        self.assertIn("status 7", self.agora(explain))
+        self.agora(retry.replace("RUN", failed) + " --wait")
+        self.assertEqual(self.states("/etl/load"), ["SUCCEEDED"])
+        self.assertCountEqual((self.directory / "steps").read_text().split(),
+                              ["extract", *map(str, range(100))])
+        hint, = re.findall("`agora (logs .*)`", self.agora(
+            "job logs /etl/convert --index 100", 4))
+        self.assertEqual(self.agora(hint.replace("INDEX", "1")), "1\n")
+        self.assertRegex(self.agora("job list /etl/c"),
+                         "\n/etl/convert +after /etl/extract .* 100/100 .*\n$")
+
+    def test_wait_and_logs_survive_failovers(self):
+        gate = self.directory / "gate"
+        self.deploy("/gated", f"echo before; until test -e {gate}; "
+                    "do sleep 0.05; done; echo after")
+        waiter = self.spawn("job run /gated --wait")
+        self.assertIn("waiting for run", waiter.stderr.readline())
+        follower = self.spawn("job logs -f /gated")
+        self.assertEqual(follower.stdout.readline(), "before\n")
+        for act in self.cluster.kill, self.cluster.start:
+            act("master1")
+            act("services")
+        gate.touch()
+        self.assertEqual(waiter.wait(120), 0, waiter.stderr.read())
+        self.assertEqual(follower.stdout.read(), "after\n")
+        self.assertEqual(self.states("/gated"), ["SUCCEEDED"])
+
+    def test_a_lost_answer_starts_no_second_run(self):
+        self.deploy("/once", overlap="allow")
+        lost = [None]
+        flag = self.proxy(lambda _, *answer: lost.pop() if lost else answer)
+        self.agora(f"job run /once --wait {flag}")
+        self.assertEqual(self.states("/once"), ["SUCCEEDED"])
+
+    def test_an_older_scheduler_has_no_jobs(self):
+        flag = self.proxy(
+            lambda path, *answer: (404, b'{"message": "URI not found"}')
+            if path.startswith("/agora/job") else answer)
+        self.agora(f"events {flag}")
+        self.agora(f"export --out old {flag}")
+        self.assertNotIn("jobs", (self.directory / "old/site.yaml").read_text())
+        for line in "job list", "apply -":
+            self.assertIn("too old for jobs", self.agora(
+                f"{line} {flag}", 1, "{kind: job, id: a, cmd: date}"))
+
+    def test_parameters_indexes_and_events(self):
+        self.deploy("/greet", 'echo "$WHO" $AGORA_JOB_INDEX', array=2,
+                    parameters={"WHO": "nobody"})
+        run, = self.ask("job run greet -p 'WHO=a=$b' --wait")["runs"]
+        self.assertEqual(self.agora("job logs greet --index 1"), "a=$b 1\n")
+        self.assertIn("WHO=a=$b", self.agora(f"job show {run['id']}"))
+        self.assertIn(f'/greet run="{run["id"]}" state="SUCCEEDED"',
+                      self.agora("events"))
+        self.assertNotIn("job_run", self.agora("events --type job_deployed"))
+
+        events = self.spawn("events -f").stdout
+        os.set_blocking(events.fileno(), False)
+        eventually(lambda: self.agora("job run greet --wait")
+                   and b"job_run_changed" in (events.buffer.read() or b""))
+
+    def test_a_run_that_fits_nowhere_is_explained_and_stopped(self):
+        self.deploy("/huge", cpus=99)
+        self.assertIn("go on after --wait-timeout", self.agora(
+            "job run /huge --wait --wait-timeout 1ms", 1))
+        eventually(lambda: "cpus" in self.agora("explain job /huge"))
+        self.agora("job remove /huge", 1)
+        self.agora("job stop /huge --dry-run")
+        self.assertEqual(self.states("/huge --active"), ["WAITING"])
+        self.agora("job stop /huge")
+        self.assertEqual(self.states("/huge"), ["KILLED"])
+        self.agora("job run /huge")
+        self.agora("job remove /huge --force")
+        self.agora("job show huge", 4)
+
+    def test_dry_runs_change_nothing(self):
+        self.deploy("/dry")
+        before = self.ask("job show /dry")
+        self.assertIn('cmd: "true" -> "date"', self.agora(
+            "job deploy - --dry-run", stdin="[{id: dry, cmd: date}]"))
+        for verb in "run", "suspend", "remove":
+            self.assertIn("would be", self.agora(f"job {verb} dry --dry-run"))
+        self.assertEqual(self.ask("job show /dry"), before)
+        self.agora("job suspend /dry")
+        self.assertIn("(suspended)", self.agora("job show /dry"))
+        self.agora("job resume /dry")
+        self.assertFalse(self.ask("job show /dry")["suspended"])
+
+    def test_bad_input_is_refused_with_its_place(self):
+        for keys, text in [("after: [b]", "/(1)/after"),
+                           ("schedule: 0 0 30 2 *", "/(1)/schedule"),
+                           ("tenant: other", "several tenants")]:
+            self.assertIn(text, self.agora(
+                "job deploy -", 1,
+                "[{id: bad/a, cmd: x}, {id: bad/b, cmd: x, %s}]" % keys))
+        self.assertIn("has no jobs", self.agora("job deploy -", 1, "[]"))
+        self.assertIn("use `agora job deploy`", self.agora(
+            "app deploy -", 1, "{kind: job, id: bad, cmd: x}"))
+        self.assertEqual(self.ask("job list /bad")["jobs"], [])
+        for line in "remove ''", "remove ../a", "run a -p X", "retry /a":
+            self.agora(f"job {line}", 2)
+        for verb in "run", "runs", "logs", "retry", "stop", "resume", "remove":
+            self.agora(f"job {verb} missing", 4)
