@@ -206,8 +206,10 @@ std::string plan_view(const json_value& plan, const view_style& style) {
 
 std::string explanation_view(const json_value& explanation,
                              const view_style& style) {
+  const auto& id = explanation["id"].text();
+  const auto& summary = explanation["summary"].text();
   auto text
-    = printable(explanation["id"].text() + ": " + explanation["summary"].text())
+    = printable(summary.starts_with(id + " ") ? summary : id + ": " + summary)
       + "\n";
   for (const auto& reason : explanation["reasons"].items())
     text += "  " + printable(reason.text()) + "\n";

@@ -57,7 +57,8 @@ export function dateTime(time: number | string): string {
 /** With the zone's name. The browser's stands in for one that it lacks. */
 export function zonedTime(time: string, timeZone?: string): string {
   try {
-    return toDate(time).toLocaleString("sv", {timeZone, timeZoneName: "short"});
+    return toDate(time).toLocaleString("sv",
+      {timeZone, dateStyle: "short", timeStyle: "long"});
   } catch {
     return zonedTime(time);
   }

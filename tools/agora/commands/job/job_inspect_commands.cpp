@@ -64,13 +64,22 @@ result<json_value> find_logged_run(job_invocation& call) {
   auto found = call.find_run_or_job();
   if (!found || !(*found)["job"].is_null())
     return found;
-  auto listed = call.api.get("/agora/runs?limit=1000&job=" + call.app.path());
-  if (!listed)
-    return listed;
-  for (const auto& run : (*listed)["runs"].items())
-    if (const auto& state = run["state"].text();
-        state != "SKIPPED" && (call.app.follow || state != "WAITING"))
-      return call.api.get(route_of_run(run));
+  // A job that is suspended has a skipped run for each time since.
+  constexpr size_t pages_limit = 100;
+  auto route = "/agora/runs?limit=1000&job=" + call.app.path() + "&after=";
+  std::string after;
+  for (size_t pages = 0; pages < pages_limit; ++pages) {
+    auto listed = call.api.get(route + percent_encode(after));
+    if (!listed)
+      return listed;
+    for (const auto& run : (*listed)["runs"].items())
+      if (const auto& state = run["state"].text();
+          state != "SKIPPED" && (call.app.follow || state != "WAITING"))
+        return call.api.get(route_of_run(run));
+    after = (*listed)["next"].text();
+    if (after.empty())
+      break;
+  }
   return fail(errc::not_found, "no recent run of " + call.app.id
                                  + " has started; see `agora explain job`");
 }

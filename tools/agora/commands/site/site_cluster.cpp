@@ -19,6 +19,7 @@ status scheduler_failure(const std::string& tenant, const status& why) {
                 name
                   + " is too old for export and apply; upgrade and restart it");
   return text_of(why).starts_with(name)
+             || code_of(why) == errc::version_mismatch
              || (tenant.empty() && code_of(why) != errc::malformed_message)
            ? why
            : fail(code_of(why), name + ": " + text_of(why));

@@ -69,8 +69,8 @@ function problemsOf(status: Status, frameworks: Framework[],
 
 export function Overview({status: live}: {status: Live<Status>}) {
   const services = useServices();
-  const failedJobs = useJobs({failing: "true", limit: 1}).data?.items
-    .reduce((sum, one) => sum + one.total, 0) ?? 0;
+  const jobs = useJobs({failing: "true", limit: 1}).data;
+  const failedJobs = jobs?.items.reduce((sum, one) => sum + one.total, 0) ?? 0;
   const usage = useLive("usage", () =>
     get<{samples: (Usage & {time: number})[]}>("/agora/usage"), 5000);
   const tile = (page: string, label: string, value?: number) =>
@@ -100,8 +100,11 @@ export function Overview({status: live}: {status: Live<Status>}) {
         <Loaded live={services}>{({frameworks, items, failures}) => {
           const others = problemsOf(status, frameworks, failedJobs);
           const apps = items.filter(needsAttention);
+          // A process that is down would be named twice.
+          const missing = failures.length ? failures
+            : jobs?.failures.map((text) => `The job list of ${text}`) ?? [];
           return <>
-            <Warnings of={failures}/>
+            <Warnings of={missing}/>
             <ul class="problems">
               {others}
               {apps.slice(0, explainedLimit).map((app) =>
@@ -114,7 +117,7 @@ export function Overview({status: live}: {status: Live<Status>}) {
                 </a>
               </li>}
             </ul>
-            {others.length + apps.length + failures.length === 0
+            {others.length + apps.length + missing.length === 0
               && <Empty>Nothing is unhealthy or waiting.</Empty>}
           </>;
         }}</Loaded>

@@ -25,7 +25,7 @@ function Actions({framework, run}: {framework: string, run: Run}) {
       change={() => send("POST", `${url}/kill`)}>
       <p>This kills its tasks. The jobs that follow it do not start.</p>
     </Action>}
-    {["FAILED", "KILLED"].includes(run.state)
+    {run.endedAt && run.state !== "SUCCEEDED"
       && <Action label="Retry" title="Retry this run?" change={retry}>
         <p>This repeats what has not succeeded, and then runs the jobs that
           follow.</p>

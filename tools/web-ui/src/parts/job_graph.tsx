@@ -21,7 +21,7 @@ function placesOf(jobs: Job[]) {
     if (!column.length) {
       return places;
     }
-    column.sort((a, b) => rowOf(a) - rowOf(b))
+    column.sort((a, b) => rowOf(a) - rowOf(b) || a.id.localeCompare(b.id))
       .forEach((job, row) => places.set(job.id, {x, y: row * stepY}));
   }
 }
