@@ -1,0 +1,186 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/base/result.hpp"
+#include "runtime/json/json_value.hpp"
+
+#include "agora/v1/tasks.pb.h"
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+// The public face of the scheduler kit: see docs/api.md. Structs may gain
+// members at their end, enums values, and classes functions.
+
+namespace agora::durable {
+
+using time_point = std::chrono::sys_time<std::chrono::milliseconds>;
+
+struct task {
+  /// Up to 128 letters, digits, '.', '_' and '-'. It is free again once the
+  /// task has ended.
+  std::string name;
+  /// Runs in a shell. May be empty if `info` has a command or an image.
+  std::string command = {};
+  double cpus = 0.1;
+  /// In MiB.
+  double mem = 32;
+  double disk = 0;
+  uint32_t gpus = 0;
+  /// How many host ports it gets, as PORT0, PORT1 and so on.
+  uint32_t ports = 0;
+  std::map<std::string, std::string> env = {};
+  /// FIELD:OPERATOR[:VALUE] with the operators of apps, such as "rack:IS:a".
+  std::vector<std::string> constraints = {};
+  /// UNIQUE, MAX_PER, GROUP_BY and CLUSTER count the tasks that have the same
+  /// group and the same constraints.
+  std::string group = {};
+  /// How long it may be unreachable before it counts as lost.
+  std::chrono::milliseconds lost_after = std::chrono::minutes{1};
+  /// Everything else, such as a container, secrets or a kill policy. It must
+  /// have no ids, resources or executor.
+  v1::TaskInfo info = {};
+};
+
+enum class task_outcome : uint8_t {
+  finished,
+  failed,
+  /// By context::kill() or by an operator.
+  killed,
+  /// Its agent is gone, drained or unreachable. It may have done any part of
+  /// its work, and is killed if it turns up again.
+  lost,
+};
+
+struct task_report {
+  std::string name;
+  /// Empty if it was never placed.
+  std::string host = {};
+  std::vector<uint32_t> ports = {};
+  /// Has the cluster's id of the task, and a message that says why it ended.
+  v1::TaskStatus status = {};
+};
+
+struct request {
+  /// What the wildcards of the route's path matched.
+  std::vector<std::string> captures = {};
+  std::map<std::string, std::string> query = {};
+  std::string body = {};
+  /// The name of the client's token; empty without security.
+  std::string user = {};
+};
+
+struct response {
+  int status = 200;
+  std::string body = {};
+  std::map<std::string, std::string> headers = {};
+};
+
+response json_response(int status, const json_value& body);
+
+/// {"message": ...}.
+response error_response(int status, const std::string& message);
+
+/// On a secure cluster, GET needs a viewer's token for the framework's role.
+/// Other methods need an operator's, and are audited.
+struct route {
+  /// GET, POST, PUT, PATCH or DELETE.
+  std::string method;
+  /// Such as "/items/?". "?" matches one segment, and "+" one or more.
+  std::string path;
+  /// Its name in the audit log, such as "add_item".
+  std::string action;
+  std::function<response(const request&)> handler;
+};
+
+/// A gauge, or a counter if its name ends in "_total".
+struct metric {
+  std::string name;
+  std::string help;
+  double value = 0;
+};
+
+/// What a scheduler acts through; only Agora implements it. All changes of one
+/// handler or callback are one transaction. Responses, launches and kills wait
+/// until it is durable. A call that returns an error has changed nothing.
+class context {
+public:
+  /// Fails if the key, the value or the transaction is too large.
+  virtual status store(const std::string& key, std::string value) = 0;
+
+  virtual void erase(const std::string& key) = 0;
+
+  /// Stores the task, and starts it at most once, when an agent has room. This
+  /// scheduler or a successor gets exactly one durable task_ended() for it.
+  /// Fails if the task is invalid or its name is in use.
+  virtual status launch(const task& what) = 0;
+
+  /// Ends a task, whether it waits or runs. An unknown name is ignored.
+  virtual void kill(const std::string& name) = 0;
+
+  /// Virtual in tests.
+  virtual time_point now() const = 0;
+
+  /// Sets the time of the next scheduler::wake(). It is not stored.
+  virtual void wake_at(time_point when) = 0;
+
+protected:
+  ~context() = default;
+};
+
+/// A framework's decisions. Calls come one at a time, and must not block. Each
+/// takeover has a new object, which gets load() for each key and then start().
+class scheduler {
+public:
+  virtual ~scheduler() = default;
+
+  /// Called once, also in a standby. The first route that matches is taken.
+  virtual std::vector<route> routes() {
+    return {};
+  }
+
+  /// Keys come in ascending order. An error stops the process.
+  virtual status load(const std::string& key, const std::string& value) = 0;
+
+  /// The scheduler is active, and may make changes from here on.
+  virtual void start() {
+    // nop
+  }
+
+  /// May be left out for a task that ends at once.
+  virtual void task_started(const task_report&) {
+    // nop
+  }
+
+  virtual void task_ended(const task_report&, task_outcome) = 0;
+
+  virtual void wake() {
+    // nop
+  }
+
+  /// Added to the kit's own at /metrics.
+  virtual std::vector<metric> metrics() const {
+    return {};
+  }
+};
+
+struct framework {
+  /// Of the processes with one name, one is active and the others stand by.
+  std::string name;
+  /// One sentence for --help.
+  std::string help;
+  /// The context outlives the scheduler.
+  std::function<std::unique_ptr<scheduler>(context&)> make;
+};
+
+/// A whole main(): reads the command line, and serves until SIGINT or SIGTERM,
+/// which leave the tasks running.
+int scheduler_main(int argc, char** argv, const framework& what);
+
+} // namespace agora::durable
