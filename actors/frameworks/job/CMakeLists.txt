@@ -18,8 +18,6 @@ agora_library(actors/frameworks/job_core ACTORS
           job_commands.cpp job_explanation.cpp job_machine.cpp
   DEPENDS agora::actors_frameworks_batch agora::actors_frameworks_job_model
           agora::actors_frameworks_kit_placement)
-target_compile_options(agora_actors_frameworks_job_core PRIVATE
-                       ${AGORA_COLD_CODE})
 
 agora_library(actors/frameworks/job ACTORS
   SOURCES job_host.cpp

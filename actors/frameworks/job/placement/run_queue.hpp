@@ -73,7 +73,7 @@ private:
   job_context& context_;
   attempt_tracker& attempts_;
   demand_map demands_;
-  std::map<std::string, place> places_;
+  std::unordered_map<std::string, place> places_;
   /// How many demands each role has.
   std::map<std::string, size_t> wanted_roles_;
   kit::role_subscription roles_;

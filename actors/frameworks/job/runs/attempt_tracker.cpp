@@ -70,8 +70,11 @@ void note_status(Attempt& attempt, const v1::TaskStatus& update,
     attempt.set_state(v1::TASK_GONE);
   attempt.clear_retry_at();
   attempt.clear_message();
-  if (update.reason() != v1::TaskStatus::REASON_RECONCILIATION
-      && outcome != attempt_outcome::succeeded && !update.message().empty())
+  if (outcome == attempt_outcome::timed_out)
+    attempt.set_message("it exceeded its timeout");
+  else if (update.reason() != v1::TaskStatus::REASON_RECONCILIATION
+           && outcome != attempt_outcome::succeeded
+           && !update.message().empty())
     attempt.set_message(valid_utf8(update.message().substr(0, message_bytes)));
   if (outcome != attempt_outcome::alive
       && outcome != attempt_outcome::unreachable) {
@@ -96,8 +99,6 @@ std::string describe_failure(const Attempt& attempt, Run::Cause cause) {
   auto detail = attempt.has_message() ? attempt.message()
                                       : v1::TaskState_Name(attempt.state());
   switch (cause) {
-    case Run::TIMEOUT:
-      return "it exceeded its timeout";
     case Run::RESTORED:
       return reason_of(cause);
     case Run::LOST:

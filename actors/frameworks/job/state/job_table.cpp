@@ -44,13 +44,13 @@ Job job_entry::definition(uint64_t version) const {
 }
 
 const job_entry* job_table::find(const std::string& id) const {
-  auto found = jobs_.find(id);
-  return found != jobs_.end() ? &found->second : nullptr;
+  auto found = by_id_.find(id);
+  return found != by_id_.end() ? found->second : nullptr;
 }
 
 job_entry* job_table::find(const std::string& id) {
-  auto found = jobs_.find(id);
-  return found != jobs_.end() ? &found->second : nullptr;
+  auto found = by_id_.find(id);
+  return found != by_id_.end() ? found->second : nullptr;
 }
 
 size_t job_table::bytes_of(const Job& definition) {
@@ -88,6 +88,7 @@ job_entry& job_table::define(const Job& definition, timestamp now) {
 void job_table::add_version(job_entry& job, uint64_t version,
                             const Job& definition) {
   job.id = definition.id();
+  by_id_[job.id] = &job;
   job.versions[version] = definition.SerializeAsString();
   bytes_ += bytes_of(definition);
   ++roles_[definition.task().role()];
@@ -127,6 +128,7 @@ void job_table::erase(job_entry& job) {
     erase_version(job, job.versions.begin()->first);
   graph_.set_parents(job.id, {});
   commits_.write(job_prefix + job.id, std::nullopt);
+  by_id_.erase(job.id);
   jobs_.erase(jobs_.find(job.id));
 }
 

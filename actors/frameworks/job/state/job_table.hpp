@@ -8,6 +8,8 @@
 
 #include "agora/job/state.pb.h"
 
+#include <unordered_map>
+
 namespace agora::jobs {
 
 /// As in cron, a clock that goes back by more than three hours was wrong
@@ -96,6 +98,8 @@ private:
 
   kit::commit_queue& commits_;
   std::map<std::string, job_entry> jobs_;
+  /// Each run looks its job up many times, and ids share long prefixes.
+  std::unordered_map<std::string, job_entry*> by_id_;
   job_graph graph_;
   std::map<std::string, size_t> roles_;
   size_t bytes_ = 0;

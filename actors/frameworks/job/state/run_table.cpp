@@ -37,8 +37,8 @@ Run run_entry::record() const {
 }
 
 const run_entry* run_table::find(const std::string& id) const {
-  auto found = numbers_.find(id);
-  return found != numbers_.end() ? &runs_.at(found->second) : nullptr;
+  auto found = by_id_.find(id);
+  return found != by_id_.end() ? found->second : nullptr;
 }
 
 const active_run* run_table::find_active(const std::string& id) const {
@@ -54,12 +54,17 @@ active_run* run_table::find_active(const std::string& id) {
 std::optional<int64_t> run_table::first_recorded(const std::string& job,
                                                  int64_t first,
                                                  int64_t last) const {
-  auto end = numbers_.upper_bound(make_run_id(job, last));
-  for (auto next = numbers_.lower_bound(make_run_id(job, first)); next != end;
-       ++next)
-    if (auto name = parse_planned_id(next->first); name && name->job == job)
-      return name->planned_at;
-  return std::nullopt;
+  std::optional<int64_t> earliest;
+  if (first == last)
+    return find(make_run_id(job, first)) != nullptr ? first : earliest;
+  const auto& own = of_job(job);
+  for (const auto* numbers : {&own.active, &own.ended})
+    for (auto number : *numbers)
+      if (auto run = runs_.at(number).record();
+          run.trigger() == Run::SCHEDULE && run.planned_at() >= first
+          && run.planned_at() <= earliest.value_or(last))
+        earliest = run.planned_at();
+  return earliest;
 }
 
 const job_runs& run_table::of_job(const std::string& job) const {
@@ -110,8 +115,8 @@ void run_table::erase(uint64_t number) {
 void run_table::index(Run record, std::string serialized) {
   auto number = record.number();
   last_number_ = std::max(last_number_, number);
-  numbers_[record.id()] = number;
   auto& entry = runs_[number];
+  by_id_[record.id()] = &entry;
   entry.number = number;
   entry.state = record.state();
   entry.is_open = !has_ended(entry.state) || record.awaits_followers();
@@ -134,7 +139,7 @@ void run_table::index(Run record, std::string serialized) {
 void run_table::unindex(const Run& record) {
   auto number = record.number();
   auto entry = std::move(runs_.extract(number).mapped());
-  numbers_.erase(record.id());
+  by_id_.erase(record.id());
   if (entry.is_open && --open_workflows_.at(record.workflow()) == 0)
     open_workflows_.erase(record.workflow());
   if (auto peers = followers_.find(record.workflow());

@@ -8,6 +8,7 @@
 
 #include <memory>
 #include <set>
+#include <unordered_map>
 
 namespace agora::jobs {
 
@@ -142,11 +143,11 @@ private:
 
   kit::commit_queue& commits_;
   std::map<uint64_t, run_entry> runs_;
-  std::map<std::string, uint64_t> numbers_;
+  std::unordered_map<std::string, const run_entry*> by_id_;
   run_numbers active_;
-  std::map<std::string, job_runs> by_job_;
+  std::unordered_map<std::string, job_runs> by_job_;
   /// By workflow, without its first run.
-  std::map<std::string, run_numbers> followers_;
+  std::unordered_map<std::string, run_numbers> followers_;
   std::map<std::string, size_t> open_workflows_;
   std::set<std::pair<size_t, std::string>, std::greater<>> longest_histories_;
   uint64_t last_number_ = 0;

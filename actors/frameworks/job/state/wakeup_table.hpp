@@ -3,10 +3,10 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <set>
 #include <string>
+#include <unordered_map>
 
 namespace agora::jobs {
 
@@ -31,7 +31,7 @@ public:
   }
 
 private:
-  std::map<std::string, int64_t> times_;
+  std::unordered_map<std::string, int64_t> times_;
   /// Refers to the keys of `times_`.
   std::set<std::pair<int64_t, std::string_view>> order_;
 };

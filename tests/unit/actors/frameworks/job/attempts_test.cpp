@@ -20,6 +20,8 @@ TEST_F(JobMachineTest, ABackoffSurvivesAFailoverAndAClockStep) {
   report(launch("/a"), v1::TASK_FAILED,
          TaskStatus::REASON_MAX_COMPLETION_TIME_REACHED);
   EXPECT_EQ(history("/a"), "TIMEOUT");
+  EXPECT_THAT(record(parse_task_id(first).run).attempts(1).message(),
+              HasSubstr("timeout"));
 }
 
 TEST_F(JobMachineTest, DrainsRebootsAndLostAgentsUseUpNoRetry) {
