@@ -40,7 +40,7 @@ agora_library(actors/frameworks/service_decisions ACTORS
           state/service_table.cpp tenants/cluster_directory.cpp
           tenants/discovered_services.cpp tenants/framework_handler.cpp
           tenants/tenant_names.cpp tenants/placement_directory.cpp
-          balancing/claim_store.cpp
+          balancing/claim_store.cpp state/requirement_table.cpp
   DEPENDS agora::actors_frameworks_service_model agora::actors_frameworks_kit
           agora::actors_frameworks_kit_placement)
 

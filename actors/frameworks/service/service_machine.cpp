@@ -222,6 +222,7 @@ void service_machine::settle() {
         converge(*service);
     deployments.advance();
   } while (!context.changed.empty());
+  context.table.requirements.erase_unused();
   agents.ask_if_due();
 }
 
@@ -277,6 +278,7 @@ void service_machine::queue_launches(service_entry& service,
 }
 
 void service_machine::converge(service_entry& service) {
+  context.table.note_requirements(service);
   if (orphans.is_recovering())
     return;
   leave_before_shutdown(service);

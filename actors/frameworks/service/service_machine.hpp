@@ -31,6 +31,7 @@ public:
 
   status load(const std::string& key, const std::string& value) override {
     return key.starts_with(claim_store::prefix)
+               && !context.table.requirements.load(key)
              ? claims.load(value)
              : context.table.load(key, value);
   }

@@ -98,11 +98,16 @@ const Spec* service_entry::find_config(timestamp config) const {
 }
 
 service_table::service_table(kit::commit_queue& commits)
-  : deleted(commits), commits_(commits), port_users_(UINT16_MAX + 1) {
+  : deleted(commits),
+    requirements(commits),
+    commits_(commits),
+    port_users_(UINT16_MAX + 1) {
   groups.try_emplace("/");
 }
 
 status service_table::load(const std::string& key, const std::string& value) {
+  if (requirements.load(key))
+    return {};
   if (key.starts_with(deleted_table::prefix))
     return deleted.load(value);
   auto kind = key.substr(0, key.find('/'));
@@ -153,6 +158,8 @@ void service_table::finish_loading() {
       ended_order_.emplace(record.version(), id);
     return record.outcome() == DeploymentRecord::RUNNING;
   });
+  for (const auto& [id, record] : reservations)
+    requirements.note_reservation(id, &record);
   for (auto& [id, service] : services) {
     service.id = id;
     if (!service.record.has_old_version() && lock_of(service) != nullptr)
@@ -259,7 +266,7 @@ void service_table::retarget(const std::string& id, std::optional<Spec> target,
   record.set_deployment(deployment_id);
   record.set_step(step);
   account(service, 1);
-  commits_.write("service" + id, record.SerializeAsString());
+  save_service(service);
 }
 
 void service_table::finish_upgrade(service_entry& service) {
@@ -303,11 +310,21 @@ void service_table::set_original(const Spec& spec, timestamp claimed_at) {
   save_service(service);
 }
 
+void service_table::note_requirements(const service_entry& service) {
+  // A running deployment may be rolled back to the original.
+  requirements.note_service(
+    service.id,
+    {&service.last_spec(), service.old_spec(),
+     lock_of(service) != nullptr ? &service.record.original() : nullptr});
+}
+
 void service_table::save_service(const service_entry& service) {
+  note_requirements(service);
   commits_.write("service" + service.id, service.record.SerializeAsString());
 }
 
 void service_table::erase_service(const std::string& id) {
+  requirements.note_service(id, {});
   auto removed = services.extract(id);
   account(removed.mapped(), -1);
   for (const auto& entry : removed.mapped().history)
@@ -386,6 +403,8 @@ void service_table::save_rule(const std::string& id) {
 
 void service_table::save_reservation(const std::string& id) {
   auto found = reservations.find(id);
+  requirements.note_reservation(id, found != reservations.end() ? &found->second
+                                                                : nullptr);
   commits_.write("reserved/" + id,
                  found != reservations.end()
                    ? std::optional{found->second.SerializeAsString()}

@@ -6,6 +6,7 @@
 #include "actors/frameworks/service/model/host_ports.hpp"
 #include "actors/frameworks/service/model/instance.hpp"
 #include "actors/frameworks/service/state/deleted_table.hpp"
+#include "actors/frameworks/service/state/requirement_table.hpp"
 #include "actors/frameworks/service/state/service_scope.hpp"
 #include "runtime/base/result.hpp"
 
@@ -187,6 +188,9 @@ public:
   /// @pre It has no target and no instances.
   void erase_service(const std::string& id);
 
+  /// Notes what the versions that it may still run need of a scheduler.
+  void note_requirements(const service_entry& service);
+
   void save_service(const service_entry& service);
   void save_instance(const std::string& id, const instance& which);
   void erase_instance(service_entry& service, const std::string& id);
@@ -241,6 +245,7 @@ public:
   /// One for each service that is a framework, by the service's id.
   std::map<std::string, child_entry> children;
   deleted_table deleted;
+  requirement_table requirements;
   timestamp newest_version = 0;
 
   // Not stored.
