@@ -3,6 +3,7 @@
 #include "actors/agent/core/task_checks.hpp"
 
 #include "actors/agent/core/executor_contract.hpp"
+#include "actors/agent/health/check_addresses.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/container/container_config.hpp"
 
@@ -74,9 +75,7 @@ void start_checks(agent_books& books, held_task& task,
     start.network_namespace
       = group_directory(books.options.work_dir, config->group) / "net";
   if (config->options.network == network_mode::named)
-    for (const auto& network : latest.container_status().network_infos())
-      for (const auto& address : network.ip_addresses())
-        start.addresses.push_back(address.ip_address());
+    start.addresses = addresses_to_check(task.info, latest.container_status());
   // Checks written for Mesos rely on loopback. An app that listens only there
   // must fail, or it would replace instances that balancers can reach.
   if (!start.addresses.empty()

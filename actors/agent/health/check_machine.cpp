@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/health/check_machine.hpp"
 
+#include "actors/agent/health/check_addresses.hpp"
+
 #include <algorithm>
 
 namespace agora {
@@ -173,7 +175,7 @@ void check_machine::begin_attempt(const check_key& key, time_point now) {
   if (which.definition.type() != v1::HealthCheck::COMMAND) {
     auto probe = probe_of(which.definition, which.attempt);
     probe.network_namespace = task.network_namespace;
-    probe.addresses = task.addresses;
+    probe.addresses = addresses_of_port(task.addresses, probe.port);
     outputs_.emplace_back(std::move(probe));
     return;
   }

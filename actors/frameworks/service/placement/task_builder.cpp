@@ -10,6 +10,7 @@
 #include "actors/frameworks/service/codec/app_validator.hpp"
 #include "actors/frameworks/service/codec/pod_codec.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
+#include "runtime/validation/check_networks.hpp"
 
 #include <algorithm>
 
@@ -115,6 +116,25 @@ void add_checks(v1::TaskInfo& task, const App& app, InstanceRecord& record) {
   }
 }
 
+/// A port is checked on its own network, or else where clients reach it.
+void name_check_networks(v1::TaskInfo& task, const App& app,
+                         const InstanceRecord& record) {
+  if (app.networks_size() < 2)
+    return;
+  auto add = [&](const std::string& suffix, const std::string& network) {
+    auto& label = *task.mutable_discovery()->mutable_labels()->add_labels();
+    label.set_key(std::string{check_network_label} + suffix);
+    label.set_value(network);
+  };
+  const auto& routed = routed_network(app);
+  add("", routed);
+  for (int i = 0; i < record.ports_size(); ++i)
+    if (const auto& names = app.port_definitions(i).network_names();
+        !names.empty())
+      add("-" + std::to_string(inner_port(app, record.ports(), i)),
+          std::ranges::count(names, routed) > 0 ? routed : names[0]);
+}
+
 /// A command such as `docker run -p` has another process listen for it.
 bool wants_exclusive_ports(const Spec& spec, const App& app) {
   auto shares = app.labels().find("AGORA_SHARED_PORTS");
@@ -179,6 +199,7 @@ v1::Offer::Operation build_pod_launch(const Spec& spec,
     task
       = build_task(app, instance_id, container.name(), std::move(env), record);
     name_for_discovery(task, spec);
+    name_check_networks(task, spec.app(), record);
     add_ports(task, spec.app(), record.ports(), first_port,
               container.endpoints_size());
     task.set_exclusive_ports(wants_exclusive_ports(spec, app));
@@ -215,6 +236,7 @@ v1::Offer::Operation build_launch(const Spec& spec,
   task = build_task(spec.app(), instance_id, "_app.1", std::move(more), record);
   task.set_name(reversed_name(spec.app().id()));
   name_for_discovery(task, spec);
+  name_check_networks(task, spec.app(), record);
   add_ports(task, spec.app(), record.ports(), 0, record.ports_size());
   task.set_exclusive_ports(wants_exclusive_ports(spec, spec.app()));
   if (has_own_network(spec.app()))
