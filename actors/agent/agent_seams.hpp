@@ -19,6 +19,8 @@
 
 namespace agora {
 
+class disk_monitor;
+
 class container_host;
 
 /// What an agent stands on: everything that simulation, load and tests put
@@ -74,6 +76,9 @@ struct agent_seams {
 
   /// Whether work on files gets threads of its own. Not in tests.
   bool file_threads = true;
+
+  /// What `check_host` knows of mount and path disks. Used with `file_threads`.
+  std::shared_ptr<const disk_monitor> disks;
 };
 
 } // namespace agora

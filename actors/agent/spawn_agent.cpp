@@ -7,7 +7,7 @@
 #include "actors/agent/core/resource_fit.hpp"
 #include "actors/agent/host/host_check.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
-#include "actors/agent/sandbox/volume_disks.hpp"
+#include "actors/agent/sandbox/disk_monitor.hpp"
 #include "actors/container/container_host.hpp"
 #include "actors/session/connector_actor.hpp"
 #include "runtime/base/check.hpp"
@@ -92,15 +92,15 @@ make_agent_seams(caf::actor_system& system, const agent_options& options,
   seams.random_bytes = system_random_bytes;
   seams.own_user = name_of_own_user();
   seams.files = make_posix_sandbox_files();
+auto disks = std::make_shared<disk_monitor>(options.work_dir, disks_of(options.info));
+seams.disks = disks;
   seams.check_host
     = [files = seams.files, work_dir = options.work_dir, program = *shim,
-       disks = disks_of(options.info)](const agent_id& agent) {
+       disks](const agent_id& agent) {
         host_report report;
         if (auto err = check_launch_paths(*files, work_dir, agent, program))
           report.problem = text_of(err);
-        for (const auto& disk : disks)
-          if (auto err = claim_disk(work_dir, disk))
-            report.disk_problems[disk.root] = text_of(err);
+report.disk_problems = disks->check();
         return report;
       };
   seams.probe = make_network_prober(options.info.hostname());

@@ -48,6 +48,8 @@ struct mount_spec {
     mapped_bind,
     /// Exempts the target from `read_only_root`.
     keep_writable,
+    /// A `cover` that is left out if the target's disk has failed or hangs.
+    cover_disk,
   };
 
   kind what = kind::bind;

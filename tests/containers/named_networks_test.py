@@ -20,6 +20,7 @@ FLAKY_PLUGIN = """#!/bin/sh
 cd "$(dirname "$0")"
 config=$(cat)
 fail() { echo '{"code": 11, "msg": "out of order"}'; exit 1; }
+case $config in *unhindered*) echo "$config" | /usr/lib/cni/ptp; exit; esac
 touch "began-$CNI_COMMAND"
 while [ -e "hold-$CNI_COMMAND" ]; do sleep 0.05; done
 [ "$CNI_COMMAND" = DEL ] && [ -e fail-DEL ] && fail
@@ -270,14 +271,17 @@ class NamedNetworksTest(ContainerTest):
 
     def test_a_hanging_plugin_blocks_no_other_and_outlives_its_agent(self):
         with self.plugin_told_to("hold-ADD"):
-            self.scheduler.launch("slow", container=joining("flaky"))
+            self.scheduler.launch("slow", container=joining("blue", "flaky"))
             eventually((self.files / "began-ADD").exists)
             self.run_task("quick", joining("blue"))
+            labels = {"labels": [{"key": "unhindered", "value": "yes"}]}
+            self.run_task("same", joining("blue", "flaky", labels=labels))
+            self.kill("same")
             self.restart_agent()
-            eventually(lambda: self.interfaces("releasing") == 1)
+            eventually(lambda: self.interfaces("releasing") == 2)
         given = addresses(self.scheduler.status("slow", "TASK_RUNNING"))
         self.kill("quick")
-        eventually(lambda: self.leases() == [given["flaky"]])
+        eventually(lambda: sorted(self.leases()) == sorted(given.values()))
 
     def test_a_reboot_releases_addresses(self):
         output_of("ip link add d0 type veth peer name d1")
@@ -328,10 +332,35 @@ class AppOnNamedNetworkTest(ContainerTest):
 
     @classmethod
     def write_files(cls):
-        ipam = {"type": "host-local", "subnet": "10.71.7.0/24"}
-        network = {"cniVersion": "1.0.0", "name": "apps", "type": "ptp"}
-        network["ipam"] = {**ipam, "dataDir": "/run/leases"}
-        (cls.files / "apps.conf").write_text(json.dumps(network))
+        for name, subnet in ("apps", "10.71.7.0/24"), ("front", "10.71.8.0/24"):
+            ipam = {"type": "host-local", "subnet": subnet}
+            network = {"cniVersion": "1.0.0", "name": name, "type": "ptp"}
+            network["ipam"] = {**ipam, "dataDir": "/run/leases"}
+            (cls.files / f"{name}.conf").write_text(json.dumps(network))
+
+    def test_each_port_is_checked_on_its_network(self):
+        serve = f"{BUSYBOX} httpd -h /etc -p"
+        ready = {"portName": "web", "path": "/hosts", "intervalSeconds": 2}
+        definition = {
+            "id": "two",
+            "cmd": f"{serve} 10.71.8.2:80; {serve} $MESOS_CONTAINER_IP:81; "
+            f"{serve} 10.71.8.2:82; exec sleep 600",
+            "networks": [{"name": "apps"}, {"name": "front"}],
+            "container": {"portMappings": [
+                {"containerPort": 80, "networkNames": ["front"], "name": "web"},
+                {"containerPort": 81, "networkNames": ["apps"]},
+                {"containerPort": 82},
+            ]},
+            "healthChecks": [
+                {"protocol": "TCP", "portIndex": index, "intervalSeconds": 1}
+                for index in range(3)
+            ],
+            "readinessChecks": [{**ready, "timeoutSeconds": 1}],
+        }
+        self.addCleanup(self.assertNothingIsLeft)
+        self.deploy("apps", definition)
+        app = self.marathon("GET", "/v2/apps/two")["app"]
+        self.assertEqual((app["tasksHealthy"], app["deployments"]), (1, []))
 
     def test_an_instance_that_listens_only_on_loopback_is_unhealthy(self):
         def app():

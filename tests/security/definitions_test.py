@@ -5,6 +5,7 @@
 import json
 import os
 import pathlib
+import subprocess
 
 from cluster import eventually
 from images import write_layout
@@ -170,13 +171,22 @@ class DefinitionsTest(TwoTenantsTest):
     def test_a_task_older_than_a_disk_cannot_read_its_volumes(self):
         self.deploy("trusted", app("/early"))
         DISK.mkdir()
-        self.deploy("plain", app(
-            "/late", cmd="echo word >data/log; sleep 600",
+        late = app(
+            "/late", cmd="echo word >data/log; sleep 600", user="nobody",
             container={"volumes": [{"containerPath": "data", "persistent": {
-                "type": "path", "size": 1}}]}))
-        [log] = eventually(lambda: list(DISK.glob("*/*/plain/*/log")))
-        self.assertIn("Permission denied",
-                      self.inside("trusted", "/early", f"cat {log} 2>&1 || :"))
+                "type": "path", "size": 1}}]})
+        self.deploy("plain", late)
+        # The root's app is in no tenant's role, and fetches into its volume.
+        fetch = [{"uri": f"{FILES}/executor", "destPath": "data/file"}]
+        self.addCleanup(self.tool, "app", "destroy", "/late", "--force")
+        self.agora("app", "deploy", "-", "--wait",
+                   stdin=json.dumps({**late, "fetch": fetch}))
+        eventually(lambda: len(list(DISK.glob("*/*/*/*/log"))) == 2)
+        for log in DISK.glob("*/*/*/*/log"):
+            self.assertIn("No such file", self.inside(
+                "trusted", "/early", f"cat {log} 2>&1 || :"))
+            eventually(lambda: b"Permission denied" in subprocess.run(
+                ["cat", log], user="nobody", capture_output=True).stderr)
 
     def test_the_task_policy_covers_them(self):
         for definition, reason in (

@@ -4,6 +4,7 @@
 
 `python3 disks_test.py FILE` writes an archive for tests/compatibility/disks.
 """
+import contextlib
 import ctypes
 import json
 import os
@@ -21,6 +22,7 @@ from fixture import SLEEP
 
 ARCHIVES = pathlib.Path(__file__).resolve().parents[1] / "compatibility/disks"
 CLONE_NEWNS = 0x20000
+MNT_DETACH = 2
 # A disk's root is in the stored data, so it must be the same in every run.
 MEDIA = pathlib.Path("/media")
 
@@ -53,6 +55,20 @@ def mount(name):
 
 def unmount(name):
     run("umount", "--lazy", MEDIA / name)
+
+
+@contextlib.contextmanager
+def hanging(name):
+    """Lays a FUSE file system over the disk, whose server never answers."""
+    with open("/dev/fuse", "r+b", buffering=0) as server:
+        options = f"fd={server.fileno()},rootmode=40000,user_id=0,group_id=0"
+        libc = ctypes.CDLL(None)
+        assert libc.mount(b"hanging", bytes(MEDIA / name), b"fuse", 0,
+                          f"{options},allow_other".encode()) == 0
+        try:
+            yield
+        finally:
+            libc.umount2(bytes(MEDIA / name), MNT_DETACH)
 
 
 def setUpModule():
@@ -146,6 +162,55 @@ class Disks(DeletionTest):
         self.assertEqual(os.listdir(MEDIA / "b"), [])
         mount("b")
         self.await_logs(["b start start"])
+
+    def volumes_seen_by(self, app, name):
+        [one] = eventually(lambda: self.tasks(app))
+        return self.cluster.agora(
+            "exec", one["id"], "--", "ls", f"{MEDIA}/{name}/agora-volumes")
+
+    def test_a_path_disk_awaits_its_mount_and_is_hidden_from_older_tasks(self):
+        units = MEDIA / "etc/systemd/system"
+        units.mkdir(parents=True)
+        (units / "media-q.mount").write_text("[Mount]\nWhere=/media/q\n")
+        (MEDIA / "etc/fstab").write_text(
+            "#old /media xfs\n/dev/p\t/media/p/ xfs nofail 0 0\n")
+        run("mount", "-t", "overlay", "overlay", "/etc",
+            "-o", f"lowerdir={MEDIA}/etc:/etc")
+        self.addCleanup(run, "umount", "--lazy", "/etc")
+        (MEDIA / "q/below").mkdir(parents=True)
+        unmount("p")
+        run("mount", "--make-shared", MEDIA)
+        self.start(**{**SHAPE, "resources": "cpus:4;mem:4096;disk:100;"
+                      "disk[PATH:/media/p]:20;disk[PATH:/media/q/below]:20"})
+        self.deploy("/early", minReadySeconds=0)
+        self.deploy("/db", wait=False, **on_disk(type="path"))
+        for name in "pq":
+            self.await_explanation("/db", f"is mounted at /media/{name};")
+        self.assertEqual(os.listdir(MEDIA / "p"), [])
+        mount("p")
+        self.await_logs(["p start"])
+        self.assertEqual(self.volumes_seen_by("/early", "p"), "")
+
+    def test_a_hanging_disk_holds_up_only_its_own_volumes(self):
+        if not os.path.exists("/dev/fuse"):
+            self.skipTest("it needs FUSE")
+        run("mount", "--make-rshared", MEDIA)
+        self.start(**SHAPE)
+        self.await_unusable(0)
+        self.deploy("/db", wait=False, **on_disk(type="path"))
+        self.await_logs(["p start"])
+        self.app("scale", "/db", "0", "--wait", "--force")
+        with hanging("p"):
+            self.restart("agent1")
+            self.app("scale", "/db", "1")
+            self.deploy("/plain", minReadySeconds=0)
+            self.deploy("/other", wait=False, **on_disk())
+            self.await_logs(["a start", "p start"])
+            self.await_explanation(
+                "/db", "cannot start: the disk /media/p does not respond")
+            self.await_unusable(1)
+        self.await_logs(["a start", "p start start"])
+        self.assertEqual(self.volumes_seen_by("/plain", "p"), "")
 
     def test_a_destroy_waits_for_its_disk(self):
         self.cluster = cluster = self.enterContext(Cluster(**SHAPE))

@@ -3,6 +3,7 @@
 #include "tools/agora-shim/container_mounts.hpp"
 
 #include "runtime/process/user_namespace.hpp"
+#include "tools/agora-shim/disk_covers.hpp"
 #include "tools/agora-shim/user_files.hpp"
 
 #include <sys/mount.h>
@@ -168,12 +169,11 @@ bool attach(const isolation_spec& spec, const mount_spec& wanted, int tree) {
              || mount("tmpfs", target, "tmpfs", MS_RDONLY, nullptr) == 0;
     case mount_kind::cover:
       // A failed disk has nothing to hide, and must not stop every task.
-      return mount("tmpfs", target, "tmpfs", MS_NOSUID | MS_NODEV, "mode=755")
-               == 0
-             || errno == ENOENT || errno == EIO;
+      return cover_directory(target) || errno == ENOENT || errno == EIO;
     case mount_kind::keep_writable:
       return mount(target, target, nullptr, MS_BIND, nullptr) == 0
              || errno == ENOENT;
+    case mount_kind::cover_disk:
     case mount_kind::directory:
       break;
   }
@@ -196,6 +196,8 @@ bool set_up_mounts(const launch_plan& plan, int users, start_failure& failure) {
         && !(tree = detach_source(plan, wanted, users)))
       return failure.set(start_step::mount, wanted.base + "/" + wanted.source);
   }
+  // Other mounts could hide the links in the disks' paths.
+  cover_disks(spec);
   // From here on, the links of an image resolve within it.
   if (!spec.overlay.empty() && !enter_overlay(spec, users))
     return failure.set(start_step::mount, "overlay");

@@ -122,8 +122,7 @@ make_container_host(const isolation_flags& flags, agent_options& options) {
   if (auto offered = resources_from_wire(options.info.resources())) {
     settings.ports = settings.ports.united(offered->ports());
     for (const auto& disk : sources_of(*offered))
-      settings.hidden_paths.push_back(
-        settings.disk_directories.emplace_back(disk_directory(disk.root)));
+      settings.disk_directories.emplace_back(disk_directory(disk.root));
   }
   auto host = make_linux_host(settings, options.work_dir, options.fetcher);
   if (!host)

@@ -350,6 +350,9 @@ void spawn_children(agent_ptr self) {
   with.emulate_networks = state.seams.emulate_networks;
   with.ip = options.ip;
   with.agent = self->address();
+with.disks = state.seams.file_threads ? state.seams.disks : nullptr;
+with.files = state.seams.files;
+with.is_secure = options.guard != nullptr;
   sandbox_keepers keepers;
   keepers.maker = keeper();
   keepers.fetcher = state.seams.file_threads ? keeper() : keepers.maker;

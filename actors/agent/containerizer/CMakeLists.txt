@@ -9,5 +9,5 @@ agora_library(actors/agent/containerizer ACTORS
           volume_locks.cpp exclusive_ports.cpp
           host_cleanup.cpp launch_progress.cpp
           closed_volumes.cpp
-          port_scan.cpp
+          port_scan.cpp disk_jobs.cpp hidden_disks.cpp sandbox_preparation.cpp
   DEPENDS agora::actors_agent_sandbox agora::actors_container)

@@ -2,9 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/containerizer/closed_volumes.hpp"
 
+#include "actors/agent/containerizer/disk_jobs.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
-
-#include <sys/stat.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -36,9 +35,18 @@ bool has_volume_neighbour(containerizer_ptr self, const container_start& what,
 bool has_closed_volume(containerizer_ptr self, const container_start& what) {
   return std::ranges::any_of(what.volumes, [&](const resource_tag& tag) {
     auto path = volume_directory(self->state.options.work_dir, tag);
-    struct stat info {};
-    return ::stat(path.parent_path().c_str(), &info) == 0 && info.st_uid == 0
-           && (info.st_mode & S_IXOTH) == 0;
+    if (job_for_volume(self, path).disks.empty())
+      return is_closed_for_good(path.parent_path());
+    // The actor must not hang with the disk, on which the launch fails anyway.
+    if (self->state.options.disks->check_responsive(disk_link_of(path)))
+      return false;
+    auto promise = std::make_shared<std::promise<bool>>();
+    auto answer = promise->get_future();
+    disk_chore(disk_link_of(path), "stat").lane(self).post([promise, path] {
+      promise->set_value(is_closed_for_good(path.parent_path()));
+    });
+    return answer.wait_for(std::chrono::seconds{1}) == std::future_status::ready
+           && answer.get();
   });
 }
 
@@ -49,8 +57,15 @@ bool may_meet_closed_volumes(containerizer_ptr self,
          && what.config->confinement.has_role() && !what.volumes.empty();
 }
 
-/// Whether it reaches its volumes by the host's path, as an ordinary user.
 bool needs_open_volumes(containerizer_ptr self, const container_start& what) {
+  const auto& user = what.config->user;
+  return !user.empty() && user != self->state.options.own_user
+         && uses_host_paths(self, what);
+}
+
+} // namespace
+
+bool uses_host_paths(containerizer_ptr self, const container_start& what) {
   const auto& options = self->state.options;
   // The agent's settings may have changed since a container was started.
   const auto* held = find_container(self, what.container);
@@ -60,12 +75,9 @@ bool needs_open_volumes(containerizer_ptr self, const container_start& what) {
       && std::filesystem::equivalent(
         "/proc/" + std::to_string(held->process.task.pid) + "/ns/mnt",
         "/proc/self/ns/mnt", ended);
-  return !what.config->user.empty() && what.config->user != options.own_user
-         && (has_our_mounts || !options.host->isolates(*what.config)
-             || options.host->support().missing().contains("namespaces"));
+  return has_our_mounts || !options.host->isolates(*what.config)
+         || options.host->support().missing().contains("namespaces");
 }
-
-} // namespace
 
 void isolate_for_closed_volumes(containerizer_ptr self, container_start& what) {
   if (!may_meet_closed_volumes(self, what) || !needs_open_volumes(self, what)

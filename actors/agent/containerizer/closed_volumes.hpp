@@ -10,6 +10,9 @@
 
 namespace agora {
 
+/// Whether it reaches its volumes by the host's paths, and not by mounts.
+bool uses_host_paths(containerizer_ptr self, const container_start& what);
+
 /// Asks for isolation if one of its volumes is closed, or is about to be.
 void isolate_for_closed_volumes(containerizer_ptr self, container_start& what);
 

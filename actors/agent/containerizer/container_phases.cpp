@@ -4,16 +4,17 @@
 
 #include "actors/agent/containerizer/closed_volumes.hpp"
 #include "actors/agent/containerizer/container_files.hpp"
+#include "actors/agent/containerizer/disk_jobs.hpp"
 #include "actors/agent/containerizer/disk_limits.hpp"
 #include "actors/agent/containerizer/exclusive_ports.hpp"
 #include "actors/agent/containerizer/host_cleanup.hpp"
 #include "actors/agent/containerizer/launch_progress.hpp"
 #include "actors/agent/containerizer/process_spec.hpp"
+#include "actors/agent/containerizer/sandbox_preparation.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
 #include "actors/container/container_secrets.hpp"
 #include "runtime/base/logfmt.hpp"
-#include "runtime/validation/network_options.hpp"
 
 #include <algorithm>
 
@@ -65,7 +66,7 @@ struct phase_performer {
       case container_phase::pulling:
         return run_helper(state.options.host->puller(which.what));
       case container_phase::preparing:
-        return prepare();
+        return prepare_sandbox(self, which.what);
       case container_phase::fetching:
         return run_helper(
           fetcher_spec(which.what, std::exchange(which.fetch_steps, {}),
@@ -137,17 +138,16 @@ struct phase_performer {
                                                              : unpack_key(id);
   }
 
-  thread_pool& pool_for_files() const {
+  /// The key orders the set-up of a group before its removal.
+  job_lane lane_for_files(const std::vector<resource_tag>& volumes) const {
     const auto& config = *which.what.config;
-    // Only the agent's own networks count, which bounds the number of threads.
+    auto lane = job_for_volumes(self, links_of(self, volumes)).lane(self);
+    lane.key = config.group.empty() ? id.text() : config.group;
+    if (config.options.network == network_mode::bridge)
+      lane.name += " bridge";
     for (const auto& network : config.options.networks)
-      if (std::ranges::count(state.options.host->support().features(),
-                             network_feature(network.name()))
-          > 0)
-        return state.network_jobs
-          .try_emplace(network.name(), 1, containerizer_state::jobs_limit)
-          .first->second;
-    return config.group.empty() ? state.quick_jobs : state.group_jobs;
+      lane.name += " " + network.name();
+    return lane;
   }
 
   void lock_volumes() {
@@ -190,32 +190,9 @@ struct phase_performer {
       phase_failed(self, id, helper_failure(which) + text_of(err));
   }
 
-  void prepare() {
-    const auto& what = which.what;
-    sandbox_prepare files{id, what.sandbox,
-                          what.user == state.options.own_user ? "" : what.user,
-                          what.command, links_of(self, what.volumes)};
-    // All copies share one thread, which a tenant must not hold up or wait for.
-    files.fetcher_copies = what.config && what.config->confinement.has_tenant();
-    const auto& keeper = what.command.uris().empty() || files.fetcher_copies
-                           ? state.keepers.maker
-                           : state.keepers.fetcher;
-    self->request(keeper, state.options.prepare_timeout, std::move(files))
-      .then(
-        [actor = self, key = id](sandbox_prepared& how) {
-          auto needs_fetcher = !how.steps.empty();
-          if (auto* held = find_container(actor, key))
-            held->fetch_steps = std::move(how.steps);
-          phase_done(actor, key, needs_fetcher);
-        },
-        [actor = self, key = id](const caf::error& reason) {
-          cannot_start(actor, key, reason);
-        });
-  }
-
   void isolate() {
     on_host(
-      self, pool_for_files(),
+      self, lane_for_files(which.what.volumes),
       [what = which.what](container_host& host) {
         return host.isolate(what);
       },
@@ -265,13 +242,14 @@ struct phase_performer {
   }
 
   void clean_up() {
+    auto lane = lane_for_files({});
     on_host(
-      self, pool_for_files(),
+      self, lane,
       [key = id](container_host& host) {
         return host.clean_up(key);
       },
-      [actor = self, key = id](const status& err) {
-        finish_clean_up(actor, key, err);
+      [actor = self, key = id, networks = lane.name](const status& err) {
+        finish_clean_up(actor, key, err, networks);
         phase_done(actor, key);
       });
   }

@@ -52,21 +52,42 @@ bool is_isolated(containerizer_ptr self, const held_container& which);
 std::vector<volume_link> links_of(containerizer_ptr self,
                                   const std::vector<resource_tag>& volumes);
 
-/// Runs `work(host)` on a thread of `pool`, and then `then(its result)` in the
+/// A place in the containerizer's job_lanes, which stands in for a thread_pool.
+struct job_lane {
+  job_lanes& lanes;
+  std::string name;
+  std::string key;
+
+  bool post(std::function<void()> job) const {
+    return lanes.post(name, key, std::move(job));
+  }
+};
+
+/// Runs `work()` on a thread of `pool`, and then `then(its result)` in the
 /// actor. The result must be constructible from an error.
-template <class Work, class Then>
+template <class Pool, class Work, class Then>
 // NOLINTNEXTLINE(performance-unnecessary-value-param): `then` may be mutable.
-void on_host(containerizer_ptr self, thread_pool& pool, Work work, Then then) {
-  auto job
-    = [weak = self->address(), host = self->state.options.host, work, then] {
-        actor_continuation next{[then, outcome = work(*host)]() mutable {
-          then(std::move(outcome));
-        }};
-        if (auto actor = caf::actor_cast<containerizer_actor>(weak))
-          caf::anon_send(actor, std::move(next));
-      };
+void on_thread(containerizer_ptr self, Pool&& pool, Work work, Then then) {
+  auto job = [weak = self->address(), work, then] {
+    actor_continuation next{[then, outcome = work()]() mutable {
+      then(std::move(outcome));
+    }};
+    if (auto actor = caf::actor_cast<containerizer_actor>(weak))
+      caf::anon_send(actor, std::move(next));
+  };
   if (!pool.post(std::move(job)))
     then(fail(errc::limit_reached, "the agent has too much to do"));
+}
+
+/// The same for `work(host)`.
+template <class Pool, class Work, class Then>
+void on_host(containerizer_ptr self, Pool&& pool, Work work, Then then) {
+  on_thread(
+    self, pool,
+    [host = self->state.options.host, work = std::move(work)] {
+      return work(*host);
+    },
+    std::move(then));
 }
 
 } // namespace agora

@@ -21,6 +21,7 @@
 
 #include <set>
 #include <utility>
+#include "actors/agent/containerizer/hidden_disks.hpp"
 
 namespace agora {
 
@@ -114,6 +115,10 @@ containerizer(self_ptr self, containerizer_options options,
   }
   state.processes = std::move(*made);
   self->delayed_send(self, state.options.gc.interval, caf::tick_atom::value);
+if (state.options.disks)
+for (const auto& link : state.options.disks->links())
+state.disks.try_emplace(link);
+keep_disks_hidden(self);
   watch_disks(self);
   return {
     [self](container_start& what, const container_owner_actor& owner) {
@@ -157,14 +162,15 @@ containerizer(self_ptr self, containerizer_options options,
     [self](const volume_remove& what) {
       return destroy_volume(self, what);
     },
-    [self](volume_restore& what) {
-      return self->delegate(self->state.keepers.maker, std::move(what));
+    [self](const volume_restore& what) {
+return restore_retained_volume(self, what);
     },
     [self](const process_event& event) {
       process_changed(self, event);
     },
     [self](caf::tick_atom) {
       self->state.volumes.expire(self->clock().now());
+self->state.is_recovered = true;
       look_for_garbage(self);
     },
   };

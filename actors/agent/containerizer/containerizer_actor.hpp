@@ -23,6 +23,8 @@
 #include <set>
 #include <string>
 #include <unordered_map>
+#include "actors/agent/sandbox/disk_access.hpp"
+#include "actors/agent/sandbox/disk_monitor.hpp"
 
 namespace agora {
 
@@ -46,6 +48,10 @@ struct containerizer_options {
   caf::actor_addr agent = {};
   /// See agent_seams.
   std::function<network_list(const std::string& task)> emulate_networks = {};
+  /// Null: the keepers also work on mount and path disks, and `files` is unused.
+  std::shared_ptr<const disk_monitor> disks = {};
+  std::shared_ptr<sandbox_files> files = {};
+  bool is_secure = false;
 };
 
 /// Who works on sandboxes. None waits for another; they may be one actor.
@@ -88,6 +94,16 @@ struct containerizer_state {
     std::set<std::filesystem::path> overfull_volumes = {};
   };
 
+  /// A mount or path disk. Its chores run apart from all others, since it may hang.
+  struct disk {
+    /// Its retained volumes, and what the last scan has found of them.
+    leftover_table leftovers;
+    session::UnrequestedDisk unrequested;
+    bool is_purging = false;
+    std::optional<volumes_purge> next_purge;
+    std::shared_ptr<disk_cover> cover = std::make_shared<disk_cover>();
+  };
+
   /// A ports_verify request.
   struct port_question {
     container_id container;
@@ -113,6 +129,10 @@ struct containerizer_state {
   clock_jumps jumps;
   volume_locks volumes;
   leftover_table leftovers;
+  /// By disk_link.
+  std::map<std::filesystem::path, disk> disks;
+  /// The containers of the last agent process have had time to be taken over.
+  bool is_recovered = false;
   bool watches_ports = false;
   /// The first one is in progress.
   std::deque<port_question> port_questions;
@@ -123,13 +143,8 @@ struct containerizer_state {
   /// agent's limit of tasks bounds each queue.
   static constexpr size_t jobs_limit = 1'000'000;
   thread_pool quick_jobs{1, jobs_limit};
-  /// One thread: it orders the set-up of a group before its removal.
-  thread_pool group_jobs{1, jobs_limit};
-  /// The same for the groups of each named network, so that a plugin that hangs
-  /// holds up no other network.
-  std::map<std::string, thread_pool> network_jobs;
-  /// Cleans up after containers for which nothing waits any more.
-  thread_pool stray_jobs{1, jobs_limit};
+  /// For all work that depends on a CNI plugin, or on a mount or path disk.
+  job_lanes lanes;
   thread_pool slow_jobs{2, jobs_limit, 10};
   thread_pool port_jobs{1, jobs_limit};
 };

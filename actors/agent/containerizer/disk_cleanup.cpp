@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/containerizer/disk_cleanup.hpp"
 
+#include "actors/agent/containerizer/disk_jobs.hpp"
+#include "actors/agent/sandbox/retained_volumes.hpp"
 #include "actors/agent/sandbox/sandbox_gc_policy.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
@@ -14,9 +16,57 @@ namespace agora {
 
 namespace {
 
-void purge_destroyed_volumes(containerizer_ptr self) {
-  self->send(self->state.keepers.janitor,
-             volumes_purge{volume_root(self->state.options.work_dir)});
+/// Requests that arrive during a purge are merged into one.
+void purge_disk(containerizer_ptr self, const volumes_purge& what) {
+  auto& disk = self->state.disks.at(what.root);
+  if (std::exchange(disk.is_purging, true)) {
+    if (what.is_expired || !disk.next_purge)
+      disk.next_purge = what;
+    return;
+  }
+  on_thread(
+    self, disk_chore(what.root, "purge").lane(self),
+    [what, files = self->state.options.files] {
+      collect_volumes(*files, what);
+      return status{};
+    },
+    [self, &disk](const status&) {
+      disk.is_purging = false;
+      if (auto next = std::exchange(disk.next_purge, std::nullopt))
+        purge_disk(self, *next);
+    });
+}
+
+void purge_all_disks(containerizer_ptr self, const volumes_purge& what) {
+  self->send(self->state.keepers.janitor, what);
+  for (const auto& entry : self->state.disks)
+    purge_disk(self, {entry.first, what.is_expired, what.disk_limit});
+}
+
+/// @param change What a keeper does for the request.
+template <class Request>
+void change_volume(containerizer_ptr self, const Request& what,
+                   status (*change)(const Request&),
+                   std::chrono::milliseconds timeout,
+                   const disk_continuation& then) {
+  if (auto job = job_for_volume(self, what.directory); !job.disks.empty())
+    return on_disks(self, job, timeout, std::bind_front(change, what), then);
+  self->request(self->state.keepers.maker, timeout, what)
+    .then(
+      [then](caf::ok_atom) {
+        then({});
+      },
+      [then](const caf::error& reason) {
+        then(reason);
+      });
+}
+
+void deliver_status(caf::typed_response_promise<caf::ok_atom> answer,
+                    const status& err) {
+  if (err)
+    answer.deliver(err);
+  else
+    answer.deliver(caf::ok_atom::value);
 }
 
 void purge_retained_volumes(containerizer_ptr self, wall_time now) {
@@ -26,9 +76,8 @@ void purge_retained_volumes(containerizer_ptr self, wall_time now) {
        oldest = now - options.gc.volume_retention](wall_time since) {
         return jumps.corrected(since) <= oldest;
       };
-  self->send(self->state.keepers.janitor,
-             volumes_purge{volume_root(options.work_dir), is_expired,
-                           1.0 - options.gc.disk_headroom});
+  purge_all_disks(self, {volume_root(options.work_dir), is_expired,
+                         1.0 - options.gc.disk_headroom});
 }
 
 void spare_sandboxes_in_use(containerizer_state& state) {
@@ -92,21 +141,27 @@ destroy_volume(containerizer_ptr self, const volume_remove& what) {
       removal.now = options.clock();
       if (options.gc.volume_retention.count() == 0)
         removal.owner.clear();
-      self
-        ->request(self->state.keepers.maker, options.file_timeout,
-                  std::move(removal))
-        .then(
-          [self, answer, remover](caf::ok_atom done) mutable {
-            self->state.volumes.release(remover);
-            purge_destroyed_volumes(self);
-            answer.deliver(done);
-          },
-          [self, answer, remover](caf::error& reason) mutable {
-            self->state.volumes.release(remover);
-            answer.deliver(std::move(reason));
-          });
+      change_volume(self, removal, remove_or_retain_volume,
+                    options.file_timeout,
+                    [self, answer, remover](const status& err) {
+                      self->state.volumes.release(remover);
+                      purge_destroyed_volumes(self);
+                      deliver_status(answer, err);
+                    });
     });
   return answer;
+}
+
+caf::typed_response_promise<caf::ok_atom>
+restore_retained_volume(containerizer_ptr self, const volume_restore& what) {
+  auto answer = self->make_response_promise<caf::ok_atom>();
+  change_volume(self, what, restore_volume, self->state.options.prepare_timeout,
+                std::bind_front(deliver_status, answer));
+  return answer;
+}
+
+void purge_destroyed_volumes(containerizer_ptr self) {
+  purge_all_disks(self, {volume_root(self->state.options.work_dir)});
 }
 
 void look_for_garbage(containerizer_ptr self) {

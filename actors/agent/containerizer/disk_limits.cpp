@@ -3,6 +3,8 @@
 #include "actors/agent/containerizer/disk_limits.hpp"
 
 #include "actors/agent/containerizer/container_phases.hpp"
+#include "actors/agent/containerizer/disk_cleanup.hpp"
+#include "actors/agent/containerizer/disk_jobs.hpp"
 #include "actors/agent/containerizer/disk_shares.hpp"
 #include "actors/agent/sandbox/retained_volumes.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
@@ -66,20 +68,23 @@ std::vector<disk_scan> volumes_to_scan(containerizer_ptr self,
   return all;
 }
 
-std::vector<disk_scan> disks_to_scan(containerizer_ptr self) {
+/// @param link Of a mount or path disk; empty for the root disk.
+std::vector<disk_scan> disks_to_scan(containerizer_ptr self,
+                                     const std::filesystem::path& link) {
   std::vector<disk_scan> all;
   for (const auto& [id, which] : self->state.containers) {
     if (!has_disk_limit(self, which))
       continue;
     const auto& what = which.what;
     auto has_quota = what.config->confinement.has_disk_role();
-    if (what.config->resources.disk > 0 || has_quota)
+    if (link.empty() && (what.config->resources.disk > 0 || has_quota))
       all.push_back(
         {id, what.sandbox, {}, what.config->resources.disk, 0, what.config});
     for (auto& scan : volumes_to_scan(self, what))
       // The fetcher is not bound by the container's read-only mounts.
-      if (which.machine.phase() == container_phase::fetching
-          || !which.overfull_volumes.contains(scan.directory))
+      if (disk_link_of(scan.directory) == link
+          && (which.machine.phase() == container_phase::fetching
+              || !which.overfull_volumes.contains(scan.directory)))
         all.push_back(std::move(scan));
   }
   return all;
@@ -150,6 +155,8 @@ void enforce(containerizer_ptr self, const disk_scan& scan,
 
 void report_unrequested(containerizer_ptr self,
                         session::UnrequestedDisk report) {
+  for (const auto& entry : self->state.disks)
+    report.MergeFrom(entry.second.unrequested);
   // One message must hold them.
   trim_fairly(report, 2'000);
   if (auto agent = caf::actor_cast<agent_actor>(self->state.options.agent))
@@ -181,69 +188,99 @@ void enforce_lowered_memory(containerizer_ptr self,
     });
 }
 
+/// Runs slow work where it holds up no other disk.
+template <class Work, class Then>
+void on_slow_thread(containerizer_ptr self, const disk_job& job, Work work,
+                    Then then) {
+  if (job.disks.empty())
+    on_host(self, self->state.slow_jobs, std::move(work), std::move(then));
+  else
+    on_host(self, job.lane(self), std::move(work), std::move(then));
+}
+
+/// The same for work that is given up if its disk hangs.
+void try_slow_work(containerizer_ptr self, const disk_job& job,
+                   const std::function<status()>& work,
+                   const disk_continuation& then) {
+  constexpr std::chrono::hours slow_work_timeout{1};
+  if (job.disks.empty())
+    on_thread(self, self->state.slow_jobs, work, then);
+  else
+    on_disks(self, job, slow_work_timeout, work, then);
+}
+
 void delete_retained(containerizer_ptr self,
                      const std::filesystem::path& path) {
-  on_host(
-    self, self->state.slow_jobs,
-    [path](container_host&) -> result<bool> {
-      if (auto err = discard_retained(path))
-        return err;
-      return true;
-    },
-    [self](const result<bool>& done) {
-      if (!done)
-        logfmt::warn("retained volume not deleted reason={}",
-                     describe(done.error()));
-      self->send(self->state.keepers.janitor,
-                 volumes_purge{volume_root(self->state.options.work_dir)});
+  try_slow_work(
+    self, job_for_volume(self, path), std::bind_front(discard_retained, path),
+    [self](const status& err) {
+      if (err)
+        logfmt::warn("retained volume not deleted reason={}", describe(err));
+      purge_destroyed_volumes(self);
     });
 }
 
-void scan_disks_after(containerizer_ptr self, std::chrono::nanoseconds pause);
+void scan_disk_after(containerizer_ptr self, const std::filesystem::path& link,
+                     std::chrono::nanoseconds pause);
 
-void scan_disks(containerizer_ptr self) {
-  for (const auto& [id, which] : self->state.containers)
-    if (which.machine.phase() == container_phase::running
+/// The scan of the root disk, whose `link` is empty, reports for all.
+void scan_disk(containerizer_ptr self, const std::filesystem::path& link) {
+  auto& state = self->state;
+  for (const auto& [id, which] : state.containers)
+    if (link.empty() && which.machine.phase() == container_phase::running
         && is_isolated(self, which) && !which.what.config->executor.empty()
         && which.what.config->confinement.caps_memory())
       enforce_lowered_memory(self, which.what);
-  on_host(
-    self, self->state.slow_jobs,
-    [wanted = disks_to_scan(self), known = self->state.leftovers.begin_scan(),
-     work_dir = self->state.options.work_dir](
-      container_host& host) -> result<scan_results> {
+  auto& leftovers
+    = link.empty() ? state.leftovers : state.disks.at(link).leftovers;
+  on_slow_thread(
+    self, link.empty() ? disk_job{} : disk_chore(link, "scan"),
+    [wanted = disks_to_scan(self, link), known = leftovers.begin_scan(link),
+     work_dir
+     = state.options.work_dir](container_host& host) -> result<scan_results> {
       scan_results found{wanted,
                          leftover_table::measure(known, work_dir, host)};
       measure_disks(found.disks, work_dir, host);
       return found;
     },
-    [self, begun = self->clock().now()](const result<scan_results>& found) {
+    [self, link, &leftovers,
+     begun = self->clock().now()](const result<scan_results>& found) {
       if (found) {
         session::UnrequestedDisk report;
         for (const auto& scan : found->disks)
           enforce(self, scan, report);
-        self->state.leftovers.end_scan(found->leftovers, report);
-        report_unrequested(self, std::move(report));
+        leftovers.end_scan(found->leftovers, report);
+        if (link.empty())
+          report_unrequested(self, std::move(report));
+        else
+          self->state.disks.at(link).unrequested = std::move(report);
       }
-      // Scans take at most a fifth of one core.
-      scan_disks_after(self, 4 * (self->clock().now() - begun));
+      // A disk's scans take at most a fifth of one core.
+      scan_disk_after(self, link, 4 * (self->clock().now() - begun));
     });
 }
 
-void scan_disks_after(containerizer_ptr self, std::chrono::nanoseconds pause) {
+void scan_disk_after(containerizer_ptr self, const std::filesystem::path& link,
+                     std::chrono::nanoseconds pause) {
+  // A scan may have hung for days.
+  constexpr std::chrono::nanoseconds longest_pause = std::chrono::hours{1};
   self->delayed_send(self,
                      std::max<std::chrono::nanoseconds>(
-                       pause, self->state.options.host->disk_interval()),
-                     actor_continuation{[self] {
-                       scan_disks(self);
+                       std::min(pause, longest_pause),
+                       self->state.options.host->disk_interval()),
+                     actor_continuation{[self, link] {
+                       scan_disk(self, link);
                      }});
 }
 
 } // namespace
 
 void watch_disks(containerizer_ptr self) {
-  if (scans_disks(self))
-    scan_disks_after(self, {});
+  if (!scans_disks(self))
+    return;
+  for (const auto& entry : self->state.disks)
+    scan_disk_after(self, entry.first, {});
+  scan_disk_after(self, {}, {});
 }
 
 void count_sandbox(containerizer_ptr self, const container_start& ended) {
@@ -271,7 +308,10 @@ void reclaim_disk(containerizer_ptr self,
     }
   }
   sandbox_remove garbage;
-  for (const auto& [path, use] : self->state.leftovers.find(what)) {
+  auto chosen = self->state.leftovers.find(what);
+  for (const auto& entry : self->state.disks)
+    chosen.merge(entry.second.leftovers.find(what));
+  for (const auto& [path, use] : chosen) {
     if (use.has_retained())
       logfmt::info("retained volume purged path={}", path.string());
     else if (use.bytes() >= uncounted_disk_bytes)
@@ -291,23 +331,24 @@ void find_overfull_volumes(containerizer_ptr self, const container_id& id) {
   if (which == nullptr || !scans_disks(self) || !which->what.config
       || !which->what.config->confinement.has_disk_role())
     return phase_done(self, id);
-  using paths = std::set<std::filesystem::path>;
-  on_host(
-    self, self->state.slow_jobs,
-    [wanted = volumes_to_scan(self, which->what)](
-      container_host& host) -> result<paths> {
-      paths found;
+  auto found = std::make_shared<std::set<std::filesystem::path>>();
+  try_slow_work(
+    self, job_for_volumes(self, links_of(self, which->what.volumes)),
+    [found, wanted = volumes_to_scan(self, which->what),
+     host = self->state.options.host] {
       // Up to twice the size, a task gets the chance to delete the excess.
       for (const auto& scan : wanted)
-        if (host.disk_usage(scan.directory, {}) / 2 > scan.limit) {
+        if (host->disk_usage(scan.directory, {}) / 2 > scan.limit) {
           logfmt::warn("overfull volume mounted read-only path={}",
                        scan.directory.string());
-          found.insert(scan.directory);
+          found->insert(scan.directory);
         }
-      return found;
+      return status{};
     },
-    [self, id](const result<paths>& found) {
-      if (auto* held = find_container(self, id); held != nullptr && found)
+    [self, id, found](const status& err) {
+      if (err)
+        return phase_failed(self, id, "cannot start: " + text_of(err));
+      if (auto* held = find_container(self, id))
         held->overfull_volumes = *found;
       phase_done(self, id);
     });

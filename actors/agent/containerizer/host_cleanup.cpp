@@ -19,19 +19,20 @@ constexpr int clean_up_doublings = 8;
 } // namespace
 
 void clean_up_stray(containerizer_ptr self, const container_id& id,
-                    int failures) {
+                    const std::string& networks, int failures) {
   on_host(
-    self, self->state.stray_jobs,
+    self, job_lane{self->state.lanes, "strays" + networks, id.text()},
     [id](container_host& host) {
       return host.clean_up(id);
     },
-    [self, id, failures](const status& err) {
-      finish_clean_up(self, id, err, failures);
+    [self, id, networks, failures](const status& err) {
+      finish_clean_up(self, id, err, networks, failures);
     });
 }
 
 void finish_clean_up(containerizer_ptr self, const container_id& id,
-                     const status& cleaned, int failures) {
+                     const status& cleaned, const std::string& networks,
+                     int failures) {
   auto complain = [id](const status& err) {
     if (err)
       logfmt::warn("container not cleaned up container={} reason={}", id.text(),
@@ -48,8 +49,8 @@ void finish_clean_up(containerizer_ptr self, const container_id& id,
   else if (failures < clean_up_retries)
     self->delayed_send(
       self, std::chrono::seconds{1 << std::min(failures, clean_up_doublings)},
-      actor_continuation{[self, id, failures] {
-        clean_up_stray(self, id, failures + 1);
+      actor_continuation{[self, id, networks, failures] {
+        clean_up_stray(self, id, networks, failures + 1);
       }});
 }
 

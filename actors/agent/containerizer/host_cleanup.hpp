@@ -7,13 +7,16 @@
 namespace agora {
 
 /// Removes what the host has of a container that is over.
+/// @param networks Names its networks, if they are known, for a lane of their
+/// own.
 /// @param failures Of earlier attempts.
 void clean_up_stray(containerizer_ptr self, const container_id& id,
-                    int failures = 0);
+                    const std::string& networks = {}, int failures = 0);
 
 /// Follows the host's `clean_up`: removes the container's files, or tries again
 /// later if that has failed.
 void finish_clean_up(containerizer_ptr self, const container_id& id,
-                     const status& cleaned, int failures = 0);
+                     const status& cleaned, const std::string& networks,
+                     int failures = 0);
 
 } // namespace agora

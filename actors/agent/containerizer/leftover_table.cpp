@@ -71,8 +71,11 @@ void leftover_table::add_sandbox(const fs::path& work_dir,
   added.set_ended(sandbox.filename());
 }
 
-leftover_table::scan leftover_table::begin_scan() {
-  return {known_, std::exchange(added_, {})};
+leftover_table::scan leftover_table::begin_scan(const fs::path& disk) {
+  // Only the root disk has sandboxes for the first scan to find.
+  if (!known_ && !disk.empty())
+    known_ = std::make_shared<use_map>();
+  return {known_, std::exchange(added_, {}), disk};
 }
 
 leftover_table::use_map_ptr leftover_table::measure(const scan& wanted,
@@ -87,7 +90,8 @@ leftover_table::use_map_ptr leftover_table::measure(const scan& wanted,
     else
       known[path] = std::move(one);
   }
-  for (const auto& volume : labelled_volumes(volume_root(work_dir))) {
+  for (const auto& volume : labelled_volumes(
+         wanted.disk.empty() ? volume_root(work_dir) : wanted.disk)) {
     auto& one = known[volume.path];
     one.set_role(volume.role);
     one.set_retained(volume.path.filename());

@@ -37,9 +37,11 @@ public:
     /// Null in the first scan.
     use_map_ptr known;
     use_map added;
+    /// The disk_link of the table's disk; empty for the root disk.
+    std::filesystem::path disk;
   };
 
-  scan begin_scan();
+  scan begin_scan(const std::filesystem::path& disk);
 
   /// Drops what is gone, and adds the retained volumes. Blocks.
   static use_map_ptr measure(const scan& wanted,

@@ -354,14 +354,13 @@ void isolation_planner::add_own_files(const container_start& what,
         file.creates_target = has_image;
       }
   // These hide the neighbours' files.
-  if (!has_image && !has_host_view(*what.config)) {
-    for (const auto& path : settings_.disk_directories)
-      mounts.emplace_back(mount_spec{mount_kind::cover, path}).creates_target
-        = false;
+  if (!has_image && !has_host_view(*what.config))
     for (const auto& root :
          {sandbox_root(facts_.work_dir), volume_root(facts_.work_dir)})
       mounts.push_back(new_mount("tmpfs", root, "mode=755"));
-  }
+  if (!has_image)
+    for (const auto& path : settings_.disk_directories)
+      add_masks(mount_kind::cover_disk, {path.c_str()}, spec);
   mounts.push_back(
     bind_mount(what.sandbox, has_image ? image_sandbox : what.sandbox));
   // The sandbox has links to these paths.

@@ -113,13 +113,19 @@ status retain_volume(const volume_remove& what) {
   return err;
 }
 
+status remove_or_retain_volume(const volume_remove& what) {
+  // The data would return with the disk, for the next volume of that id.
+  if (auto err = check_disk_of(what.directory);
+      err && code_of(err) != errc::not_found)
+    return err;
+  return what.owner.empty() ? remove_volume(what.directory)
+                            : retain_volume(what);
+}
+
 std::vector<labelled_volume>
 labelled_volumes(const std::filesystem::path& root) {
   std::vector<labelled_volume> all;
-  retained_by_time retained;
-  for (const auto& disk : with_disk_links(root))
-    retained.merge(all_retained(disk));
-  for (const auto& [since, path] : retained) {
+  for (const auto& [since, path] : all_retained(root)) {
     std::error_code ignored;
     auto label
       = std::filesystem::read_symlink(label_path(path), ignored).string();
@@ -180,6 +186,15 @@ size_t expire_volumes(sandbox_files& files, const volumes_purge& what) {
                 path.string(), is_early);
   }
   return deleted;
+}
+
+void collect_volumes(sandbox_files& files, const volumes_purge& what) {
+  if (is_disk_link(what.root) && check_disk_link(what.root))
+    return;
+  if (what.is_expired)
+    expire_volumes(files, what);
+  if (auto err = purge_volumes(what.root))
+    logfmt::warn("destroyed volume not deleted reason={}", describe(err));
 }
 
 } // namespace agora

@@ -19,7 +19,7 @@ struct labelled_volume {
   bool is_replaced = false;
 };
 
-/// The retained volumes that have a label. Blocks.
+/// The retained volumes of one disk that have a label. Blocks.
 std::vector<labelled_volume>
 labelled_volumes(const std::filesystem::path& root);
 
@@ -30,6 +30,10 @@ status discard_retained(const std::filesystem::path& path);
 /// A volume that is not there is no error.
 /// @returns errc::io_failed.
 status retain_volume(const volume_remove& what);
+
+/// Retains it if it has an owner.
+/// @returns errc::io_failed, also while its disk is missing.
+status remove_or_retain_volume(const volume_remove& what);
 
 /// Does nothing if the volume is in its place, or its data is gone.
 /// @returns errc::io_failed.
@@ -43,5 +47,8 @@ status reclaim_volume(const std::filesystem::path& directory,
 /// Deletes the retained volumes that are due, and logs each. Blocks.
 /// @returns how many were deleted.
 size_t expire_volumes(sandbox_files& files, const volumes_purge& what);
+
+/// Expires the volumes of one disk, and empties its trash. Blocks.
+void collect_volumes(sandbox_files& files, const volumes_purge& what);
 
 } // namespace agora

@@ -4,8 +4,6 @@
 
 #include "actors/agent/sandbox/retained_volumes.hpp"
 #include "actors/agent/sandbox/sandbox_collection.hpp"
-#include "actors/agent/sandbox/volume_disks.hpp"
-#include "actors/agent/sandbox/volume_files.hpp"
 #include "runtime/base/logfmt.hpp"
 
 #include <utility>
@@ -43,12 +41,7 @@ sandbox_keeper_actor::behavior_type sandbox_keeper(
       return answer(self->state.files->list(what.root));
     },
     [](const volume_remove& what) -> caf::result<caf::ok_atom> {
-      // The data would return with the disk, for the next volume of that id.
-      if (auto err = check_disk_of(what.directory);
-          err && code_of(err) != errc::not_found)
-        return err;
-      if (auto err = what.owner.empty() ? remove_volume(what.directory)
-                                        : retain_volume(what))
+if (auto err = remove_or_retain_volume(what))
         return err;
       return caf::ok_atom::value;
     },
@@ -57,14 +50,8 @@ sandbox_keeper_actor::behavior_type sandbox_keeper(
         return err;
       return caf::ok_atom::value;
     },
-    [self](volumes_purge& what) {
-      for (const auto& root : with_disk_links(what.root)) {
-        what.root = root;
-        if (what.is_expired)
-          expire_volumes(*self->state.files, what);
-        if (auto err = purge_volumes(what.root))
-          logfmt::warn("destroyed volume not deleted reason={}", describe(err));
-      }
+    [self](const volumes_purge& what) {
+collect_volumes(*self->state.files, what);
     },
     [self](const sandbox_remove& what) {
       remove_sandboxes(*self->state.files, what);

@@ -2,11 +2,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/sandbox/volume_disks.hpp"
 
+#include "actors/agent/sandbox/mount_table.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
 #include "runtime/base/directories.hpp"
+#include "runtime/process/cgroup_files.hpp"
 
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 
 #include <cerrno>
 #include <cstdlib>
@@ -27,6 +30,24 @@ status disk_error(const fs::path& path, int number) {
               path.string() + ": " + std::generic_category().message(number));
 }
 
+/// A path disk may be any directory. Only the host's configuration tells that
+/// it is a bare mount point, whose volumes would vanish below the real disk.
+status check_configured_mounts(const fs::path& root) {
+  std::error_code code;
+  auto real_root = fs::canonical(root, code);
+  const mount_table mounted{read_small_file("/proc/self/mountinfo")};
+  for (const auto& point : configured_mount_points("/etc"))
+    // A chroot has no mount at "/".
+    if (point != "/"
+        && (is_at_or_below(root, point) || is_at_or_below(real_root, point)))
+      if (auto real = fs::canonical(point, code);
+          mounted.find(real).target != real)
+        return fail(errc::io_failed, "nothing is mounted at " + point.string()
+                                       + "; mount it, or remove its entry in "
+                                         "/etc/fstab or its mount unit");
+  return {};
+}
+
 /// The kernel's flag, which old kernels lack, also tells a bind mount.
 status check_disk_root(const disk_source& disk) {
   struct statx own {};
@@ -39,7 +60,9 @@ status check_disk_root(const disk_source& disk) {
       && own.stx_dev_major == above.stx_dev_major
       && own.stx_dev_minor == above.stx_dev_minor)
     return fail(errc::io_failed, "nothing is mounted at " + disk.root);
-  return {};
+  return disk.type == disk_source::kind::mount
+           ? status{}
+           : check_configured_mounts(disk.root);
 }
 
 status make_disk_link(const fs::path& link, const std::string& root) {
@@ -65,6 +88,8 @@ status make_disk_link(const fs::path& link, const std::string& root) {
   return err;
 }
 
+} // namespace
+
 status check_disk_link(const fs::path& link) {
   std::error_code code;
   auto own = fs::read_symlink(link, code);
@@ -74,7 +99,9 @@ status check_disk_link(const fs::path& link) {
       "the volume's disk has never been usable; `agora volumes` says why");
   if (code)
     return disk_error(link, code.value());
-  if (::access(own.c_str(), W_OK) == 0)
+  // A network file system may answer `access` from its cache.
+  if (struct statvfs space{};
+      ::access(own.c_str(), W_OK) == 0 && ::statvfs(own.c_str(), &space) == 0)
     return {};
   if (errno != ENOENT)
     return disk_error(own, errno);
@@ -84,8 +111,6 @@ status check_disk_link(const fs::path& link) {
       + " is missing; mount the disk or, if its data is lost for good, remove "
       + link.string());
 }
-
-} // namespace
 
 fs::path disk_directory(const std::string& root) {
   return fs::path{root} / "agora-volumes";
@@ -99,13 +124,18 @@ bool is_disk_link(const fs::path& path) {
   return path.filename().native().starts_with(disk_link_prefix);
 }
 
-std::vector<fs::path> with_disk_links(const fs::path& root) {
-  std::vector<fs::path> all{root};
+fs::path disk_link_of(const fs::path& volume) {
+  auto root = volume.parent_path().parent_path();
+  return is_disk_link(root) ? root : fs::path{};
+}
+
+std::set<fs::path> stored_disk_links(const fs::path& work_dir) {
+  std::set<fs::path> all;
   std::error_code code;
-  for (fs::directory_iterator at{root, code};
+  for (fs::directory_iterator at{volume_root(work_dir), code};
        !code && at != fs::directory_iterator{}; at.increment(code))
-    if (is_disk_link(at->path()) && !check_disk_link(at->path()))
-      all.push_back(at->path());
+    if (is_disk_link(at->path()))
+      all.insert(at->path());
   return all;
 }
 
@@ -119,8 +149,8 @@ status claim_disk(const fs::path& work_dir, const disk_source& disk) {
 }
 
 status check_disk_of(const fs::path& volume) {
-  auto root = volume.parent_path().parent_path();
-  return is_disk_link(root) ? check_disk_link(root) : status{};
+  auto link = disk_link_of(volume);
+  return link.empty() ? status{} : check_disk_link(link);
 }
 
 } // namespace agora

@@ -6,6 +6,7 @@
 #include "runtime/resources/resource_tag.hpp"
 
 #include <filesystem>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,9 +26,15 @@ std::filesystem::path disk_link(const std::filesystem::path& work_dir,
 
 bool is_disk_link(const std::filesystem::path& path);
 
-/// A volume_root, and the links in it to disks that are there. Blocks.
-std::vector<std::filesystem::path>
-with_disk_links(const std::filesystem::path& root);
+/// The disk_link above a volume, live or retained; empty on the root disk.
+std::filesystem::path disk_link_of(const std::filesystem::path& volume);
+
+/// Of all disks that were ever claimed. It touches none of them.
+std::set<std::filesystem::path>
+stored_disk_links(const std::filesystem::path& work_dir);
+
+/// As check_disk_of.
+status check_disk_link(const std::filesystem::path& link);
 
 /// Claims the disk if it is new, and checks that it can be written. Blocks.
 /// @returns errc::io_failed, saying what is wrong and what to do.

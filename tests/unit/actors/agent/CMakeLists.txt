@@ -5,6 +5,6 @@ agora_test(actors_agent_test
           confinement_test.cpp networks_test.cpp
           container_test.cpp port_table_test.cpp
           sandbox_test.cpp status_stream_test.cpp
-          caches_test.cpp agent_history_test.cpp
+          caches_test.cpp agent_history_test.cpp disks_test.cpp
   DEPENDS agora::actors_agent agora::actors_agent_isolation
           agora::actors_scheduler)

@@ -1,0 +1,18 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/agent/containerizer/disk_jobs.hpp"
+
+// Says when, and for whom, the measures of sandbox/disk_access.hpp are taken.
+
+namespace agora {
+
+/// From now on, hides each disk from all tasks soon after it has become usable.
+void keep_disks_hidden(containerizer_ptr self);
+
+/// Does so at once, before a launch puts data on these disks.
+void hide_disks(containerizer_ptr self, std::set<std::filesystem::path> links,
+                const disk_continuation& then);
+
+} // namespace agora

@@ -1,0 +1,51 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/agent/sandbox/job_lanes.hpp"
+#include "actors/agent/sandbox/mount_table.hpp"
+
+#include <gtest/gtest.h>
+
+#include <future>
+
+namespace agora {
+namespace {
+
+TEST(JobLanesTest, AFullLaneHoldsUpOnlyTheJobsWithItsKeys) {
+  std::promise<void> release;
+  std::promise<void> done;
+  std::string order;
+  job_lanes lanes;
+  auto released = release.get_future().share();
+  for (size_t i = 0; i < job_lanes::threads_per_lane; ++i)
+    lanes.post("hanging", std::to_string(i), [released] {
+      released.wait();
+    });
+  lanes.post("hanging", "pod", [&] {
+    order += " add";
+  });
+  lanes.post("healthy", "pod", [&] {
+    order += " delete";
+    done.set_value();
+  });
+  lanes.post("healthy", "other", [&] {
+    order += "other";
+    release.set_value();
+  });
+  done.get_future().wait();
+  EXPECT_EQ(order, "other add delete");
+}
+
+TEST(MountTableTest, FindsTheMountThatIsOnTop) {
+  const mount_table table{"5 2 0:5 / /mnt/a rw - xfs new rw\n"
+                          "1 1 0:1 / / rw - ext4 root rw\n"
+                          "2 1 0:2 / /mnt/a rw - xfs old rw\n"
+                          "3 2 0:3 / /mnt/a/v rw - tmpfs hidden rw\n"
+                          "4 1 0:4 / /my\\040disk rw - xfs other rw\n"};
+  EXPECT_EQ(table.find("/mnt/a/v").device, "0:5");
+  EXPECT_EQ(table.find("/mnt/ab").device, "0:1");
+  EXPECT_EQ(table.find("/my disk/v").target, "/my disk");
+  EXPECT_EQ(mount_table{""}.find("/").device, "");
+}
+
+} // namespace
+} // namespace agora
