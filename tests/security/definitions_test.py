@@ -177,6 +177,8 @@ class DefinitionsTest(TwoTenantsTest):
                 "type": "path", "size": 1}}]})
         self.deploy("plain", late)
         # The root's app is in no tenant's role, and fetches into its volume.
+        self.agora("policy", "set", "services", "--users", "nobody",
+                   "--host-paths", f"{FILES}:ro")
         fetch = [{"uri": f"{FILES}/executor", "destPath": "data/file"}]
         self.addCleanup(self.tool, "app", "destroy", "/late", "--force")
         self.agora("app", "deploy", "-", "--wait",

@@ -46,7 +46,7 @@ class Stored(ServicesTest):
                  cluster.directory / "master1/data"], check=True)
             self.cluster = self.enterContext(cluster)
             self.services = cluster.start_services()
-            if backup.name == "executor-1.backup":
+            if backup.name != "apps-1.backup":
                 self.tasks("/custom")
                 self.assertRegex(
                     request(self.services, "/v2/apps/custom").data,

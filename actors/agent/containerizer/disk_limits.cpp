@@ -279,7 +279,7 @@ void watch_disks(containerizer_ptr self) {
   if (!scans_disks(self))
     return;
   for (const auto& entry : self->state.disks)
-    scan_disk_after(self, entry.first, {});
+    scan_disk(self, entry.first); // At once, so that the first report has it.
   scan_disk_after(self, {}, {});
 }
 
