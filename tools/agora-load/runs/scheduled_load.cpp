@@ -6,6 +6,7 @@
 
 #include <array>
 #include <set>
+#include <thread>
 
 namespace agora::load {
 
@@ -116,10 +117,12 @@ result<std::vector<double>> scheduled_load::measure_delays(uint32_t count,
     return first.error();
   auto last = *first + int64_t{1000} * ((count - 1) / rate);
   if (auto failed
-      = pause(std::chrono::milliseconds{last + 100 - epoch_milliseconds()}))
+      = pause(std::chrono::milliseconds{last - epoch_milliseconds()}))
     return failed;
   result<std::vector<double>> delays = std::vector<double>{};
   if (auto failed = cluster_.wait([&]() -> std::optional<std::string> {
+        // Frequent requests would delay the runs.
+        std::this_thread::sleep_for(std::chrono::milliseconds{100});
         delays = read_delays(*first);
         if (!delays || delays->size() >= count)
           return std::nullopt;
