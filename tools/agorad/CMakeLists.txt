@@ -4,20 +4,19 @@
 # Keeps processes running: plain C++.
 agora_library(tools/agorad_supervisor
   SOURCES child.cpp local_cluster.cpp resources_flag.cpp restart_policy.cpp
-          security/http_certificate_flags.cpp security/key_files.cpp
+          security/key_files.cpp
           check_report.cpp local_overrides.cpp supervisor.cpp work_directory.cpp
           cluster_hosts.cpp
   DEPENDS agora::actors_master_decisions agora::runtime_json
           agora::runtime_messaging agora::runtime_node agora::runtime_process
-          agora::runtime_resources)
+          agora::runtime_resources agora::actors_security)
 
 agora_program(agorad ACTORS
   SOURCES agent_node.cpp cluster_node.cpp discovery_node.cpp
           discovery_outputs.cpp http_listener.cpp isolation_flags.cpp main.cpp
-          master_node.cpp restore.cpp security/certificate_keeper.cpp
-          security/join_token.cpp security/key_follower.cpp
+          master_node.cpp restore.cpp
+          security/join_token.cpp
           security/credential_recorder.cpp security/master_keys.cpp
-          security/master_link.cpp security/node_security.cpp
           security/secure_start.cpp security/security_flags.cpp
           services_node.cpp supervised_proxy.cpp machine_check.cpp
           host_directory.cpp protected_ports.cpp

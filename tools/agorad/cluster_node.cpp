@@ -2,24 +2,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/cluster_node.hpp"
 
+#include "runtime/messaging/public_host.hpp"
 #include "runtime/node/command_line.hpp"
 #include "tools/agorad/child.hpp"
 #include "tools/agorad/work_directory.hpp"
 
-#include <array>
-#include <unistd.h>
-
 namespace agora {
 
 node_address cluster_node_settings::advertised_at(uint16_t port) const {
-  if (advertise)
-    return *advertise;
-  const auto& host = listens_at().host;
-  if (!means_all_addresses(host))
-    return {host, port};
-  std::array<char, 256> name{};
-  ::gethostname(name.data(), name.size() - 1);
-  return {name.data(), port};
+  return advertise.value_or(node_address{public_host(listens_at().host), port});
 }
 
 void add_cluster_node_options(command& cmd, cluster_node_settings& settings,

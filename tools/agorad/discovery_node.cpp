@@ -94,7 +94,9 @@ result<running_node> start_discovery(const discovery_node_settings& settings,
   };
   auto actor = spawn_discovery(system, std::move(*options));
   // This waits for a master, while the stored routes are served already.
-  auto security = secure_server(settings.common, settings.masters, system);
+  auto security = secure_server(settings.common.security,
+                                settings.common.advertised_at(0).host,
+                                settings.masters, system);
   if (!security) {
     if (code_of(security.error()) != errc::shutting_down)
       *keeps_proxies = true;

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "tools/agorad/security/master_link.hpp"
+#include "actors/security/master_link.hpp"
 
 #include <mutex>
 #include <thread>

@@ -9,7 +9,7 @@
 #include "tools/agorad/child.hpp"
 #include "tools/agorad/local_overrides.hpp"
 #include "tools/agorad/resources_flag.hpp"
-#include "tools/agorad/security/http_certificate_flags.hpp"
+#include "actors/security/http_certificate_flags.hpp"
 #include "tools/agorad/security/key_files.hpp"
 #include "tools/agorad/work_directory.hpp"
 

@@ -3,7 +3,7 @@
 #include "tools/agorad/services_node.hpp"
 
 #include "actors/frameworks/job/job_host.hpp"
-#include "actors/frameworks/kit/scheduler_keeper.hpp"
+#include "actors/frameworks/kit/scheduler_server.hpp"
 #include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/service_host.hpp"
 #include "actors/scheduler/framework_program.hpp"
@@ -50,16 +50,10 @@ status apply_parent(const framework_options& framework,
   settings.name = service::framework_name_of(framework.driver.managed->path);
   if (settings.common.listen)
     return {};
-  // NOLINTBEGIN(concurrency-mt-unsafe): nothing sets a variable.
-  const auto* host = std::getenv("HOST");
-  const auto* port = std::getenv("PORT0");
-  // NOLINTEND(concurrency-mt-unsafe)
-  auto number = setting_codec<uint32_t>::parse(port != nullptr ? port : "0");
-  if (host == nullptr || !number || *number > UINT16_MAX)
-    return fail(errc::invalid_config,
-                "a managed scheduler needs HOST and PORT0, or --listen");
-  settings.common.listen
-    = listen_address{{host, static_cast<uint16_t>(*number)}};
+  auto address = kit::managed_listen_address();
+  if (!address)
+    return address.error();
+  settings.common.listen = *address;
   return {};
 }
 
@@ -137,10 +131,11 @@ result<running_node> start_services(services_node_settings settings,
     settings.name, to_string(advertised), software_name("agorad"), {}};
   for (const auto& master : settings.masters)
     node.masters += (node.masters.empty() ? "" : ",") + to_string(master);
-  auto security = secure_server(settings.common, settings.masters, system);
+  auto security = secure_server(settings.common.security, advertised.host,
+                                settings.masters, system);
   if (!security)
     return security.error();
-  auto managed = framework.driver.managed;
+  const auto& managed = framework.driver.managed;
   node.guard = guard_of(*security);
   node.role = managed ? managed->role : "";
   framework.masters = settings.masters;
@@ -149,32 +144,19 @@ result<running_node> start_services(services_node_settings settings,
     node, *scope, settings.drain_timeout,
     std::bind_front(&host_directory::read, hosts));
   host.companion = job_companion(system, settings.masters, node, *scope);
-  framework.driver = host.driver;
-  framework.driver.managed = std::move(managed);
-  auto keeper = std::make_shared<kit::scheduler_keeper>(
-    system, control, framework, std::move(host));
-  http_server_options options;
-  options.any_host = !is_loopback(listen.host);
-  options.host_names = {advertised.host};
-  options.guard = node.guard;
-  auto started = http_server::start(
-    listener->socket.take(), options,
-    [keeper](http_request request, http_reply_ptr reply) {
-      keeper->deliver(std::move(request), std::move(reply));
-    });
+  auto started = kit::serve_scheduler(system, control, framework,
+                                      std::move(host), *listener, listen.host);
   if (!started)
     return started.error();
   logfmt::info("services up listen={} name={}",
                to_string(node_address{listen.host, listener->port}),
                settings.name);
   running_node running;
-  running.shut_down = [keeper, hosts, security = std::move(*security),
-                       server = std::make_shared<std::unique_ptr<http_server>>(
-                         std::move(*started))]() mutable {
+  running.shut_down = [hosts, security = std::move(*security),
+                       stop = std::move(*started)]() mutable {
     hosts->stop();
     security.reset();
-    keeper->stop();
-    server->reset();
+    stop();
   };
   return running;
 }

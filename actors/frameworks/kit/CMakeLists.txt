@@ -9,7 +9,7 @@ agora_library(actors/frameworks/kit ACTORS
 
 agora_library(actors/frameworks/kit_host ACTORS
   SOURCES host_actor.cpp scheduler_keeper.cpp companion_gate.cpp
-          companion_record.cpp companion_runner.cpp
+          companion_record.cpp companion_runner.cpp scheduler_server.cpp
   DEPENDS agora::actors_frameworks_kit agora::runtime_metrics)
 
 foreach(part kit kit_host)

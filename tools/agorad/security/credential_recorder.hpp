@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/master/access/cluster_authority.hpp"
-#include "tools/agorad/security/master_link.hpp"
+#include "actors/security/master_link.hpp"
 
 #include <filesystem>
 

@@ -2,7 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "tools/agorad/security/node_security.hpp"
+#include "actors/security/node_security.hpp"
+#include "tools/agorad/security/security_flags.hpp"
 
 namespace agora {
 

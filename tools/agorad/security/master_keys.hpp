@@ -3,8 +3,7 @@
 #pragma once
 
 #include "actors/master/access/cluster_authority.hpp"
-#include "tools/agorad/security/certificate_keeper.hpp"
-#include "tools/agorad/security/master_link.hpp"
+#include "actors/security/key_follower.hpp"
 
 namespace agora {
 
@@ -21,7 +20,7 @@ issue_own_certificate(const cluster_key& key,
 
 /// Keeps a master's files and certificate in step with its key ring. It is used
 /// by one thread.
-class master_keys {
+class master_keys : public key_holder {
 public:
   struct place {
     uint32_t number = 0;
@@ -34,22 +33,12 @@ public:
   master_keys(std::shared_ptr<cluster_authority> authority, place where,
               caf::actor_system& system);
 
-  /// Tells the keeper which CAs count now.
-  void update(certificate_keeper& keeper);
-
-  /// Writes what has changed. It tries again at the next call if that fails.
-  status store(const certificate_keeper& keeper);
-
-  bool is_rotating() const;
-
-  void add_to(session::KeyReport& report) const;
-
-  /// Stages the key in the leader's answer, if it is the one in the log.
-  void take(const session::KeyUpdate& update);
-
-  /// For when no leader accepts this master. If another uses the staged key,
-  /// the cluster has switched while this master was away, and it does so too.
-  void try_staged_key();
+  void update(certificate_keeper& keeper) override;
+  status store(const certificate_keeper& keeper) override;
+  bool is_rotating() const override;
+  void add_to(session::KeyReport& report) const override;
+  void take(const session::KeyUpdate& update) override;
+  void try_staged_key() override;
 
 private:
   status store_keys();

@@ -2,14 +2,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/security/secure_start.hpp"
 
+#include "actors/security/http_certificate_flags.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/security/crypto.hpp"
 #include "runtime/security/private_file.hpp"
 #include "tools/agorad/security/credential_recorder.hpp"
-#include "tools/agorad/security/http_certificate_flags.hpp"
 #include "tools/agorad/security/join_token.hpp"
 #include "tools/agorad/security/key_files.hpp"
+#include "tools/agorad/security/master_keys.hpp"
 
 #include <cstdio>
 
@@ -25,17 +26,6 @@ std::vector<std::string> node_hosts(const cluster_node_settings& settings,
     settings.security,
     {advertised, settings.listens_at().host,
      settings.http_listen.value_or(settings.listens_at()).host});
-}
-
-result<session::IssuedCertificate>
-ask_for_certificate(const master_link& masters,
-                    session::IssueCertificate wanted) {
-  session::ToolRequest request;
-  *request.mutable_issue_certificate() = std::move(wanted);
-  auto answer = masters.await(request);
-  if (!answer)
-    return answer.error();
-  return answer->certificate();
 }
 
 /// The token pins the CA, so that it is sent to no other cluster.
@@ -294,56 +284,6 @@ result<security_ptr> secure_agent(const cluster_node_settings& settings,
                   .http = *http});
   security->executor_key = std::move(*executor_key);
   return security;
-}
-
-status use_client_credentials(const security_flags& flags) {
-  auto credentials = read_credentials(flags.ca_file, flags.token_file);
-  if (!credentials)
-    return credentials.error();
-  if (!*credentials && !flags.tls_cert.empty())
-    return fail(errc::invalid_config, "--tls-cert needs --ca-file and a token");
-  set_process_credentials(*credentials);
-  return {};
-}
-
-result<security_ptr> secure_server(const cluster_node_settings& settings,
-                                   const std::vector<node_address>& masters,
-                                   caf::actor_system& system) {
-  auto credentials = process_credentials();
-  if (!credentials)
-    return credentials.error();
-  auto is_secure = *credentials && !masters.empty();
-  auto http = load_http_certificate(settings.security.http_cert,
-                                    settings.security.http_key, is_secure);
-  if (!http)
-    return http.error();
-  if (!is_secure)
-    return security_ptr{};
-  // The CAs that this process trusts follow a rotation.
-  auto client = std::make_shared<tls_context>();
-  if (auto bad = client->update((*credentials)->tls->material()))
-    return bad;
-  auto own = std::make_shared<client_credentials>(**credentials);
-  own->tls = client;
-  set_process_credentials(own);
-  auto link = std::make_shared<master_link>(system, masters, own);
-  certificate_keeper keeper{
-    settings.security,
-    {},
-    certificate_hosts(settings.security, {settings.advertised_at(0).host})};
-  auto loaded = keeper.load((*credentials)->tls->material().ca);
-  if (!loaded)
-    return loaded.error();
-  if (!*loaded) {
-    auto issued = ask_for_certificate(*link, keeper.request());
-    if (auto bad = issued ? keeper.take(*issued) : issued.error())
-      return bad;
-  }
-  keeper.renew_by(remote_issuer(link));
-  return std::make_shared<node_security>(
-    std::move(keeper), link,
-    guard_options{.tls = {}, .checker = {}, .http = *http},
-    key_follower{client});
 }
 
 } // namespace agora

@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/security/secure_server.hpp"
 #include "tools/agorad/cluster_node.hpp"
-#include "tools/agorad/security/node_security.hpp"
 
 namespace agora {
 
@@ -23,14 +23,5 @@ result<security_ptr> secure_agent(const cluster_node_settings& settings,
                                   const std::filesystem::path& work_dir,
                                   const std::vector<node_address>& masters,
                                   caf::actor_system& system);
-
-/// A scheduler or a balancer, which has a token and serves HTTP. It is secure
-/// if the process has credentials and there are masters.
-result<security_ptr> secure_server(const cluster_node_settings& settings,
-                                   const std::vector<node_address>& masters,
-                                   caf::actor_system& system);
-
-/// Reads --ca-file and --token-file, or the environment, for this process.
-status use_client_credentials(const security_flags& flags);
 
 } // namespace agora

@@ -3,22 +3,10 @@
 #include "tools/agorad/security/security_flags.hpp"
 
 #include "runtime/node/command_line.hpp"
-#include "tools/agorad/security/http_certificate_flags.hpp"
 
 namespace agora {
 
 namespace {
-
-void add_certificate_options(command& cmd, security_flags& flags) {
-  cmd.option("--tls-cert", flags.tls_cert,
-             "the site's own certificate, in place of one from the built-in "
-             "CA; reloaded when it changes");
-  cmd.option("--tls-key", flags.tls_key, "its private key");
-  add_http_certificate_options(cmd, flags.http_cert, flags.http_key);
-  cmd.list(
-    "--tls-hosts", flags.tls_hosts, "HOST",
-    "further names and addresses for a certificate from the built-in CA");
-}
 
 void add_node_security_options(command& cmd, security_flags& flags) {
   cmd.flag("--secure", flags.secure,
@@ -54,13 +42,6 @@ void add_master_security_options(command& cmd, security_flags& flags) {
 
 void add_agent_security_options(command& cmd, security_flags& flags) {
   add_node_security_options(cmd, flags);
-}
-
-void add_client_security_options(command& cmd, security_flags& flags) {
-  cmd.option("--ca-file", flags.ca_file, "ca.pem of a secure cluster");
-  cmd.option("--token-file", flags.token_file,
-             "file with this process's token, in place of AGORA_TOKEN");
-  add_certificate_options(cmd, flags);
 }
 
 void infer_security(security_flags& flags,

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/master/access/cluster_authority.hpp"
+#include "actors/security/server_flags.hpp"
 #include "runtime/node/setting_values.hpp"
 
 #include <filesystem>
@@ -14,27 +15,15 @@ namespace agora {
 class command;
 
 /// What a node is told about security.
-struct security_flags {
+struct security_flags : server_flags {
   bool secure = false;
   bool allow_plaintext = false;
   std::string join;
-  /// The site's own certificates, in place of the built-in CA's.
-  std::filesystem::path tls_cert;
-  std::filesystem::path tls_key;
-  std::filesystem::path tls_ca;
-  std::vector<std::string> tls_hosts;
-  /// The operator's, for the HTTP port.
-  std::filesystem::path http_cert;
-  std::filesystem::path http_key;
 
   // Of a master.
   std::filesystem::path key_file;
   std::vector<node_address> join_at;
   authority_settings authority;
-
-  // Of a scheduler or a balancer.
-  std::string ca_file;
-  std::string token_file;
 
   /// Whether every peer has to authenticate.
   bool is_closed() const {
@@ -44,7 +33,6 @@ struct security_flags {
 
 void add_master_security_options(command& cmd, security_flags& flags);
 void add_agent_security_options(command& cmd, security_flags& flags);
-void add_client_security_options(command& cmd, security_flags& flags);
 
 /// Where a master or an agent keeps its keys.
 inline std::filesystem::path

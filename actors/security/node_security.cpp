@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "tools/agorad/security/node_security.hpp"
+#include "actors/security/node_security.hpp"
 
 #include "runtime/base/logfmt.hpp"
 #include "runtime/node/log_setup.hpp"

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "tools/agorad/security/master_link.hpp"
+#include "actors/security/master_link.hpp"
 
 #include "runtime/base/logfmt.hpp"
 

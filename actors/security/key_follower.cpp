@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "tools/agorad/security/key_follower.hpp"
+#include "actors/security/key_follower.hpp"
 
 #include "runtime/base/logfmt.hpp"
 #include "runtime/security/crypto.hpp"

@@ -1,9 +1,10 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "tools/agorad/security/certificate_keeper.hpp"
+#include "actors/security/certificate_keeper.hpp"
 
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/messaging/address.hpp"
 #include "runtime/node/node_program.hpp"
 #include "runtime/security/private_file.hpp"
 
@@ -11,7 +12,7 @@
 
 namespace agora {
 
-std::vector<std::string> certificate_hosts(const security_flags& flags,
+std::vector<std::string> certificate_hosts(const server_flags& flags,
                                            std::vector<std::string> hosts) {
   if (std::ranges::any_of(hosts, is_loopback)
       || std::erase_if(hosts, means_all_addresses) > 0)
@@ -24,7 +25,7 @@ std::vector<std::string> certificate_hosts(const security_flags& flags,
   return hosts;
 }
 
-certificate_keeper::certificate_keeper(security_flags flags,
+certificate_keeper::certificate_keeper(server_flags flags,
                                        std::filesystem::path directory,
                                        std::vector<std::string> hosts)
   : flags_(std::move(flags)),

@@ -2,14 +2,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "tools/agorad/security/certificate_keeper.hpp"
-#include "tools/agorad/security/key_follower.hpp"
-#include "tools/agorad/security/master_link.hpp"
+#include "actors/security/certificate_keeper.hpp"
+#include "actors/security/key_follower.hpp"
+#include "actors/security/master_link.hpp"
 
 #include <condition_variable>
 #include <thread>
 
 namespace agora {
+
+class cluster_authority;
 
 /// What a secure node runs beside its actors. Each second, its thread keeps the
 /// certificate current, checks the tokens of open streams, and sends audit

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "tools/agorad/security/http_certificate_flags.hpp"
+#include "actors/security/http_certificate_flags.hpp"
 
 #include "runtime/node/command_line.hpp"
 

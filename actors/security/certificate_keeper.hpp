@@ -2,9 +2,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/security/server_flags.hpp"
 #include "runtime/security/certificates.hpp"
 #include "runtime/security/tls.hpp"
-#include "tools/agorad/security/security_flags.hpp"
+
+#include "agora/session/tool.pb.h"
 
 #include <condition_variable>
 #include <functional>
@@ -22,7 +24,7 @@ public:
 
   /// @param directory Where the key and certificates are kept; empty: nowhere.
   /// @param hosts For the certificates that it asks for.
-  certificate_keeper(security_flags flags, std::filesystem::path directory,
+  certificate_keeper(server_flags flags, std::filesystem::path directory,
                      std::vector<std::string> hosts);
 
   const std::shared_ptr<tls_context>& context() const {
@@ -67,7 +69,7 @@ private:
   status load_site_files();
   status renew(wall_time now);
 
-  security_flags flags_;
+  server_flags flags_;
   std::filesystem::path directory_;
   std::vector<std::string> hosts_;
   std::shared_ptr<tls_context> context_ = std::make_shared<tls_context>();
@@ -80,7 +82,7 @@ private:
 };
 
 /// The names under which a node at these addresses is reached.
-std::vector<std::string> certificate_hosts(const security_flags& flags,
+std::vector<std::string> certificate_hosts(const server_flags& flags,
                                            std::vector<std::string> hosts);
 
 } // namespace agora

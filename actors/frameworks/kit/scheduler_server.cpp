@@ -1,0 +1,49 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/kit/scheduler_server.hpp"
+
+#include "runtime/node/node_program.hpp"
+
+namespace agora::kit {
+
+result<listen_address> managed_listen_address() {
+  // NOLINTBEGIN(concurrency-mt-unsafe): nothing sets a variable.
+  const auto* host = std::getenv("HOST");
+  const auto* port = std::getenv("PORT0");
+  // NOLINTEND(concurrency-mt-unsafe)
+  auto number = setting_codec<uint32_t>::parse(port != nullptr ? port : "0");
+  if (host == nullptr || !number || *number > UINT16_MAX)
+    return fail(errc::invalid_config,
+                "a managed scheduler needs HOST and PORT0, or --listen");
+  return listen_address{{host, static_cast<uint16_t>(*number)}};
+}
+
+result<std::function<void()>>
+serve_scheduler(caf::actor_system& system, node_control& control,
+                framework_options framework, host_options host,
+                bound_socket& listener, const std::string& listen_host) {
+  http_server_options options;
+  options.any_host = !is_loopback(listen_host);
+  options.host_names = {host.driver.info.hostname()};
+  options.guard = host.node.guard;
+  auto managed = std::move(framework.driver.managed);
+  framework.driver = host.driver;
+  framework.driver.managed = std::move(managed);
+  auto keeper = std::make_shared<scheduler_keeper>(
+    system, control, std::move(framework), std::move(host));
+  auto started = http_server::start(
+    listener.socket.take(), options,
+    [keeper](http_request request, http_reply_ptr reply) {
+      keeper->deliver(std::move(request), std::move(reply));
+    });
+  if (!started)
+    return started.error();
+  auto server
+    = std::make_shared<std::unique_ptr<http_server>>(std::move(*started));
+  return std::function<void()>{[keeper, server] {
+    keeper->stop();
+    server->reset();
+  }};
+}
+
+} // namespace agora::kit
