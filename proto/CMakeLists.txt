@@ -36,8 +36,8 @@ endfunction()
 
 file(GLOB_RECURSE files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.proto)
 
-# The kernel needs none of these, so frameworks do not link them.
-foreach(folder job load service v1/operator)
+# The kernel needs none of these, so each is a library of its own.
+foreach(folder durable job load service v1/operator)
   cmake_path(GET folder FILENAME name)
   file(GLOB part ${CMAKE_CURRENT_SOURCE_DIR}/agora/${folder}/*.proto)
   list(REMOVE_ITEM files ${part})

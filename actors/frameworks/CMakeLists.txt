@@ -3,6 +3,7 @@
 # Each folder below is one target.
 add_subdirectory(batch)
 add_subdirectory(definition)
+add_subdirectory(durable)
 add_subdirectory(job)
 add_subdirectory(job/schedule)
 add_subdirectory(kit)

@@ -17,4 +17,4 @@ agora_library(actors/scheduler ACTORS
 add_library(agora_framework INTERFACE)
 add_library(agora::framework ALIAS agora_framework)
 target_link_libraries(agora_framework INTERFACE
-  agora::actors_executor agora::actors_scheduler)
+  agora::actors_executor agora::actors_frameworks_durable agora::actors_scheduler)

@@ -12,8 +12,8 @@ agora_library(runtime/http_server
   SOURCES connection_authentication.cpp http_connection.cpp http_proxy.cpp
           http_server.cpp request_authentication.cpp request_guard.cpp
           response_compression.cpp route_pattern.cpp
-  DEPENDS agora::runtime_http_client agora::runtime_security Boost::headers
-          spdlog::spdlog ZLIB::ZLIB)
+  DEPENDS agora::runtime_http_client agora::runtime_security
+          $<BUILD_INTERFACE:Boost::headers> spdlog::spdlog ZLIB::ZLIB)
 
 foreach(cold agora_runtime_http_client agora_runtime_http_server)
   target_compile_options(${cold} PRIVATE ${AGORA_COLD_CODE})

@@ -62,7 +62,7 @@ agora_library(tools/agora_commands
           output/console.cpp commands/event_commands.cpp
           commands/job/job_change_commands.cpp commands/job/job_commands.cpp
           commands/job/job_inspect_commands.cpp
-          commands/job/job_run_commands.cpp
+          commands/job/job_run_commands.cpp commands/project_command.cpp
   DEPENDS agora::actors_frameworks_batch agora::operator_proto
           agora::actors_frameworks_service_names agora::runtime_http_client
           agora::runtime_json agora::runtime_yaml
@@ -72,6 +72,22 @@ agora_library(tools/agora_commands
           agora::tools_agora_views)
 target_compile_definitions(agora_tools_agora_commands PUBLIC
   AGORA_VERSION="${PROJECT_VERSION}")
+
+# `agora framework new` has the files of template/ built in.
+file(GLOB template CONFIGURE_DEPENDS template/*)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${template})
+set(entries "")
+foreach(path ${template})
+  cmake_path(GET path FILENAME name)
+  file(READ ${path} text)
+  # The project is its user's, so it carries no notice of ours.
+  string(REGEX REPLACE "(//|#) SPDX-[^\n]*\n" "" text "${text}")
+  string(APPEND entries "{\"${name}\", R\"file(${text})file\"},\n")
+endforeach()
+configure_file(commands/project_files.cpp.in project_files.cpp @ONLY)
+agora_library(tools/agora_template
+  SOURCES ${CMAKE_CURRENT_BINARY_DIR}/project_files.cpp)
+target_link_libraries(agora_tools_agora_commands PRIVATE agora::tools_agora_template)
 
 agora_program(agora SOURCES main.cpp
   DEPENDS agora::tools_agora_commands agora_version)

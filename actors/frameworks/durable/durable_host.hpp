@@ -3,12 +3,14 @@
 #pragma once
 
 #include "actors/frameworks/durable/scheduler.hpp"
+#include "actors/frameworks/durable/state_writer.hpp"
 #include "actors/frameworks/kit/host_actor.hpp"
 
 namespace agora::durable {
 
 /// What the kit needs to run `what`, in the role `node.role` or else in "*".
 kit::host_options durable_host_options(const framework& what,
-                                       const kit::node_description& node);
+                                       const kit::node_description& node,
+                                       state_limits limits = {});
 
 } // namespace agora::durable

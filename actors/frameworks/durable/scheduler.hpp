@@ -12,6 +12,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -41,6 +42,8 @@ struct task {
   /// UNIQUE, MAX_PER, GROUP_BY and CLUSTER count the tasks that have the same
   /// group and the same constraints.
   std::string group = {};
+  /// How long it waits before it is placed, up to a year; for backoffs.
+  std::chrono::milliseconds delay{0};
   /// How long it may be unreachable before it counts as lost.
   std::chrono::milliseconds lost_after = std::chrono::minutes{1};
   /// Everything else, such as a container, secrets or a kill policy. It must
@@ -74,6 +77,8 @@ struct request {
   std::string body = {};
   /// The name of the client's token; empty without security.
   std::string user = {};
+  /// By lower-case name, without credentials.
+  std::map<std::string, std::string> headers = {};
 };
 
 struct response {
@@ -109,20 +114,26 @@ struct metric {
 /// What a scheduler acts through; only Agora implements it. All changes of one
 /// handler or callback are one transaction. Responses, launches and kills wait
 /// until it is durable. A call that returns an error has changed nothing.
+/// Changes fail before start(), and in the handler of a GET.
 class context {
 public:
-  /// Fails if the key, the value or the transaction is too large.
-  virtual status store(const std::string& key, std::string value) = 0;
+  /// Fails if the key, the value, the transaction or the state is too large.
+  [[nodiscard]] virtual status store(const std::string& key, std::string value)
+    = 0;
 
-  virtual void erase(const std::string& key) = 0;
+  virtual status erase(const std::string& key) = 0;
 
   /// Stores the task, and starts it at most once, when an agent has room. This
   /// scheduler or a successor gets exactly one durable task_ended() for it.
   /// Fails if the task is invalid or its name is in use.
-  virtual status launch(const task& what) = 0;
+  [[nodiscard]] virtual status launch(const task& what) = 0;
 
   /// Ends a task, whether it waits or runs. An unknown name is ignored.
-  virtual void kill(const std::string& name) = 0;
+  virtual status kill(const std::string& name) = 0;
+
+  /// Nothing once the task has ended. Its state is TASK_STAGING until it runs,
+  /// and then TASK_RUNNING or TASK_UNREACHABLE. Not for use in load().
+  virtual std::optional<task_report> find(const std::string& name) const = 0;
 
   /// Virtual in tests.
   virtual time_point now() const = 0;
@@ -136,6 +147,8 @@ protected:
 
 /// A framework's decisions. Calls come one at a time, and must not block. Each
 /// takeover has a new object, which gets load() for each key and then start().
+/// An exception ends the scheduler, and its transaction is discarded. Only a
+/// route that has made no change through the context answers 500 instead.
 class scheduler {
 public:
   virtual ~scheduler() = default;
@@ -146,18 +159,22 @@ public:
   }
 
   /// Keys come in ascending order. An error stops the process.
-  virtual status load(const std::string& key, const std::string& value) = 0;
+  virtual status load(const std::string& /*key*/,
+                      const std::string& /*value*/) {
+    return fail(errc::store_corrupt, "the scheduler has no load()");
+  }
 
   /// The scheduler is active, and may make changes from here on.
   virtual void start() {
     // nop
   }
 
-  /// May be left out for a task that ends at once.
+  /// At most once for a task; one that ends quickly may skip it.
   virtual void task_started(const task_report&) {
     // nop
   }
 
+  /// May launch the same name again. Never called from within kill().
   virtual void task_ended(const task_report&, task_outcome) = 0;
 
   virtual void wake() {

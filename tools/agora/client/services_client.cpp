@@ -71,6 +71,12 @@ services_client::services_client(tool_settings settings, std::string which)
   // nop
 }
 
+services_client::services_client(tool_settings settings,
+                                 session::FrameworkSummary framework)
+  : settings_(std::move(settings)), framework_(std::move(framework)) {
+  // nop
+}
+
 result<std::string>
 services_client::url_of(cluster_client& cluster,
                         const session::FrameworkSummary& framework) {
@@ -131,6 +137,8 @@ result<std::string> services_client::locate() {
   if (is_http_url(which_.substr(0, which_.find(','))))
     return choose_url();
   cluster_client cluster{settings_.masters, settings_.timeout};
+  if (framework_)
+    return url_of(cluster, *framework_);
   auto listed = living_frameworks(cluster);
   if (!listed)
     return listed.error();

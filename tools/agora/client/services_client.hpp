@@ -19,6 +19,9 @@ public:
   ///        one.
   services_client(tool_settings settings, std::string which);
 
+  /// Asks this framework, of whatever kind, at the address that it has now.
+  services_client(tool_settings settings, session::FrameworkSummary framework);
+
   struct answer {
     json_value body;
     /// Of a change.
@@ -70,6 +73,7 @@ private:
 
   tool_settings settings_;
   std::string which_;
+  std::optional<session::FrameworkSummary> framework_;
   std::string url_;
   std::string idempotency_key_;
   size_t chosen_ = 0;

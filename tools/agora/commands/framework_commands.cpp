@@ -1,9 +1,11 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/durable/framework_label.hpp"
 #include "actors/frameworks/kit/companion_name.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/resources/role_name.hpp"
+#include "runtime/security/client_credentials.hpp"
 #include "tools/agora/client/lookup.hpp"
 #include "tools/agora/client/services_client.hpp"
 #include "tools/agora/commands/nesting_commands.hpp"
@@ -199,6 +201,26 @@ void explain_scheduler(const tool_settings& tool, const std::string& path,
     for (const auto& line :
          error_output_of(tool, child->framework.lineage().parent_id(), failure))
       into.add_general("error output: " + valid_utf8(line));
+}
+
+void explain_waiting_tasks(tool_settings tool,
+                           const session::FrameworkSummary& framework,
+                           session::FrameworkExplanation& into) {
+  const auto& url = framework.info().webui_url();
+  if (framework.state() != "connected" || !is_http_url(url)
+      || (uses_tls() && !url.starts_with("https://"))
+      || std::ranges::count(framework.info().labels().labels(),
+                            durable::framework_label, &v1::Label::key)
+           == 0)
+    return;
+  into.add_general("its API is at " + url);
+  tool.timeout = std::min(tool.timeout, answer_from_memory);
+  auto why = services_client{tool, framework}.get("/agora/explain");
+  if (!why)
+    return into.add_general("its scheduler does not answer: "
+                            + valid_utf8(text_of(why.error())));
+  for (const auto& reason : (*why)["reasons"].items())
+    into.add_general("its scheduler says: " + valid_utf8(reason.text()));
 }
 
 } // namespace agora

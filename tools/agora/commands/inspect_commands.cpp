@@ -205,6 +205,7 @@ tool_exit explain_offers(const tool_settings& settings,
   }
   if (found->has_lineage())
     explain_scheduler(settings, found->lineage().path(), why);
+  explain_waiting_tasks(settings, *found, why);
   return settings.json() ? print_json(why)
                          : print_text(view_of(why, style_of(settings)));
 }

@@ -82,6 +82,9 @@ void add_nesting_commands(command& line, const tool_settings& tool,
     named(add(tenants, "remove", remove_tenant, "Ends a tenant, for good."))));
   auto& frameworks = line.subcommand(
     "framework", "Manages frameworks whose scheduler a root or a tenant runs.");
+  add(frameworks, "new", create_project,
+      "Creates the CMake project of a new framework.")
+    .argument("NAME", what.name, "its name, which is also its directory");
   add_change_flags(add(frameworks, "deploy", deploy_framework,
                        "Creates or upgrades a managed framework."),
                    app)

@@ -48,6 +48,9 @@ tool_exit update_tenant(const nesting_request& asked);
 tool_exit list_tenants(const nesting_request& asked);
 tool_exit show_tenant(const nesting_request& asked);
 
+// project_command.cpp
+tool_exit create_project(const nesting_request& asked);
+
 // framework_commands.cpp
 tool_exit deploy_framework(const nesting_request& asked);
 tool_exit restart_framework(const nesting_request& asked);
@@ -78,5 +81,10 @@ status announce_removal(const tool_settings& tool,
 /// of the error output of the last one that failed.
 void explain_scheduler(const tool_settings& tool, const std::string& path,
                        session::FrameworkExplanation& into);
+
+/// Adds what a durable scheduler says of its tasks; nothing for another kind.
+void explain_waiting_tasks(tool_settings tool,
+                           const session::FrameworkSummary& framework,
+                           session::FrameworkExplanation& into);
 
 } // namespace agora

@@ -7,6 +7,7 @@
 #include "actors/frameworks/job/runs/run_lifecycle.hpp"
 #include "actors/frameworks/job/state/index_set.hpp"
 #include "actors/frameworks/job/state/run_id.hpp"
+#include "actors/frameworks/kit/placement/peer_constraints.hpp"
 
 #include <algorithm>
 
@@ -74,13 +75,8 @@ std::string recovery_data_of(const Run& run, const Attempt& attempt) {
 } // namespace
 
 bool depends_on_peers(const Job& job) {
-  using kind = kit::constraint::kind;
-  return std::ranges::any_of(
-    service::constraints_of(job.task()), [](const kit::constraint& one) {
-      return one.what == kind::unique || one.what == kind::group_by
-             || one.what == kind::max_per
-             || (one.what == kind::cluster && one.value.empty());
-    });
+  return std::ranges::any_of(service::constraints_of(job.task()),
+                             kit::counts_peers);
 }
 
 std::string demand_key_of(const Job& job, const active_run& run) {

@@ -3,6 +3,7 @@
 #include "actors/frameworks/job/planning/attempt_planner.hpp"
 
 #include "actors/frameworks/definition/service_id.hpp"
+#include "actors/frameworks/kit/launch_evidence.hpp"
 #include "runtime/validation/agent_needs.hpp"
 
 #include <algorithm>
@@ -38,14 +39,6 @@ attempt_outcome outcome_of_failure(const TaskStatus& update) {
     default:
       return attempt_outcome::failed;
   }
-}
-
-/// A task that its agent has forgotten is DROPPED too, by reconciliation.
-bool proves_no_start(const TaskStatus& update) {
-  return update.state() == v1::TASK_DROPPED
-           ? update.reason() != TaskStatus::REASON_RECONCILIATION
-           : update.state() == v1::TASK_GONE
-               && update.reason() == TaskStatus::REASON_TASK_UNKNOWN;
 }
 
 attempt_plan plan_replacement(const Attempt& attempt, timestamp now) {
@@ -93,7 +86,7 @@ attempt_outcome outcome_of(const Attempt& attempt, const TaskStatus& update,
     return attempt_outcome::forgotten;
   if (update.state() == v1::TASK_UNREACHABLE)
     return attempt_outcome::unreachable;
-  return proves_no_start(update) && !attempt.has_started_at()
+  return kit::proves_no_start(update) && !attempt.has_started_at()
            ? attempt_outcome::never_started
            : attempt_outcome::lost;
 }

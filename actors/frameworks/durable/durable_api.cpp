@@ -1,0 +1,121 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/durable/durable_api.hpp"
+
+#include "actors/frameworks/kit/api_frontend.hpp"
+#include "runtime/base/text_file.hpp"
+#include "runtime/metrics/metric_text.hpp"
+#include "runtime/security/security_counters.hpp"
+
+namespace agora::durable {
+
+namespace {
+
+http_response to_http(response answer) {
+  auto is_valid = answer.status >= 200 && answer.status < 600;
+  for (const auto& [name, value] : answer.headers)
+    is_valid = is_valid && is_token(name, "-_", 255) && value.size() <= 8192
+               && value.find_first_of("\r\n") == std::string::npos;
+  if (!is_valid)
+    return kit::message_response(
+      500, "The handler has returned an invalid status or header");
+  // A browser must not take a client's text for a page.
+  http_fields headers{answer.headers.begin(), answer.headers.end()};
+  if (field_value(headers, "Content-Type").empty())
+    headers.emplace_back("Content-Type", "text/plain; charset=utf-8");
+  return {answer.status, std::move(headers), std::move(answer.body)};
+}
+
+kit::route_result run_route(durable_machine& machine, const route& target,
+                            const kit::api_call& call) {
+  const auto& who = call.request.principal;
+  request asked{call.captures,
+                {call.query.begin(), call.query.end()},
+                call.request.body,
+                who ? who->name() : ""};
+  for (const auto& [name, value] : call.request.headers)
+    asked.headers.emplace(ascii_lower(name), value);
+  asked.headers.erase("authorization");
+  asked.headers.erase("cookie");
+  return {.response = to_http(machine.serve(target, asked)),
+          .awaits_commit = true};
+}
+
+std::vector<agora::metric> own_metrics(const durable_machine& machine,
+                                       const kit::api_frontend& frontend) {
+  std::vector<agora::metric> all;
+  auto add = [&](const std::string& name, const char* help, auto value) {
+    all.push_back(
+      {"agora_scheduler_" + name, help, static_cast<double>(value)});
+  };
+  add("active", "1 for the active scheduler, 0 for any other.",
+      frontend.is_active());
+  add("api_requests_total", "Requests to the API.", frontend.requests());
+  if (!frontend.is_active())
+    return all;
+  auto counts = machine.tasks().counts();
+  add("state_used_ratio", "New work is refused from 0.75.",
+      machine.state().fullness());
+  add("tasks_waiting", "Tasks without an agent.", counts.waiting);
+  add("tasks_placed", "Tasks with an agent.", counts.placed);
+  add("tasks_unreachable", "Placed tasks whose agent does not answer.",
+      counts.unreachable);
+  size_t index = 0;
+  for (const auto* outcome : {"finished", "failed", "killed", "lost"}) {
+    add("tasks_ended_total", "Tasks that have ended.",
+        counts.ended.at(index++));
+    all.back().labels = {{"outcome", outcome}};
+  }
+  return all;
+}
+
+kit::route_result list_metrics(durable_machine& machine,
+                               const kit::api_call& call) {
+  auto all = own_metrics(machine, call.frontend);
+  if (call.frontend.is_active())
+    for (const auto& one : machine.user().metrics()) {
+      if (!is_token(one.name, "_", 255) || one.name[0] <= '9')
+        return {kit::message_response(
+          500, quoted_excerpt(one.name) + " is no valid name of a metric")};
+      all.push_back({one.name, one.help, one.value});
+    }
+  return {http_response{200,
+                        {{"Content-Type", kit::prometheus_type}},
+                        to_prometheus_text(all)
+                          + to_prometheus_text(security_metrics())}};
+}
+
+} // namespace
+
+response json_response(int status, const json_value& body) {
+  return {status, to_json(body), {{"Content-Type", "application/json"}}};
+}
+
+response error_response(int status, const std::string& message) {
+  return json_response(status, json_object{{"message", message}});
+}
+
+std::vector<kit::api_route> durable_api::routes() {
+  auto explain = [this](const kit::api_call&) {
+    return kit::route_result{kit::json_response(
+      json_object{{"reasons", to_json_array(machine_.explain())}})};
+  };
+  std::vector<kit::api_route> all{
+    {"GET",
+     "metrics",
+     "read_metrics",
+     permission::view_metrics,
+     {std::bind_front(list_metrics, std::ref(machine_)),
+      kit::route_kind::local}},
+    {"GET", "agora/explain", "explain", permission::view, {explain}}};
+  for (const auto& one : routes_)
+    all.push_back(
+      {one.method,
+       std::string_view{one.path}.substr(one.path.starts_with('/') ? 1 : 0),
+       one.action,
+       one.method == "GET" ? permission::view : permission::operate,
+       {std::bind_front(run_route, std::ref(machine_), std::cref(one))}});
+  return all;
+}
+
+} // namespace agora::durable

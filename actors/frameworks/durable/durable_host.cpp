@@ -1,0 +1,32 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/durable/durable_host.hpp"
+
+#include "actors/frameworks/durable/durable_api.hpp"
+#include "actors/frameworks/durable/framework_label.hpp"
+
+namespace agora::durable {
+
+kit::host_options durable_host_options(const framework& what,
+                                       const kit::node_description& node,
+                                       state_limits limits) {
+  using capability = v1::FrameworkInfo::Capability;
+  auto role = node.role.empty() ? "*" : node.role;
+  auto driver = kit::host_driver_options("durable:" + node.name, node);
+  driver.info.set_roles(0, role);
+  driver.info.mutable_labels()->add_labels()->set_key(
+    std::string{framework_label});
+  for (auto type :
+       {capability::AGENT_FEATURES, capability::GPU_RESOURCES,
+        capability::ISOLATED, capability::PARTITION_AWARE,
+        capability::REGION_AWARE, capability::RESERVATION_REFINEMENT})
+    driver.info.add_capabilities()->set_type(type);
+  auto make = [what, role, limits](uint64_t seed) {
+    auto machine = std::make_unique<durable_machine>(what, role, seed, limits);
+    auto api = std::make_unique<durable_api>(*machine);
+    return kit::hosted_scheduler{std::move(machine), std::move(api)};
+  };
+  return {.node = node, .driver = std::move(driver), .make = std::move(make)};
+}
+
+} // namespace agora::durable

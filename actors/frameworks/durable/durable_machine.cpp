@@ -1,0 +1,177 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/durable/durable_machine.hpp"
+
+#include "actors/frameworks/kit/placement/offer_answers.hpp"
+
+namespace agora::durable {
+
+durable_machine::durable_machine(const framework& what, const std::string& role,
+                                 uint64_t seed, state_limits limits)
+  : state_(limits), tasks_(role, seed, state_, now_), user_(what.make(*this)) {
+  // nop
+}
+
+void durable_machine::set_time(kit::timestamp time) {
+  now_ = time;
+}
+
+void durable_machine::subscribed(const v1::scheduler::Event::Subscribed& what) {
+  is_connected_ = true;
+  subscription_ = what;
+  if (has_begun_)
+    tasks_.resume(what);
+}
+
+void durable_machine::disconnected() {
+  is_connected_ = false;
+}
+
+status durable_machine::load(const std::string& key, const std::string& value) {
+  auto unreadable = [&](const std::string& why) {
+    return fail(errc::store_corrupt,
+                "the scheduler cannot read its key " + key + ": " + why);
+  };
+  state_.count(key, value.size());
+  if (!key.starts_with(data_prefix))
+    return tasks_.load(key, value)
+             ? status{}
+             : unreadable(
+               "it is damaged, or of another program or a newer release");
+  try {
+    auto bad = user_->load(key.substr(data_prefix.size()), value);
+    return bad ? unreadable(text_of(bad)) : status{};
+  } catch (const std::exception& thrown) {
+    return unreadable(thrown.what());
+  }
+}
+
+void durable_machine::begin() {
+  has_begun_ = true;
+  tasks_.resume(subscription_);
+  state_.transact([this] {
+    user_->start();
+  });
+}
+
+void durable_machine::handle(const v1::scheduler::Event& event) {
+  if (event.has_update())
+    tasks_.take_update(event.update().status(), *user_);
+  if (event.has_offers()) {
+    settle();
+    tasks_.queue().take_offers(event.offers());
+  }
+}
+
+void durable_machine::settle() {
+  // Without a master, what timers write would only pile up.
+  if (!is_connected_)
+    return;
+  if (wake_at_ && *wake_at_ <= now_) {
+    wake_at_.reset();
+    // A scheduler that writes on every wake must not outrun the log.
+    if (commits().bytes() > kit::launch_backlog_bytes)
+      wake_at_ = now_ + 10;
+    else
+      state_.transact([this] {
+        user_->wake();
+      });
+  }
+  tasks_.review(*user_);
+}
+
+std::optional<kit::timestamp> durable_machine::next_deadline() const {
+  auto next = std::min(wake_at_.value_or(INT64_MAX),
+                       tasks_.next_review().value_or(INT64_MAX));
+  if (!is_connected_ || next == INT64_MAX)
+    return std::nullopt;
+  return std::max(next, now_ + 1);
+}
+
+std::vector<v1::scheduler::Call> durable_machine::take_calls() {
+  return tasks_.queue().take_calls();
+}
+
+kit::commit_queue& durable_machine::commits() {
+  return state_.commits();
+}
+
+status durable_machine::store(const std::string& key, std::string value) {
+  return noted(write(key, std::move(value)));
+}
+
+status durable_machine::erase(const std::string& key) {
+  return noted(write(key, std::nullopt));
+}
+
+status durable_machine::launch(const task& what) {
+  return noted(tasks_.add(what));
+}
+
+status durable_machine::kill(const std::string& name) {
+  return noted(tasks_.kill(name));
+}
+
+std::optional<task_report>
+durable_machine::find(const std::string& name) const {
+  return tasks_.find(name);
+}
+
+time_point durable_machine::now() const {
+  return time_point{std::chrono::milliseconds{now_}};
+}
+
+void durable_machine::wake_at(time_point when) {
+  wake_at_ = when.time_since_epoch().count();
+}
+
+response durable_machine::serve(const route& target, const request& asked) {
+  response answer;
+  auto run = [&] {
+    auto before = commits().bytes();
+    try {
+      answer = target.handler(asked);
+    } catch (const std::exception& thrown) {
+      if (commits().bytes() != before)
+        throw;
+      answer
+        = error_response(500, target.action + " has failed: " + thrown.what());
+    }
+  };
+  if (target.method == "GET")
+    run();
+  else if (target.method == "DELETE" || state_.takes_new_work())
+    state_.transact(run);
+  else
+    answer = error_response(
+      507, "The framework's state is nearly full; delete something first");
+  return answer;
+}
+
+std::vector<std::string> durable_machine::explain() const {
+  auto lines = tasks_.explain();
+  if (!state_.takes_new_work())
+    lines.emplace_back(
+      "its state is nearly full, so it serves only GET and DELETE");
+  if (!last_refusal_.empty())
+    lines.push_back("last refused change: " + last_refusal_);
+  return lines;
+}
+
+status durable_machine::write(const std::string& key,
+                              std::optional<std::string> value) {
+  auto stored = std::string{data_prefix} + key;
+  auto bad
+    = state_.check(stored, value ? std::optional{value->size()} : std::nullopt);
+  if (!bad)
+    state_.write(std::move(stored), std::move(value));
+  return bad;
+}
+
+status durable_machine::noted(status outcome) {
+  if (outcome)
+    last_refusal_ = text_of(outcome);
+  return outcome;
+}
+
+} // namespace agora::durable

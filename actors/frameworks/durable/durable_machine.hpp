@@ -1,0 +1,68 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/frameworks/durable/task_tracker.hpp"
+
+namespace agora::durable {
+
+/// Runs a user's scheduler as a machine of the kit, and is its context.
+class durable_machine final : public kit::scheduler_machine, public context {
+public:
+  durable_machine(const framework& what, const std::string& role, uint64_t seed,
+                  state_limits limits = {});
+
+  void set_time(kit::timestamp time) override;
+  void subscribed(const v1::scheduler::Event::Subscribed& what) override;
+  void disconnected() override;
+  status load(const std::string& key, const std::string& value) override;
+  void begin() override;
+  void handle(const v1::scheduler::Event& event) override;
+  void settle() override;
+  std::optional<kit::timestamp> next_deadline() const override;
+  std::vector<v1::scheduler::Call> take_calls() override;
+  kit::commit_queue& commits() override;
+
+  status store(const std::string& key, std::string value) override;
+  status erase(const std::string& key) override;
+  status launch(const task& what) override;
+  status kill(const std::string& name) override;
+  std::optional<task_report> find(const std::string& name) const override;
+  time_point now() const override;
+  void wake_at(time_point when) override;
+
+  /// Runs a route's handler. Its exception is answered with 500, unless it has
+  /// made a change: then it ends the scheduler, which stores none of them.
+  response serve(const route& target, const request& asked);
+
+  std::vector<std::string> explain() const;
+
+  scheduler& user() {
+    return *user_;
+  }
+
+  const state_writer& state() const {
+    return state_;
+  }
+
+  const task_tracker& tasks() const {
+    return tasks_;
+  }
+
+private:
+  status write(const std::string& key, std::optional<std::string> value);
+  /// Keeps an error for explain(), since the user's code may ignore it.
+  status noted(status outcome);
+
+  kit::timestamp now_ = 0;
+  std::optional<kit::timestamp> wake_at_;
+  v1::scheduler::Event::Subscribed subscription_;
+  bool is_connected_ = false;
+  bool has_begun_ = false;
+  std::string last_refusal_;
+  state_writer state_;
+  task_tracker tasks_;
+  std::unique_ptr<scheduler> user_;
+};
+
+} // namespace agora::durable
