@@ -38,3 +38,7 @@ agora_test(actors_job_core_test
   DEPENDS agora::actors_frameworks_job_core agora::runtime_yaml)
 target_compile_definitions(actors_job_core_test PRIVATE
   AGORA_JOB_FIXTURES="${PROJECT_SOURCE_DIR}/tests/compatibility/jobs")
+
+agora_test(actors_durable_test
+  SOURCES durable/durable_machine_test.cpp
+  DEPENDS agora::actors_frameworks_durable)

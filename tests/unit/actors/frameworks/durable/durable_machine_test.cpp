@@ -1,0 +1,232 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/durable/durable_machine.hpp"
+#include "actors/scheduler/scheduler_calls.hpp"
+
+#include <gtest/gtest.h>
+
+namespace agora::durable {
+
+namespace {
+
+using namespace std::chrono_literals;
+using outcome_list = std::vector<task_outcome>;
+
+struct recording_scheduler : scheduler {
+  void task_ended(const task_report& /*report*/,
+                  task_outcome outcome) override {
+    ends.push_back(outcome);
+  }
+
+  outcome_list ends;
+};
+
+/// Plays the host and the master.
+struct DurableMachine : ::testing::Test {
+  DurableMachine() {
+    take_over();
+  }
+
+  void take_over(uint64_t generation = 1, state_limits limits = {}) {
+    auto make = [](context&) {
+      return std::make_unique<recording_scheduler>();
+    };
+    machine = std::make_unique<durable_machine>(framework{"test", "", make},
+                                                "*", ++now, limits);
+    v1::scheduler::Event::Subscribed subscribed;
+    subscribed.set_generation(generation);
+    machine->set_time(now);
+    machine->subscribed(subscribed);
+    for (const auto& [key, value] : stored)
+      ASSERT_FALSE(machine->load(key, value));
+    machine->begin();
+    pass(0ms);
+  }
+
+  void pass(std::chrono::milliseconds time) {
+    machine->set_time(now += time.count());
+    machine->settle();
+    while (auto commit = machine->commits().take()) {
+      for (const auto& [key, value] : commit->writes)
+        if (value)
+          stored[key] = *value;
+        else
+          stored.erase(key);
+      for (const auto& call : commit->calls) {
+        kills += call.has_kill() ? 1 : 0;
+        for (const auto& operation : call.accept().operations())
+          launched.push_back(operation.launch().task_infos(0));
+      }
+    }
+  }
+
+  int serve(const char* method, const std::function<status()>& change) {
+    auto handler = [&](const request&) {
+      return response{change() ? 400 : 200};
+    };
+    auto answer = machine->serve({method, "/", "test", handler}, {});
+    pass(0ms);
+    return answer.status;
+  }
+
+  int launch(const task& what, const char* method = "PUT") {
+    return serve(method, [&] {
+      return machine->launch(what);
+    });
+  }
+
+  int kill(const std::string& name) {
+    return serve("DELETE", [&] {
+      return machine->kill(name);
+    });
+  }
+
+  /// @returns the number of all launches so far.
+  size_t offer() {
+    v1::scheduler::Event event;
+    auto& made = *event.mutable_offers()->add_offers();
+    made.set_hostname("host");
+    made.mutable_allocation_info()->set_role("*");
+    *made.add_resources() = calls::scalar("cpus", 4);
+    *made.add_resources() = calls::scalar("mem", 1024);
+    auto& ports = *made.add_resources();
+    ports.set_name("ports");
+    ports.set_type(v1::Value::RANGES);
+    auto& range = *ports.mutable_ranges()->add_range();
+    range.set_begin(31000);
+    range.set_end(31000);
+    machine->handle(event);
+    pass(0ms);
+    return launched.size();
+  }
+
+  /// Of the last launch.
+  void report(v1::TaskState state) {
+    v1::scheduler::Event event;
+    auto& update = *event.mutable_update()->mutable_status();
+    *update.mutable_task_id() = launched.at(launched.size() - 1).task_id();
+    update.set_state(state);
+    machine->handle(event);
+    pass(0ms);
+  }
+
+  outcome_list ends() const {
+    return dynamic_cast<recording_scheduler&>(machine->user()).ends;
+  }
+
+  std::unique_ptr<durable_machine> machine;
+  kit::timestamp now = 0;
+  std::map<std::string, std::string> stored;
+  std::vector<v1::TaskInfo> launched;
+  int kills = 0;
+};
+
+TEST_F(DurableMachine, RepeatsADroppedLaunchAndReportsOneEnd) {
+  launch({"a", "true"});
+  offer();
+  report(v1::TASK_DROPPED);
+  EXPECT_EQ(offer(), 2U);
+  report(v1::TASK_FINISHED);
+  report(v1::TASK_FINISHED);
+  EXPECT_EQ(ends(), outcome_list{task_outcome::finished});
+  EXPECT_TRUE(stored.empty());
+}
+
+TEST_F(DurableMachine, CountsPeersAcrossATakeover) {
+  for (const auto* name : {"b", "a"})
+    launch(
+      {.name = name, .command = "true", .constraints = {"hostname:UNIQUE"}});
+  ASSERT_EQ(offer(), 1U);
+  EXPECT_EQ(launched[0].name(), "b");
+  take_over();
+  EXPECT_EQ(offer(), 1U);
+  report(v1::TASK_FINISHED);
+  EXPECT_EQ(offer(), 2U);
+}
+
+TEST_F(DurableMachine, KeepsDelaysAndPortsAcrossATakeover) {
+  launch({.name = "a", .command = "true", .ports = 1, .delay = 10s});
+  take_over();
+  EXPECT_EQ(offer(), 0U);
+  pass(10s);
+  ASSERT_EQ(offer(), 1U);
+  EXPECT_EQ(launched[0].command().environment().variables(1).value(), "31000");
+  take_over();
+  EXPECT_EQ(machine->find("a").value_or(task_report{}).ports,
+            std::vector{31000U});
+}
+
+TEST_F(DurableMachine, GivesUpAnUnreachableTaskAndKillsItOnReturn) {
+  launch({"a", "true"});
+  offer();
+  report(v1::TASK_UNREACHABLE);
+  pass(1min);
+  take_over();
+  EXPECT_TRUE(ends().empty());
+  report(v1::TASK_UNREACHABLE);
+  EXPECT_EQ(ends(), outcome_list{task_outcome::lost});
+  kills = 0;
+  report(v1::TASK_RUNNING);
+  EXPECT_EQ(kills, 1);
+}
+
+TEST_F(DurableMachine, RepeatsAKillAfterATakeover) {
+  launch({"a", "true"});
+  offer();
+  kill("a");
+  take_over();
+  pass(1s);
+  EXPECT_EQ(kills, 2);
+}
+
+TEST_F(DurableMachine, StartsNothingThatMayHaveRunAfterABackup) {
+  launch({"a", "true"});
+  take_over(2);
+  EXPECT_EQ(offer(), 0U);
+  EXPECT_EQ(ends(), outcome_list{task_outcome::lost});
+}
+
+TEST_F(DurableMachine, RefusesNewWorkUntilADeleteMakesRoom) {
+  take_over(1, {.keys = 4});
+  for (const auto* name : {"a", "b", "c"})
+    EXPECT_EQ(launch({name, "true"}), 200);
+  EXPECT_EQ(launch({"d", "true"}), 507);
+  EXPECT_EQ(kill("a"), 200);
+  EXPECT_EQ(ends(), outcome_list{task_outcome::killed});
+  EXPECT_EQ(launch({"d", "true"}), 200);
+}
+
+TEST_F(DurableMachine, RefusesWritesThatTheMastersWouldRefuse) {
+  serve("PUT", [&] {
+    for (const auto* key : {"", "/a", "a/", "a\n"})
+      EXPECT_TRUE(machine->store(key, "")) << key;
+    EXPECT_TRUE(machine->store("a", std::string(300'000, 'x')));
+    for (int i = 0; i < 40'000; ++i)
+      machine->erase("a");
+    EXPECT_EQ(code_of(machine->erase("a")), errc::limit_reached);
+    return status{};
+  });
+  EXPECT_EQ(launch({"a", "true"}, "GET"), 400);
+  EXPECT_TRUE(stored.empty());
+}
+
+TEST_F(DurableMachine, SurvivesAnExceptionOnlyBeforeTheFirstChange) {
+  auto early = []() -> status {
+    throw std::runtime_error{"no"};
+  };
+  auto late = [&] {
+    machine->erase("a");
+    return early();
+  };
+  EXPECT_EQ(serve("PUT", early), 500);
+  EXPECT_THROW(serve("PUT", late), std::runtime_error);
+}
+
+TEST_F(DurableMachine, RefusesStateThatItCannotRead) {
+  for (const auto* key : {"task/a", "data/a", "other"})
+    EXPECT_EQ(code_of(machine->load(key, "")), errc::store_corrupt);
+}
+
+} // namespace
+
+} // namespace agora::durable
