@@ -9,6 +9,12 @@ agora_library(actors/testing ACTORS
   DEPENDS agora::actors_agent agora::actors_master agora::actors_scheduler
           agora::actors_testing_world)
 
+# Durable frameworks in such a cluster, and seeded faults.
+agora_library(actors/testing_faults ACTORS
+  SOURCES fault_run.cpp fault_schedule.cpp test_framework.cpp
+  DEPENDS agora::actors_frameworks_durable agora::actors_testing)
+target_compile_options(agora_actors_testing_faults PRIVATE ${AGORA_COLD_CODE})
+
 # What the parts of such a cluster run on: time, processes, network and disks.
 agora_library(actors/testing_world ACTORS
   SOURCES network.cpp network_faults.cpp simulated_disk.cpp simulated_host.cpp
@@ -19,4 +25,4 @@ agora_library(actors/testing_world ACTORS
 add_library(agora_testing INTERFACE)
 add_library(agora::testing ALIAS agora_testing)
 target_link_libraries(agora_testing INTERFACE
-  agora::actors_testing agora::framework)
+  agora::actors_testing agora::actors_testing_faults agora::framework)

@@ -5,6 +5,7 @@
 #include "actors/testing/test_cluster_core.hpp"
 #include "runtime/resources/resources_text.hpp"
 
+#include <caf/detail/scope_guard.hpp>
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
@@ -21,6 +22,8 @@ namespace {
 constexpr uint64_t usual_seed = 1;
 
 constexpr std::chrono::milliseconds usual_task{1'000};
+
+constexpr std::chrono::milliseconds supervisor_pause{500};
 
 uint64_t seed_of_environment() {
   auto* text = std::getenv("AGORA_SEED");
@@ -61,7 +64,8 @@ test_cluster::core::core(test_cluster_options& options)
       sim, complete(std::move(options.settings))))),
     log(sim, nodes, [this](auto&, auto&, auto& applied) {
       take(applied);
-    }) {
+    }),
+    attributes(std::move(options.attributes)) {
   sim.verbose(options.trace.value_or(std::getenv("AGORA_TRACE") != nullptr));
   spdlog::set_level(spdlog::level::from_str(options.log_level));
 }
@@ -131,6 +135,10 @@ void test_cluster::core::take(const applied_entry& applied) {
     task.state = change.to;
     task.ended = task.ended || change.became_terminal;
     task.status = change.status;
+    ended_tasks += change.became_terminal ? 1 : 0;
+    if (task.state != v1::TASK_STARTING)
+      note("task " + task.id.text() + " on " + task.agent + ": "
+           + v1::TaskState_Name(task.state));
   }
 }
 
@@ -150,7 +158,8 @@ bool test_cluster::core::runs(const task_view& task) const {
 void test_cluster::core::start_framework(framework_number number) {
   auto& which = *frameworks.at(number);
   auto options = which.options;
-  if (!which.id.empty() && !which.torn_down)
+  auto stands_by = which.supervised && !options.key.empty();
+  if (!which.id.empty() && !which.torn_down && !stands_by)
     options.info.mutable_id()->set_value(which.id.text());
   options.keep_id
     = [&which, kept = which.options.keep_id](const framework_id& id) -> status {
@@ -159,6 +168,17 @@ void test_cluster::core::start_framework(framework_number number) {
       which.id = id;
     return kept ? kept(id) : status{};
   };
+  options.on_role = [this, &which](auto& scheduler, auto& role) {
+    if (sim.current() == which.lives.back().process)
+      which.role = role.what;
+    if (role.what == scheduler_role::kind::active) {
+      which.active_since = sim.now();
+      note(which.name + " is active");
+    }
+    if (which.options.on_role)
+      which.options.on_role(scheduler, role);
+  };
+  which.role = scheduler_role::kind::disconnected;
   which.end = std::nullopt;
   nodes.start_framework(
     which, std::move(options),
@@ -171,6 +191,47 @@ void test_cluster::core::start_framework(framework_number number) {
       });
       return made;
     });
+}
+
+void test_cluster::core::revive_framework(framework_number number) {
+  if (auto& which = *frameworks[number]; !nodes.runs(which) && !which.torn_down)
+    start_framework(number);
+}
+
+void test_cluster::core::framework_ended(framework_number number,
+                                         const caf::error& reason) {
+  auto& which = *frameworks[number];
+  which.end = reason == caf::exit_reason::normal ? status{} : reason;
+  if (!which.supervised || !*which.end)
+    return;
+  if (!nodes.runs(which))
+    which.scheduler = nullptr;
+  note(which.name + " ends: " + describe(reason));
+  if (code_of(reason) == errc::store_corrupt
+      || code_of(reason) == errc::version_mismatch)
+    sim.violated(which.name + " cannot go on: " + describe(reason));
+  sim.after(supervisor_pause, [this, number] {
+    revive_framework(number);
+  });
+}
+
+bool test_cluster::core::run_until(const std::function<bool()>& condition,
+                                   duration limit) {
+  waiting = true;
+  auto stop_waiting = caf::detail::make_scope_guard([this] {
+    waiting = false;
+    sim.on_rest({});
+  });
+  auto holds = condition();
+  if (holds)
+    return true;
+  sim.on_rest([&] {
+    holds = condition();
+    if (holds)
+      sim.pause();
+  });
+  sim.run(sim.now() + limit);
+  return holds;
 }
 
 // -- time ---------------------------------------------------------------------
@@ -202,18 +263,7 @@ void test_cluster::run_for(duration time) {
 
 bool test_cluster::run_until(const std::function<bool()>& condition,
                              duration limit) {
-  auto& sim = core_->sim;
-  auto holds = condition();
-  if (!holds) {
-    sim.on_rest([&] {
-      holds = condition();
-      if (holds)
-        sim.pause();
-    });
-    sim.run(sim.now() + limit);
-    sim.on_rest({});
-  }
-  if (holds)
+  if (core_->run_until(condition, limit))
     return true;
   std::fprintf(stderr,
                "simulated cluster: what the test waits for has not happened "
@@ -243,8 +293,8 @@ framework_number test_cluster::add_framework(driver_options options,
     options.info.set_user("root");
   made.options = std::move(options);
   made.factory = std::move(scheduler);
-  made.on_end = [&made](const caf::error& reason) {
-    made.end = reason == caf::exit_reason::normal ? status{} : reason;
+  made.on_end = [&own = *core_, number](const caf::error& reason) {
+    own.framework_ended(number, reason);
   };
   core_->start_framework(number);
   return number;
@@ -345,8 +395,16 @@ std::vector<offer_view> test_cluster::offers() const {
 
 agent_number test_cluster::add_agent(const std::string& resources) {
   auto number = core_->nodes.agents().size();
-  core_->nodes.start_agent(
-    core_->nodes.add_agent("agent" + std::to_string(number), resources));
+  auto& made = core_->nodes.add_agent("agent" + std::to_string(number), resources);
+  made.configure = [all = core_->attributes[number]](agent_options& options) {
+    for (const auto& [name, value] : all) {
+      auto& attribute = *options.info.add_attributes();
+      attribute.set_name(name);
+      attribute.set_type(v1::Value::TEXT);
+      attribute.mutable_text()->set_value(value);
+    }
+  };
+  core_->nodes.start_agent(made);
   return number;
 }
 

@@ -17,6 +17,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -87,6 +88,9 @@ struct test_cluster_options {
   /// Timeouts, the network and the disks; as in a real cluster, if nothing is
   /// set. behavior and work_dir are the cluster's own.
   cluster_settings settings;
+
+  /// Text attributes of agents, for constraints.
+  std::map<agent_number, std::map<std::string, std::string>> attributes = {};
 };
 
 /// A cluster for tests of a framework: the real master, agents and drivers in
@@ -210,7 +214,7 @@ public:
   /// Starts it again, if it does not run.
   void start_agent(agent_number which);
 
-  /// Nothing gets through between the agent's machine and the master, until it
+  /// Nothing gets through between the agent's machine and the masters, until it
   /// is connected again.
   void cut_off_agent(agent_number which);
   void reconnect_agent(agent_number which);
@@ -223,7 +227,7 @@ public:
   void crash_master();
   void start_master();
 
-  /// Between the framework's machine and the master.
+  /// Between the framework's machine and the masters.
   void cut_off_framework(framework_number which);
   void reconnect_framework(framework_number which);
 
@@ -236,6 +240,9 @@ public:
   std::string report() const;
 
 private:
+  friend class fault_schedule;
+  friend class test_framework;
+
   struct core;
   std::unique_ptr<core> core_;
 };

@@ -8,6 +8,7 @@
 #include "actors/testing/world.hpp"
 
 #include <cstdint>
+#include <deque>
 #include <filesystem>
 #include <map>
 #include <memory>
@@ -36,6 +37,16 @@ struct test_cluster::core {
     bool torn_down = false;
     scheduler_actor scheduler;
     std::optional<status> end;
+    /// It is started again when it ends with an error.
+    bool supervised = false;
+    /// Of its newest process.
+    scheduler_role::kind role = {};
+    world::time_point active_since;
+
+    bool is_active() const {
+      return role == scheduler_role::kind::active && scheduler
+             && !lives.empty();
+    }
   };
 
   explicit core(test_cluster_options& options);
@@ -47,19 +58,30 @@ struct test_cluster::core {
   std::string host_of(const agent_id& agent) const;
   bool runs(const task_view& task) const;
   void start_framework(framework_number number);
+  /// Starts it unless it runs or was torn down.
+  void revive_framework(framework_number number);
+  void framework_ended(framework_number number, const caf::error& reason);
+  bool run_until(const std::function<bool()>& condition, duration limit);
+  /// Adds to `events` and to the trace.
+  void note(const std::string& event);
 
   simulated_agent& agent(agent_number which) {
     return *nodes.agents().at(which);
   }
 
+  /// From all masters.
   void cut(machine_number machine) {
-    nodes.net().cut(nodes.master().machine, machine);
-    nodes.net().cut(machine, nodes.master().machine);
+    for (auto& master : nodes.masters()) {
+      nodes.net().cut(master->machine, machine);
+      nodes.net().cut(machine, master->machine);
+    }
   }
 
   void heal(machine_number machine) {
-    nodes.net().heal(nodes.master().machine, machine);
-    nodes.net().heal(machine, nodes.master().machine);
+    for (auto& master : nodes.masters()) {
+      nodes.net().heal(master->machine, machine);
+      nodes.net().heal(machine, master->machine);
+    }
   }
 
   uint64_t seed;
@@ -72,6 +94,12 @@ struct test_cluster::core {
   std::vector<task_view> tasks;
   /// The newest place in `tasks` of each.
   std::map<task_key, size_t> newest;
+  size_t ended_tasks = 0;
+  decltype(test_cluster_options::attributes) attributes;
+  /// The last ones, with their times.
+  std::deque<std::string> events;
+  /// Within run_until.
+  bool waiting = false;
 };
 
 } // namespace agora::simulation

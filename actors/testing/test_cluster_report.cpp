@@ -4,9 +4,23 @@
 #include "runtime/resources/resources_text.hpp"
 
 #include <chrono>
+#include <iomanip>
 #include <sstream>
 
 namespace agora::simulation {
+
+void test_cluster::core::note(const std::string& event) {
+  constexpr size_t kept_events = 40;
+  if (sim.failed())
+    return;
+  sim.say(event);
+  std::ostringstream line;
+  line << std::fixed << std::setprecision(3) << std::setw(9)
+       << std::chrono::duration<double>(sim.passed()).count() << ' ' << event;
+  events.push_back(line.str());
+  if (events.size() > kept_events)
+    events.pop_front();
+}
 
 std::string test_cluster::report() const {
   auto& own = *core_;

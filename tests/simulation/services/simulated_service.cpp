@@ -2,36 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/simulation/services/simulated_service.hpp"
 
+#include "actors/testing/simulated_reply.hpp"
+
 namespace agora::simulation {
-
-namespace {
-
-class simulated_reply : public http_reply {
-public:
-  explicit simulated_reply(std::function<void(const http_response&)> done)
-    : done_(std::move(done)) {
-    // nop
-  }
-
-  void send(http_response response) override {
-    done_(response);
-  }
-
-  void begin_stream(http_fields) override {
-  }
-
-  void write(std::shared_ptr<const std::string>) override {
-  }
-
-  bool is_open() const override {
-    return true;
-  }
-
-private:
-  std::function<void(const http_response&)> done_;
-};
-
-} // namespace
 
 void simulated_service::start(simulated_framework& machine,
                               service::service_scope scope,
