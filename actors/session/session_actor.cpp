@@ -3,6 +3,7 @@
 #include "actors/session/session_actor.hpp"
 
 #include "actors/session/session_totals.hpp"
+#include "runtime/base/exception_text.hpp"
 #include "runtime/base/logfmt.hpp"
 
 #include <algorithm>
@@ -161,16 +162,6 @@ void handle_down(session_ptr self, const caf::down_msg& down) {
                ? "the peer has ended or cannot be reached"
                : "the peer ended the session: " + describe(down.reason);
   end_session(self, fail(errc::session_lost, std::move(why)));
-}
-
-std::string text_of_exception(const std::exception_ptr& what) {
-  try {
-    std::rethrow_exception(what);
-  } catch (const std::exception& e) {
-    return e.what();
-  } catch (...) {
-    return "an unknown exception";
-  }
 }
 
 session_actor::behavior_type behavior(session_ptr self) {

@@ -5,6 +5,7 @@
 #include "actors/frameworks/kit/api_frontend.hpp"
 #include "actors/frameworks/kit/companion_runner.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
+#include "runtime/base/exception_text.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/wakeup_timer.hpp"
 #include "runtime/messaging/address.hpp"
@@ -231,6 +232,11 @@ host_actor::behavior_type host_scheduler(scheduler_ptr self,
                                          framework_driver_actor driver,
                                          const host_options& options) {
   auto& state = self->state;
+  // CAF's own handler leaves the text out of the reason.
+  self->set_exception_handler([](std::exception_ptr& thrown) {
+    return caf::make_error(caf::sec::runtime_error,
+                           "exception: " + text_of_exception(thrown));
+  });
   state.driver = std::move(driver);
   state.info = options.driver.info;
   state.info.clear_roles();
