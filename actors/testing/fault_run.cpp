@@ -32,8 +32,11 @@ public:
       sim_.violated(std::string{"exception: "} + thrown.what());
     }
     const auto& events = faults_.core().events;
-    return {!sim_.failed(), cluster_.seed(), sim_.violation(),
-            {events.begin(), events.end()}, cluster_.hash()};
+    return {!sim_.failed(),
+            cluster_.seed(),
+            sim_.violation(),
+            {events.begin(), events.end()},
+            cluster_.hash()};
   }
 
 private:

@@ -18,8 +18,9 @@ fault_schedule::fault_schedule(test_cluster& cluster,
       faults_.insert(faults_.end(), faults);
   };
   // Kills find the most bugs, so they are the most frequent.
-  add(options.scheduler_faults, {&self::kill_scheduler, &self::kill_scheduler,
-                                 &self::kill_scheduler, &self::freeze_scheduler});
+  add(options.scheduler_faults,
+      {&self::kill_scheduler, &self::kill_scheduler, &self::kill_scheduler,
+       &self::freeze_scheduler});
   add(options.leader_changes, {&self::kill_leader});
   add(options.lost_agents, {&self::kill_agent, &self::power_off_agent});
   add(options.partitions,

@@ -207,7 +207,8 @@ void test_cluster::core::framework_ended(framework_number number,
   if (!nodes.runs(which))
     which.scheduler = nullptr;
   note(which.name + " ends: " + describe(reason));
-  if (code_of(reason) == errc::store_corrupt
+  // CAF turns an exception into sec::runtime_error.
+  if (reason == caf::sec::runtime_error || code_of(reason) == errc::store_corrupt
       || code_of(reason) == errc::version_mismatch)
     sim.violated(which.name + " cannot go on: " + describe(reason));
   sim.after(supervisor_pause, [this, number] {

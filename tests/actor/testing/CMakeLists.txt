@@ -3,3 +3,27 @@
 agora_test(actors_testing_test
   SOURCES backpressure_test.cpp test_cluster_test.cpp
   DEPENDS agora::testing)
+
+# The scheduler of `agora framework new`.
+set(template ${PROJECT_SOURCE_DIR}/tools/agora/template)
+agora_test(actors_faults_test
+  SOURCES fault_run_test.cpp reported_bugs_test.cpp ${template}/scheduler.cpp
+  DEPENDS agora::testing)
+
+# Its own test must notice if it answers a PUT at once, and stores the item only
+# when the task starts.
+set_property(DIRECTORY APPEND PROPERTY
+  CMAKE_CONFIGURE_DEPENDS ${template}/scheduler.cpp)
+file(READ ${template}/scheduler.cpp code)
+string(REPLACE "save(id, item);" "" code "${code}")
+file(CONFIGURE OUTPUT hasty_queue.cpp CONTENT "@code@" @ONLY)
+agora_test_program(hasty_queue_test
+  SOURCES ${CMAKE_CURRENT_BINARY_DIR}/hasty_queue.cpp
+          ${template}/scheduler_test.cpp
+  DEPENDS agora::testing)
+target_include_directories(hasty_queue_test PRIVATE ${template})
+add_test(NAME fault_run.generated_test_catches_an_answer_before_the_store
+  COMMAND hasty_queue_test)
+set_tests_properties(fault_run.generated_test_catches_an_answer_before_the_store
+  PROPERTIES TIMEOUT 120 LABELS unit PASS_REGULAR_EXPRESSION
+  "seed [0-9]+ failed: item-[0-9]+ was acknowledged, and is gone")
