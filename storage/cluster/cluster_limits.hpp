@@ -22,11 +22,12 @@ namespace agora {
 /// 11: what is newer than a restored backup; retained volumes.
 /// 12: the cause of a kill.
 /// 13: confined tenants; rotation of the cluster key; single sign-on.
+/// 14: the retained volumes of each agent.
 ///
 /// What a version has brought is written only once the cluster's own version
 /// (cluster_state::version) has been raised to it by an entry: until then a
 /// member that is older must be able to follow.
-inline constexpr uint32_t cluster_version = 13;
+inline constexpr uint32_t cluster_version = 14;
 
 /// The oldest format that is still understood: data of an older one is refused.
 inline constexpr uint32_t oldest_cluster_version = 2;
@@ -90,6 +91,9 @@ inline constexpr uint32_t rotation_since_version = 13;
 
 /// From this version on an executor has a description, and a drain its start.
 inline constexpr uint32_t descriptions_since_version = 13;
+
+/// From this version on an agent's record has its retained volumes.
+inline constexpr uint32_t retained_quota_since_version = 14;
 
 /// A longer name of a kill's requester is cut.
 inline constexpr size_t kill_requester_bytes = 64;

@@ -186,6 +186,8 @@ struct agent_record {
 
   /// Volumes whose data the agent has yet to remove.
   std::vector<session::DestroyedVolume> destroyed;
+  /// The volumes of tenants that it last reported as retained.
+  std::vector<cluster::RetainedVolume> retained;
 
   /// Set while it is deactivated or drained.
   std::optional<cluster::Maintenance> maintenance;

@@ -201,6 +201,12 @@ class FixtureTest(unittest.TestCase):
             request(root, "/agora/catalog").data).get("facts"))
         self.assertEqual(facts["claims"], [CLAIM])
 
+    def test_the_retained_volume_of_an_absent_agent(self):
+        cluster = self.unpack(FIXTURES / "retained-1.tar.xz")
+        cluster.start("master1")
+        cluster.leader()
+        self.assertIn("alpha", cluster.agora("volume", "retained", "alpha"))
+
     def test_backups(self):
         for archive in ARCHIVES:
             cluster = self.unpack(archive)

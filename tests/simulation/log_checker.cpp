@@ -37,6 +37,9 @@ void log_checker::take(const log_entry& raw, const cluster::Entry& entry,
   check(entry, applied);
   if (auto wrong = sharing_.check(state(), entry, applied); !wrong.empty())
     violated(wrong);
+  if (const auto& reported = entry.retained_reported(); entry.has_retained_reported()
+      && std::ssize(state().find_agent(id_of<agent_id>(reported.agent_id()))->retained) != reported.volumes_size())
+    violated("an agent's retained volumes are not those of its last report");
   if (entry.has_resources_changed())
     touched_.insert(id_of<agent_id>(entry.resources_changed().agent_id()));
   for (auto& agent : std::exchange(touched_, {}))

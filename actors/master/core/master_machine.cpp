@@ -340,6 +340,7 @@ void master_machine::spread_sharing(const applied_entry& applied,
   if (entry.has_term_started()) {
     if (!context_.state.roles().empty())
       roles_.configure();
+    context_.disk_quota.load(context_.state);
     drains_.begin();
     frameworks_.teardowns().resume();
   }

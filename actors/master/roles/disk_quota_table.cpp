@@ -119,6 +119,48 @@ disk_quota_table::take(const cluster_state& state, const agent_book& agents,
   return reclaim(state);
 }
 
+void disk_quota_table::load(const cluster_state& state) {
+  state.for_each_agent([this](const agent_record& agent) {
+    for (const auto& volume : agent.retained) {
+      auto& use = *reports_[agent.id].disk.add_uses();
+      use.set_role(volume.role());
+      use.set_bytes(volume.bytes());
+      use.set_retained(volume.name());
+      use.set_volume(volume.volume());
+      logged_[agent.id] += volume.SerializeAsString();
+    }
+    return true;
+  });
+}
+
+std::optional<cluster::Entry>
+disk_quota_table::take_entry(const cluster_state& state,
+                             const agent_id& agent) {
+  constexpr size_t logged_bytes_limit = size_t{1} << 20;
+  const auto* record = state.find_agent(agent);
+  if (record == nullptr || state.version() < retained_quota_since_version)
+    return std::nullopt;
+  cluster::Entry entry;
+  auto& reported = *entry.mutable_retained_reported();
+  reported.mutable_agent_id()->set_value(agent.text());
+  std::string bytes;
+  for (const auto& use : reports_[agent].disk.uses()) {
+    if (!use.has_retained() || !counts_against_quota(state, *record, use)
+        || bytes.size() + use.ByteSizeLong() > logged_bytes_limit)
+      continue;
+    auto& volume = *reported.add_volumes();
+    volume.set_role(use.role());
+    volume.set_bytes(use.bytes());
+    volume.set_name(use.retained());
+    volume.set_volume(use.volume());
+    bytes += volume.SerializeAsString();
+  }
+  auto has_changed = std::exchange(logged_[agent], bytes) != bytes;
+  if (bytes.empty())
+    logged_.erase(agent);
+  return has_changed ? std::optional{std::move(entry)} : std::nullopt;
+}
+
 disk_quota_table::uses_by_agent
 disk_quota_table::reclaim(const cluster_state& state) {
   auto before = std::exchange(granted_, {});

@@ -9,6 +9,7 @@
 
 #include <chrono>
 #include <map>
+#include <optional>
 #include <vector>
 
 namespace agora {
@@ -27,6 +28,13 @@ public:
   uses_by_agent take(const cluster_state& state, const agent_book& agents,
                      const agent_id& agent, session::UnrequestedDisk report,
                      std::chrono::steady_clock::time_point now);
+
+  /// Begins a term with the retained volumes that the log has.
+  void load(const cluster_state& state);
+
+  /// The entry to propose if the agent's retained volumes have changed.
+  std::optional<cluster::Entry> take_entry(const cluster_state& state,
+                                           const agent_id& agent);
 
   /// Each with the roles below it.
   bytes_by_role sums() const;
@@ -79,6 +87,8 @@ private:
   };
 
   std::map<agent_id, agent_report> reports_;
+  /// The retained volumes that the log has or will have, serialized.
+  std::map<agent_id, std::string> logged_;
   /// The room that the last review gave each container, in thousandths of a
   /// MiB.
   std::map<std::pair<agent_id, std::string>, int64_t> granted_;

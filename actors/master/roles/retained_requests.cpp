@@ -53,6 +53,8 @@ void tool_desk::purge_retained(session_number session,
   for (auto& [agent, order] : orders) {
     if (auto to = context_.agents.session_of(agent)) {
       context_.disk_quota.note_purge(agent, *to, order);
+      if (auto entry = context_.disk_quota.take_entry(context_.state, agent))
+        context_.out.propose(std::move(*entry));
       *context_.out.to_agent(*to).mutable_reclaim_disk() = std::move(order);
     } else {
       away = agent.text();

@@ -70,6 +70,8 @@ void role_handler::take_disk_report(const agent_id& agent,
                                 std::move(report), context_.now))
     if (auto session = context_.agents.session_of(to))
       *context_.out.to_agent(*session).mutable_reclaim_disk() = std::move(over);
+  if (auto entry = context_.disk_quota.take_entry(context_.state, agent))
+    context_.out.propose(std::move(*entry));
 }
 
 void role_handler::configure() {

@@ -139,6 +139,7 @@ status cluster_applier::on(const cluster::AgentGone& what) {
     end_executor(which.executors.begin()->second);
   which.total = unconverted(which.total);
   which.destroyed.clear();
+  which.retained.clear();
   which.maintenance.reset();
   set_state(which, cluster::AGENT_GONE);
   out_.agent_changed

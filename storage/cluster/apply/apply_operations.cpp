@@ -154,6 +154,15 @@ status cluster_applier::on(const cluster::VolumeRemoved& what) {
   return {};
 }
 
+status cluster_applier::on(const cluster::RetainedReported& what) {
+  if (auto known = find_present_agent(state_, what.agent_id()); !known)
+    return std::move(known.error());
+  auto& place = agent(what.agent_id());
+  place.retained.assign(what.volumes().begin(), what.volumes().end());
+  store(place);
+  return {};
+}
+
 status cluster_applier::on(const session::ChangeMachines& what) {
   auto after = state_.schedule_.after(what);
   if (!after)

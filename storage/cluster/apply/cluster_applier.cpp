@@ -148,6 +148,8 @@ status cluster_applier::dispatch(const cluster::Entry& entry) {
       return {};
     case cluster::Entry::kFrameworkRecovered:
       return on(entry.framework_recovered());
+    case cluster::Entry::kRetainedReported:
+      return on(entry.retained_reported());
     case cluster::Entry::ENTRY_NOT_SET:
       break;
   }

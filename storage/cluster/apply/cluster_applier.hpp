@@ -69,6 +69,7 @@ private:
   status on(const cluster::AccessChanged& what);
   status on(const cluster::OperationAcknowledged& what);
   status on(const cluster::VolumeRemoved& what);
+  status on(const cluster::RetainedReported& what);
   status on(const cluster::ChildSet& what);
 
   // -- roles and operations ---------------------------------------------------

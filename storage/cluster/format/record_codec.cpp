@@ -41,6 +41,7 @@ cluster::AgentRecord to_stored(const agent_record& agent) {
     *to.mutable_converted() = resources_to_wire(converted_part(agent.total));
   to.mutable_destroyed()->Assign(agent.destroyed.begin(),
                                  agent.destroyed.end());
+  to.mutable_retained()->Assign(agent.retained.begin(), agent.retained.end());
   if (agent.maintenance)
     *to.mutable_maintenance() = *agent.maintenance;
   return to;
@@ -269,6 +270,7 @@ result<agent_record> agent_from_stored(cluster::AgentRecord from) {
   to.boot_id = std::move(*from.mutable_boot_id());
   to.total = total_of(*total, *converted);
   to.destroyed.assign(from.destroyed().begin(), from.destroyed().end());
+  to.retained.assign(from.retained().begin(), from.retained().end());
   if (from.has_maintenance())
     to.maintenance = from.maintenance();
   return to;

@@ -256,6 +256,20 @@ TEST_F(ConfinementTest, RetainedVolumesCountWhileTheirAgentIsAway) {
   }
 }
 
+TEST_F(ConfinementTest, RetainedVolumesCountAfterAFailover) {
+  auto agent = attach("a1");
+  report_disk(agent, {{"retained: '1'", 14}});
+  bench.hold_log = true;
+  report_disk(agent, {{"retained: '1'", 14}, {"ended: 'e'", 1}});
+  EXPECT_EQ(bench.uncommitted(), 0U);
+  bench.hold_log = false;
+  bench.restart();
+  EXPECT_FALSE(has_room());
+  report_disk(attach("a1", "cpus:4;mem:1024", 2), {});
+  bench.restart();
+  EXPECT_TRUE(has_room());
+}
+
 TEST_F(ConfinementTest, ALimitBelowTheUnrequestedDiskNeedsForce) {
   report_disk(attach("a1"), {{"retained: '1'", 6}});
   EXPECT_EQ(create("alpha", 6), 6);
@@ -276,6 +290,24 @@ TEST_F(ConfinementTest, EachTenantHasKeysOfItsOwn) {
   subscribe_in("alpha", "k");
   EXPECT_EQ(key_in("alpha"), "k");
   EXPECT_NE(key_in("bravo"), "k");
+}
+
+class RetainedUpgradeTest : public ConfinementTest {
+protected:
+  RetainedUpgradeTest() : ConfinementTest(retained_quota_since_version - 1) {
+    // nop
+  }
+};
+
+TEST_F(RetainedUpgradeTest, LogsRetainedVolumesOnceAllMastersKnowThem) {
+  auto agent = attach("a1");
+  report_disk(agent, {{"retained: '1'", 14}});
+  EXPECT_FALSE(has_room());
+  EXPECT_TRUE(record(agent).retained.empty());
+  bench.machine().raise_version(cluster_version);
+  bench.commit_all();
+  report_disk(agent, {{"retained: '1'", 14}});
+  EXPECT_EQ(record(agent).retained.size(), 1U);
 }
 
 class ConfinementUpgradeTest : public ConfinementTest {
