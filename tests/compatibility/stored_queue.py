@@ -33,9 +33,8 @@ def resume_archive(program, file):
     with cluster, scheduler(cluster, program) as queue:
         api = queue.address
         eventually(lambda: get(api)["done"] == 2)
-        for agent in cluster.get("/slaves")["slaves"]:
-            if not agent["attributes"]:
-                cluster.agora("gone", agent["id"], "--yes")
+        old, = cluster.get("/slaves")["recovered_slaves"]
+        cluster.agora("gone", old["id"], "--force")
         eventually(lambda: get(api)["done"] == 3)
         attempts = [get(api, f"/items/{name}")["attempts"]
                     for name in ("done", "waiting", "running")]

@@ -19,6 +19,7 @@ if(AGORA_INSTALL)
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/build_outside
             ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR}
             -G ${CMAKE_GENERATOR}
+            -D CMAKE_BUILD_TYPE=
             -D CMAKE_CXX_FLAGS=${flags}
             -D CMAKE_CXX_COMPILER=${compiler})
   set_tests_properties(install.frameworks_outside_the_tree PROPERTIES

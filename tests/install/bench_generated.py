@@ -44,8 +44,10 @@ async def submit(address, items, clients):
 
 def order(emulator, number, **what):
     print(json.dumps({"id": number, **what}), file=emulator.stdin, flush=True)
-    return next(report for report in map(json.loads, emulator.stdout)
-                if int(report.get("done", 0)) == number)
+    for report in map(json.loads, emulator.stdout):
+        assert "error" not in report, report
+        if int(report.get("done", 0)) == number:
+            return report
 
 
 def cpu_seconds(process):
@@ -62,7 +64,7 @@ def measure(options, enter):
     cluster = enter(Cluster(masters=options.masters, agents=0, secure=False))
     emulator = enter(running(
         cluster, BIN / "agora-load", "emulate", "--work-dir",
-        cluster.directory / "agents", stdin=subprocess.PIPE,
+        cluster.directory, stdin=subprocess.PIPE,
         stdout=subprocess.PIPE, text=True))
     order(emulator, 1, start_agents={"count": options.agents})
     eventually(lambda: cluster.metric("master/slaves_active") == options.agents)

@@ -24,7 +24,8 @@ class Generator(unittest.TestCase):
         def new(name):
             return subprocess.run([BIN / "agora", "framework", "new", name],
                                   cwd=here, capture_output=True).returncode
-        for name in ("", "A", "a b", "a/b", ".", "a-", 'a"', "api", "a" * 64):
+        for name in ("", "A", "a b", "a/b", ".", "a-", 'a"', "api", "tasks",
+                     "a" * 64):
             self.assertEqual(new(name), 2, name)
         self.assertEqual(os.listdir(here), [])
         (here / "used").mkdir()

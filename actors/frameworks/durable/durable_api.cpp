@@ -85,7 +85,41 @@ kit::route_result list_metrics(durable_machine& machine,
                           + to_prometheus_text(security_metrics())}};
 }
 
+bool is_route_path(const std::string& path) {
+  auto parts = split_words(path, "/");
+  return path == "/" + join_words(parts, "/")
+         && std::ranges::count(parts, "+") <= 1
+         && std::ranges::all_of(parts, [](const std::string& part) {
+              return part == "?" || part == "+" || is_token(part, "._-~", 255);
+            });
+}
+
+/// Null if there is none.
+const char* mistake_in(const route& one) {
+  if (std::ranges::count(split_words("GET POST PUT PATCH DELETE"), one.method)
+      == 0)
+    return "the method must be GET, POST, PUT, PATCH or DELETE";
+  if (!is_route_path(one.path))
+    return "the path must be like /items/?, with at most one +";
+  if (std::ranges::count(split_words("/? /+ /agora /help /metrics /ping"),
+                         one.path.substr(0, one.path.find('/', 1)))
+      > 0)
+    return "the path must not begin with a wildcard, /agora, /help, /metrics "
+           "or /ping";
+  if (!is_token(one.action, "._-", 64) || !one.handler)
+    return "it needs an action of one word, and a handler";
+  return nullptr;
+}
+
 } // namespace
+
+status check_routes(const std::vector<route>& routes) {
+  for (const auto& one : routes)
+    if (const auto* mistake = mistake_in(one))
+      return fail(errc::invalid_config,
+                  "route " + one.method + " " + one.path + ": " + mistake);
+  return {};
+}
 
 response json_response(int status, const json_value& body) {
   return {status, to_json(body), {{"Content-Type", "application/json"}}};
@@ -96,6 +130,9 @@ response error_response(int status, const std::string& message) {
 }
 
 std::vector<kit::api_route> durable_api::routes() {
+  // A program has checked them at its start, but a simulated scheduler has not.
+  if (auto bad = check_routes(routes_))
+    throw std::invalid_argument{text_of(bad)};
   auto explain = [this](const kit::api_call&) {
     return kit::route_result{kit::json_response(
       json_object{{"reasons", to_json_array(machine_.explain())}})};
@@ -111,7 +148,7 @@ std::vector<kit::api_route> durable_api::routes() {
   for (const auto& one : routes_)
     all.push_back(
       {one.method,
-       std::string_view{one.path}.substr(one.path.starts_with('/') ? 1 : 0),
+       std::string_view{one.path}.substr(1),
        one.action,
        one.method == "GET" ? permission::view : permission::operate,
        {std::bind_front(run_route, std::ref(machine_), std::cref(one))}});

@@ -7,6 +7,9 @@
 
 namespace agora::durable {
 
+/// Refuses a route that could never match, or would hide one of the kit's.
+status check_routes(const std::vector<route>& routes);
+
 /// The user's routes, behind /metrics and /agora/explain.
 class durable_api : public kit::scheduler_api {
 public:

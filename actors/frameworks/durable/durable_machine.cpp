@@ -122,7 +122,8 @@ time_point durable_machine::now() const {
 }
 
 void durable_machine::wake_at(time_point when) {
-  wake_at_ = when.time_since_epoch().count();
+  wake_at_
+    = std::min(wake_at_.value_or(INT64_MAX), when.time_since_epoch().count());
 }
 
 response durable_machine::serve(const route& target, const request& asked) {

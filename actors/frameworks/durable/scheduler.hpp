@@ -40,7 +40,7 @@ struct task {
   /// FIELD:OPERATOR[:VALUE] with the operators of apps, such as "rack:IS:a".
   std::vector<std::string> constraints = {};
   /// UNIQUE, MAX_PER, GROUP_BY and CLUSTER count the tasks that have the same
-  /// group and the same constraints.
+  /// group and the same constraints of these kinds.
   std::string group = {};
   /// How long it waits before it is placed, up to a year; for backoffs.
   std::chrono::milliseconds delay{0};
@@ -97,7 +97,8 @@ response error_response(int status, const std::string& message);
 struct route {
   /// GET, POST, PUT, PATCH or DELETE.
   std::string method;
-  /// Such as "/items/?". "?" matches one segment, and "+" one or more.
+  /// Such as "/items/?". "?" matches one segment, and "+" one or more. The
+  /// first segment is no wildcard, nor ping, help, metrics or agora.
   std::string path;
   /// Its name in the audit log, such as "add_item".
   std::string action;
@@ -121,7 +122,7 @@ public:
   [[nodiscard]] virtual status store(const std::string& key, std::string value)
     = 0;
 
-  virtual status erase(const std::string& key) = 0;
+  [[nodiscard]] virtual status erase(const std::string& key) = 0;
 
   /// Stores the task, and starts it at most once, when an agent has room. This
   /// scheduler or a successor gets exactly one durable task_ended() for it.
@@ -129,16 +130,18 @@ public:
   [[nodiscard]] virtual status launch(const task& what) = 0;
 
   /// Ends a task, whether it waits or runs. An unknown name is ignored.
-  virtual status kill(const std::string& name) = 0;
+  [[nodiscard]] virtual status kill(const std::string& name) = 0;
 
   /// Nothing once the task has ended. Its state is TASK_STAGING until it runs,
-  /// and then TASK_RUNNING or TASK_UNREACHABLE. Not for use in load().
+  /// and then TASK_RUNNING or TASK_UNREACHABLE; after kill(), TASK_KILLING.
+  /// Not for use in load().
   virtual std::optional<task_report> find(const std::string& name) const = 0;
 
-  /// Virtual in tests.
+  /// Known from load() on. Virtual in tests.
   virtual time_point now() const = 0;
 
-  /// Sets the time of the next scheduler::wake(). It is not stored.
+  /// Asks for one scheduler::wake(). Only the earliest pending time is kept,
+  /// so ask for the next one in wake(). It is not stored.
   virtual void wake_at(time_point when) = 0;
 
 protected:
@@ -192,7 +195,7 @@ struct framework {
   std::string name;
   /// One sentence for --help.
   std::string help;
-  /// The context outlives the scheduler.
+  /// The context outlives the scheduler. Not every scheduler becomes active.
   std::function<std::unique_ptr<scheduler>(context&)> make;
 };
 

@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/durable/durable_api.hpp"
 #include "actors/frameworks/durable/durable_host.hpp"
 #include "actors/frameworks/kit/scheduler_server.hpp"
 #include "actors/security/secure_server.hpp"
@@ -77,6 +78,8 @@ result<running_node> start_program(const framework& what,
                                    caf::actor_system& system,
                                    node_control& control) {
   auto bad = complete_settings(settings);
+  if (!bad)
+    bad = check_routes(durable_machine{what, settings.role, 0}.user().routes());
   auto listen = settings.listen.value_or(listen_address{{"127.0.0.1", 8090}});
   if (!bad && !uses_tls())
     bad = check_listen_host(listen.host, settings.insecure_listen);

@@ -73,6 +73,22 @@ std::vector<kit::constraint> constraints_of(const TaskRecord& record) {
   return all;
 }
 
+/// Those that count peers come first, in a fixed order, so that the stored
+/// values of peers line up whatever other constraints they have.
+status add_constraints(const std::vector<std::string>& texts,
+                       TaskRecord::Needs& needs) {
+  std::set<std::pair<bool, std::string>> ordered;
+  for (const auto& text : texts) {
+    auto parsed = parse_constraint(text);
+    if (!parsed)
+      return parsed.error();
+    ordered.emplace(!kit::counts_peers(*parsed), text);
+  }
+  for (const auto& one : ordered)
+    needs.add_constraints(one.second);
+  return {};
+}
+
 /// Null if there is none.
 const char* mistake_in(const task& what) {
   auto is_amount = [](double amount, double least) {
@@ -104,6 +120,9 @@ const char* mistake_in(const task& what) {
   for (const auto& [name, value] : what.env)
     if (!is_token(name, "_.-", 255) || !is_task_text(value))
       return "env: names must be words, and values UTF-8 without NUL";
+  for (const auto& variable : info.command().environment().variables())
+    if (what.env.contains(variable.name()))
+      return "env: info has a variable of the same name";
   return nullptr;
 }
 
@@ -148,11 +167,8 @@ result<TaskRecord> record_of(const task& what) {
     needs.add_scalars(std::llround(amount * 1000));
   needs.set_ports(what.ports);
   needs.set_group(what.group);
-  for (const auto& text : what.constraints) {
-    if (auto parsed = parse_constraint(text); !parsed)
-      return parsed.error();
-    needs.add_constraints(text);
-  }
+  if (auto bad = add_constraints(what.constraints, needs))
+    return bad;
   auto& info = *record.mutable_info() = what.info;
   if (!info.has_name())
     info.set_name(what.name);
@@ -176,11 +192,15 @@ bool is_readable(const TaskRecord& record) {
 }
 
 std::string peers_key_of(const TaskRecord& record) {
-  if (std::ranges::none_of(constraints_of(record), kit::counts_peers))
+  auto counting
+    = std::ranges::count_if(constraints_of(record), kit::counts_peers);
+  if (counting == 0)
     return {};
   auto shared = record.needs();
   shared.clear_scalars();
   shared.clear_ports();
+  while (shared.constraints_size() > counting)
+    shared.mutable_constraints()->RemoveLast();
   return shared.SerializeAsString();
 }
 

@@ -42,7 +42,9 @@ task_outcome outcome_of(const TaskRecord& record, const TaskStatus& update) {
       || reason == TaskStatus::REASON_AGENT_RESTARTED
       || reason == TaskStatus::REASON_CONTAINER_PREEMPTED)
     return task_outcome::lost;
-  if (state == v1::TASK_FAILED || state == v1::TASK_ERROR)
+  if (state == v1::TASK_FAILED || state == v1::TASK_ERROR
+      || (state == v1::TASK_KILLED && update.has_healthy()
+          && !update.healthy()))
     return task_outcome::failed;
   // Reconciliation hides whether an operator or a drain has killed it.
   return state == v1::TASK_KILLED
@@ -146,6 +148,8 @@ std::optional<task_report> task_tracker::find(const std::string& name) const {
   known.set_state(launch.started() ? v1::TASK_RUNNING : v1::TASK_STAGING);
   if (launch.has_unreachable_since())
     known.set_state(v1::TASK_UNREACHABLE);
+  if (found->second.record.killing())
+    known.set_state(v1::TASK_KILLING);
   return report_of(found->second.record, known);
 }
 

@@ -21,7 +21,8 @@ status check_project_name(const std::string& name) {
                 quoted_excerpt(name)
                   + " is no framework name: use up to 63 lower-case letters "
                     "and digits, with '-' between them");
-  if (service::is_api_segment(name))
+  if (service::is_api_segment(name) || name == service::default_framework_name
+      || name == "restart" || name == "tasks" || name == "versions")
     return fail(errc::invalid_config,
                 quoted_excerpt(name) + " is a reserved name");
   return {};

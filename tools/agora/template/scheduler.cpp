@@ -14,6 +14,12 @@ namespace {
 constexpr int attempts_limit = 3;
 constexpr size_t body_bytes_limit = 16'384;
 
+/// An exception discards the whole transaction.
+void require(const status& bad) {
+  if (bad)
+    throw std::runtime_error{text_of(bad)};
+}
+
 /// Checks the types of a client's JSON. launch() checks the values.
 result<durable::task> task_of(const std::string& id, const json_value& spec) {
   durable::task made{.name = id, .env = {{"ITEM", id}}};
@@ -119,8 +125,8 @@ private:
     const auto& id = asked.captures[0];
     if (items_.erase(id) == 0)
       return error_response(404, "No such item");
-    cluster_.kill(id);
-    cluster_.erase(id);
+    require(cluster_.kill(id));
+    require(cluster_.erase(id));
     return {204};
   }
 
@@ -137,10 +143,8 @@ private:
     return made ? cluster_.launch(*made) : made.error();
   }
 
-  /// An exception discards the whole transaction.
   void save(const std::string& id, const json_value& item) {
-    if (auto bad = cluster_.store(id, to_json(item)))
-      throw std::runtime_error{text_of(bad)};
+    require(cluster_.store(id, to_json(item)));
   }
 
   durable::context& cluster_;

@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/durable/durable_api.hpp"
 #include "actors/frameworks/durable/durable_machine.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 
@@ -101,11 +102,12 @@ struct DurableMachine : ::testing::Test {
   }
 
   /// Of the last launch.
-  void report(v1::TaskState state) {
+  void report(v1::TaskState state, bool is_healthy = true) {
     v1::scheduler::Event event;
     auto& update = *event.mutable_update()->mutable_status();
     *update.mutable_task_id() = launched.at(launched.size() - 1).task_id();
     update.set_state(state);
+    update.set_healthy(is_healthy);
     machine->handle(event);
     pass(0ms);
   }
@@ -175,6 +177,8 @@ TEST_F(DurableMachine, RepeatsAKillAfterATakeover) {
   offer();
   kill("a");
   take_over();
+  EXPECT_EQ(machine->find("a").value_or(task_report{}).status.state(),
+            v1::TASK_KILLING);
   pass(1s);
   EXPECT_EQ(kills, 2);
 }
@@ -202,7 +206,7 @@ TEST_F(DurableMachine, RefusesWritesThatTheMastersWouldRefuse) {
       EXPECT_TRUE(machine->store(key, "")) << key;
     EXPECT_TRUE(machine->store("a", std::string(300'000, 'x')));
     for (int i = 0; i < 40'000; ++i)
-      machine->erase("a");
+      std::ignore = machine->erase("a");
     EXPECT_EQ(code_of(machine->erase("a")), errc::limit_reached);
     return status{};
   });
@@ -215,7 +219,7 @@ TEST_F(DurableMachine, SurvivesAnExceptionOnlyBeforeTheFirstChange) {
     throw std::runtime_error{"no"};
   };
   auto late = [&] {
-    machine->erase("a");
+    EXPECT_FALSE(machine->erase("a"));
     return early();
   };
   EXPECT_EQ(serve("PUT", early), 500);
@@ -225,6 +229,39 @@ TEST_F(DurableMachine, SurvivesAnExceptionOnlyBeforeTheFirstChange) {
 TEST_F(DurableMachine, RefusesStateThatItCannotRead) {
   for (const auto* key : {"task/a", "data/a", "other"})
     EXPECT_EQ(code_of(machine->load(key, "")), errc::store_corrupt);
+}
+
+TEST_F(DurableMachine, CountsPeersWhateverTheirOtherConstraints) {
+  launch({.name = "a", .command = "true", .constraints = {"hostname:UNIQUE"}});
+  launch({.name = "b",
+          .command = "true",
+          .constraints = {"hostname:IS:host", "hostname:UNIQUE"}});
+  EXPECT_EQ(offer(), 1U);
+}
+
+TEST_F(DurableMachine, ReportsAKillByAHealthCheckAsAFailure) {
+  launch({"a", "true"});
+  offer();
+  report(v1::TASK_KILLED, false);
+  EXPECT_EQ(ends(), outcome_list{task_outcome::failed});
+}
+
+TEST_F(DurableMachine, KeepsTheEarliestWakeTime) {
+  machine->wake_at(machine->now() + 1s);
+  machine->wake_at(machine->now() + 1h);
+  EXPECT_EQ(machine->next_deadline(), now + 1'000);
+}
+
+TEST(DurableRoutes, RefusesThoseThatCannotWork) {
+  auto handler = [](const request&) {
+    return response{};
+  };
+  for (const auto* path : {"/", "/a/?/b/+", "/pings"})
+    EXPECT_FALSE(check_routes({{"GET", path, "show", handler}})) << path;
+  for (const auto* path : {"", "a", "/a/{id}", "/a/+/+", "/?", "/metrics"})
+    EXPECT_TRUE(check_routes({{"GET", path, "show", handler}})) << path;
+  for (const auto* method : {"", "get", "GET, POST"})
+    EXPECT_TRUE(check_routes({{method, "/a", "show", handler}})) << method;
 }
 
 } // namespace
