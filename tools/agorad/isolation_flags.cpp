@@ -120,6 +120,10 @@ make_container_host(const isolation_flags& flags, agent_options& options) {
   if (auto above = options.work_dir.parent_path(); is_local_cluster(above))
     settings.hidden_paths.push_back(above);
   if (auto offered = resources_from_wire(options.info.resources())) {
+    if (auto both = settings.ports.intersected(offered->ports()); !both.empty())
+      logfmt::warn(
+        "a protected port is offered, so a tenant can request it port={}",
+        both.intervals().front().first);
     settings.ports = settings.ports.united(offered->ports());
     for (const auto& disk : sources_of(*offered))
       settings.disk_directories.emplace_back(disk_directory(disk.root));
