@@ -73,6 +73,13 @@ http_response metrics_answer(const discovery_machine& machine,
       machine.routes().disputed());
   add("sources_down", "Service frameworks that are not being followed.",
       std::ranges::count(machine.sources(), false, &source_state::is_live));
+  std::map<fact_source, size_t> roots;
+  for (const auto& entry : machine.verifiers())
+    ++roots[entry.second.source()];
+  add("master_watches_up", "Absent roots whose masters are watched instead.",
+      roots[fact_source::masters]);
+  add("master_watches_down", "Absent roots whose masters cannot be watched.",
+      roots[fact_source::interrupted] + roots[fact_source::lost]);
   add("catalog_age_seconds",
       "Since the catalog was last known to be current, or since the start.",
       std::chrono::duration<double>{now - oldest.heard_at}.count());

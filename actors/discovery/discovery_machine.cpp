@@ -243,7 +243,8 @@ void discovery_machine::take_master_update(const master_update& update,
                                            steady_time now) {
   if (absent_root(update.root) == nullptr)
     return;
-  verifiers_.at(update.root).take_placements(update.facts);
+  verifiers_.at(update.root)
+    .take_master_facts(update.facts, !update.is_lost, now);
   if (update.tenants)
     set_tenants(update.root, *update.tenants, now, true);
   if (has_catalog_)

@@ -121,6 +121,10 @@ public:
     return sources_;
   }
 
+  const std::map<size_t, catalog_verifier>& verifiers() const {
+    return verifiers_;
+  }
+
   const std::vector<output_state>& outputs() const {
     return outputs_;
   }

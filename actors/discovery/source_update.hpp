@@ -37,6 +37,8 @@ struct master_update {
   catalog::Facts facts;
   /// All of them, if a framework has changed.
   std::optional<catalog::Tenants> tenants;
+  /// The watch has ended, and nothing else is set.
+  bool is_lost = false;
 };
 
 /// A tenant's scheduler has a new address.

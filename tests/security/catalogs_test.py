@@ -154,12 +154,18 @@ class CatalogsTest(Balancers):
             self.await_server("new", "alpha.example")
             self.assertEqual(self.metric("refused_services"), 1)
             self.assertEqual(self.served_by("other.example"), {None})
+            self.stop_discovery()
+            self.start_discovery()
+            self.await_server("new", "alpha.example")
         eventually(lambda: self.metric("sources_down") == 0)
         self.await_server("new", "alpha.example")
 
     def test_a_new_tenant_is_followed_without_the_root(self):
         with self.root_away():
+            eventually(lambda: self.metric("master_watches_up") == 1)
             self.cluster.kill("master1")
+            eventually(lambda: self.metric("master_watches_down") == 1)
+            self.assertEqual(self.served_by("alpha.example"), {"alpha"})
             self.cluster.start("master1")
             eventually(lambda: self.tool(
                 "--tenant", "alpha", "app", "list").returncode == 0)
@@ -169,3 +175,4 @@ class CatalogsTest(Balancers):
             self.tokens["kid"] = self.create_token("--tenant", "alpha/kid")
             self.serve("kid", "web", VHOST="kid.example")
             self.await_server("kid", "kid.example")
+            self.assertEqual(self.metric("master_watches_down"), 0)

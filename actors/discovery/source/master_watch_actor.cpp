@@ -47,10 +47,22 @@ void dial_masters(watch_ptr self) {
     {.patience = ticket_timeout, .idle_timeout = std::chrono::seconds{1}});
 }
 
+void pass_master_update(watch_ptr self, master_update update) {
+  update.root = self->state.options.root;
+  // The owner is in this process and never blocks; waiting is the backpressure.
+  self->request(self->state.owner, caf::infinite, std::move(update))
+    .await([](caf::ok_atom) {});
+}
+
 /// Begins a new watch whenever the leader changes.
 void watch_leader(watch_ptr self) {
   auto& state = self->state;
-  if (!state.masters.follow() || !state.masters.to_leader())
+  if (!state.masters.follow())
+    return;
+  master_update lost;
+  lost.is_lost = true;
+  pass_master_update(self, std::move(lost));
+  if (!state.masters.to_leader())
     return;
   session::SchedulerToMaster body;
   auto& call = *body.add_calls();
@@ -73,14 +85,14 @@ void take_watch_event(watch_ptr self, const v1::scheduler::Event& event) {
   if (update->facts.is_complete())
     logfmt::info("watching placements at the masters tasks={}",
                  update->facts.tasks_size());
-  update->root = state.options.root;
-  // The owner is in this process and never blocks; waiting is the backpressure.
-  self->request(state.owner, caf::infinite, std::move(*update))
-    .await([](caf::ok_atom) {});
+  pass_master_update(self, std::move(*update));
 }
 
 caf::result<std::string> request_ticket(watch_ptr self,
                                         const std::string& role) {
+  // The source passes on no change while it waits.
+  if (!self->state.masters.to_leader())
+    return fail(errc::unreachable, "no leading master is reached");
   auto answer = self->make_response_promise<std::string>();
   session::ToolRequest request;
   request.mutable_check_token()->set_ticket_role(role);

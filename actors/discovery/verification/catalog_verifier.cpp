@@ -14,7 +14,7 @@ void catalog_verifier::take_facts(const catalog::Facts& facts) {
   outdated_.merge(claims_.take(facts));
   if (facts.is_complete()) {
     identity_ = {facts.masters(), facts.root_id()};
-    root_is_away_ = false;
+    source_ = fact_source::root;
     // The record may have claims of tenants that were removed meanwhile.
     for (const auto& name : claims_.review({}))
       services_.try_emplace(name);
@@ -32,6 +32,22 @@ void catalog_verifier::take_placements(const catalog::Facts& facts) {
     outdated_.insert(entry.first);
 }
 
+void catalog_verifier::take_master_facts(const catalog::Facts& facts,
+                                         bool is_watched, steady_time now) {
+  take_placements(facts);
+  if (is_watched)
+    set_source(fact_source::masters, now);
+  else if (source_ == fact_source::masters)
+    set_source(fact_source::interrupted, now);
+}
+
+void catalog_verifier::set_source(fact_source source, steady_time now) {
+  if (std::exchange(source_, source) == source)
+    return;
+  source_since_ = now;
+  note_change(instance_filter::root_topic);
+}
+
 void catalog_verifier::set_tenants(std::map<std::string, std::string> roles) {
   roles_ = std::move(roles);
   std::erase_if(live_, [this](const std::string& framework) {
@@ -43,8 +59,13 @@ void catalog_verifier::set_live(const std::string& framework, bool is_live,
                                 steady_time now) {
   if (framework == root_) {
     now_ = now;
-    if (std::exchange(root_is_away_, !is_live) == is_live)
-      note_change(instance_filter::root_topic);
+    if (is_live)
+      set_source(fact_source::root, now);
+    else if (source_ == fact_source::root)
+      set_source(fact_source::interrupted, now);
+    else if (source_ == fact_source::interrupted
+             && now - source_since_ >= longest_interruption)
+      set_source(fact_source::lost, now);
   } else if (!is_live) {
     live_.erase(framework);
   } else if (live_.insert(framework).second) {
@@ -74,10 +95,27 @@ void catalog_verifier::remember(const std::string& name,
   known = std::move(checked);
 }
 
+/// Also while the root seems live, since its death is noticed seconds later.
+void catalog_verifier::release_ended(const catalog::Service& before,
+                                     const service_ptr& listed) {
+  std::set<std::string_view> remaining;
+  if (listed)
+    for (const auto& one : listed->instances())
+      remaining.insert(one.id());
+  auto prefix
+    = instance_key_prefix(before.definition().tenant(), before.definition());
+  for (const auto& one : before.instances())
+    if (!remaining.contains(one.id()))
+      for (const auto& topic : placed_.release(prefix + one.id()))
+        note_change(topic);
+}
+
 service_ptr catalog_verifier::verify(const std::string& name,
                                      const service_ptr& listed,
                                      const service_ptr& before) {
   auto framework = name.substr(0, name.find('/'));
+  if (before)
+    release_ended(*before, listed);
   if (!listed) {
     claims_.remove(name,
                    live_.contains(framework) || !roles_.contains(framework));
@@ -93,8 +131,7 @@ service_ptr catalog_verifier::verify(const std::string& name,
   if (framework != root_)
     made->mutable_definition()->set_claimed_at(
       claims_.put(name, app, live_.contains(framework)));
-  instance_filter filter{placed_, root_is_away_, services_[name].deadlines,
-                         now_};
+  instance_filter filter{placed_, source_, services_[name].deadlines, now_};
   if (app.has_owner() && app.id().starts_with("/frameworks/")) {
     // A scheduler may run anywhere. Its address is never routed or probed.
     for (auto& one : *made->mutable_instances())

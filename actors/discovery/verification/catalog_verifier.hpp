@@ -17,6 +17,9 @@ struct root_identity {
 /// and tracks which must be checked again. No clock, no I/O.
 class catalog_verifier {
 public:
+  /// Longer than a failover of the masters; see fact_source.
+  static constexpr std::chrono::seconds longest_interruption{10};
+
   /// @param root The name of its framework.
   explicit catalog_verifier(std::string root) : root_(std::move(root)) {
     // nop
@@ -25,11 +28,20 @@ public:
   void take_facts(const catalog::Facts& facts);
 
   /// Takes only the tasks and agents, which the masters know too.
-  void take_placements(const catalog::Facts& facts);
+  /// @param is_watched False if no more will follow.
+  /// @pre The root is away.
+  void take_master_facts(const catalog::Facts& facts, bool is_watched,
+                         steady_time now);
+
+  fact_source source() const {
+    return source_;
+  }
 
   /// Null unless the root is away, and has named its masters.
   const root_identity* absent_root() const {
-    return root_is_away_ && !identity_.masters.empty() ? &identity_ : nullptr;
+    return source_ != fact_source::root && !identity_.masters.empty()
+             ? &identity_
+             : nullptr;
   }
 
   /// @param roles Of all its tenants, by the framework's name.
@@ -59,6 +71,9 @@ private:
     instance_filter::deadline_map deadlines;
   };
 
+  void take_placements(const catalog::Facts& facts);
+  void set_source(fact_source source, steady_time now);
+  void release_ended(const catalog::Service& before, const service_ptr& listed);
   void note_change(const std::string& topic);
   void remember(const std::string& name, checked_service checked);
 
@@ -67,8 +82,10 @@ private:
   std::map<std::string, std::string> roles_;
   std::set<std::string> live_;
   bool has_placements_ = false;
-  /// False between a snapshot and its stream, while the facts are fresh.
-  bool root_is_away_ = false;
+  /// The root also between a snapshot and its stream, while the facts are
+  /// fresh.
+  fact_source source_ = fact_source::root;
+  steady_time source_since_;
   /// Of the root's last update, which comes every 2 s.
   steady_time now_;
   placement_table placed_;

@@ -24,11 +24,15 @@ void hold_drains(catalog::Service& service, const instances_by_id& before) {
 
 } // namespace
 
+std::string instance_key_prefix(const std::string& tenant,
+                                const catalog::Definition& app) {
+  return app.has_owner() ? "" : tenant + " " + app.id() + " ";
+}
+
 void instance_filter::apply(catalog::Service& service,
                             const std::string& tenant,
                             const catalog::Service& before) {
-  const auto& app = service.definition();
-  auto prefix = app.has_owner() ? "" : tenant + " " + app.id() + " ";
+  auto prefix = instance_key_prefix(tenant, service.definition());
   if (tenant.empty()) {
     for (auto& one : *service.mutable_instances())
       check_administrators(prefix + one.id(), one);
@@ -109,10 +113,18 @@ bool instance_filter::check_address(const std::string& key,
   correct_agent_port(one, before);
   if (!runs)
     topics.insert({root_topic, one.host()});
-  return !has_lost_address(key, one, runs)
-         && (is_placed
-             || (before != nullptr && before->has_is_confirmed()
-                 && is_serving(*before) && is_in_grace(one)));
+  if (!has_lost_address(key, one, runs)
+      && (is_placed
+          || (before != nullptr && before->has_is_confirmed()
+              && is_serving(*before) && is_in_grace(one))))
+    return true;
+  if (source_ != fact_source::lost || !is_plausible(key, one, 0))
+    return false;
+  // No agent offers its address, so it gets no route and no name. It stays only
+  // to displace an unreachable instance.
+  one.set_state(catalog::Instance::STARTING);
+  one.clear_number();
+  return true;
 }
 
 /// @returns whether anything is left of the instance.
@@ -138,8 +150,23 @@ bool instance_filter::check_tenants(const std::string& key,
     else
       return false;
   }
+  if (source_ == fact_source::lost)
+    one.set_is_confirmed(true);
   correct_agent_port(one, before);
   return true;
+}
+
+/// Whether the masters may have placed it there since they were last heard.
+bool instance_filter::is_plausible(const std::string& key,
+                                   const catalog::Instance& one,
+                                   uint32_t port) {
+  if (source_ == fact_source::root || source_ == fact_source::masters)
+    return false;
+  const auto& host = one.host();
+  topics.insert({host, placement_table::endpoint(host, port)});
+  return one.state() != catalog::Instance::UNREACHABLE
+         && placed_.is_offered(host, port)
+         && !placed_.is_in_use(key, host, port, source_ != fact_source::lost);
 }
 
 /// For a port that is not confirmed. Port 0 stands for the host alone.
@@ -150,6 +177,8 @@ bool instance_filter::accepts(const std::string& key,
   topics.insert(root_topic);
   if (placed_.find(key, host, port) != nullptr)
     return !is_reused(key, host, port);
+  if (is_plausible(key, one, port))
+    return true;
   // What an older release has routed was never checked.
   return before != nullptr
          && (before->has_is_confirmed() || placed_.is_offered(host, port))
@@ -167,7 +196,7 @@ bool instance_filter::is_in_grace(const catalog::Instance& one) {
   // Only a connected agent tells the masters its tasks. Probes end an unlisted
   // instance.
   if (auto agents = placed_.agent_ports(one.host());
-      root_is_away_ || agents.empty() || agents.contains(0)
+      source_ != fact_source::root || agents.empty() || agents.contains(0)
       || one.is_unlisted())
     return true;
   auto until

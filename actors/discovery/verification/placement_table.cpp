@@ -53,6 +53,7 @@ void placement_table::take_task(const catalog::Facts::Task& task) {
     unindex(by_host_, old->second.host(), old->second);
     for (const auto& address : old->second.addresses())
       unindex(by_address_, address, old->second);
+    released_.erase(&old->second);
     tasks_.erase(old);
   }
   if (!task.has_host())
@@ -107,6 +108,23 @@ bool placement_table::is_anothers(const std::string& key,
   return std::ranges::any_of(indexed(by_host_, host), [&](const auto* task) {
     return !task->is_unreachable() && contains_port(task->ports(), port)
            && task->instance() != key;
+  });
+}
+
+std::set<std::string> placement_table::release(const std::string& key) {
+  std::set<std::string> topics;
+  for (const auto* task : indexed(by_instance_, key))
+    if (released_.insert(task).second)
+      add_topics(*task, topics);
+  return topics;
+}
+
+bool placement_table::is_in_use(const std::string& key, const std::string& host,
+                                uint32_t port, bool counts_unreachable) const {
+  return std::ranges::any_of(indexed(by_host_, host), [&](const auto* task) {
+    return contains_port(task->ports(), port) && task->instance() != key
+           && !released_.contains(task)
+           && (counts_unreachable || !task->is_unreachable());
   });
 }
 

@@ -34,6 +34,14 @@ public:
   bool is_anothers(const std::string& key, const std::string& host,
                    uint32_t port) const;
 
+  /// Notes that its own scheduler has dropped an instance.
+  /// @returns the changed topics.
+  std::set<std::string> release(const std::string& key);
+
+  /// Whether a task of another instance has the port, and was not released.
+  bool is_in_use(const std::string& key, const std::string& host, uint32_t port,
+                 bool counts_unreachable) const;
+
   /// The tasks that have an address on a named network.
   const std::set<const catalog::Facts::Task*>&
   holders_of(const std::string& address) const;
@@ -57,6 +65,7 @@ private:
   index<catalog::Facts::Task> by_host_;
   index<catalog::Facts::Task> by_address_;
   index<catalog::Facts::Agent> agents_by_host_;
+  std::set<const catalog::Facts::Task*> released_;
 };
 
 } // namespace agora::discovery

@@ -118,6 +118,11 @@ protected:
     return all;
   }
 
+  void pass_interruption() {
+    clock += catalog_verifier::longest_interruption;
+    deliver({}, false);
+  }
+
   void pass_grace_period() {
     clock += instance_filter::grace_period;
     deliver({});
@@ -268,6 +273,8 @@ TEST_F(VerificationTest, DrainWaitsForEveryPortOfTheSuccessor) {
 
 TEST_F(VerificationTest, WithoutTheRootOnlyPlacedPortsAreRouted) {
   deliver({}, false);
+  tell_as_masters("");
+  pass_interruption();
   list("a", "false", 101);
   list("a", "far", 100, instance::READY, "new");
   EXPECT_THAT(routed("a"), IsEmpty());
@@ -276,6 +283,47 @@ TEST_F(VerificationTest, WithoutTheRootOnlyPlacedPortsAreRouted) {
   EXPECT_THAT(routed("a"), ElementsAre("new:100"));
   restart();
   EXPECT_THAT(routed("a"), ElementsAre("new:100"));
+}
+
+TEST_F(VerificationTest, WithoutRootAndMastersFreePortsAreRouted) {
+  tell_facts(task("a", "1", 100));
+  list("a", "1", 100);
+  deliver({}, false);
+  list("b", "reused", 100);
+  list("b", "free", 101);
+  list("b", "ssh", 22);
+  list("b", "far", 102, instance::READY, "elsewhere");
+  EXPECT_THAT(routed("b"), ElementsAre("h:101"));
+  pass_interruption();
+  EXPECT_THAT(routed("b"), ElementsAre("h:101"));
+  tell("a", parsed<catalog::Change>("id: '/web' removed: true"));
+  deliver({}, false);
+  EXPECT_THAT(routed("b"), ElementsAre("h:100", "h:101"));
+  connect_root("has_placements: true " + task("b", "free", 101));
+  pass_grace_period();
+  EXPECT_THAT(routed("b"), ElementsAre("h:101"));
+}
+
+TEST_F(VerificationTest, OnlyLongWithoutMastersACatalogTellsOfReuse) {
+  tell_facts(
+    task("a", "1", 100, "is_unreachable: true")
+    + task("ab", "1", 101, "addresses: '10.1.0.1' is_unreachable: true"));
+  list("a", "1", 100, instance::UNREACHABLE);
+  list_at("ab", "1", "10.1.0.1", instance::UNREACHABLE);
+  deliver({}, false);
+  tell_as_masters("");
+  list("b", "1", 100);
+  list_at("b", "2", "10.1.0.1");
+  pass_interruption();
+  machine.take_master_update({0, {}, {}, true}, clock);
+  deliver({}, false);
+  EXPECT_THAT(routed("a"), ElementsAre("h:100"));
+  EXPECT_THAT(routed("ab"), ElementsAre("10.1.0.1:80"));
+  EXPECT_THAT(routed("b"), IsEmpty());
+  pass_interruption();
+  EXPECT_THAT(routed("a"), IsEmpty());
+  EXPECT_THAT(routed("ab"), IsEmpty());
+  EXPECT_THAT(routed("b"), ElementsAre("h:100"));
 }
 
 TEST_F(VerificationTest, RestoredMastersTakeNoRouteAndNoDateAway) {
