@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/container/container_config.hpp"
+#include "runtime/isolation/disk_usage.hpp"
 #include "runtime/process/image_defaults.hpp"
 #include "runtime/process/isolation_spec.hpp"
 
@@ -92,9 +93,16 @@ public:
                           v1::ResourceStatistics& out)
     = 0;
 
+  /// Adds the deleted files that a container keeps from being freed.
+  virtual void find_deleted(const container_id& container,
+                            const std::filesystem::path& sandbox,
+                            deleted_files& into)
+    = 0;
+
   /// The bytes in `directory`, and in the root of `container` if one is named.
   virtual uint64_t disk_usage(const std::filesystem::path& directory,
-                              const container_id& container)
+                              const container_id& container,
+                              const deleted_files& deleted)
     = 0;
 };
 

@@ -225,11 +225,15 @@ void cgroups::read_usage(const std::string& key,
   }
   const auto* tracker = has("unified") ? "unified" : "pids";
   if (auto members = read(tracker, key, "cgroup.procs"); !members.empty()) {
-    auto threads
-      = read(tracker, key, has("unified") ? "cgroup.threads" : "tasks");
     out.set_processes(static_cast<uint32_t>(std::ranges::count(members, '\n')));
-    out.set_threads(static_cast<uint32_t>(std::ranges::count(threads, '\n')));
+    out.set_threads(static_cast<uint32_t>(threads_of(key).size()));
   }
+}
+
+std::vector<std::string> cgroups::threads_of(const std::string& key) const {
+  return split_words(has("unified") ? read("unified", key, "cgroup.threads")
+                                    : read("pids", key, "tasks"),
+                     "\n");
 }
 
 bool cgroups::destroy(const std::string& key) const {

@@ -61,6 +61,9 @@ public:
   /// Sets the fields that the host can tell.
   void read_usage(const std::string& key, v1::ResourceStatistics& out) const;
 
+  /// The ids of its threads, with those of nested containers.
+  std::vector<std::string> threads_of(const std::string& key) const;
+
   /// See destroy_cgroup.
   bool destroy(const std::string& key) const;
 

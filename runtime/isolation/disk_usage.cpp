@@ -18,6 +18,7 @@ struct usage_scan {
   static constexpr int depth_limit = 512;
   static constexpr uint64_t too_deep = uint64_t{1} << 60;
 
+  const deleted_files* deleted = nullptr;
   uint64_t bytes = 0;
   dev_t device = 0;
   std::unordered_set<ino_t> linked;
@@ -37,6 +38,10 @@ struct usage_scan {
     bytes |= depth > depth_limit ? too_deep : 0;
     if (!is_directory || bytes >= too_deep)
       return;
+    if (auto held = deleted->find({device, info.st_ino});
+        held != deleted->end())
+      for (const auto& file : held->second)
+        bytes += file.second;
     auto* entries = ::fdopendir(
       ::openat(parent, name, O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
     if (entries == nullptr)
@@ -52,8 +57,10 @@ struct usage_scan {
 
 } // namespace
 
-uint64_t disk_usage(const std::filesystem::path& directory) {
+uint64_t disk_usage(const std::filesystem::path& directory,
+                    const deleted_files& deleted) {
   usage_scan scan;
+  scan.deleted = &deleted;
   scan.add(AT_FDCWD, directory.c_str(), 0);
   return scan.bytes;
 }

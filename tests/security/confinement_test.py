@@ -257,6 +257,23 @@ class ConfinementTest(ConfinedTenantsTest):
             "exec sleep 60",
         )
 
+    def test_a_deleted_file_in_an_image_counts_as_disk(self):
+        self.need("images")
+        self.need("userns")
+        layout = self.cluster.directory / "filler"
+        image = write_layout(layout, [])
+        self.agora("tenant", "create", "filler", "--limit", "disk:10")
+        self.agora(
+            *("policy", "set", "filler", "--user-namespace"),
+            *("--users", "nobody", "--host-paths", f"{layout}:ro"),
+        )
+        self.assertFails(
+            "exceeded its disk limit of 3 MiB",
+            *("--tenant", "filler", "run", "--disk", "3MiB", "--image", image),
+            *("--", "sh", "-c"),
+            "exec >/big; rm /big; head -c 4000000 /dev/zero; exec sleep 30",
+        )
+
     def test_another_users_program_in_tmp_stays_hidden(self):
         program = shutil.copy("/bin/true", self.cluster.directory)
         self.as_tenant("alpha", "run", "--", program)

@@ -6,6 +6,7 @@ import base64
 import contextlib
 import json
 import os
+import shlex
 import subprocess
 import unittest
 
@@ -17,6 +18,17 @@ from two_tenants import TwoTenantsTest
 needs_cgroups = unittest.skipUnless(IS_ROOT, "memory limits need root")
 FIXTURES = os.path.dirname(__file__) + "/../compatibility/leftovers"
 SLEEP = "exec sleep 600"
+
+# Python's own mmap would keep a descriptor.
+MAP_DELETED = """
+import ctypes, os, time
+file = os.open(".", os.O_TMPFILE | os.O_RDWR)
+ctypes.CDLL(None).mmap(None, 4096, 1, 1, file, None)
+os.write(file, bytes(2 << 20))
+os.close(file)
+os.write(os.open("/tmp", os.O_TMPFILE | os.O_RDWR), bytes(2 << 20))
+time.sleep(30)
+"""
 
 
 def hold(mib, seconds=600):
@@ -134,6 +146,23 @@ class PoliciesTest(TwoTenantsTest):
         eventually(lambda: len(self.files("pair")) == 1)
         self.assertTrue(self.files("free"))
         self.assertTrue(self.cluster.metric("master/disk_quota_reclaims"))
+
+    @needs_cgroups
+    def test_deleted_files_count_while_they_are_open_or_mapped(self):
+        command = f"/usr/bin/python3 -Sc {shlex.quote(MAP_DELETED)}"
+        ended = self.shell("alpha", command, "--disk", "3MiB")
+        self.assertIn("disk limit of 3 MiB", ended.stderr)
+
+    @needs_cgroups
+    def test_a_deleted_file_counts_once_and_for_its_volume(self):
+        volume = {"containerPath": "v", "mode": "RW", "persistent": {"size": 4}}
+        command = f"exec 3>v/x 4>&3; rm v/x; fallocate -l 6M /dev/fd/3; {SLEEP}"
+        held = app("/held", command, disk=2, container={"volumes": [volume]})
+        self.deploy("alpha", held, wait=False)
+        self.assertRegex(
+            self.await_failure("alpha", "/held"),
+            "volume v exceeded its size of 4 MiB, with [67]",
+        )
 
     def test_a_retained_volume_stays_until_it_is_purged(self):
         volume = {"containerPath": "v", "mode": "RW"}

@@ -90,6 +90,19 @@ std::vector<disk_scan> disks_to_scan(containerizer_ptr self,
   return all;
 }
 
+/// The sandboxes of the containers in `disks` that have a quota. Others keep
+/// Mesos' rule, which counts no deleted file.
+std::map<container_id, std::filesystem::path>
+containers_under_quota(containerizer_ptr self,
+                       const std::vector<disk_scan>& disks) {
+  std::map<container_id, std::filesystem::path> all;
+  for (const auto& scan : disks)
+    if (const auto& what = self->state.containers.at(scan.container).what;
+        what.config->confinement.has_disk_role())
+      all[scan.container] = what.sandbox;
+  return all;
+}
+
 /// Under a quota, a pod's shared files count once: they fill what its
 /// containers leave of their requests, and one container takes the rest, if
 /// possible one without `disk`.
@@ -108,19 +121,21 @@ void add_shared_files(const std::vector<disk_scan*>& pod, uint64_t bytes) {
   std::ranges::min(pod, {}, &disk_scan::limit)->used += bytes;
 }
 
-void measure_disks(std::vector<disk_scan>& disks,
+void measure_disks(std::vector<disk_scan>& disks, const deleted_files& deleted,
                    const std::filesystem::path& work_dir,
                    container_host& host) {
   std::map<std::string, std::vector<disk_scan*>> pods;
   for (auto& scan : disks) {
     scan.used = host.disk_usage(
-      scan.directory, scan.volume.empty() ? scan.container : container_id{});
+      scan.directory, scan.volume.empty() ? scan.container : container_id{},
+      deleted);
     if (scan.config && !scan.config->group.empty())
       pods[scan.config->group].push_back(&scan);
   }
   for (const auto& [group, pod] : pods)
     add_shared_files(
-      pod, host.disk_usage(group_directory(work_dir, group) / "files", {}));
+      pod,
+      host.disk_usage(group_directory(work_dir, group) / "files", {}, deleted));
 }
 
 void enforce(containerizer_ptr self, const disk_scan& scan,
@@ -233,14 +248,19 @@ void scan_disk(containerizer_ptr self, const std::filesystem::path& link) {
       enforce_lowered_memory(self, which.what);
   auto& leftovers
     = link.empty() ? state.leftovers : state.disks.at(link).leftovers;
+  auto wanted = disks_to_scan(self, link);
   on_slow_thread(
     self, link.empty() ? disk_job{} : disk_chore(link, "scan"),
-    [wanted = disks_to_scan(self, link), known = leftovers.begin_scan(link),
-     work_dir
-     = state.options.work_dir](container_host& host) -> result<scan_results> {
+    [wanted, limited = containers_under_quota(self, wanted),
+     known = leftovers.begin_scan(link), work_dir = state.options.work_dir](
+      container_host& host) -> result<scan_results> {
       scan_results found{wanted,
                          leftover_table::measure(known, work_dir, host)};
-      measure_disks(found.disks, work_dir, host);
+      // First, so that a file deleted meanwhile does not count twice.
+      deleted_files deleted;
+      for (const auto& [container, sandbox] : limited)
+        host.find_deleted(container, sandbox, deleted);
+      measure_disks(found.disks, deleted, work_dir, host);
       return found;
     },
     [self, link, &leftovers,
@@ -338,7 +358,7 @@ void find_overfull_volumes(containerizer_ptr self, const container_id& id) {
      host = self->state.options.host] {
       // Up to twice the size, a task gets the chance to delete the excess.
       for (const auto& scan : wanted)
-        if (host->disk_usage(scan.directory, {}) / 2 > scan.limit) {
+        if (host->disk_usage(scan.directory, {}, {}) / 2 > scan.limit) {
           logfmt::warn("overfull volume mounted read-only path={}",
                        scan.directory.string());
           found->insert(scan.directory);

@@ -83,7 +83,7 @@ leftover_table::use_map_ptr leftover_table::measure(const scan& wanted,
                                                     container_host& host) {
   auto known = wanted.known ? *wanted.known : labelled_sandboxes(work_dir);
   for (auto [path, one] : wanted.added) {
-    one.set_bytes(host.disk_usage(path, {}));
+    one.set_bytes(host.disk_usage(path, {}, {}));
     if (std::error_code ignored;
         known.size() >= sandboxes_limit / (is_small_sandbox(one) ? 2 : 1))
       fs::remove(sandbox_labels(work_dir) / path.filename(), ignored);
@@ -99,7 +99,7 @@ leftover_table::use_map_ptr leftover_table::measure(const scan& wanted,
   }
   for (auto& [path, one] : known)
     if (!one.has_bytes())
-      one.set_bytes(host.disk_usage(path, {}));
+      one.set_bytes(host.disk_usage(path, {}, {}));
   std::erase_if(known, [&](const auto& entry) {
     std::error_code ignored;
     auto is_gone = !fs::exists(entry.first, ignored);

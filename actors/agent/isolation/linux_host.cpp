@@ -4,6 +4,7 @@
 
 #include "actors/agent/isolation/confinement.hpp"
 #include "actors/agent/isolation/container_groups.hpp"
+#include "actors/agent/isolation/deleted_files.hpp"
 #include "actors/agent/isolation/host_probe.hpp"
 #include "actors/agent/isolation/image_conventions.hpp"
 #include "actors/agent/isolation/isolation_planner.hpp"
@@ -13,7 +14,6 @@
 #include "actors/agent/sandbox/volume_files.hpp"
 #include "actors/container/container_secrets.hpp"
 #include "runtime/base/directories.hpp"
-#include "runtime/isolation/disk_usage.hpp"
 #include "runtime/isolation/host_files.hpp"
 #include "runtime/isolation/image_cache.hpp"
 #include "runtime/isolation/image_config.hpp"
@@ -299,13 +299,22 @@ public:
     planner_.facts().cgroups.read_usage(container.text(), out);
   }
 
-  uint64_t disk_usage(const fs::path& directory,
-                      const container_id& container) override {
-    auto bytes = agora::disk_usage(directory);
+  void find_deleted(const container_id& container, const fs::path& sandbox,
+                    deleted_files& into) override {
+    std::error_code ignored;
+    add_deleted_files(
+      planner_.facts().cgroups.threads_of(container.text()), sandbox,
+      fs::exists(directory_of(container) / "upper", ignored), into);
+  }
+
+  uint64_t disk_usage(const fs::path& directory, const container_id& container,
+                      const deleted_files& deleted) override {
+    auto bytes = agora::disk_usage(directory, deleted);
     if (container.empty())
       return bytes;
     for (size_t i = 0; i < planner_.facts().view.temporary.size(); ++i)
-      bytes += agora::disk_usage(directory_of(container) / temporary_name(i));
+      bytes += agora::disk_usage(directory_of(container) / temporary_name(i),
+                                 deleted);
     for (const auto* part : {"upper", "hostname", "hosts", "resolv.conf"})
       bytes += agora::disk_usage(directory_of(container) / part);
     return bytes;

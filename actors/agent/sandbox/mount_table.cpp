@@ -52,6 +52,11 @@ mount_table::entry mount_table::find(const fs::path& path) const {
   return found;
 }
 
+fs::path mount_table::target_of(const std::string& id) const {
+  auto found = std::ranges::find(entries_, id, &entry::id);
+  return found != entries_.end() ? found->target : fs::path{};
+}
+
 bool is_at_or_below(const fs::path& path, const fs::path& base) {
   return std::mismatch(base.begin(), base.end(), path.begin(), path.end()).first
          == base.end();

@@ -26,6 +26,9 @@ public:
   /// The mount that a canonical path leads to; all empty if there is none.
   entry find(const std::filesystem::path& path) const;
 
+  /// Where the mount with this id is; empty if there is none.
+  std::filesystem::path target_of(const std::string& id) const;
+
 private:
   std::vector<entry> entries_;
 };
