@@ -69,8 +69,13 @@ void disk_cover::apply(const fs::path& link,
     const mount_table seen{read_small_file(proc_file(task, "mountinfo"))};
     // Only a task with mounts of its own has the root disk's volumes covered.
     if (seen.find(volumes).device != host.find(volumes).device
-        && seen.find(directory).device == disk.device)
-      cover_for_task(task, directory);
+        && seen.find(directory).device == disk.device) {
+      try {
+        cover_for_task(task, directory);
+      } catch (const std::system_error&) {
+        done_.erase(to_string(task)); // No thread now; the next call retries.
+      }
+    }
   }
 }
 

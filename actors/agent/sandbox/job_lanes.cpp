@@ -6,7 +6,7 @@
 #include <list>
 #include <mutex>
 #include <set>
-#include <thread>
+#include <system_error>
 #include <utility>
 
 namespace agora {
@@ -27,9 +27,13 @@ struct job_lanes::queue : std::enable_shared_from_this<queue> {
         passed_keys.insert(at++->key);
         continue;
       }
+      try {
+        std::thread{&queue::run, shared_from_this(), *at}.detach();
+      } catch (const std::system_error&) {
+        return;
+      }
       busy_keys.insert(at->key);
       busy_lanes.insert(at->lane);
-      std::thread{&queue::run, shared_from_this(), std::move(*at)}.detach();
       at = waiting.erase(at);
     }
   }
@@ -43,6 +47,16 @@ struct job_lanes::queue : std::enable_shared_from_this<queue> {
     job_ended.notify_all();
   }
 
+  void retry_until_closed() {
+    constexpr std::chrono::milliseconds retry_interval{500};
+    std::unique_lock lock{mutex};
+    while (!job_ended.wait_for(lock, retry_interval, [this] {
+      return is_closed;
+    }))
+      start_ready_jobs();
+  }
+
+  bool is_closed = false;
   std::mutex mutex;
   std::condition_variable job_ended;
   std::list<entry> waiting;
@@ -50,7 +64,9 @@ struct job_lanes::queue : std::enable_shared_from_this<queue> {
   std::multiset<std::string> busy_lanes;
 };
 
-job_lanes::job_lanes() : queue_(std::make_shared<queue>()) {
+job_lanes::job_lanes()
+  : queue_(std::make_shared<queue>()),
+    retrier_(&queue::retry_until_closed, queue_) {
   // nop
 }
 
@@ -58,9 +74,13 @@ job_lanes::~job_lanes() {
   constexpr std::chrono::seconds grace_period{2};
   std::unique_lock lock{queue_->mutex};
   queue_->waiting.clear();
+  queue_->is_closed = true;
+  queue_->job_ended.notify_all();
   queue_->job_ended.wait_for(lock, grace_period, [this] {
     return queue_->busy_keys.empty();
   });
+  lock.unlock();
+  retrier_.join();
 }
 
 bool job_lanes::post(std::string lane, std::string key,

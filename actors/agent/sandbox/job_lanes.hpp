@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <thread>
 
 namespace agora {
 
@@ -31,6 +32,8 @@ private:
   struct queue;
 
   std::shared_ptr<queue> queue_;
+  /// Starts the jobs for which the host had no thread to spare.
+  std::thread retrier_;
 };
 
 } // namespace agora

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include <future>
+#include <pthread.h>
 
 namespace agora {
 namespace {
@@ -33,6 +34,29 @@ TEST(JobLanesTest, AFullLaneHoldsUpOnlyTheJobsWithItsKeys) {
   });
   done.get_future().wait();
   EXPECT_EQ(order, "other add delete");
+}
+
+TEST(JobLanesTest, AJobWaitsWhileNoThreadCanBeCreated) {
+  std::promise<void> done;
+  job_lanes lanes;
+  pthread_attr_t defaults;
+  size_t usual = 0;
+  ::pthread_getattr_default_np(&defaults);
+  ::pthread_attr_getstacksize(&defaults, &usual);
+  auto set_stack_bytes = [&](size_t bytes) {
+    ::pthread_attr_setstacksize(&defaults, bytes);
+    ::pthread_setattr_default_np(&defaults);
+  };
+  set_stack_bytes(size_t{1} << 60);
+  EXPECT_TRUE(lanes.post("disk", "volume", [&] {
+    done.set_value();
+  }));
+  auto ended = done.get_future();
+  EXPECT_EQ(ended.wait_for(std::chrono::seconds{0}),
+            std::future_status::timeout);
+  set_stack_bytes(usual);
+  ::pthread_attr_destroy(&defaults);
+  ended.wait();
 }
 
 TEST(MountTableTest, FindsTheMountThatIsOnTop) {
