@@ -41,7 +41,23 @@ class ApiTest(JobsTest):
         self.cluster.agora("teardown", "services-jobs")
         eventually(lambda: api.get("/agora/jobs")["jobs"] == [])
         self.assertNotIn("starting a new one", self.cluster.log("services"))
+        # A change is answered once all earlier writes are durable.
+        api.call("DELETE", "/v2/apps/none", expect=404)
         self.assertEqual(self.cluster.stop("services"), 0)
+        self.cluster.start("services")
+        self.assertEqual(api.get("/agora/jobs")["jobs"], [])
+        self.assertEqual(self.frameworks(), ["services"])
+
+    def test_a_teardown_leaves_no_job_without_a_scheduler(self):
+        self.start()
+        self.api.deploy(job("/a"))
+        self.cluster.agora("teardown", "services-jobs")
+        self.api.deploy(job("/b"))
+        self.cluster.kill("services")
+        self.cluster.agora("teardown", "services", check=False)
+        self.assertEqual(self.frameworks(), ["services", "services-jobs"])
+        self.cluster.agora("teardown", "services", "--recursive")
+        self.assertEqual(self.frameworks(), [])
 
     def test_a_retry_repeats_only_what_failed_also_through_the_web_ui(self):
         self.start()

@@ -105,6 +105,8 @@ class TenantJobsTest(TwoTenantsTest):
         api = self.jobs("v1/gone")
         api.deploy(job("/sleeper", "exec sleep 600"))
         api.await_start(api.start("/sleeper"))
+        self.assertIn('"v1.gone._jobs"',
+                      json.dumps(self.cluster.get("/frameworks")))
         self.assertFails("teardown", "framework", "remove", "v1/gone/_jobs")
         self.assertFails("--recursive", "tenant", "remove", "v1/gone")
         self.agora("tenant", "remove", "v1/gone", "--recursive")

@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/job/api/job_api.hpp"
 #include "actors/frameworks/job/chronos/chronos_routes.hpp"
+#include "actors/frameworks/job/framework_key.hpp"
 #include "actors/frameworks/job/metronome/metronome_routes.hpp"
 
 namespace agora::jobs {
@@ -11,8 +12,9 @@ namespace agora::jobs {
 kit::host_options job_host_options(kit::node_description node,
                                    const service::task_scope& scope) {
   using capability = v1::FrameworkInfo::Capability;
-  auto key = "jobs:" + node.name;
-  node.name += "-jobs";
+  auto key = framework_key_for(node.name);
+  // The tenant "data-jobs" may exist beside the tenant "data".
+  node.name += scope.path.empty() ? "-jobs" : "._jobs";
   auto driver = kit::host_driver_options(key, node);
   for (auto type : {capability::PARTITION_AWARE, capability::DRAIN_AWARE,
                     capability::REGION_AWARE, capability::TASK_KILLING_STATE,

@@ -56,4 +56,14 @@ void companion_record::create() {
   });
 }
 
+void companion_record::driver_ended(const status& reason) {
+  // The master's ERROR has no code, so only its text tells a teardown from a
+  // takeover. The end of a child is reported instead.
+  if (!child_.role().empty() || code_of(reason) != errc::conflict
+      || text_of(reason).find(" has ended") == std::string::npos)
+    return;
+  state_ = presence::absent;
+  commits_.write(key_, std::nullopt);
+}
+
 } // namespace agora::kit

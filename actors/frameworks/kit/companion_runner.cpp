@@ -88,6 +88,7 @@ void companion_runner::ended(const status& reason) {
                options_->name, why);
   driver_ = nullptr;
   gate_.close(why);
+  record_.driver_ended(reason);
   self_->send(self_, caf::flush_atom::value);
 }
 

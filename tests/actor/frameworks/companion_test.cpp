@@ -102,6 +102,18 @@ TEST(Companion, FailureShowsInAnswersAndMetrics) {
               testing::MatchesRegex("own 1.*agora_counter_up 0\n"));
 }
 
+TEST(Companion, OnlyATeardownErasesTheRecord) {
+  companion_owner owner;
+  ASSERT_TRUE(owner.record.load("companion/counter"));
+  owner.record.driver_ended({});
+  owner.record.driver_ended(fail(errc::conflict, "Framework failed over"));
+  owner.record.driver_ended(fail(errc::shutting_down, "the driver has ended"));
+  EXPECT_EQ(owner.record.state(), presence::present);
+  owner.record.driver_ended(fail(errc::conflict, "framework f has ended"));
+  EXPECT_EQ(owner.record.state(), presence::absent);
+  EXPECT_FALSE(owner.next_commit().writes.at("companion/counter").has_value());
+}
+
 TEST(Companion, TenantAsksEachLeaderUntilOneDecides) {
   companion_owner owner{"search"};
   auto read = owner.ask("GET");

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/change_commands.hpp"
 
+#include "actors/frameworks/job/framework_key.hpp"
+#include "actors/frameworks/service/framework_key.hpp"
 #include "runtime/base/utf8.hpp"
 #include "tools/agora/client/cluster_client.hpp"
 #include "tools/agora/client/lookup.hpp"
@@ -20,6 +22,15 @@ tool_exit change(const tool_settings& settings, cluster_client& cluster,
     return report(answer.error());
   return settings.json() ? print_json(answer->done())
                          : print_text(printable(done) + "\n");
+}
+
+/// The job framework that has no scheduler once `owner` has ended, or null.
+/// To the master the two are unrelated, unless `owner` is managed.
+const session::FrameworkSummary* job_framework_beside(const session::FrameworkSummary& owner, const session::FrameworkList& all) {
+  if (!owner.key().starts_with(service::framework_key_prefix) || owner.state() == "ended")
+    return nullptr;
+  auto found = std::ranges::find(all.frameworks(), jobs::framework_key_for(owner.key().substr(service::framework_key_prefix.size())), &session::FrameworkSummary::key);
+  return found != all.frameworks().end() ? &*found : nullptr;
 }
 
 } // namespace
@@ -43,8 +54,11 @@ tool_exit teardown_framework(const tool_settings& settings,
   auto all = found ? living_frameworks(cluster) : found.error();
   if (!all)
     return report(all.error());
-  if (auto subtree = subtree_of(*all, found->info().id().value());
-      subtree.frameworks_size() > 1
+  auto subtree = subtree_of(*all, found->info().id().value());
+  const auto* companion = job_framework_beside(*found, *all);
+  if (companion != nullptr)
+    *subtree.add_frameworks() = *companion;
+  if (subtree.frameworks_size() > 1
       || (subtree.frameworks_size() == 1 && is_tenant(*found)))
     if (auto refused = announce_removal(settings, subtree, recursive))
       return report(refused);
@@ -54,6 +68,12 @@ tool_exit teardown_framework(const tool_settings& settings,
     return report(refused);
   session::ToolRequest request;
   request.mutable_teardown_framework()->set_recursive(recursive);
+  // It goes first, so that an interrupted command leaves no jobs unscheduled.
+  if (companion != nullptr) {
+    *request.mutable_teardown_framework()->mutable_framework_id() = companion->info().id();
+    if (auto answer = cluster.ask(request); !answer)
+      return report(answer.error());
+  }
   *request.mutable_teardown_framework()->mutable_framework_id()
     = found->info().id();
   return change(settings, cluster, std::move(request),
