@@ -76,6 +76,14 @@ class TenantJobsTest(TwoTenantsTest):
         env = {f"V{i}": "x" for i in range(240)}
         jobs = [job(f"/j{i}", env=env) for i in range(400)]
         self.jobs("alpha").call("PUT", "/agora/jobs?dryRun=true", jobs, 413)
+        self.agora("tenant", "create", "v1/roomy", "--scheduler-mem", "512")
+        for tenant, body, status in (
+            ("alpha", [{"id": "a", "env": env}] * 1700, 413),
+            ("alpha", [{"id": "a"}] * 60_000, 413),
+            ("alpha", [{"id": "a", "user": '",' * 700_000}], 422),
+            ("v1/roomy", [{"id": "a"}] * 60_000, 422),
+        ):
+            self.jobs(tenant).call("PUT", "/v2/apps", body, status)
 
     def test_a_run_waits_for_quota_across_a_restart(self):
         alpha = self.jobs("alpha")

@@ -13,6 +13,7 @@
 #include "runtime/validation/network_options.hpp"
 #include "tools/agorad/child.hpp"
 #include "tools/agorad/host_directory.hpp"
+#include "tools/agorad/request_memory.hpp"
 #include "tools/agorad/security/secure_start.hpp"
 #include "tools/agorad/software.hpp"
 
@@ -112,6 +113,22 @@ std::shared_ptr<const kit::companion_options> job_companion(
     kit::companion_options{"jobs", std::move(host), spawn});
 }
 
+/// @param memory Of this process, if it is limited.
+auto serve_scheduler(bound_socket& listener, http_server_options options,
+                     const std::shared_ptr<kit::scheduler_keeper>& keeper,
+                     std::optional<size_t> memory) {
+  if (memory)
+    options.total_body_bytes = std::min(options.total_body_bytes, *memory / 2);
+  return http_server::start(
+    listener.socket.take(), options,
+    [keeper, memory](http_request request, http_reply_ptr reply) {
+      if (auto refusal
+          = memory ? refuse_oversized(request.body, *memory) : std::nullopt)
+        return reply->send(std::move(*refusal));
+      keeper->deliver(std::move(request), std::move(reply));
+    });
+}
+
 result<running_node> start_services(services_node_settings settings,
                                     caf::actor_system& system,
                                     node_control& control) {
@@ -157,11 +174,9 @@ result<running_node> start_services(services_node_settings settings,
   options.any_host = !is_loopback(listen.host);
   options.host_names = {advertised.host};
   options.guard = node.guard;
-  auto started = http_server::start(
-    listener->socket.take(), options,
-    [keeper](http_request request, http_reply_ptr reply) {
-      keeper->deliver(std::move(request), std::move(reply));
-    });
+  auto started = serve_scheduler(*listener, options, keeper,
+                                 framework.driver.managed ? scheduler_memory()
+                                                          : std::nullopt);
   if (!started)
     return started.error();
   logfmt::info("services up listen={} name={}",
