@@ -106,3 +106,7 @@ class ChronosTest(JobsTest):
             self.assertRegex(answer["message"], f"^/{key}[:(]")
         self.assertRaises(chronos.ChronosAPIError, self.client.delete, "native")
         self.assertEqual(self.client.list(), [listed])
+        for key in "executorFlags", "taskInfoData":
+            answer = self.api.send("POST", "/scheduler/iso8601",
+                                   chronos_job("data", **{key: "x"}))
+            self.assertIn(key, answer.getheader("Agora-Warning"))

@@ -24,6 +24,8 @@ class FailoverTest(JobsTest):
         self.deploy_chain()
         run = standby.start("/first", "key")
         standby.await_start(run)
+        for path in "/leader", "/v1/leader":
+            self.assertEqual(standby.get(path), {"leader": self.services})
         cluster.kill("services")
         self.assertEqual(standby.start("/first", "key"), run)
         cluster.kill(cluster.leader())

@@ -94,6 +94,9 @@ class MetronomeTest(JobsTest):
         self.assertEqual(child["historySummary"], {
             "successCount": 0, "failureCount": 1, "lastSuccessAt": None,
             "lastFailureAt": failed["finishedAt"]})
+        counters = self.api.get("/v1/metrics")["counters"]
+        self.assertEqual(counters["agora_jobs_runs_ended_failed_total"],
+                         {"count": 1})
 
     def test_every_key_is_kept_and_every_mistake_is_located(self):
         self.api.call("POST", "/v1/jobs", FULL_METRONOME_JOB, 201)

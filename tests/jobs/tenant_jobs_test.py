@@ -71,6 +71,20 @@ class TenantJobsTest(TwoTenantsTest):
         client.add(chronos_job("A #1", scheduleTimeZone="Asia/Tokyo"))
         self.assertIn("+09:00", client.list()[0]["schedule"])
         client.delete("A #1")
+        for target in "/v1/jobs/old", "/agora/jobs/A__1":
+            self.await_audit(action="deploy_jobs", role="v1", target=target)
+
+    def test_a_tenant_may_be_named_like_a_route_of_the_old_apis(self):
+        for path, prefix in ("v1/v1", "v1.v1"), ("v1/info", "v1/info"):
+            self.agora("tenant", "create", path)
+            info = self.jobs(path).get("/v2/info")
+            self.assertEqual(info["name"], path.replace("/", "."))
+            api = self.jobs(prefix)
+            self.assertEqual(api.get("/leader")["leader"], info["leader"])
+            self.assertEqual(api.get("/info")["buildref"], info["buildref"])
+            self.assertEqual(
+                api.get("/v1/metrics")["gauges"]["agora_jobs_defined"],
+                {"value": 0})
 
     def test_a_request_that_could_exhaust_the_scheduler_is_refused(self):
         env = {f"V{i}": "x" for i in range(240)}

@@ -12,8 +12,7 @@ agora_library(actors/frameworks/job_adapters
   SOURCES adapter_call.cpp ../chronos/chronos_routes.cpp
           ../chronos/chronos_views.cpp ../metronome/metronome_routes.cpp
           ../metronome/metronome_views.cpp
-  DEPENDS agora::actors_frameworks_definition_api
-          agora::actors_frameworks_job_core
+  DEPENDS agora::actors_frameworks_job_api
           agora::actors_frameworks_job_translation agora::runtime_calendar)
 
 foreach(part adapters translation)

@@ -71,4 +71,8 @@ std::vector<Run> finished_runs_of(const job_call& call,
   return runs;
 }
 
+http_response get_leader(job_call& call) {
+  return json_response(json_object{{"leader", call.node.address}});
+}
+
 } // namespace agora::jobs

@@ -36,4 +36,7 @@ std::vector<Run> active_runs_of(const job_call& call, const std::string& job);
 /// The latest thousand that were not skipped, newest first.
 std::vector<Run> finished_runs_of(const job_call& call, const std::string& job);
 
+/// The address of the active scheduler, in the form of both APIs.
+http_response get_leader(job_call& call);
+
 } // namespace agora::jobs

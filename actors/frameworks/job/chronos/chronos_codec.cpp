@@ -96,6 +96,9 @@ translated_job read_chronos_job(const json_value& spec, const Job* stored,
   for (const std::string key : chronos_notes)
     if (auto text = job.take_text("/" + key); !text.empty())
       job.put("/origin/fields/" + key, std::move(text), "/" + key);
+  for (const std::string key : {"executorFlags", "taskInfoData"})
+    if (!spec[key].text().empty())
+      found.warn("/" + key, "has no effect without an executor, as in Chronos");
   if (job.take_flag("/dataProcessingJobType"))
     found.warn("/dataProcessingJobType", "processed elements are not counted");
   for (const auto* counter : {"/successCount", "/errorCount", "/lastSuccess",

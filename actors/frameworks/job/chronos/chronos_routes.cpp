@@ -62,7 +62,11 @@ http_response submit(job_call& call) {
     if (const auto run = call.commands.start({job.id()}); !run)
       call.found.warn("/schedule", "its start has passed, and no run began: "
                                      + text_of(run.error()));
-  return outcome(call, failure);
+  auto response = outcome(call, failure);
+  // The audit log takes its target from this header.
+  if (!failure)
+    response.headers.emplace_back("Location", "/agora/jobs" + job.id());
+  return response;
 }
 
 /// `child` once its `parent` is deleted. Chronos also gives the schedule to a
@@ -138,6 +142,8 @@ void add_routes(std::vector<job_route>& all) {
     {"GET", "v1/scheduler/graph/csv", "get_job_graph", view, get_csv_graph},
     {"GET", "v1/scheduler/graph/dot", "get_job_graph", view, get_dot_graph},
     {"GET", "v1/scheduler/stats/?", "list_runs", view, get_stats},
+    // Without "v1/", this is also the route of Metronome.
+    {"GET", "v1/leader", "get_leader", view, get_leader},
   };
   for (auto route : table) {
     if constexpr (Version == 2)

@@ -2,9 +2,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/job/metronome/metronome_routes.hpp"
 
+#include "actors/frameworks/job/api/job_metrics.hpp"
 #include "actors/frameworks/job/metronome/metronome_codec.hpp"
 #include "actors/frameworks/job/metronome/metronome_views.hpp"
 #include "actors/frameworks/job/state/run_queries.hpp"
+#include "actors/frameworks/kit/metric_json.hpp"
 
 namespace agora::jobs::metronome {
 
@@ -50,7 +52,12 @@ http_response store_job(job_call& call, const Job& job, int success) {
   auto view = write_metronome_job(job);
   if (!call.body["schedules"].is_null())
     view.set("schedules", schedules_view(job, call.view.now));
-  return json_response(view, success);
+  auto response = json_response(view, success);
+  // The audit log takes its target from this header.
+  if (success == 201)
+    response.headers.emplace_back("Location",
+                                  "/v1/jobs/" + to_metronome_id(job.id()));
+  return response;
 }
 
 http_response store_schedule(job_call& call, const Job& before, int success) {
@@ -153,6 +160,27 @@ http_response stop_run(job_call& call, const Run& run) {
                  : call.refusal(stopped.error());
 }
 
+/// The versions of Metronome's and Marathon's APIs, by which clients choose
+/// features.
+http_response get_info(job_call& call) {
+  return json_response(json_object{{"version", "0.6.48"},
+                                   {"libVersion", "1.10.0"},
+                                   {"buildref", call.node.software}});
+}
+
+http_response get_metrics(job_call& call) {
+  auto all = job_metrics(call.view);
+  // This form has no labels, so the counters of ended runs get names of their
+  // own.
+  std::erase_if(all, [](const metric& one) {
+    return one.name.starts_with("agora_job_");
+  });
+  for (auto& one : all)
+    for (const auto& label : one.labels)
+      one.name.insert(one.name.rfind('_'), "_" + label.second);
+  return json_response(kit::metrics_as_json(all));
+}
+
 } // namespace
 
 std::span<const job_route> routes() {
@@ -178,6 +206,8 @@ std::span<const job_route> routes() {
     {"GET", "v1/jobs/?/runs/?", "get_run", view, with_job<with_run<get_run>>},
     {"POST", "v1/jobs/?/runs/?/actions/stop", "kill_run", operate,
      with_job<with_run<stop_run>>},
+    {"GET", "info", "get_info", view, get_info},
+    {"GET", "v1/metrics", "read_metrics", view_metrics, get_metrics},
     {"GET", "v1/queue", "list_runs", view, list<queue_view>},
     {"POST", "v0/scheduled-jobs", "deploy_jobs", operate,
      with_job_body<post_job>},

@@ -3,6 +3,7 @@
 #include "actors/frameworks/service/api/service_api.hpp"
 
 #include "actors/frameworks/kit/api_frontend.hpp"
+#include "actors/frameworks/kit/metric_json.hpp"
 #include "actors/frameworks/service/api/route_handlers.hpp"
 #include "actors/frameworks/service/api/route_table.hpp"
 #include "actors/frameworks/service/api/service_metrics.hpp"
@@ -156,7 +157,7 @@ kit::route_result service_api::metrics(const kit::api_call& call) const {
   if (request.target.find("/prometheus") == std::string::npos
       && field_value(request.headers, "Accept").find("text/plain")
            == std::string::npos)
-    return {json_response(metrics_as_json(all))};
+    return {json_response(kit::metrics_as_json(all))};
   if (is_active)
     add_framework_metrics(all, machine_.view().directory);
   return {http_response{200,

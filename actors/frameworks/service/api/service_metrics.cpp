@@ -57,23 +57,6 @@ void add_state_metrics(std::vector<metric>& all, const service_parts& view) {
       view.instances.drain_timeouts());
 }
 
-json_value metrics_as_json(const std::vector<metric>& all) {
-  json_object gauges;
-  json_object counters;
-  for (const auto& one : all) {
-    auto is_counter = one.name.ends_with("_total");
-    (is_counter ? counters : gauges)
-      .emplace_back(one.name,
-                    json_object{{is_counter ? "count" : "value", one.value}});
-  }
-  return json_object{{"version", "4.0.0"},
-                     {"gauges", std::move(gauges)},
-                     {"counters", std::move(counters)},
-                     {"histograms", json_object{}},
-                     {"meters", json_object{}},
-                     {"timers", json_object{}}};
-}
-
 void add_framework_metrics(std::vector<metric>& all,
                            const cluster_directory& directory) {
   auto add = [&](const std::string& name, const char* help, auto value_of) {

@@ -16,7 +16,4 @@ void add_state_metrics(std::vector<metric>& all, const service_parts& view);
 void add_framework_metrics(std::vector<metric>& all,
                            const cluster_directory& directory);
 
-/// Marathon's own form, which has no labels.
-json_value metrics_as_json(const std::vector<metric>& all);
-
 } // namespace agora::service
