@@ -95,6 +95,8 @@ class ApiTest(JobsTest):
              422, "/(1)/schedule"),
             ("PUT", "jobs", [[]], 422, "/(0)"),
             ("PUT", "jobs?dryRun", job("/d"), 400, "dryRun"),
+            ("DELETE", "jobs/b?dry-run=true", None, 400, "dry-run"),
+            ("GET", "runs?failing=true", None, 400, "failing"),
             ("PATCH", "jobs/a", {"suspended": True, "cmd": "x"}, 422, "/cmd"),
             ("PATCH", "jobs/a?dryRun=true", {"suspended": True}, 200, "true"),
             ("DELETE", "jobs/a", None, 422, "/b"),

@@ -35,6 +35,8 @@ std::vector<kit::api_route> job_api::routes() {
 
 kit::route_result job_api::run(const job_route& route,
                                const kit::api_call& asked) {
+  if (auto bad = native::check_query(route, asked.query))
+    return {message_response(400, text_of(bad))};
   if (auto bad = kit::check_flags(
         asked.query, {"dryRun", "force", "stopped", "active", "failing"}))
     return {message_response(400, text_of(bad))};

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/job/api/native_routes.hpp"
 
+#include "runtime/base/words.hpp"
+
 #include <charconv>
 
 namespace agora::jobs::native {
@@ -14,6 +16,21 @@ http_response with_job(job_call& call) {
   auto id = job_id_in(call);
   return call.view.jobs.find(id) != nullptr ? Handler(call)
                                             : kit::not_found("Job", id);
+}
+
+std::vector<std::string> query_names_of(const job_route& route) {
+  const std::string_view action = route.action;
+  if (action == "list_jobs" || action == "get_job_site")
+    return {"prefix", "failing", "limit", "after"};
+  if (action == "list_runs")
+    return {"job", "workflow", "active", "limit", "after"};
+  if (action == "get_job")
+    return {"times"};
+  if (action == "apply_job_site")
+    return {"dryRun", "force", "stopped"};
+  if (route.needs == permission::operate)
+    return {"dryRun", "force"};
+  return {};
 }
 
 } // namespace
@@ -41,6 +58,19 @@ std::span<const job_route> routes() {
     {"POST", "agora/runs/?/kill", "kill_run", operate, post_kill},
   });
   return all;
+}
+
+status check_query(const job_route& route, const http_fields& query) {
+  if (!route.pattern.starts_with("agora/"))
+    return {};
+  auto known = query_names_of(route);
+  for (const auto& given : query)
+    if (!given.first.empty() && std::ranges::count(known, given.first) == 0)
+      return fail(errc::invalid_argument,
+                  "The parameter " + quoted_excerpt(given.first)
+                    + " is unknown; this route takes "
+                    + (known.empty() ? "none" : join_words(known, ", ")));
+  return {};
 }
 
 result<size_t> count_parameter(const job_call& call, const std::string& name,

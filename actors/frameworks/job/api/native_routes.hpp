@@ -10,6 +10,10 @@ namespace agora::jobs::native {
 
 std::span<const job_route> routes();
 
+/// Fails for a parameter that a native route does not take: a misspelled
+/// `dryRun` must not apply the change. Other routes pass.
+status check_query(const job_route& route, const http_fields& query);
+
 // job_routes.cpp
 http_response get_jobs(job_call& call);
 http_response get_job(job_call& call);
