@@ -12,8 +12,20 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A run is late. See `agora explain job {{ $labels.id }}`."
+      - alert: AgoraJobMissed
+        expr: agora_job_missed == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "A run could not start. See `agora job runs {{ $labels.id }}`."
+      # A process that is gone reports nothing. The root knows of a tenant's, and
+      # the last part finds schedulers that had jobs and of which none is active.
       - alert: AgoraJobSchedulerDown
-        expr: agora_jobs_up == 0
+        expr: >-
+          agora_jobs_up == 0
+          or agora_framework_subscribed{framework=~".+/_jobs"} == 0
+          or (count without (instance) (up)
+              and count without (instance) (last_over_time(agora_jobs_up[7d]))
+              unless max without (instance) (agora_services_active) == 1)
         for: 2m
         labels: {severity: critical}
         annotations:

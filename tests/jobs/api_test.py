@@ -128,7 +128,10 @@ class ApiTest(JobsTest):
     def test_alerts_fire_for_a_failed_and_an_overdue_job(self):
         self.start()
         self.api.deploy(job("/fails", "false"), job("/works"),
-                        job("/late", cpus=99, schedule="R1//PT1S"))
+                        job("/late", cpus=99, schedule="R1//PT1S"),
+                        job("/missed", cpus=99, schedule={
+                            "repeat": "R1//PT1S", "startingDeadline": 0.1}))
+        eventually(lambda: self.api.get("/agora/jobs/missed")["skipCount"])
         for name in "/fails", "/works":
             self.api.await_workflow(self.api.start(name))
         text = eventually(lambda: 'id="/late"' in (got := request(
@@ -141,15 +144,27 @@ class ApiTest(JobsTest):
              "values": f"{value}+0x12 0+0x8" if name == "agora_jobs_up"
              else f"{value}+{60 * ('seconds' in name)}x20"}
             for name, value in re.findall(r"^(agora_job\S+) (.+)", text, re.M)]
+        # A tenant's scheduler, and one without a standby, vanish then too.
+        series += [{"series": name, "values": values} for name, values in (
+            ('agora_framework_subscribed{id="t", framework="t/_jobs"}',
+             "1x12 0x8"),
+            ('agora_services_active{id="moved", instance="b"}', "0x12 1x8"),
+            *((f'{name}{{id="{one}", instance="a"}}', f"1x12 {then}")
+              for one in ("gone", "moved") for name, then in (
+                  ("up", "0x8"), ("agora_jobs_up", "stale"),
+                  ("agora_services_active", "stale"))))]
+        missed = '{alertname="AgoraJobMissed", id="/missed"}'
         failed = '{alertname="AgoraJobFailed", id="/fails"}'
         late = '{alertname="AgoraJobOverdue", id="/late"}'
-        down = '{alertname="AgoraJobSchedulerDown"}'
+        down = [f'{{alertname="AgoraJobSchedulerDown"{more}}}'
+                for more in ("", ', id="t"', ', id="gone"')]
         checks = [
             {"expr": 'count by (alertname, id) (ALERTS{alertstate="firing"})',
              "eval_time": time,
              "exp_samples": [{"labels": one, "value": 1} for one in firing]}
-            for time, *firing in (("5m", failed), ("12m", failed, late),
-                                  ("18m", failed, late, down))]
+            for time, *firing in (("5m", failed, missed),
+                                  ("12m", failed, missed, late),
+                                  ("18m", failed, missed, late, *down))]
         file = self.cluster.directory / "alerts.json"
         file.write_text(json.dumps({
             "rule_files": [str(ROOT / "docs/examples/job-alerts.yml")],

@@ -25,6 +25,16 @@ size_t add_job_series(std::vector<metric>& all, const job_context& context,
   return count;
 }
 
+/// Such a run has not failed, and is no longer overdue.
+bool has_missed_last_run(const job_context& context, const job_entry& job) {
+  const auto& ended = context.runs.of_job(job.id).ended;
+  if (ended.empty() || job.suspended)
+    return false;
+  const auto& last = context.runs.all().at(*ended.rbegin());
+  auto cause = last.state == Run::SKIPPED ? last.record().cause() : Run::NONE;
+  return cause == Run::DEADLINE || cause == Run::LIMIT;
+}
+
 } // namespace
 
 std::vector<metric> job_metrics(const job_context& context) {
@@ -45,6 +55,12 @@ std::vector<metric> job_metrics(const job_context& context) {
                          = overdue_since(context, job).value_or(context.now);
                        return static_cast<double>(context.now - since) / 1000;
                      });
+  add_job_series(all, context,
+                 {"agora_job_missed",
+                  "1 if a deadline or a limit has skipped the last run."},
+                 [&](const job_entry& job) {
+                   return has_missed_last_run(context, job) ? 1.0 : 0.0;
+                 });
   auto add = [&](const std::string& name, const char* help, uint64_t value) {
     all.push_back({"agora_jobs_" + name, help, static_cast<double>(value)});
   };
