@@ -97,7 +97,7 @@ command_executor(command_executor_self self, agent_actor agent,
     },
     [self](const tasks_launch& order) {
       for (auto& task : order.tasks)
-        self->state.tasks.launch(task);
+        self->state.tasks.launch(task, self->state.kill_grace);
       act(self);
     },
     [self](const container_events& news) {

@@ -4,6 +4,7 @@
 
 #include "actors/container/container_config.hpp"
 #include "runtime/validation/framework_roles.hpp"
+#include "runtime/validation/graceful_timeout.hpp"
 
 #include <algorithm>
 #include <cstring>
@@ -20,6 +21,19 @@ using clock_duration = std::chrono::steady_clock::duration;
 /// the arithmetic of deadlines within bounds.
 constexpr std::chrono::hours longest_completion_time{24 * 365 * 10};
 
+std::chrono::nanoseconds overdue_grace_of(const v1::FrameworkInfo& framework,
+                                          const v1::KillPolicy& policy,
+                                          std::chrono::nanoseconds grace) {
+  if (std::ranges::none_of(framework.labels().labels(), [](const auto& label) {
+        return label.key() == graceful_timeout_label;
+      }))
+    return {};
+  if (policy.has_grace_period())
+    grace = std::chrono::nanoseconds{policy.grace_period().nanoseconds()};
+  return std::clamp<std::chrono::nanoseconds>(grace, {},
+                                              longest_completion_time);
+}
+
 } // namespace
 
 void command_task_machine::subscribed(
@@ -31,7 +45,8 @@ void command_task_machine::subscribed(
     = is_capable(framework_, v1::FrameworkInfo::Capability::TASK_KILLING_STATE);
 }
 
-void command_task_machine::launch(const task_launch& where) {
+void command_task_machine::launch(const task_launch& where,
+                                  std::chrono::nanoseconds kill_grace) {
   auto& info = where.info;
   auto id = id_of<task_id>(info.task_id());
   if (tasks_.contains(id))
@@ -46,6 +61,12 @@ void command_task_machine::launch(const task_launch& where) {
     fresh.completion_time = std::min<std::chrono::nanoseconds>(
       std::chrono::nanoseconds{info.max_completion_time().nanoseconds()},
       longest_completion_time);
+  fresh.overdue_grace
+    = overdue_grace_of(framework_, info.kill_policy(), kill_grace);
+  // An earlier agent process has sent SIGTERM, so exit status 0 is no success.
+  fresh.overdue = fresh.overdue_grace.count() > 0 && fresh.completion_time
+                  && where.reported == v1::TASK_KILLING
+                  && where.ran_for >= *fresh.completion_time;
   by_container_[where.container] = id;
   auto start = configure_task(framework_, executor_, info, agent_,
                               where.container, where.sandbox);
@@ -86,7 +107,8 @@ void command_task_machine::begin_kill(const task_id& id, task& which,
   auto until = now + std::chrono::duration_cast<clock_duration>(grace);
   if (which.kill_asked || which.overdue) {
     which.kill_asked = true;
-    if (which.deadline && until < *which.deadline)
+    if (which.deadline ? until < *which.deadline
+                       : which.overdue && which.overdue_grace.count() > 0)
       set_deadline(id, which, until);
     return;
   }
@@ -142,8 +164,10 @@ void command_task_machine::started(const task_id& id, task& which,
   }
   if (!which.completion_time || which.kill_asked)
     return;
-  auto left = std::max(*which.completion_time - which.ran_for,
-                       std::chrono::nanoseconds{0});
+  auto limit = *which.completion_time;
+  if (which.overdue)
+    limit += which.overdue_grace;
+  auto left = std::max(limit - which.ran_for, std::chrono::nanoseconds{0});
   set_deadline(id, which,
                now + std::chrono::duration_cast<clock_duration>(left));
 }
@@ -218,6 +242,12 @@ void command_task_machine::due(time_point now) {
     auto id = deadlines_.begin()->second;
     auto& which = tasks_.at(id);
     set_deadline(id, which, std::nullopt);
+    if (!which.kill_asked && !which.overdue
+        && which.overdue_grace.count() > 0) {
+      begin_kill(id, which, which.overdue_grace, now);
+      which.overdue = true;
+      continue;
+    }
     which.overdue |= !which.kill_asked;
     outputs_.push_back(container_signal{which.container, kill_mode::kill});
   }

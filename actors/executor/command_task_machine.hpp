@@ -49,7 +49,9 @@ public:
   void subscribed(const v1::executor::Event::Subscribed& event);
 
   /// Ignored for a task that runs.
-  void launch(const task_launch& where);
+  /// @param kill_grace For the timeout of a task that has no kill policy.
+  void launch(const task_launch& where,
+              std::chrono::nanoseconds kill_grace = {});
 
   /// SIGTERM now, SIGKILL after the grace period. A second kill may bring that
   /// forward. Ignored for unknown tasks.
@@ -88,6 +90,8 @@ private:
     std::chrono::nanoseconds ran_for{0};
     v1::TaskState reported = v1::TASK_STAGING;
     std::optional<std::chrono::nanoseconds> completion_time;
+    /// From the completion time to SIGKILL.
+    std::chrono::nanoseconds overdue_grace{0};
     bool kill_asked = false;
     /// It ran for longer than it may: that is a failure, not a kill.
     bool overdue = false;

@@ -6,6 +6,7 @@
 #include "actors/frameworks/job/chronos/chronos_routes.hpp"
 #include "actors/frameworks/job/framework_key.hpp"
 #include "actors/frameworks/job/metronome/metronome_routes.hpp"
+#include "runtime/validation/graceful_timeout.hpp"
 
 namespace agora::jobs {
 
@@ -16,6 +17,7 @@ kit::host_options job_host_options(kit::node_description node,
   // The tenant "data-jobs" may exist beside the tenant "data".
   node.name += scope.path.empty() ? "-jobs" : "._jobs";
   auto driver = kit::host_driver_options(key, node);
+  driver.info.mutable_labels()->add_labels()->set_key(graceful_timeout_label);
   for (auto type : {capability::PARTITION_AWARE, capability::DRAIN_AWARE,
                     capability::REGION_AWARE, capability::TASK_KILLING_STATE,
                     capability::LAUNCH_PROGRESS, capability::GPU_RESOURCES,

@@ -201,6 +201,64 @@ TEST_F(CommandTaskMachineTest, CompletionTimeEndsTheTaskAsAFailure) {
   EXPECT_EQ(last_.reason(), v1::TaskStatus::REASON_MAX_COMPLETION_TIME_REACHED);
 }
 
+class GracefulTimeoutTest : public CommandTaskMachineTest {
+protected:
+  GracefulTimeoutTest() {
+    v1::executor::Event::Subscribed event;
+    auto& framework = *event.mutable_framework_info();
+    framework.mutable_labels()->add_labels()->set_key("agora/graceful-timeout");
+    framework.add_capabilities()->set_type(
+      v1::FrameworkInfo::Capability::TASK_KILLING_STATE);
+    machine_.subscribed(event);
+    info_.mutable_max_completion_time()->set_nanoseconds(3s / 1ns);
+    info_.mutable_kill_policy()->mutable_grace_period()->set_nanoseconds(
+      10s / 1ns);
+  }
+
+  strings outputs_at(std::chrono::seconds time) {
+    outputs();
+    machine_.due(now_ + time);
+    return outputs();
+  }
+
+  v1::TaskInfo info_ = task("t");
+};
+
+TEST_F(GracefulTimeoutTest, SendsSigkillAfterTheGracePeriod) {
+  launch(info_);
+  started("t");
+  EXPECT_EQ(outputs_at(3s), (strings{"t:TASK_KILLING", "term c-t"}));
+  EXPECT_EQ(outputs_at(12s), strings{});
+  EXPECT_EQ(outputs_at(13s), strings{"kill c-t"});
+}
+
+TEST_F(GracefulTimeoutTest, NeedsTheLabel) {
+  subscribe({});
+  launch(info_);
+  started("t");
+  EXPECT_EQ(outputs_at(3s), strings{"kill c-t"});
+}
+
+TEST_F(GracefulTimeoutTest, ContinuesAfterAnAgentRestart) {
+  launch(info_, true, v1::TASK_KILLING, 0, 5s);
+  started("t");
+  EXPECT_EQ(outputs_at(7s), strings{});
+  EXPECT_EQ(outputs_at(8s), strings{"kill c-t"});
+}
+
+TEST_F(GracefulTimeoutTest, AKillDuringReattachmentSetsTheDeadline) {
+  launch(info_, true, v1::TASK_KILLING, 0, 5s);
+  machine_.kill(task_id{"t"}, 1s, now_);
+  started("t");
+  EXPECT_EQ(outputs_at(1s), strings{"kill c-t"});
+}
+
+TEST_F(GracefulTimeoutTest, ACleanExitWhileTheAgentIsDownIsAFailure) {
+  launch(info_, true, v1::TASK_KILLING, 0, 5s);
+  exited("t", exit_status::make_exited(0));
+  EXPECT_EQ(outputs(), (strings{"reattach c-t", "t:TASK_FAILED"}));
+}
+
 TEST_F(CommandTaskMachineTest, ReattachedTaskReportsOnlyWhatIsNew) {
   launch(task("t"), true, v1::TASK_RUNNING);
   EXPECT_EQ(outputs(), strings{"reattach c-t"});
