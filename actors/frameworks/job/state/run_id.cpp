@@ -2,10 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/job/state/run_id.hpp"
 
+#include "actors/frameworks/job/model/job_id.hpp"
 #include "actors/frameworks/job/state/record_keys.hpp"
 #include "runtime/calendar/utc_time.hpp"
-
-#include <algorithm>
 
 namespace agora::jobs {
 
@@ -16,6 +15,22 @@ std::string base36_digits(uint64_t number, size_t count) {
   for (; text.size() < count; number /= 36)
     text += "0123456789abcdefghijklmnopqrstuvwxyz"[number % 36];
   return text;
+}
+
+/// A slash becomes a dot, and a dot is doubled. Other characters would be %XX
+/// in the path of a sandbox, which many programs misread. So "~" stands for a
+/// dot only where two would be ambiguous or make the id too long.
+std::string dotted_job_name(std::string_view job) {
+  std::string name;
+  for (size_t i = 1; i < job.size(); ++i) {
+    if (job[i] != '.')
+      name += job[i] == '/' ? '.' : job[i];
+    else if (job[i - 1] == '/' || name.size() + job.size() - i >= job_id_bytes)
+      name += '~';
+    else
+      name += "..";
+  }
+  return name;
 }
 
 } // namespace
@@ -29,15 +44,21 @@ uint64_t stable_hash(std::string_view text) {
 
 std::string make_run_id(std::string_view job, timestamp planned_at,
                         std::string_view origin) {
-  std::string id{job.substr(1)};
-  std::ranges::replace(id, '/', '~');
+  auto id = dotted_job_name(job);
   id += format_utc(".%Y%m%dT%H%M%SZ", std::chrono::milliseconds{planned_at});
   return origin.empty() ? id : id + "-" + base36_digits(stable_hash(origin), 8);
 }
 
 std::string job_of_run(std::string_view id) {
-  auto job = "/" + std::string{id.substr(0, id.rfind('.'))};
-  std::ranges::replace(job, '~', '/');
+  std::string job = "/";
+  for (auto name = id.substr(0, id.rfind('.')); !name.empty();) {
+    auto is_doubled = name.starts_with("..");
+    if (is_doubled || name[0] == '~')
+      job += '.';
+    else
+      job += name[0] == '.' ? '/' : name[0];
+    name.remove_prefix(is_doubled ? 2 : 1);
+  }
   return job;
 }
 

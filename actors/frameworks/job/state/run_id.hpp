@@ -6,7 +6,7 @@
 
 namespace agora::jobs {
 
-/// "etl~load.20270131T023000Z" for a planned time of /etl/load, so that no time
+/// "etl.load.20270131T023000Z" for a planned time of /etl/load, so that no time
 /// can have two runs. Other runs add a hash of `origin`: a random text, or the
 /// id of the workflow.
 std::string make_run_id(std::string_view job, timestamp planned_at,

@@ -28,13 +28,23 @@ TEST(IndexSetTest, AgreesWithAPlainSet) {
 
 TEST(RunIdTest, NamesItsJobAndTime) {
   auto id = make_run_id("/etl/a_b.c", new_year);
-  EXPECT_EQ(id, "etl~a_b.c.20270101T000000Z");
+  EXPECT_EQ(id, "etl.a_b..c.20270101T000000Z");
   EXPECT_EQ(parse_planned_id(id)->job, "/etl/a_b.c");
   EXPECT_EQ(parse_planned_id(id)->planned_at, new_year);
   for (const auto* other :
        {"", ".", "20270101T000000Z", "a.20271301T000000Z"}) {
     EXPECT_FALSE(parse_planned_id(other)) << other;
     EXPECT_EQ(parse_task_id(std::string{other} + ".x").run, "");
+  }
+}
+
+TEST(RunIdTest, TellsDotsFromSlashesWithinABoundedLength) {
+  for (const auto& job : std::vector<std::string>{
+         "/a/b", "/a.b", "/a..b", "/a./b", "/a/.b", "/a./..b.", "/.a", "/a.",
+         "/" + std::string(150, '.') + "/b"}) {
+    auto id = make_run_id(job, new_year);
+    EXPECT_EQ(job_of_run(id), job);
+    EXPECT_LE(id.rfind('.'), 160U);
   }
 }
 
