@@ -98,9 +98,9 @@ class JobCommandsTest(unittest.TestCase):
         self.assertEqual(self.states("/etl/load"), ["SUCCEEDED"])
         self.assertCountEqual((self.directory / "steps").read_text().split(),
                               ["extract", *map(str, range(100))])
-        hint, = re.findall("`agora (logs .*)`", self.agora(
-            "job logs /etl/convert --index 100", 4))
-        self.assertEqual(self.agora(hint.replace("INDEX", "1")), "1\n")
+        self.agora("job logs /etl/convert --index 100", 4)
+        self.assertEqual(self.agora("job logs /etl/convert --index 1"), "1\n")
+        self.assertNotRegex(self.agora("job list /etl/extract"), "CES?T")
         self.assertRegex(self.agora("job list /etl/c"),
                          "\n/etl/convert +after /etl/extract .* 100/100 .*\n$")
 
@@ -119,6 +119,34 @@ class JobCommandsTest(unittest.TestCase):
         self.assertEqual(waiter.wait(120), 0, waiter.stderr.read())
         self.assertEqual(follower.stdout.read(), "after\n")
         self.assertEqual(self.states("/gated"), ["SUCCEEDED"])
+
+    def test_a_task_may_clean_up_after_its_timeout(self):
+        self.deploy("/slow", "trap 'echo clean; exit 0' TERM; sleep 600 & wait",
+                    timeout=0.5)
+
+        # On a starved machine, the signal may arrive before the trap is set.
+        def cleans_up():
+            output, _ = self.spawn("job run /slow --wait").communicate()
+            self.assertRegex(output, "failed .* exceeded its timeout")
+            return self.agora("job logs /slow") == "clean\n"
+        eventually(cleans_up)
+
+    def test_the_working_directory_has_no_escapes(self):
+        self.deploy("/in/folder.2", "pwd")
+        self.agora("job run /in/folder.2 --wait")
+        self.assertRegex(self.agora("job logs /in/folder.2"), "^/[^%]*$")
+
+    def test_a_failed_array_counts_its_failures(self):
+        self.deploy("/part", "test $AGORA_JOB_INDEX != 1", array=3)
+        self.assertIn("failed 1/3", self.agora("job run /part --wait", 1))
+
+    def test_logs_of_runs_that_never_started(self):
+        self.deploy("/unborn", fetch=[{"uri": f"{self.directory}/no-archive"}])
+        self.agora("job run /unborn --wait", 125)
+        self.deploy("/unborn", cpus=99)
+        self.agora("job run /unborn")
+        self.agora("job stop /unborn")
+        self.assertIn("no-archive", self.agora("job logs /unborn", 4))
 
     def test_a_lost_answer_starts_no_second_run(self):
         self.deploy("/once", overlap="allow")
@@ -183,6 +211,7 @@ class JobCommandsTest(unittest.TestCase):
     def test_bad_input_is_refused_with_its_place(self):
         for keys, text in [("after: [b]", "/(1)/after"),
                            ("schedule: 0 0 30 2 *", "/(1)/schedule"),
+                           ("retry: 2", "did you mean retries?"),
                            ("tenant: other", "several tenants")]:
             self.assertIn(text, self.agora(
                 "job deploy -", 1,

@@ -54,6 +54,7 @@ constexpr auto key_synonyms = std::to_array<word_pair>({
   {"parents", "after"},
   {"replicas", "instances"},
   {"retries", "maxconsecutivefailures"},
+  {"retry", "retries"},
 });
 
 /// Makes health_checks and HealthChecks the same.

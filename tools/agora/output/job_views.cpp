@@ -59,7 +59,10 @@ table_cell run_status(const json_value& run) {
                  : run["endedAt"].is_null() ? tone::warning
                                             : tone::dim;
   const auto& array = run["array"];
-  if (!array.is_null() && text != "skipped")
+  // "failed 99/100" would read as 99 failures.
+  if (array["failed"].number() > 0 && text == "failed")
+    text += " " + to_json(array["failed"]) + "/" + to_json(array["count"]);
+  else if (!array.is_null() && (text == "succeeded" || text == "running"))
     text += " " + to_json(array["succeeded"]) + "/" + to_json(array["count"]);
   if (array["failed"].number() > 0 && run["endedAt"].is_null())
     text += " (" + to_json(array["failed"]) + " failed)";
@@ -90,9 +93,11 @@ std::string jobs_view(const json_value& listed, const view_style& style) {
               {"LAST RUN"},
               {"LAST SUCCESS"}}};
   for (const auto& job : listed["jobs"].items())
-    rows.add({job["id"].text(), job_trigger(job),
-              joined_items(next_times_of(job)), to_json(job["activeRuns"]),
-              run_status(job["lastRun"]), job_time(job["lastSuccessAt"])});
+    rows.add(
+      {job["id"].text(), job_trigger(job),
+       job["suspended"].is_true() ? "" : joined_items(next_times_of(job)),
+       to_json(job["activeRuns"]), run_status(job["lastRun"]),
+       job_time(job["lastSuccessAt"])});
   return rows.empty() ? "no jobs\n" : rows.render(style.colour);
 }
 

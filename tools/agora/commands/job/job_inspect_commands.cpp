@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <limits>
 #include <set>
 #include <thread>
 
@@ -32,15 +33,43 @@ struct attempt_copier {
     for (const auto& one : attempts) {
       if (!copied.insert(one["taskId"].text()).second)
         continue;
-      if (attempts.size() > 1)
+      if (attempts.size() > 1 || copied.size() > 1)
         print_text("==> " + printable(one["taskId"].text()) + " <==\n");
       auto failed = copy(run, one);
+      if (failed && code_of(failed) == errc::not_found
+          && one["startedAt"].is_null() && !one["message"].is_null())
+        failed = fail(errc::not_found, "no output: " + one["message"].text());
       if (failed)
         worst = std::max(worst, report(failed));
       if (failed && code_of(failed) == errc::io_failed)
         return false;
     }
     return true;
+  }
+
+  /// Copies the tasks of --index that only the master remembers.
+  status copy_forgotten(json_value run) {
+    session::ToolRequest request;
+    auto& query = *request.mutable_get_tasks();
+    query.mutable_framework_id()->set_value(run["frameworkId"].text());
+    query.set_ended(true);
+    query.set_limit(std::numeric_limits<uint32_t>::max());
+    auto answer = cluster.ask(std::move(request));
+    if (!answer)
+      return answer.error();
+    auto index = call.job.index.value_or(0);
+    auto prefix = run["id"].text() + "." + std::to_string(index) + "-";
+    json_array attempts;
+    for (const auto& task : answer->tasks().tasks())
+      if (task.task_id().value().starts_with(prefix)
+          && task.state() != v1::TASK_STAGING
+          && task.state() != v1::TASK_STARTING)
+        attempts.emplace_back(json_object{{"taskId", task.task_id().value()},
+                                          {"agentId", task.agent_id().value()},
+                                          {"index", index},
+                                          {"endedAt", ""}});
+    copy_new(run.set("attempts", std::move(attempts)));
+    return {};
   }
 
   status copy(const json_value& run, const json_value& attempt) {
@@ -58,8 +87,16 @@ struct attempt_copier {
   }
 };
 
+/// With --follow, a run that waits will have output. A failed one may have some
+/// from its launch.
+bool may_have_output(const json_value& run, bool follows) {
+  const auto& state = run["state"].text();
+  if (state == "WAITING")
+    return follows;
+  return state == "KILLED" ? !run["startedAt"].is_null() : state != "SKIPPED";
+}
+
 /// The run that the argument names, or the job's latest one that has started.
-/// With --follow, it may still wait.
 result<json_value> find_logged_run(job_invocation& call) {
   auto found = call.find_run_or_job();
   if (!found || !(*found)["job"].is_null())
@@ -73,8 +110,7 @@ result<json_value> find_logged_run(job_invocation& call) {
     if (!listed)
       return listed;
     for (const auto& run : (*listed)["runs"].items())
-      if (const auto& state = run["state"].text();
-          state != "SKIPPED" && (call.app.follow || state != "WAITING"))
+      if (may_have_output(run, call.app.follow))
         return call.api.get(route_of_run(run));
     after = (*listed)["next"].text();
     if (after.empty())
@@ -126,12 +162,13 @@ tool_exit show_job_logs(job_invocation& call) {
   }
   auto ended = (*run)["array"]["succeeded"].number()
                + (*run)["array"]["failed"].number();
-  if (static_cast<double>(copier.copied.size())
-      < (call.job.index ? std::min(ended, 1.0) : ended))
-    std::fprintf(stderr,
-                 "agora: warning: a run remembers only its latest tasks; for "
-                 "others, try `agora logs %s.INDEX-`\n",
-                 printable((*run)["id"].text()).c_str());
+  if (call.job.index && !(*run)["array"].is_null())
+    if (auto failed = copier.copy_forgotten(*run))
+      return report(failed);
+  if (!call.job.index && static_cast<double>(copier.copied.size()) < ended)
+    std::fputs("agora: warning: these are only the run's latest tasks; for "
+               "others, use --index\n",
+               stderr);
   if (copier.copied.empty())
     return report(
       fail(errc::not_found, "run " + (*run)["id"].text()

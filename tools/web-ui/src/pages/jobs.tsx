@@ -17,7 +17,8 @@ export function JobTable({all, search, empty}: {
   const owners = new Map(all.frameworks.map((one) => [one.id, one]));
   const rows = all.items.flatMap(({framework, jobs}) =>
     jobs.filter((job) => matches(search, job.id))
-      .map((job) => ({...job, framework, owner: owners.get(framework)})));
+      .map((job) => ({...job, framework, owner: owners.get(framework),
+        nextTimes: job.suspended ? [] : job.nextTimes})));
   const cut = all.items.filter((one) => one.total > one.jobs.length)
     .map(({framework, jobs, total}) => `${owners.get(framework)?.name} has ${
       number(total)} jobs, of which ${number(jobs.length)} are loaded. `
