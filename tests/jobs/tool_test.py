@@ -131,6 +131,19 @@ class JobCommandsTest(unittest.TestCase):
             return self.agora("job logs /slow") == "clean\n"
         eventually(cleans_up)
 
+    def test_a_timeout_holds_through_an_agent_restart(self):
+        gate = self.directory / "late-gate"
+        self.deploy("/late", f"trap '' TERM; until test -e {gate}; do sleep "
+                    "0.05; done", timeout=2, taskKillGracePeriodSeconds=600)
+        run = self.ask("job run /late")["id"]
+        eventually(lambda: re.search("TASK_(KILLING|FAILED)",
+                                     self.agora(f"job show {run}")))
+        self.cluster.kill("agent1")
+        gate.touch()
+        self.cluster.start("agent1")
+        eventually(lambda: not self.states("/late --active"))
+        self.assertIn("exceeded its timeout", self.agora(f"job show {run}"))
+
     def test_the_working_directory_has_no_escapes(self):
         self.deploy("/in/folder.2", "pwd")
         self.agora("job run /in/folder.2 --wait")

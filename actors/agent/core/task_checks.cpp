@@ -102,12 +102,24 @@ v1::CheckStatusInfo empty_check_status(v1::CheckInfo::Type type) {
   return empty;
 }
 
+/// Later updates replace the one whose timestamp says when the task started.
+void store_running_since(agent_books& books, held_task& task,
+                         const v1::TaskStatus& running, agent_effects& out) {
+  task.running_since_ns
+    = static_cast<int64_t>(std::clamp(running.timestamp(), 0.0, 9e9) * 1e9);
+  books.store_change(task, out);
+}
+
 } // namespace
 
 void follow_checks(agent_books& books, held_task& task, v1::TaskStatus& update,
                    agent_effects& out) {
-  if (!has_checks(task.info))
+  if (!has_checks(task.info)) {
+    if (update.state() == v1::TASK_RUNNING && task.running_since_ns == 0
+        && task.info.has_max_completion_time())
+      store_running_since(books, task, update, out);
     return;
+  }
   if (!update.has_healthy() && task.latest.has_healthy())
     update.set_healthy(task.latest.healthy());
   if (!update.has_check_status() && task.info.has_check())
@@ -116,9 +128,7 @@ void follow_checks(agent_books& books, held_task& task, v1::TaskStatus& update,
           ? task.latest.check_status()
           : empty_check_status(task.info.check().type());
   if (update.state() == v1::TASK_RUNNING && !task.is_checked) {
-    task.running_since_ns
-      = static_cast<int64_t>(std::clamp(update.timestamp(), 0.0, 9e9) * 1e9);
-    books.store_change(task, out);
+    store_running_since(books, task, update, out);
     start_checks(books, task, update, {}, out);
   } else if (update.state() != v1::TASK_RUNNING
              && std::exchange(task.is_checked, false)) {

@@ -87,7 +87,7 @@ struct held_task {
   bool settling = false;
   /// Its checks are running.
   bool is_checked = false;
-  /// When it began to run, if it has checks; or 0.
+  /// When it began to run, if it has checks or a completion time; or 0.
   int64_t running_since_ns = 0;
   /// How long it ran under the earlier agent process. Set from recovery until a
   /// built-in executor has the task, which then reattaches its container.
