@@ -23,7 +23,8 @@ struct run_demand {
 };
 
 /// The runs that could launch an attempt now. Demands take turns, and so do the
-/// runs of each, one attempt at a time: a large array holds up no other job.
+/// runs of each, one attempt at a time: a large array holds up no job that
+/// fits where one of its tasks has ended.
 class run_queue {
 public:
   run_queue(job_context& context, attempt_tracker& attempts)

@@ -32,7 +32,8 @@ attempt_outcome outcome_of_failure(const TaskStatus& update) {
     case TaskStatus::REASON_CONTAINER_PREEMPTED:
       return attempt_outcome::lost;
     case TaskStatus::REASON_RECONCILIATION:
-      // It hides who has killed the task, but the job has not.
+    case TaskStatus::REASON_TASK_KILLED_DURING_LAUNCH:
+      // They hide the cause of a kill, which may be a shutdown of the machine.
       return update.state() == v1::TASK_KILLED ? attempt_outcome::lost
                                                : attempt_outcome::failed;
     default:

@@ -3,6 +3,7 @@
 #include "actors/frameworks/job/planning/schedule_planner.hpp"
 
 #include "actors/frameworks/definition/service_id.hpp"
+#include "actors/frameworks/job/state/run_id.hpp"
 
 #include <algorithm>
 
@@ -43,10 +44,13 @@ overlap_verdict plan_overlap(Job::Overlap rule, const Run& run,
     return overlap_verdict::replace;
   if (run.trigger() == Run::MANUAL)
     return overlap_verdict::skip;
-  // What a user has started uses up no other run.
+  // What a user has started uses up no other run, and neither do manual and
+  // planned workflows use up each other's.
+  auto is_planned = parse_planned_id(run.workflow()).has_value();
   auto rivals = earlier;
-  std::erase_if(rivals, [](const Run* other) {
-    return other->trigger() == Run::MANUAL || other->has_retried_at();
+  std::erase_if(rivals, [&](const Run* other) {
+    return other->trigger() == Run::MANUAL || other->has_retried_at()
+           || parse_planned_id(other->workflow()).has_value() != is_planned;
   });
   if (rivals.size() != 1)
     return rivals.empty() ? overlap_verdict::admit : overlap_verdict::skip;

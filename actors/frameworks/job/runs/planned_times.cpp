@@ -95,6 +95,19 @@ void take_step(job_context& context, job_entry& job, schedule_step step,
   });
 }
 
+/// Each open workflow may queue a run at a slower job further down, which would
+/// be skipped beyond that job's limit.
+bool may_flood_followers(const job_context& context, const job_entry& job) {
+  const auto& open = context.runs.open_workflows();
+  auto prefix = make_run_id(job.id, 0);
+  prefix.resize(prefix.rfind('.') + 1);
+  size_t count = 0;
+  for (auto next = open.lower_bound(prefix);
+       next != open.end() && next->first.starts_with(prefix); ++next)
+    count += next->first.rfind('.') < prefix.size() ? 1 : 0;
+  return count >= context.limits.active_runs_per_job;
+}
+
 /// A backlog of missed times stays in the schedule, where it takes no memory.
 bool holds_backlog(const job_context& context, const job_entry& job) {
   constexpr ptrdiff_t waiting_limit = 16;
@@ -102,7 +115,8 @@ bool holds_backlog(const job_context& context, const job_entry& job) {
     context.runs.of_job(job.id).active, [&](uint64_t number) {
       return context.runs.all().at(number).state == Run::WAITING;
     });
-  return waiting >= waiting_limit || check_room(context, job.id);
+  return waiting >= waiting_limit || check_room(context, job.id)
+         || may_flood_followers(context, job);
 }
 
 /// A clock that jumped far ahead has skipped times that are yet to come. They

@@ -10,6 +10,7 @@
 //
 //     WAITING --first launch--> RUNNING --> SUCCEEDED | FAILED
 //     WAITING | RUNNING --stop, and its tasks end--> KILLED
+//     RUNNING --replaced, but all its tasks succeed--> SUCCEEDED
 //     WAITING | RUNNING --deadline, and nothing has run--> SKIPPED
 //     FAILED | KILLED | SKIPPED --retry--> WAITING
 namespace agora::jobs {

@@ -20,7 +20,11 @@ std::string failure_reason(const Run& run) {
 }
 
 void conclude_run(job_context& context, const Run& run) {
-  if (run.stopping())
+  // Its tasks may have finished long before, while their agent or the scheduler
+  // was away. Only a user's kill also stops the jobs after such a run.
+  auto was_done
+    = run.cause() == Run::REPLACED && run.succeeded() == run.count();
+  if (run.stopping() && !was_done)
     end_run(context, run, Run::KILLED, run.cause(), run.reason());
   else if (run.failed().bounds().empty())
     end_run(context, run, Run::SUCCEEDED);

@@ -51,6 +51,35 @@ void record_follower(job_context& context, job_entry& job, const Run& member,
   open_run(context, std::move(run), verdict.replaces);
 }
 
+/// Any other job can neither start nor be skipped. Planning it would search its
+/// ancestors, which takes quadratic time in a long chain.
+bool follows_a_run(const job_context& context, const std::string& job,
+                   const Run& member) {
+  return std::ranges::any_of(
+    context.jobs.graph().parents_of(job), [&](const std::string& parent) {
+      return context.runs.find(run_id_in_workflow(parent, member)) != nullptr;
+    });
+}
+
+/// The jobs further down that may have waited for one that passes.
+std::set<std::string> jobs_waiting_below(const job_context& context,
+                                         const std::string& job,
+                                         const Run& member) {
+  std::set<std::string> waiting;
+  std::set<std::string_view> seen;
+  std::vector passed{&job};
+  for (size_t i = 0; i < passed.size(); ++i)
+    for (const auto& child : context.jobs.graph().children_of(*passed[i])) {
+      if (!seen.insert(child).second)
+        continue;
+      if (follows_a_run(context, child, member))
+        waiting.insert(child);
+      else
+        passed.push_back(&child);
+    }
+  return waiting;
+}
+
 /// A tolerated failure and a suspended job are retried only by their own id.
 bool needs_retry(const job_entry& job, const Run& run, bool is_named) {
   if (!has_ended(run.state()) || run.state() == Run::SUCCEEDED
@@ -116,16 +145,17 @@ void release_followers(job_context& context, Run ended) {
 
 void consider_followers(job_context& context, const Run& member,
                         std::set<std::string> jobs) {
+  std::erase_if(jobs, [&](const std::string& job) {
+    return !follows_a_run(context, job, member);
+  });
   while (!jobs.empty()) {
     auto* job = context.jobs.find(jobs.extract(jobs.begin()).value());
     if (job == nullptr
         || context.runs.find(run_id_in_workflow(job->id, member)) != nullptr)
       continue;
     auto plan = plan_follower(context, *job, member, jobs);
-    // Jobs further down may have waited for one that passes.
-    if (const auto& children = context.jobs.graph().children_of(job->id);
-        plan.what == follower_plan::step::pass)
-      jobs.insert(children.begin(), children.end());
+    if (plan.what == follower_plan::step::pass)
+      jobs.merge(jobs_waiting_below(context, job->id, member));
     else if (plan.what != follower_plan::step::wait)
       context.commits.atomically([&] {
         record_follower(context, *job, member, plan);

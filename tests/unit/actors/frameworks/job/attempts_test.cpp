@@ -32,6 +32,9 @@ TEST_F(JobMachineTest, DrainsRebootsAndLostAgentsUseUpNoRetry) {
   wait(1'000);
   report(launch("/a"), v1::TASK_GONE_BY_OPERATOR);
   wait(1'000);
+  report(offer().at(0), v1::TASK_KILLED,
+         TaskStatus::REASON_TASK_KILLED_DURING_LAUNCH);
+  wait(1'000);
   finish(launch("/a"));
   EXPECT_EQ(history("/a"), "SUCCEEDED");
 }

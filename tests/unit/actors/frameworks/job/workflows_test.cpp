@@ -153,6 +153,57 @@ TEST_P(JobWorkflowTest, PassesParametersOnAndStopsAtASuspendedJob) {
   EXPECT_THAT(values({launch("/c")}, "DAY"), ElementsAre("monday"));
 }
 
+TEST_P(JobWorkflowTest, ARunThatSucceededBeforeItWasReplacedIsFollowed) {
+  deploy("/a", "schedule: '* * * * *', overlap: replace");
+  deploy("/b", "after: a");
+  wait(one_minute);
+  auto task = launch("/a");
+  fail_over(one_minute);
+  finish(task);
+  EXPECT_EQ(history("/a"), "SUCCEEDED WAITING");
+  EXPECT_EQ(history("/b"), "WAITING");
+}
+
+TEST_P(JobWorkflowTest, ManualWorkflowsUseUpNoStepOfAPlannedOne) {
+  deploy("/a", "schedule: '* * * * *'");
+  deploy("/b", "after: a");
+  run_once("/a");
+  launch("/b");
+  run_once("/a");
+  run_once("/a");
+  wait(one_minute);
+  finish(launch("/a"));
+  EXPECT_EQ(history("/b"), "RUNNING WAITING OVERLAP WAITING");
+}
+
+TEST_P(JobWorkflowTest, AJoinStartsOnceALongBranchTurnsOutNotToRun) {
+  deploy("/a");
+  deploy("/other");
+  deploy("/slow", "after: a");
+  deploy("/x", "after: [slow, other]");
+  deploy("/y", "after: x");
+  deploy("/z", "after: y");
+  deploy("/join", "after: [a, z]");
+  run_once("/z");
+  run_once("/a");
+  finish(launch("/slow"));
+  launch("/join");
+}
+
+TEST_F(JobMachineTest, ABacklogWaitsForASlowerFollower) {
+  limits.active_runs_per_job = 3;
+  deploy("/a", "schedule: {repeat: R6//PT1M, catchUp: all}");
+  deploy("/b", "after: a, cpus: 50");
+  fail_over(10 * one_minute);
+  for (auto cpus : {1, 100})
+    for (int round = 0; round < 10; ++round) {
+      for (const auto& task : offer(cpus))
+        finish(task);
+      wait(one_minute);
+    }
+  EXPECT_EQ(view().jobs.find("/b")->record.success_count(), 6U);
+}
+
 TEST_F(JobMachineTest, AFanOutThatIsCutBetweenTransactionsIsCompleted) {
   constexpr size_t children = 30;
   deploy("/a", "parameters: {TEXT: x}");
