@@ -61,9 +61,16 @@ record_checker::record_checker(timeline& time, const job_catalog& catalog,
 void record_checker::watch_for_stalls() {
   if (tasks_.idle_time() > hour
       && std::max(last_progress_, time_.disturbed_until) + hour < time_.now())
-    for (const auto& [id, job] : jobs_)
+    for (const auto& [id, job] : jobs_) {
       for (const auto& run : job.active)
         time_.require(false, run, "waits in an idle cluster");
+      const auto& parents = catalog_.at(id).definition.after();
+      time_.require(parents.empty()
+                      || !std::ranges::includes(
+                        job.new_successes,
+                        std::set<std::string>{parents.begin(), parents.end()}),
+                    id, "has not followed its scheduled parents");
+    }
   time_.after(hour, [this] {
     watch_for_stalls();
   });
@@ -119,8 +126,11 @@ void record_checker::take_run(const Run& run) {
                     || known.retried_at() != run.retried_at(),
                   run.id(), "has ended, and begins again");
   if (run.state() == Run::SUCCEEDED && known.state() != Run::SUCCEEDED)
-    for (auto& [id, other] : jobs_)
+    for (auto& [id, other] : jobs_) {
       ++other.credits[run.job()];
+      if (!catalog_.at(run.job()).times.empty())
+        other.new_successes.insert(run.job());
+    }
   known = run;
   runs_[run.id()] = &known;
   job.was_active |= run.state() != Run::SKIPPED;
@@ -210,6 +220,7 @@ bool record_checker::has_succeeded(const std::string& job,
 }
 
 void record_checker::check_parents(const Run& run) {
+  jobs_[run.job()].new_successes.clear();
   for (const auto& parent : catalog_.at(run.job()).definition.after()) {
     auto& credit = jobs_[run.job()].credits[parent];
     time_.require(descends_from(parent, runs_.at(run.workflow())->job())

@@ -37,6 +37,9 @@ private:
     bool was_active = false;
     /// For each parent, its successes that may still start this job.
     std::map<std::string, int> credits;
+    /// The scheduled jobs that have succeeded since its parents last started
+    /// it.
+    std::set<std::string> new_successes;
   };
 
   void begin_commit();

@@ -100,6 +100,10 @@ void task_checker::check_result(const Run& run) {
     time_.require(has_succeeded(which), run.id(), "has succeeded unfinished");
   if (run.state() == Run::SKIPPED)
     time_.require(own.empty(), run.id(), "has run, and is called skipped");
+  if (run.state() == Run::KILLED && run.cause() != Run::REQUESTED)
+    time_.require(job.overlap() == Job::REPLACE
+                    && run.succeeded() < run.count(),
+                  run.id(), "is called killed without a cause");
   if (run.state() == Run::FAILED)
     time_.require(is_exhausted
                     || (job.at_most_once() && run.cause() == Run::LOST),
