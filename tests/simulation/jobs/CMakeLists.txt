@@ -9,5 +9,5 @@ agora_program(job_simulation ACTORS
 target_compile_options(job_simulation PRIVATE ${AGORA_COLD_CODE})
 
 # `tools/test-long job-simulation` runs more.
-add_test(NAME job_simulation COMMAND job_simulation --seeds 1-3)
+add_test(NAME job_simulation COMMAND job_simulation --seeds 1-2)
 set_tests_properties(job_simulation PROPERTIES TIMEOUT 900 LABELS simulation)

@@ -15,16 +15,19 @@ namespace {
 class simulated_year {
 public:
   explicit simulated_year(const seeds::seed_order& order)
-    : time_(order.seed, order.verbose) {
+    : time_(order.seed, order.verbose), is_calm_(order.profile == "calm") {
     host_.on_durable = std::bind_front(&record_checker::committed, &records_);
     host_.on_call = std::bind_front(&record_checker::called, &records_);
     // At a random time of the year, a fault would rarely meet a commit.
-    host_.on_proposed = [this, rate = order.profile == "calm" ? 0 : 0.03] {
-      if (time_.now() > year_begin + day && time_.now() < year_end
-          && time_.random.chance(rate))
+    host_.on_proposed = [this] {
+      if (strikes(0.03))
         time_.after(time_.random.chance(0.8) ? time_.random.between(0, 30)
                                              : time_.random_duration(hour),
                     std::bind_front(&simulated_year::inject_fault, this));
+    };
+    cluster_.on_start = [this](size_t agent) {
+      if (strikes(0.01))
+        cut_agent(agent, time_.random_duration(hour));
     };
   }
 
@@ -40,6 +43,20 @@ public:
   }
 
 private:
+  bool strikes(double probability) {
+    return !is_calm_ && time_.now() > year_begin + day && time_.now() < year_end
+           && time_.random.chance(probability);
+  }
+
+  void cut_agent(size_t agent, int64_t duration) {
+    using outcome = model_cluster::outcome;
+    time_.disturb(duration);
+    cluster_.cut_agent(agent, duration,
+                       time_.random.chance(0.5)
+                         ? outcome::returns
+                         : static_cast<outcome>(time_.random.between(1, 3)));
+  }
+
   void inject_fault() {
     auto& random = time_.random;
     auto duration = time_.random_duration(random.chance(0.2) ? 4 * day : hour);
@@ -63,11 +80,7 @@ private:
         host_.crash(time_.random_duration(duration));
         [[fallthrough]];
       default:
-        cluster_.cut_agent(
-          agent, duration,
-          random.chance(0.5)
-            ? model_cluster::outcome::returns
-            : static_cast<model_cluster::outcome>(random.between(1, 3)));
+        cut_agent(agent, duration);
     }
   }
 
@@ -86,6 +99,7 @@ private:
   }
 
   timeline time_;
+  bool is_calm_;
   job_catalog catalog_ = make_catalog(time_);
   task_checker tasks_{time_, catalog_};
   record_checker records_{time_, catalog_, tasks_};

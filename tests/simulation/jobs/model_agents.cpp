@@ -62,6 +62,7 @@ void model_cluster::exchange_messages(task& one) {
 void model_cluster::start_process(task& one) {
   one.at = task::phase::running;
   checker_.started(one.id);
+  on_start(std::ranges::find(machines_, one.agent_id) - machines_.begin());
   // A few outlast the period of their schedule.
   auto longest = time_.random.chance(0.1) ? 2 * day : 10 * minute;
   later(time_.random_duration(longest), one, [this](task& done) {

@@ -34,6 +34,9 @@ public:
   /// Every task has ended, and its end is acknowledged.
   void check_settled() const;
 
+  /// A process has begun on the agent of this number, and is not reported yet.
+  std::function<void(size_t)> on_start;
+
 private:
   enum class contact : uint8_t {
     attached,
