@@ -50,6 +50,9 @@ struct mount_spec {
     keep_writable,
     /// A `cover` that is left out if the target's disk has failed or hangs.
     cover_disk,
+    /// A `cover` that is left out unless the kernel finds the target without
+    /// I/O.
+    cover_cached,
   };
 
   kind what = kind::bind;

@@ -209,7 +209,8 @@ class Disks(DeletionTest):
             self.await_explanation(
                 "/db", "cannot start: the disk /media/p does not respond")
             self.await_unusable(1)
-        self.await_logs(["a start", "p start start"])
+            self.app("destroy", "/other", "--wait", "--force")
+        self.await_logs(["p start start"], ["a start"])
         self.assertEqual(self.volumes_seen_by("/plain", "p"), "")
 
     def test_a_destroy_waits_for_its_disk(self):

@@ -174,6 +174,7 @@ bool attach(const isolation_spec& spec, const mount_spec& wanted, int tree) {
       return mount(target, target, nullptr, MS_BIND, nullptr) == 0
              || errno == ENOENT;
     case mount_kind::cover_disk:
+    case mount_kind::cover_cached:
     case mount_kind::directory:
       break;
   }

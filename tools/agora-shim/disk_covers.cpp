@@ -23,9 +23,14 @@ bool lookup_may_block(const char* path) {
   open_how how{};
   how.flags = O_PATH | O_CLOEXEC;
   how.resolve = RESOLVE_CACHED;
-  return !unique_fd{static_cast<int>(
-           syscall(SYS_openat2, AT_FDCWD, path, &how, sizeof(how)))}
-         && errno != ENOENT;
+  // Any rename or mount on the machine can make one attempt fail.
+  constexpr int attempts = 20;
+  for (int attempt = 0; attempt < attempts; ++attempt)
+    if (unique_fd{static_cast<int>(
+          syscall(SYS_openat2, AT_FDCWD, path, &how, sizeof(how)))}
+        || errno == ENOENT)
+      return false;
+  return true;
 }
 
 } // namespace
@@ -38,12 +43,13 @@ void cover_disks(const isolation_spec& spec) {
   constexpr int timeout_ms = 1000;
   std::vector<const char*> slow;
   for (const auto& wanted : spec.mounts) {
-    if (wanted.what != mount_spec::kind::cover_disk)
+    auto may_wait = wanted.what == mount_spec::kind::cover_disk;
+    if (!may_wait && wanted.what != mount_spec::kind::cover_cached)
       continue;
-    if (lookup_may_block(wanted.target.c_str()))
-      slow.push_back(wanted.target.c_str());
-    else
+    if (!lookup_may_block(wanted.target.c_str()))
       cover_directory(wanted.target.c_str());
+    else if (may_wait)
+      slow.push_back(wanted.target.c_str());
   }
   std::array<int, 2> ends{};
   if (slow.empty() || pipe2(ends.data(), O_CLOEXEC) != 0)

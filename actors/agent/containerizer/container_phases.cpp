@@ -4,9 +4,9 @@
 
 #include "actors/agent/containerizer/closed_volumes.hpp"
 #include "actors/agent/containerizer/container_files.hpp"
-#include "actors/agent/containerizer/disk_jobs.hpp"
 #include "actors/agent/containerizer/disk_limits.hpp"
 #include "actors/agent/containerizer/exclusive_ports.hpp"
+#include "actors/agent/containerizer/hidden_disks.hpp"
 #include "actors/agent/containerizer/host_cleanup.hpp"
 #include "actors/agent/containerizer/launch_progress.hpp"
 #include "actors/agent/containerizer/process_spec.hpp"
@@ -232,9 +232,11 @@ struct phase_performer {
       context.isolation = which.what.config && parent == nullptr
                             ? host->plan(which.what, context.provisioned)
                             : isolation_spec{};
-    if (context.isolation)
+    if (context.isolation) {
+      avoid_busy_disks(self, *context.isolation);
       for (auto& mount : context.isolation->mounts)
         mount.read_only |= which.overfull_volumes.contains(mount.base);
+    }
     auto spec = process_spec(which.what, std::move(context));
     if (auto err
         = spec ? state.processes->launch(std::move(*spec)) : spec.error())

@@ -112,4 +112,17 @@ void hide_disks(containerizer_ptr self, std::set<fs::path> links,
            });
 }
 
+void avoid_busy_disks(containerizer_ptr self, isolation_spec& spec) {
+  const auto& state = self->state;
+  std::set<fs::path> responsive;
+  for (std::error_code unclaimed; const auto& entry : state.disks)
+    if (!state.options.disks->check_responsive(entry.first)
+        && !state.lanes.is_busy(disk_chore(entry.first, "cover").key))
+      responsive.insert(fs::read_symlink(entry.first, unclaimed).parent_path());
+  for (auto& mount : spec.mounts)
+    if (mount.what == mount_spec::kind::cover_disk
+        && !responsive.contains(mount.target))
+      mount.what = mount_spec::kind::cover_cached;
+}
+
 } // namespace agora

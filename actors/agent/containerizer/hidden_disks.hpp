@@ -15,4 +15,9 @@ void keep_disks_hidden(containerizer_ptr self);
 void hide_disks(containerizer_ptr self, std::set<std::filesystem::path> links,
                 const disk_continuation& then);
 
+/// Keeps a new task from waiting for a disk that the agent already waits for.
+/// The kernel queues a second lookup behind the first, where no signal ends it,
+/// so the task could not end.
+void avoid_busy_disks(containerizer_ptr self, isolation_spec& spec);
+
 } // namespace agora

@@ -93,4 +93,9 @@ bool job_lanes::post(std::string lane, std::string key,
   return true;
 }
 
+bool job_lanes::is_busy(const std::string& key) const {
+  const std::lock_guard guard{queue_->mutex};
+  return queue_->busy_keys.contains(key);
+}
+
 } // namespace agora

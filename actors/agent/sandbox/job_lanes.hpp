@@ -28,6 +28,9 @@ public:
   /// @returns false if too many wait.
   bool post(std::string lane, std::string key, std::function<void()> job);
 
+  /// Whether a job with this key runs.
+  bool is_busy(const std::string& key) const;
+
 private:
   struct queue;
 
