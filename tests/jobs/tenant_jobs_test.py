@@ -71,11 +71,33 @@ class TenantJobsTest(TwoTenantsTest):
         client.add(chronos_job("A #1", scheduleTimeZone="Asia/Tokyo"))
         self.assertIn("+09:00", client.list()[0]["schedule"])
         client.delete("A #1")
+        for target in "/v1/jobs/old", "/agora/jobs/A__1":
+            self.await_audit(action="deploy_jobs", role="v1", target=target)
+
+    def test_a_tenant_may_be_named_like_a_route_of_the_old_apis(self):
+        for path, prefix in ("v1/v1", "v1.v1"), ("v1/info", "v1/info"):
+            self.agora("tenant", "create", path)
+            info = self.jobs(path).get("/v2/info")
+            self.assertEqual(info["name"], path.replace("/", "."))
+            api = self.jobs(prefix)
+            self.assertEqual(api.get("/leader")["leader"], info["leader"])
+            self.assertEqual(api.get("/info")["buildref"], info["buildref"])
+            self.assertEqual(
+                api.get("/v1/metrics")["gauges"]["agora_jobs_defined"],
+                {"value": 0})
 
     def test_a_request_that_could_exhaust_the_scheduler_is_refused(self):
         env = {f"V{i}": "x" for i in range(240)}
         jobs = [job(f"/j{i}", env=env) for i in range(400)]
         self.jobs("alpha").call("PUT", "/agora/jobs?dryRun=true", jobs, 413)
+        self.agora("tenant", "create", "v1/roomy", "--scheduler-mem", "512")
+        for tenant, body, status in (
+            ("alpha", [{"id": "a", "env": env}] * 1700, 413),
+            ("alpha", [{"id": "a"}] * 60_000, 413),
+            ("alpha", [{"id": "a", "user": '",' * 700_000}], 422),
+            ("v1/roomy", [{"id": "a"}] * 60_000, 422),
+        ):
+            self.jobs(tenant).call("PUT", "/v2/apps", body, status)
 
     def test_a_run_waits_for_quota_across_a_restart(self):
         alpha = self.jobs("alpha")
@@ -105,6 +127,8 @@ class TenantJobsTest(TwoTenantsTest):
         api = self.jobs("v1/gone")
         api.deploy(job("/sleeper", "exec sleep 600"))
         api.await_start(api.start("/sleeper"))
+        self.assertIn('"v1.gone._jobs"',
+                      json.dumps(self.cluster.get("/frameworks")))
         self.assertFails("teardown", "framework", "remove", "v1/gone/_jobs")
         self.assertFails("--recursive", "tenant", "remove", "v1/gone")
         self.agora("tenant", "remove", "v1/gone", "--recursive")

@@ -3,6 +3,7 @@
 #include "tools/agorad/services_node.hpp"
 
 #include "actors/frameworks/job/job_host.hpp"
+#include "actors/frameworks/kit/request_memory.hpp"
 #include "actors/frameworks/kit/scheduler_server.hpp"
 #include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/service_host.hpp"
@@ -144,8 +145,9 @@ result<running_node> start_services(services_node_settings settings,
     node, *scope, settings.drain_timeout,
     std::bind_front(&host_directory::read, hosts));
   host.companion = job_companion(system, settings.masters, node, *scope);
-  auto started = kit::serve_scheduler(system, control, framework,
-                                      std::move(host), *listener, listen.host);
+  auto started = kit::serve_scheduler(
+    system, control, framework, std::move(host), *listener, listen.host,
+    framework.driver.managed ? kit::scheduler_memory() : std::nullopt);
   if (!started)
     return started.error();
   logfmt::info("services up listen={} name={}",

@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <thread>
 
 namespace agora {
 
@@ -27,10 +28,15 @@ public:
   /// @returns false if too many wait.
   bool post(std::string lane, std::string key, std::function<void()> job);
 
+  /// Whether a job with this key runs.
+  bool is_busy(const std::string& key) const;
+
 private:
   struct queue;
 
   std::shared_ptr<queue> queue_;
+  /// Starts the jobs for which the host had no thread to spare.
+  std::thread retrier_;
 };
 
 } // namespace agora

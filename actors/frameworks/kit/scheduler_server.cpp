@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/kit/scheduler_server.hpp"
 
+#include "actors/frameworks/kit/request_memory.hpp"
 #include "runtime/node/node_program.hpp"
 
 namespace agora::kit {
@@ -21,11 +22,14 @@ result<listen_address> managed_listen_address() {
 result<std::function<void()>>
 serve_scheduler(caf::actor_system& system, node_control& control,
                 framework_options framework, host_options host,
-                bound_socket& listener, const std::string& listen_host) {
+                bound_socket& listener, const std::string& listen_host,
+                std::optional<size_t> memory) {
   http_server_options options;
   options.any_host = !is_loopback(listen_host);
   options.host_names = {host.driver.info.hostname()};
   options.guard = host.node.guard;
+  if (memory)
+    options.total_body_bytes = std::min(options.total_body_bytes, *memory / 2);
   auto managed = std::move(framework.driver.managed);
   framework.driver = host.driver;
   framework.driver.managed = std::move(managed);
@@ -33,7 +37,10 @@ serve_scheduler(caf::actor_system& system, node_control& control,
     system, control, std::move(framework), std::move(host));
   auto started = http_server::start(
     listener.socket.take(), options,
-    [keeper](http_request request, http_reply_ptr reply) {
+    [keeper, memory](http_request request, http_reply_ptr reply) {
+      if (auto refusal
+          = memory ? refuse_oversized(request.body, *memory) : std::nullopt)
+        return reply->send(std::move(*refusal));
       keeper->deliver(std::move(request), std::move(reply));
     });
   if (!started)
