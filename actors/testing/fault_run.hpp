@@ -26,6 +26,7 @@ public:
 /// Three masters, and five agents with disk and ports in the racks a and b.
 test_cluster_options default_fault_cluster();
 
+/// Kinds of faults that later releases add will be off by default.
 struct fault_options {
   /// Runs the seeds from 1 to this, or to AGORA_SEEDS. If `cluster.seed` or
   /// AGORA_SEED is set, only that seed runs.
