@@ -3,6 +3,7 @@
 #include "actors/frameworks/durable/durable_api.hpp"
 
 #include "actors/frameworks/kit/api_frontend.hpp"
+#include "runtime/base/logfmt.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/metrics/metric_text.hpp"
 #include "runtime/security/security_counters.hpp"
@@ -14,11 +15,15 @@ namespace {
 http_response to_http(response answer) {
   auto is_valid = answer.status >= 200 && answer.status < 600;
   for (const auto& [name, value] : answer.headers)
-    is_valid = is_valid && is_token(name, "-_", 255) && value.size() <= 8192
+    is_valid = is_valid && is_token(name, "-_", 255) && value.size() <= 4096
+               && ascii_lower(name) != "transfer-encoding"
                && value.find_first_of("\r\n") == std::string::npos;
   if (!is_valid)
     return kit::message_response(
       500, "The handler has returned an invalid status or header");
+  // A client would take their body for the start of the next response.
+  if (answer.status == 204 || answer.status == 304)
+    answer.body.clear();
   // A browser must not take a client's text for a page.
   http_fields headers{answer.headers.begin(), answer.headers.end()};
   if (field_value(headers, "Content-Type").empty())
@@ -37,8 +42,11 @@ kit::route_result run_route(durable_machine& machine, const route& target,
     asked.headers.emplace(ascii_lower(name), value);
   asked.headers.erase("authorization");
   asked.headers.erase("cookie");
-  return {.response = to_http(machine.serve(target, asked)),
-          .awaits_commit = true};
+  auto answer = to_http(machine.serve(target, asked));
+  if (answer.status == 500)
+    logfmt::warn("route failed action={} answer={}", target.action,
+                 answer.body.substr(0, 512));
+  return {.response = std::move(answer), .awaits_commit = true};
 }
 
 std::vector<agora::metric> own_metrics(const durable_machine& machine,
