@@ -211,5 +211,41 @@ TEST(fault_run, does_not_pass_without_testing_anything) {
             "the workload has added no framework");
 }
 
+struct answering_scheduler : durable::scheduler {
+  explicit answering_scheduler(const durable::response& given) : answer(given) {
+  }
+
+  std::vector<durable::route> routes() override {
+    auto show = [this](const durable::request&) {
+      return answer;
+    };
+    return {{"GET", "/answer", "show", show}};
+  }
+
+  void task_ended(const durable::task_report&, durable::task_outcome) override {
+  }
+
+  const durable::response& answer;
+};
+
+TEST(durable_responses, cannot_corrupt_their_connection) {
+  durable::response answer;
+  auto make = [&answer](durable::context&) {
+    return std::make_unique<answering_scheduler>(answer);
+  };
+  test_cluster cluster{test_cluster_options{}};
+  test_framework api{cluster, {"answering", "", make}};
+  auto sent = [&](durable::response given) {
+    answer = std::move(given);
+    return api.request("GET", "/answer");
+  };
+  EXPECT_EQ(sent({200, "a", {{"A", std::string(4096, 'a')}}}).body, "a");
+  EXPECT_EQ(sent({204, "a"}).body, "");
+  EXPECT_EQ(sent({304, "a"}).body, "");
+  EXPECT_EQ(sent({200, "a", {{"Transfer-Encoding", "chunked"}}}).status, 500);
+  EXPECT_EQ(sent({200, "a", {{"A", std::string(4097, 'a')}}}).status, 500);
+  EXPECT_EQ(sent({200, "a", {{"A", "a\r\nB: b"}}}).status, 500);
+}
+
 } // namespace
 } // namespace agora::simulation
