@@ -63,9 +63,16 @@ std::function<status()> restriction_chore(containerizer_ptr self,
           && disk_link_of(volume.directory) == link)
         used[volume.directory.parent_path()]
           |= may_fetch_into_volume(which) || uses_host_paths(self, which.what);
+  // Without tenants, scripts on the host keep their access.
+  auto has_tenants = std::ranges::any_of(state.containers, [](const auto& one) {
+    const auto& config = one.second.what.config;
+    return config && config->confinement.has_tenant();
+  });
   // A task that has not been taken over yet may need its directory open.
-  return [link, used, is_due = state.options.is_secure && state.is_recovered] {
-    return is_due ? restrict_role_directories(link, used) : status{};
+  return [link, used, has_tenants,
+          is_due = state.options.is_secure && state.is_recovered] {
+    return is_due ? restrict_role_directories(link, used, has_tenants)
+                  : status{};
   };
 }
 

@@ -80,14 +80,18 @@ void disk_cover::apply(const fs::path& link,
 }
 
 status restrict_role_directories(const fs::path& link,
-                                 std::map<fs::path, bool> used) {
+                                 std::map<fs::path, bool> used,
+                                 bool may_close) {
   // A new one must not be open even for a moment.
   for (const auto& entry : used)
-    ::mkdir(entry.first.c_str(), restricted_role_mode);
+    if (may_close)
+      ::mkdir(entry.first.c_str(), restricted_role_mode);
   std::error_code code;
   for (fs::directory_iterator at{link, code};
        !code && at != fs::directory_iterator{}; at.increment(code)) {
     const auto& path = at->path();
+    if (!may_close && !used[path])
+      continue;
     auto mode = used[path] ? open_role_mode : restricted_role_mode;
     if (struct stat info{};
         ::lstat(path.c_str(), &info) == 0 && S_ISDIR(info.st_mode)

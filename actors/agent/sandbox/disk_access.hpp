@@ -33,9 +33,11 @@ private:
 /// evades the cover in a mount namespace of its own. Those that are closed for
 /// good, for a tenant or a user namespace, stay so.
 /// @param used The directories in use, each with whether it must be open.
+/// @param may_close False: it only opens directories.
 /// @returns errc::io_failed.
 status restrict_role_directories(const std::filesystem::path& link,
-                                 std::map<std::filesystem::path, bool> used);
+                                 std::map<std::filesystem::path, bool> used,
+                                 bool may_close);
 
 bool is_closed_for_good(const std::filesystem::path& role_directory);
 

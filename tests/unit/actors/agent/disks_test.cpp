@@ -1,7 +1,9 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/agent/sandbox/disk_access.hpp"
 #include "actors/agent/sandbox/job_lanes.hpp"
 #include "actors/agent/sandbox/mount_table.hpp"
+#include "tests/support/scratch_directory.hpp"
 
 #include <gtest/gtest.h>
 
@@ -57,6 +59,22 @@ TEST(JobLanesTest, AJobWaitsWhileNoThreadCanBeCreated) {
   set_stack_bytes(usual);
   ::pthread_attr_destroy(&defaults);
   ended.wait();
+}
+
+TEST(DiskAccessTest, RolesAreClosedOnlyBesideTenants) {
+  namespace fs = std::filesystem;
+  const scratch_directory disk;
+  auto role = fs::path{disk.path()} / "db";
+  fs::create_directory(role);
+  fs::permissions(role, fs::perms{0755});
+  auto mode_after = [&](bool must_be_open, bool may_close) {
+    EXPECT_FALSE(restrict_role_directories(disk.path(), {{role, must_be_open}},
+                                           may_close));
+    return fs::status(role).permissions();
+  };
+  EXPECT_EQ(mode_after(false, false), fs::perms{0755});
+  EXPECT_EQ(mode_after(false, true), fs::perms{01700});
+  EXPECT_EQ(mode_after(true, false), fs::perms{0755});
 }
 
 TEST(MountTableTest, FindsTheMountThatIsOnTop) {
