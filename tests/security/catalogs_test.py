@@ -62,7 +62,9 @@ class CatalogsTest(Balancers):
         self.as_tenant("bravo", "framework", "deploy", "-", stdin=json.dumps({
             "id": name, "mem": 64, "args": ["/usr/bin/python3", "-c", program],
             "requirePorts": True, "ports": [0],
-            "failover": {"startTimeoutSeconds": 600},
+            # Its subscription sends no heartbeats.
+            "failover": {"startTimeoutSeconds": 600,
+                         "reconnectTimeoutSeconds": 600},
             "env": {"CATALOG": json.dumps(catalog),
                     "PEM": (node / "node.pem").read_text()
                     + (node / "node.key").read_text()}}))
@@ -154,9 +156,6 @@ class CatalogsTest(Balancers):
             self.await_server("new", "alpha.example")
             self.assertEqual(self.metric("refused_services"), 1)
             self.assertEqual(self.served_by("other.example"), {None})
-            self.stop_discovery()
-            self.start_discovery()
-            self.await_server("new", "alpha.example")
         eventually(lambda: self.metric("sources_down") == 0)
         self.await_server("new", "alpha.example")
 
@@ -176,3 +175,6 @@ class CatalogsTest(Balancers):
             self.serve("kid", "web", VHOST="kid.example")
             self.await_server("kid", "kid.example")
             self.assertEqual(self.metric("master_watches_down"), 0)
+            self.stop_discovery()
+            self.start_discovery()
+            self.await_server("kid", "kid.example")
