@@ -90,7 +90,7 @@ class TenantJobsTest(TwoTenantsTest):
         env = {f"V{i}": "x" for i in range(240)}
         jobs = [job(f"/j{i}", env=env) for i in range(400)]
         self.jobs("alpha").call("PUT", "/agora/jobs?dryRun=true", jobs, 413)
-        self.agora("tenant", "create", "v1/roomy", "--scheduler-mem", "512")
+        self.agora("tenant", "create", "v1/roomy", "--scheduler-mem", "1024")
         for tenant, body, status in (
             ("alpha", [{"id": "a", "env": env}] * 1700, 413),
             ("alpha", [{"id": "a"}] * 60_000, 413),
@@ -98,6 +98,8 @@ class TenantJobsTest(TwoTenantsTest):
             ("v1/roomy", [{"id": "a"}] * 60_000, 422),
         ):
             self.jobs(tenant).call("PUT", "/v2/apps", body, status)
+        # This would fit only if the scheduler itself took no memory.
+        self.jobs("alpha").call("PUT", "/v2/apps", [{"id": "a"}] * 41_500, 413)
 
     def test_a_run_waits_for_quota_across_a_restart(self):
         alpha = self.jobs("alpha")

@@ -6,6 +6,8 @@
 
 #include <charconv>
 #include <cstdlib>
+#include <fstream>
+#include <unistd.h>
 
 namespace agora::kit {
 
@@ -37,6 +39,15 @@ size_t memory_to_read(std::string_view json) {
   return bytes;
 }
 
+/// The anonymous memory of this process.
+size_t memory_in_use() {
+  size_t mapped = 0;
+  size_t resident = 0;
+  size_t shared = 0;
+  std::ifstream{"/proc/self/statm"} >> mapped >> resident >> shared;
+  return (resident - shared) * static_cast<size_t>(::getpagesize());
+}
+
 } // namespace
 
 std::optional<size_t> scheduler_memory() {
@@ -50,7 +61,9 @@ std::optional<size_t> scheduler_memory() {
 
 std::optional<http_response> refuse_oversized(std::string_view body,
                                               size_t memory) {
-  if (memory_to_read(body) <= memory / 3 * 2)
+  // Small requests always pass, so that a full scheduler can be emptied.
+  auto needed = memory_to_read(body);
+  if (needed <= memory / 8 || needed / 2 * 3 + memory_in_use() <= memory)
     return std::nullopt;
   return message_response(
     413, "The request is too large for a scheduler with "
