@@ -93,13 +93,13 @@ class TenantJobsTest(TwoTenantsTest):
         self.agora("tenant", "create", "v1/roomy", "--scheduler-mem", "1024")
         for tenant, body, status in (
             ("alpha", [{"id": "a", "env": env}] * 1700, 413),
-            ("alpha", [{"id": "a"}] * 60_000, 413),
+            ("alpha", [{"id": "a"}] * 70_000, 413),
             ("alpha", [{"id": "a", "user": '",' * 700_000}], 422),
-            ("v1/roomy", [{"id": "a"}] * 60_000, 422),
+            ("v1/roomy", [{"id": "a"}] * 70_000, 422),
         ):
             self.jobs(tenant).call("PUT", "/v2/apps", body, status)
         # This would fit only if the scheduler itself took no memory.
-        self.jobs("alpha").call("PUT", "/v2/apps", [{"id": "a"}] * 41_500, 413)
+        self.jobs("alpha").call("PUT", "/v2/apps", [{"id": "a"}] * 63_000, 413)
 
     def test_a_run_waits_for_quota_across_a_restart(self):
         alpha = self.jobs("alpha")

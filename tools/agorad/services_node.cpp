@@ -145,9 +145,11 @@ result<running_node> start_services(services_node_settings settings,
     node, *scope, settings.drain_timeout,
     std::bind_front(&host_directory::read, hosts));
   host.companion = job_companion(system, settings.masters, node, *scope);
+  // Without security, an agent may not enforce the limit.
+  auto is_limited = framework.driver.managed && uses_tls();
   auto started = kit::serve_scheduler(
     system, control, framework, std::move(host), *listener, listen.host,
-    framework.driver.managed ? kit::scheduler_memory() : std::nullopt);
+    is_limited ? kit::scheduler_memory() : std::nullopt);
   if (!started)
     return started.error();
   logfmt::info("services up listen={} name={}",

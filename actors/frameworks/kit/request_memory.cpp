@@ -62,8 +62,9 @@ std::optional<size_t> scheduler_memory() {
 std::optional<http_response> refuse_oversized(std::string_view body,
                                               size_t memory) {
   // Small requests always pass, so that a full scheduler can be emptied.
+  // There is no margin: a request that fits must not be refused.
   auto needed = memory_to_read(body);
-  if (needed <= memory / 8 || needed / 2 * 3 + memory_in_use() <= memory)
+  if (needed <= memory / 8 || needed + memory_in_use() <= memory)
     return std::nullopt;
   return message_response(
     413, "The request is too large for a scheduler with "
