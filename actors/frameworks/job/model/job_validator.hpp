@@ -16,7 +16,8 @@ inline constexpr size_t parameters_bytes_limit = size_t{16} << 10;
 
 using parameter_map = google::protobuf::Map<std::string, std::string>;
 
-/// Checks what depends neither on the time nor on other jobs. read_job calls it.
+/// Checks what depends neither on the time nor on other jobs. read_job calls
+/// it.
 void validate_job(const Job& job, const std::string& path, findings& found);
 
 /// Gives a job the scope's role and default network, and checks both.
