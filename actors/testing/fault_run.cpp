@@ -109,10 +109,12 @@ test_cluster_options default_fault_cluster() {
 
 fault_report run_with_faults(const workload_factory& make,
                              const fault_options& options) {
+  // NOLINTBEGIN(concurrency-mt-unsafe): the simulation has one thread.
   auto is_replay = options.cluster.seed || std::getenv("AGORA_SEED") != nullptr;
   auto seeds = options.seeds;
   if (const auto* text = std::getenv("AGORA_SEEDS"))
     seeds = std::strtoull(text, nullptr, 10);
+  // NOLINTEND(concurrency-mt-unsafe)
   fault_report report;
   if (seeds == 0 || options.steps == 0) {
     report.problem = "seeds, AGORA_SEEDS and steps must be numbers above 0";

@@ -38,5 +38,5 @@ int main(int argc, char** argv) {
     "checks what Raft promises.",
     {"calm", "network", "partitions", "crashes", "members", "chaos"},
     agora::log_simulation::run_one}
-    .main(argc, argv);
+    .execute(argc, argv);
 }

@@ -201,7 +201,7 @@ int run_all(const seed_program& program, const program_options& options) {
 
 } // namespace
 
-int seed_program::main(int argc, char** argv) const {
+int seed_program::execute(int argc, char** argv) const {
   program_options options;
   command_line line{name, description};
   line.flags_only();

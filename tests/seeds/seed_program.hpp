@@ -46,7 +46,7 @@ struct seed_program {
   std::vector<std::string> profiles;
   std::function<seed_result(const seed_order&)> run;
 
-  int main(int argc, char** argv) const;
+  int execute(int argc, char** argv) const;
 };
 
 } // namespace agora::seeds

@@ -58,5 +58,5 @@ int main(int argc, char** argv) {
     "Runs whole clusters on virtual time, with faults, and checks them.",
     {"calm", "faults", "chaos"},
     agora::simulation::run_one}
-    .main(argc, argv);
+    .execute(argc, argv);
 }

@@ -68,6 +68,7 @@ struct job_lane {
 template <class Pool, class Work, class Then>
 // NOLINTNEXTLINE(performance-unnecessary-value-param): `then` may be mutable.
 void on_thread(containerizer_ptr self, Pool&& pool, Work work, Then then) {
+  // NOLINTNEXTLINE(*.NewDeleteLeaks): it misreads a captured std::function.
   auto job = [weak = self->address(), work, then] {
     actor_continuation next{[then, outcome = work()]() mutable {
       then(std::move(outcome));

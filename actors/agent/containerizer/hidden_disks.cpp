@@ -108,6 +108,7 @@ void hide_disks(containerizer_ptr self, std::set<fs::path> links,
     return then({});
   self->state.is_recovered = true;
   auto link = links.extract(links.begin()).value();
+  // NOLINTNEXTLINE(*.NewDeleteLeaks): it misreads a captured std::function.
   auto go_on = [self, links, then](const status& err) {
     return err ? then(err) : hide_disks(self, links, then);
   };

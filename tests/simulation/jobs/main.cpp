@@ -122,5 +122,5 @@ int main(int argc, char** argv) {
     "Runs the job scheduler for a virtual year, with faults, and checks it.",
     {"calm", "faults"},
     agora::jobs::simulated::run_year}
-    .main(argc, argv);
+    .execute(argc, argv);
 }

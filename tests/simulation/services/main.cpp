@@ -184,5 +184,5 @@ int main(int argc, char** argv) {
     "Runs the service framework on virtual time, with faults, and checks it.",
     {"calm", "faults", "chaos", "tenants", "serving", "networks"},
     agora::simulation::run_services}
-    .main(argc, argv);
+    .execute(argc, argv);
 }

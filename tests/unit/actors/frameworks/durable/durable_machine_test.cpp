@@ -23,8 +23,9 @@ struct recording_scheduler : scheduler {
 };
 
 /// Plays the host and the master.
-struct DurableMachine : ::testing::Test {
-  DurableMachine() {
+class DurableMachineTest : public ::testing::Test {
+public:
+  DurableMachineTest() {
     take_over();
   }
 
@@ -123,7 +124,7 @@ struct DurableMachine : ::testing::Test {
   int kills = 0;
 };
 
-TEST_F(DurableMachine, RepeatsADroppedLaunchAndReportsOneEnd) {
+TEST_F(DurableMachineTest, RepeatsADroppedLaunchAndReportsOneEnd) {
   launch({"a", "true"});
   offer();
   report(v1::TASK_DROPPED);
@@ -134,7 +135,7 @@ TEST_F(DurableMachine, RepeatsADroppedLaunchAndReportsOneEnd) {
   EXPECT_TRUE(stored.empty());
 }
 
-TEST_F(DurableMachine, CountsPeersAcrossATakeover) {
+TEST_F(DurableMachineTest, CountsPeersAcrossATakeover) {
   for (const auto* name : {"b", "a"})
     launch(
       {.name = name, .command = "true", .constraints = {"hostname:UNIQUE"}});
@@ -146,7 +147,7 @@ TEST_F(DurableMachine, CountsPeersAcrossATakeover) {
   EXPECT_EQ(offer(), 2U);
 }
 
-TEST_F(DurableMachine, KeepsDelaysAndPortsAcrossATakeover) {
+TEST_F(DurableMachineTest, KeepsDelaysAndPortsAcrossATakeover) {
   launch({.name = "a", .command = "true", .ports = 1, .delay = 10s});
   take_over();
   EXPECT_EQ(offer(), 0U);
@@ -158,7 +159,7 @@ TEST_F(DurableMachine, KeepsDelaysAndPortsAcrossATakeover) {
             std::vector{31000U});
 }
 
-TEST_F(DurableMachine, GivesUpAnUnreachableTaskAndKillsItOnReturn) {
+TEST_F(DurableMachineTest, GivesUpAnUnreachableTaskAndKillsItOnReturn) {
   launch({"a", "true"});
   offer();
   report(v1::TASK_UNREACHABLE);
@@ -172,7 +173,7 @@ TEST_F(DurableMachine, GivesUpAnUnreachableTaskAndKillsItOnReturn) {
   EXPECT_EQ(kills, 1);
 }
 
-TEST_F(DurableMachine, RepeatsAKillAfterATakeover) {
+TEST_F(DurableMachineTest, RepeatsAKillAfterATakeover) {
   launch({"a", "true"});
   offer();
   kill("a");
@@ -183,14 +184,14 @@ TEST_F(DurableMachine, RepeatsAKillAfterATakeover) {
   EXPECT_EQ(kills, 2);
 }
 
-TEST_F(DurableMachine, StartsNothingThatMayHaveRunAfterABackup) {
+TEST_F(DurableMachineTest, StartsNothingThatMayHaveRunAfterABackup) {
   launch({"a", "true"});
   take_over(2);
   EXPECT_EQ(offer(), 0U);
   EXPECT_EQ(ends(), outcome_list{task_outcome::lost});
 }
 
-TEST_F(DurableMachine, RefusesNewWorkUntilADeleteMakesRoom) {
+TEST_F(DurableMachineTest, RefusesNewWorkUntilADeleteMakesRoom) {
   take_over(1, {.keys = 4});
   for (const auto* name : {"a", "b", "c"})
     EXPECT_EQ(launch({name, "true"}), 200);
@@ -200,7 +201,7 @@ TEST_F(DurableMachine, RefusesNewWorkUntilADeleteMakesRoom) {
   EXPECT_EQ(launch({"d", "true"}), 200);
 }
 
-TEST_F(DurableMachine, RefusesWritesThatTheMastersWouldRefuse) {
+TEST_F(DurableMachineTest, RefusesWritesThatTheMastersWouldRefuse) {
   serve("PUT", [&] {
     for (const auto* key : {"", "/a", "a/", "a\n"})
       EXPECT_TRUE(machine->store(key, "")) << key;
@@ -214,7 +215,7 @@ TEST_F(DurableMachine, RefusesWritesThatTheMastersWouldRefuse) {
   EXPECT_TRUE(stored.empty());
 }
 
-TEST_F(DurableMachine, SurvivesAnExceptionOnlyBeforeTheFirstChange) {
+TEST_F(DurableMachineTest, SurvivesAnExceptionOnlyBeforeTheFirstChange) {
   auto early = []() -> status {
     throw std::runtime_error{"no"};
   };
@@ -226,12 +227,12 @@ TEST_F(DurableMachine, SurvivesAnExceptionOnlyBeforeTheFirstChange) {
   EXPECT_THROW(serve("PUT", late), std::runtime_error);
 }
 
-TEST_F(DurableMachine, RefusesStateThatItCannotRead) {
+TEST_F(DurableMachineTest, RefusesStateThatItCannotRead) {
   for (const auto* key : {"task/a", "data/a", "other"})
     EXPECT_EQ(code_of(machine->load(key, "")), errc::store_corrupt);
 }
 
-TEST_F(DurableMachine, CountsPeersWhateverTheirOtherConstraints) {
+TEST_F(DurableMachineTest, CountsPeersWhateverTheirOtherConstraints) {
   launch({.name = "a", .command = "true", .constraints = {"hostname:UNIQUE"}});
   launch({.name = "b",
           .command = "true",
@@ -239,14 +240,14 @@ TEST_F(DurableMachine, CountsPeersWhateverTheirOtherConstraints) {
   EXPECT_EQ(offer(), 1U);
 }
 
-TEST_F(DurableMachine, ReportsAKillByAHealthCheckAsAFailure) {
+TEST_F(DurableMachineTest, ReportsAKillByAHealthCheckAsAFailure) {
   launch({"a", "true"});
   offer();
   report(v1::TASK_KILLED, false);
   EXPECT_EQ(ends(), outcome_list{task_outcome::failed});
 }
 
-TEST_F(DurableMachine, KeepsTheEarliestWakeTime) {
+TEST_F(DurableMachineTest, KeepsTheEarliestWakeTime) {
   machine->wake_at(machine->now() + 1s);
   machine->wake_at(machine->now() + 1h);
   EXPECT_EQ(machine->next_deadline(), now + 1'000);
