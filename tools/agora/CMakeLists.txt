@@ -13,7 +13,8 @@ agora_library(tools/agora_views
           output/job_views.cpp
   DEPENDS agora::proto agora::runtime_base agora::runtime_json
           agora::runtime_messaging agora::runtime_resources
-          agora::runtime_calendar agora::runtime_validation agora::runtime_yaml)
+          agora::runtime_calendar agora::runtime_validation agora::runtime_yaml
+          agora::runtime_time_zone)
 
 # A site's files, and the plan to apply them: plain C++.
 agora_library(tools/agora_site
