@@ -95,6 +95,7 @@ inline constexpr std::array known_variables = std::to_array<std::string_view>({
   "AGORA_OUTPUT_FILE_SIZE",
   "AGORA_REGISTRY_AUTH_FILE",
   "AGORA_SECCOMP_PROFILE_DIR",
+  "AGORA_PROTECTED_PORTS",
   "AGORA_RESOURCES",
   "AGORA_SHUTDOWN_NOTICE",
   "AGORA_SHUTDOWN_TIMEOUT",
@@ -152,6 +153,14 @@ inline constexpr std::array known_variables = std::to_array<std::string_view>({
   "AGORA_TASK_KEY",
   // what the service framework tells a numbered instance
   "AGORA_INSTANCE",
+  // what the job framework tells a task
+  "AGORA_JOB_ATTEMPT",
+  "AGORA_JOB_COUNT",
+  "AGORA_JOB_ID",
+  "AGORA_JOB_INDEX",
+  "AGORA_JOB_PLANNED_AT",
+  "AGORA_JOB_RUN",
+  "AGORA_JOB_TENANT",
   // what a parent tells the scheduler of a managed framework
   "AGORA_MANAGED_ID",
   "AGORA_MANAGED_MASTERS",

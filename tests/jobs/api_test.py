@@ -48,6 +48,13 @@ class ApiTest(JobsTest):
         self.assertEqual(api.get("/agora/jobs")["jobs"], [])
         self.assertEqual(self.frameworks(), ["services"])
 
+    def test_the_tool_accepts_the_variables_of_a_job(self):
+        self.start()
+        self.api.deploy(job("/a", cmd=f"{BIN}/agora version",
+                            array={"count": 1}))
+        self.assertEqual(self.api.await_workflow(self.api.start("/a", "key")),
+                         {"/a": "SUCCEEDED"})
+
     def test_a_teardown_leaves_no_job_without_a_scheduler(self):
         self.start()
         self.api.deploy(job("/a"))
