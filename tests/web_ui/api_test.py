@@ -24,6 +24,9 @@ class Recorder(http.server.BaseHTTPRequestHandler):
             info = {"frameworkId": self.server.framework}
             return self.answer(200, json.dumps(info).encode())
         self.server.seen.append(self.headers)
+        if self.path == "/agora/explain":
+            said = {"name": "queue", "role": "team", "reasons": ["<b>why"]}
+            return self.answer(200, json.dumps(said).encode())
         if self.path == "/v2/events":
             return self.answer(200, b"<script>alert(1)</script>")
         status, size = map(int, self.path.split("/")[2:])
@@ -251,6 +254,43 @@ class ApiTest(SecureTest):
         self.assertEqual(seen, [])
         self.assertEqual([status for status, _ in refusals], [502])
         self.assertRefused(self.ask(route + "/v2/apps"), 502, "connect")
+
+    def durable_route(self, address, name="queue", role="team",
+                      label="agora.durable"):
+        return "/agora/services/" + self.scheduler(
+            self.tenant, role, name=name, webui_url=f"https://{address}",
+            labels={"labels": [{"key": label}]}).id["value"]
+
+    def test_a_durable_scheduler_is_asked_only_for_its_explanation(self):
+        seen, address = self.start_recorder("")
+        route = self.durable_route(address)
+        explain = route + "/agora/explain"
+        page = self.ask(explain + "?not=forwarded")
+        self.assertEqual(page.getheader("Content-Type"), "application/json")
+        self.assertEqual(json.loads(page.data), {"reasons": ["<b>why"]})
+        stranger = self.create_token("--role", "other")
+        plain = self.durable_route(address, label="other")
+        for refused in (self.ask(explain, method="DELETE"),
+                        self.ask(explain + "/a"), self.ask(route + "/v2/200/0"),
+                        self.ask(plain + "/agora/explain"),
+                        request(self.master, explain, None, bearer(stranger))):
+            self.assertEqual(refused.status, 404)
+        [headers] = seen
+        who = self.get("/agora/whoami", headers["Authorization"].split()[1])
+        self.assertEqual((who["level"], who["role"]), ("operator", "team"))
+
+    def test_no_other_server_passes_for_a_durable_scheduler(self):
+        queue = self.start_recorder("")[1]
+        for address, fields in ((queue, {"name": "other"}),
+                                (queue, {"role": "team/other"}),
+                                (self.master, {}),
+                                (self.cluster.reserve(), {})):
+            route = self.durable_route(address, **fields)
+            refused = self.ask(route + "/agora/explain", self.tenant)
+            self.assertEqual(
+                (refused.status, refused.data.decode().strip()),
+                (502, "The framework's scheduler does not answer at "
+                      f"https://{address}"))
 
     def test_a_tenant_cannot_get_a_ticket_for_the_cluster(self):
         for roles in [], ["*"], ["team", "other"]:

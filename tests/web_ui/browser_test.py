@@ -11,6 +11,7 @@ import unittest
 from client import Scheduler
 from cluster import BIN, Cluster, eventually
 from identity_provider import Provider
+from queue_process import put, scheduler
 from secure import TASK_USER, SecureTest
 
 MARKUP = "<img src=x onerror=alert(1)><b id=injected>bold</b>"
@@ -114,6 +115,17 @@ class JobsTest(TwoTenants):
         self.run_scenario(
             "jobs", admin=self.cluster.token, markup=MARKUP,
             viewer=self.create_token("--tenant", "mine", "--level", "viewer"))
+
+
+class QueueTest(SecureTest):
+    def test_queue(self):
+        with scheduler(self.cluster, BIN.parent / "tests/my-queue",
+                       "--role", "team") as queue:
+            self.assertEqual(put(queue.address, "a", command="true",
+                                 constraints=[f"rack:LIKE:{MARKUP}"]), 201)
+            run_scenario(
+                self.cluster, "queue", markup=MARKUP,
+                viewer=self.create_token("--role", "team", "--level", "viewer"))
 
 
 class SsoTest(TwoTenants):

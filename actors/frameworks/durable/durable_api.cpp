@@ -141,9 +141,13 @@ std::vector<kit::api_route> durable_api::routes() {
   // A program has checked them at its start, but a simulated scheduler has not.
   if (auto bad = check_routes(routes_))
     throw std::invalid_argument{text_of(bad)};
-  auto explain = [this](const kit::api_call&) {
+  // By the name and the role, a master knows that it has asked the right
+  // server.
+  auto explain = [this](const kit::api_call& call) {
     return kit::route_result{kit::json_response(
-      json_object{{"reasons", to_json_array(machine_.explain())}})};
+      json_object{{"name", call.node.name},
+                  {"role", call.node.role},
+                  {"reasons", to_json_array(machine_.explain())}})};
   };
   std::vector<kit::api_route> all{
     {"GET",

@@ -2,9 +2,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/mesos_api/web/destinations.hpp"
 
+#include "actors/frameworks/durable/framework_label.hpp"
 #include "actors/frameworks/service/framework_key.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/http/request_authentication.hpp"
+#include "runtime/json/json_value.hpp"
 #include "runtime/messaging/address.hpp"
 #include "runtime/validation/framework_roles.hpp"
 
@@ -49,6 +51,37 @@ result<std::string> ticket_for(master_reader& reader,
   return issued->token().token();
 }
 
+/// Any framework can have the label, so it opens no other route.
+bool asks_durable_scheduler(const exchange& asked,
+                            const session::FrameworkSummary& framework) {
+  return asked.request.method == "GET" && inner_route(asked) == "agora/explain"
+         && std::ranges::count(framework.info().labels().labels(),
+                               durable::framework_label, &v1::Label::key)
+              > 0;
+}
+
+/// A durable scheduler has no /v2/info, and names itself in its explanation.
+/// So the check is the only request, and always answers the client.
+void read_only_explanation(proxy_destination& to,
+                           const session::FrameworkSummary& framework) {
+  to.check_target = "/agora/explain";
+  to.check = [name = framework.info().name(), role = role_of(framework),
+              origin = to.origin](const result<http_response>& got) {
+    auto said = parse_json(got && got->status == 200 ? got->body : "");
+    // The reason would tell a tenant which ports the master can reach.
+    if (!said || !(*said)["role"].is<std::string>()
+        || (*said)["role"].text() != (role == "*" ? "" : role)
+        || (*said)["name"].text() != name)
+      return text_response(502, "The framework's scheduler does not answer at "
+                                  + origin);
+    json_array reasons;
+    for (const auto& one : (*said)["reasons"].items())
+      reasons.emplace_back(one.text());
+    return http_response{200, inert_headers("application/json"),
+                         to_json(json_object{{"reasons", std::move(reasons)}})};
+  };
+}
+
 } // namespace
 
 std::string role_of(const session::FrameworkSummary& framework) {
@@ -75,7 +108,8 @@ result<proxy_destination> services_destination(master_reader& reader,
   if (!all)
     return all.error();
   for (const auto& one : all->frameworks()) {
-    if (one.info().id().value() != asked.target.path[0] || !serves_apps(one))
+    if (one.info().id().value() != asked.target.path[0]
+        || (!serves_apps(one) && !asks_durable_scheduler(asked, one)))
       continue;
     // Another program may have its last address by now.
     if (one.state() != "connected")
@@ -89,7 +123,10 @@ result<proxy_destination> services_destination(master_reader& reader,
     // By the top role: a tenant can add addresses and tenants below it.
     auto role = role_of(one);
     to.owner = "role " + role.substr(0, role.find('/'));
-    require_framework(to, one.info().id().value(), asked.who());
+    if (serves_apps(one))
+      require_framework(to, one.info().id().value(), asked.who());
+    else
+      read_only_explanation(to, one);
     return to;
   }
   return fail(errc::not_found, "no service framework has this id");

@@ -10,6 +10,12 @@ agora_test(actors_faults_test
   SOURCES fault_run_test.cpp reported_bugs_test.cpp ${template}/scheduler.cpp
   DEPENDS agora::testing)
 
+# As a program, for `tools/test-long machines` and `web-ui`.
+agora_test_program(my-queue
+  SOURCES ${template}/main.cpp ${template}/scheduler.cpp
+  DEPENDS agora::framework)
+set_target_properties(my-queue PROPERTIES EXCLUDE_FROM_ALL ON)
+
 # Its own test must notice if it answers a PUT at once, and stores the item only
 # when the task starts.
 set_property(DIRECTORY APPEND PROPERTY

@@ -3,6 +3,7 @@
 import {type Amounts, type Framework, loadFrameworks} from "../data/cluster";
 import {get} from "../data/http";
 import {useLive} from "../data/live";
+import {servicesApi} from "../data/services";
 import {ago, amount, amounts, matches, number} from "../format";
 import {type Column, Indented, Table} from "../parts/table";
 import {Badge, Card, Facts, Heading, Lines, Loaded, Meter, Warnings}
@@ -99,6 +100,18 @@ export function Frameworks() {
   </>;
 }
 
+/** Only a durable scheduler explains itself. For others, the route is a 404. */
+function SchedulerExplanation({id}: {id: string}) {
+  const said = useLive(id, () => get<{reasons: string[]}>(
+    `${servicesApi(id)}/agora/explain`), 10_000);
+  if (!said.data && (!said.error || said.error.status === 404)) {
+    return null;
+  }
+  return <Card title="Its scheduler says"><Loaded live={said}>{({reasons}) =>
+    <div class="padded"><Lines of={reasons}/></div>
+  }</Loaded></Card>;
+}
+
 export function FrameworkPage() {
   const id = parameter("id");
   const all = useFrameworkUsage().data;
@@ -129,6 +142,7 @@ export function FrameworkPage() {
           {summary}<Lines of={reasons.filter((it) => !summary.includes(it))}/>
         </div>
       }</Loaded></Card>
+      {!found.serves_apps && <SchedulerExplanation id={id}/>}
       {!!why.data?.caps?.length && <Card title="Task policy">
         <div class="padded"><Lines of={why.data.caps}/></div>
       </Card>}
