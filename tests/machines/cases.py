@@ -16,6 +16,7 @@ import disks
 import routed_network
 from host import until
 from job_workload import JobWorkload
+from queue_workload import QueueWorkload, printed
 from verdict import FAILED, KILLED, SHORT, SLOW
 from workload import RESIDENT, SERVICES, TENANT, App
 
@@ -400,6 +401,32 @@ def scheduled_jobs(cluster):
             with leader.powered_off():
                 time.sleep(20)
     jobs.check()
+
+
+@case
+def own_framework(cluster):
+    """A tenant's queue takes items; its machine, which leads, loses power."""
+    queue = QueueWorkload(cluster)
+    host = queue.machine()
+    cluster.lead_from(host)
+    cluster.settle()
+    assert queue.machine() is host, "a change of leader moved the scheduler"
+    ran_there = set()
+
+    @contextlib.contextmanager
+    def off_until_replaced():
+        with host.powered_off():
+            ran_there.update(printed("began", [host]))
+            # The other machines' items end while there is no scheduler.
+            queue.release()
+            queue.await_more(20)
+            yield
+
+    with queue.submitting():
+        queue.await_more(20)
+        with cluster.clients.avoiding(host.address):
+            lose(cluster, host, off_until_replaced(), 0, RETRIED_AFTER)
+    queue.check(may_repeat=ran_there)
 
 
 @case

@@ -133,20 +133,23 @@ class Production:
     def read(self, *arguments, **options):
         return json.loads(self.insist("--output=json", *arguments, **options))
 
-    def get(self, path, tenant=""):
-        """Reads from the schedulers' API, as soon as that answers."""
+    def request(self, address, method, path, body=None):
+        """Returns the JSON of a successful answer, or None."""
         trust = ssl.create_default_context(cafile=self.directory / "ca.pem")
         token = (self.directory / "admin.token").read_text().strip()
+        link = http.client.HTTPSConnection(address, timeout=10, context=trust)
+        with contextlib.suppress(OSError), contextlib.closing(link):
+            link.request(method, path, body,
+                         {"Authorization": f"Bearer {token}",
+                          "Content-Type": "application/json"})
+            answer = link.getresponse()
+            return json.load(answer) if answer.status in (200, 201) else None
 
-        def attempt():
-            link = http.client.HTTPSConnection(
-                self.masters[0].address, 8080, timeout=10, context=trust)
-            with contextlib.suppress(OSError), contextlib.closing(link):
-                link.request("GET", (tenant and f"/tenants/{tenant}") + path,
-                             headers={"Authorization": f"Bearer {token}"})
-                answer = link.getresponse()
-                return answer.status == 200 and json.load(answer)
-        return until(f"GET {path} succeeds", attempt)
+    def get(self, path, tenant=""):
+        """Reads from the schedulers' API, as soon as that answers."""
+        return until(f"GET {path} succeeds", lambda: self.request(
+            f"{self.masters[0].address}:8080", "GET",
+            (tenant and f"/tenants/{tenant}") + path))
 
     def deploy(self, service, program="python3"):
         file = self.directory / f"{service.name}.json"
