@@ -41,6 +41,8 @@ void recover_executors(agent_books& books,
       = relocated_sandbox(books.options.work_dir, record.sandbox());
     executor.kind = executor.container.empty() ? executor_kind::group
                                                : executor_kind::custom;
+    if (record.is_token_revoked() && books.options.guard)
+      books.options.guard->revoke_executor(executor.container.text());
     if (executor.kind == executor_kind::group) {
       executor.phase = executor_phase::subscribed;
     } else if (rebooted) {
@@ -55,8 +57,6 @@ void recover_executors(agent_books& books,
       executor.used = record.used();
       executor.has_token = record.has_token();
       executor.is_token_revoked = record.is_token_revoked();
-      if (executor.is_token_revoked && books.options.guard)
-        books.options.guard->revoke_executor(executor.container.text());
       executor.confinement = record.confinement();
       if (record.has_wants_isolation())
         executor.wants_isolation = record.wants_isolation();
