@@ -19,6 +19,7 @@ bool serves_apps(const session::FrameworkSummary& framework);
 
 /// For the path FRAMEWORK/v2/... or FRAMEWORK/agora/... The ticket is limited
 /// to the framework's own role, so its scheduler gains no permission.
+/// A durable scheduler is asked only for its explanation.
 /// @returns errc::not_found, also for a framework that the client may not see;
 ///          errc::unreachable.
 result<proxy_destination> services_destination(master_reader& reader,
