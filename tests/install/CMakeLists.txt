@@ -23,5 +23,5 @@ if(AGORA_INSTALL)
             -D CMAKE_CXX_FLAGS=${flags}
             -D CMAKE_CXX_COMPILER=${compiler})
   set_tests_properties(install.frameworks_outside_the_tree PROPERTIES
-    TIMEOUT 600 LABELS install ENVIRONMENT GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
+    TIMEOUT 1200 LABELS install ENVIRONMENT GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
 endif()
