@@ -146,6 +146,8 @@ using allocator_actor = caf::typed_actor<
   caf::replies_to<explain_framework>::with<session::FrameworkExplanation>,
   // From the master, for the admin tool.
   caf::replies_to<get_shares>::with<share_report>,
+  // From the master, for a dry run. Never fails.
+  caf::replies_to<preview_demand>::with<demand_preview>,
   // INTERNAL: the earliest filter has ended.
   caf::reacts_to<caf::tick_atom>>;
 

@@ -36,6 +36,11 @@ class state_source;
 struct agent_traits;
 struct offer_preferences;
 
+// actors/allocator/demands/demand_messages.hpp
+struct demand_change;
+struct demand_decisions;
+struct demand_spec;
+
 // -- sessions -----------------------------------------------------------------
 
 /// Names one session within its process, for its owner. Never reused.
@@ -314,11 +319,15 @@ struct quota_barrier {
   uint64_t number = 0;
 };
 
+/// A change of a demand or of a preemptible task.
+using demand_change_ptr = std::shared_ptr<const demand_change>;
+
 using allocation_change = std::variant<
   agent_offerable, agent_withdrawn, agent_removed, framework_active,
   framework_inactive, framework_removed, offered_used, offered_returned,
   used_released, used_added, roles_revived, roles_suppressed, agent_impaired,
-  offered_converted, roles_configured, quota_barrier, framework_paused>;
+  offered_converted, roles_configured, quota_barrier, framework_paused,
+  demand_change_ptr>;
 
 /// Everything that changed for the allocator in one turn of the master, in
 /// order.
@@ -341,10 +350,30 @@ struct planned_offer {
   uint64_t attachment = 0;
   /// The number of the last quota_barrier.
   uint64_t barrier = 0;
+  /// The demand whose room it is, and for how many of its tasks.
+  std::string demand = {};
+  uint32_t demand_tasks = 0;
+  /// Only preemptible tasks may use it.
+  bool borrowed = false;
 };
 
+/// The offers of one gang are adjacent, and never split between two messages.
 struct planned_offers {
   std::vector<planned_offer> offers;
+  /// Null if there are none. They are to be applied after the offers.
+  std::shared_ptr<const demand_decisions> decisions = {};
+};
+
+/// Asks what the allocator would do for a demand, and changes nothing.
+struct preview_demand {
+  /// May be empty or unknown.
+  framework_id framework;
+  std::shared_ptr<const demand_spec> spec;
+};
+
+/// One status, and the preemptions that the demand would cause.
+struct demand_preview {
+  std::shared_ptr<const demand_decisions> decisions;
 };
 
 /// Asks the allocator what stands between a framework and an offer.
@@ -393,3 +422,5 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::planned_offers)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::explain_framework)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::get_shares)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::share_report)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::preview_demand)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::demand_preview)

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/allocator/allocation_state.hpp"
+#include "actors/allocator/demands/demand_messages.hpp"
 #include "actors/local_messages.hpp"
 
 #include "agora/session/tool.pb.h"
@@ -29,6 +30,12 @@ public:
 
   /// The offers to make now. They count as offered from here on.
   std::vector<planned_offer> plan(time_point now);
+
+  /// What the plans since the last call decided besides offers; null if
+  /// nothing.
+  std::shared_ptr<const demand_decisions> take_decisions() {
+    return nullptr;
+  }
 
   /// When to plan again though nothing was applied: a filter ends.
   std::optional<time_point> next_deadline() const;
@@ -64,6 +71,8 @@ private:
   void on(const offered_converted& change, time_point now);
   void on(const roles_configured& change, time_point now);
   void on(const quota_barrier& change, time_point now);
+  void on(const demand_change_ptr&, time_point) {
+  }
 
   /// An agent and a client that were told of; null if they are not known.
   struct parties {

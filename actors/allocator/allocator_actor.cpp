@@ -73,6 +73,9 @@ allocator_actor::behavior_type allocator(self_ptr self,
     [self](const get_shares&) {
       return self->state.planner.shares();
     },
+    [](const preview_demand&) {
+      return demand_preview{std::make_shared<demand_decisions>()};
+    },
     [self](caf::tick_atom) {
       auto& state = self->state;
       state.last_tick = self->clock().now();

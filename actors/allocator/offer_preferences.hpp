@@ -55,6 +55,8 @@ struct role_preferences {
   std::optional<std::vector<quantities>> minimums = {};
   /// Older frameworks cannot read an offer with a mount or path disk.
   bool takes_disk_sources = false;
+  /// It gets borrowed offers without stating a demand.
+  bool takes_revocable = false;
 
   /// Why the agent is not for this role; empty if it is.
   std::string_view mismatch(const std::string& hostname,
