@@ -41,6 +41,7 @@ agora_library(actors/frameworks/service_decisions ACTORS
           tenants/discovered_services.cpp tenants/framework_handler.cpp
           tenants/tenant_names.cpp tenants/placement_directory.cpp
           balancing/claim_store.cpp state/requirement_table.cpp
+          balancing/traffic_split.cpp traffic/traffic_table.cpp
   DEPENDS agora::actors_frameworks_service_model agora::actors_frameworks_kit
           agora::actors_frameworks_kit_placement)
 

@@ -69,6 +69,8 @@ public:
   status report_balancer(const std::string& name,
                          const catalog::Report& report) const {
     auto bad = parts_.balancers.take_report(name, report);
+    if (!bad)
+      parts_.traffic.take_report(name, report);
     if (!bad && parts_.has_facts())
       parts_.publisher.publish_facts(parts_.claims.take_report(report));
     return bad;

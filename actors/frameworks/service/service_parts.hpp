@@ -14,6 +14,7 @@
 #include "actors/frameworks/service/recovery/orphan_finder.hpp"
 #include "actors/frameworks/service/tenants/cluster_directory.hpp"
 #include "actors/frameworks/service/tenants/framework_handler.hpp"
+#include "actors/frameworks/service/traffic/traffic_table.hpp"
 
 namespace agora::service {
 
@@ -46,6 +47,7 @@ struct service_parts {
   agent_directory agents{context};
   file_handler files{context};
   balancer_handler balancers{context};
+  traffic_table traffic{context};
   catalog_publisher publisher{context};
   claim_store claims{context};
   framework_handler frameworks{context, deployments, instances};

@@ -6,20 +6,10 @@
 
 #include <algorithm>
 #include <charconv>
-#include <span>
 
 namespace agora::service {
 
 namespace {
-
-std::span<const catalog::Finding> findings_about(const balancer& from,
-                                                 const std::string& id) {
-  if (!from.findings)
-    return {};
-  auto found = from.findings->find(id);
-  return found != from.findings->end() ? std::span{found->second}
-                                       : std::span<const catalog::Finding>{};
-}
 
 /// "NAME/OUTPUT" of each output that routes to the service as it is now.
 /// @param port An index; -1 for any port.
@@ -28,14 +18,8 @@ json_array balancers_with(const api_call& call, const std::string& id,
   json_array names;
   for (const auto& [name, one] : call.table().balancers) {
     for (const auto& output : one.outputs) {
-      auto is_left_out = std::ranges::any_of(
-        findings_about(one, id), [&](const auto& found) {
-          return found.kind() != catalog::Finding::NOTE
-                 && (!found.has_port()
-                     || static_cast<int>(found.port()) == port)
-                 && (found.output().empty() || found.output() == output.kind());
-        });
-      if (!is_left_out && call.view.balancers.is_connected(one)
+      if (!leaves_out(one, output.kind(), id, port)
+          && call.view.balancers.is_connected(one)
           && output.epoch() == call.epoch
           && output.sequence() >= call.view.publisher.sequence_of(id))
         names.emplace_back(name + "/" + output.kind());

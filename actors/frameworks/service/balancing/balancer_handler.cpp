@@ -8,6 +8,24 @@
 
 namespace agora::service {
 
+std::span<const catalog::Finding> findings_about(const balancer& from,
+                                                 const std::string& id) {
+  if (!from.findings)
+    return {};
+  auto found = from.findings->find(id);
+  return found != from.findings->end() ? std::span{found->second}
+                                       : std::span<const catalog::Finding>{};
+}
+
+bool leaves_out(const balancer& one, const std::string& output,
+                const std::string& id, int port) {
+  return std::ranges::any_of(findings_about(one, id), [&](const auto& found) {
+    return found.kind() != catalog::Finding::NOTE
+           && (!found.has_port() || static_cast<int>(found.port()) == port)
+           && (found.output().empty() || found.output() == output);
+  });
+}
+
 void balancer_handler::resume() {
   constexpr timestamp reconnect_time = 5'000;
   is_suspended_ = false;

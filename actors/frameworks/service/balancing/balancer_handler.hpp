@@ -4,7 +4,18 @@
 
 #include "actors/frameworks/service/state/service_context.hpp"
 
+#include <span>
+
 namespace agora::service {
+
+/// What a balancer has reported about the service `id`.
+std::span<const catalog::Finding> findings_about(const balancer& from,
+                                                 const std::string& id);
+
+/// Whether an output of the balancer does not route to the service `id`.
+/// @param port An index; -1 for the whole service.
+bool leaves_out(const balancer& one, const std::string& output,
+                const std::string& id, int port = -1);
 
 /// Keeps the list of discovery processes that drains wait for. Each holds a
 /// lease that its reports renew, so that a proxy whose discovery process

@@ -122,6 +122,7 @@ std::optional<catalog::Service> catalog_entry(const service_table& table,
     listed.set_id(id);
     listed.set_state(catalog_state(which, others_serve));
     listed.set_version(which.record.version());
+    listed.set_config(which.record.config());
     if (which.is_unreachable() && which.may_serve() && !is_untested(which))
       listed.set_was_ready(true);
     listed.set_host(which.record.host());
