@@ -314,6 +314,7 @@ status driver_machine::keep(Call call) {
     case Call::ACCEPT_INVERSE_OFFERS:
     case Call::DECLINE_INVERSE_OFFERS: // Of offers that are void.
     case Call::WATCH_FRAMEWORKS: // It would have ended with the subscription.
+    case Call::READ_USAGE:
     case Call::LIST_AGENTS:
     case Call::LIST_ORPHANS:
     case Call::WRITE_FILES: // Their sender repeats them until it has an answer.

@@ -46,6 +46,8 @@ bool has_content(const Call& call) {
       return call.has_remove_child();
     case Call::WRITE_FILES:
       return call.has_write_files();
+    case Call::READ_USAGE:
+      return call.has_read_usage();
     case Call::ADOPT:
       return call.has_adopt();
     case Call::LIST_ORPHANS:
