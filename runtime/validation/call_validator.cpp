@@ -50,6 +50,8 @@ bool has_content(const Call& call) {
       return call.has_read_usage();
     case Call::ADOPT:
       return call.has_adopt();
+    case Call::SET_DEMANDS:
+      return call.has_set_demands();
     case Call::LIST_ORPHANS:
     case Call::LIST_AGENTS:
     case Call::WATCH_FRAMEWORKS:

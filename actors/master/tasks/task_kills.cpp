@@ -97,6 +97,14 @@ void explain_kill(const task_record& task, v1::TaskStatus& update) {
     case session::KillCause::ORPHAN:
       text = killed_by_operator(*task.kill_cause) + " as an orphan";
       break;
+    case session::KillCause::PREEMPTION:
+      update.set_reason(v1::TaskStatus::REASON_CONTAINER_PREEMPTED);
+      text = task.kill_cause->message();
+      break;
+    case session::KillCause::GANG:
+      update.set_reason(v1::TaskStatus::REASON_GANG_BROKEN);
+      text = task.kill_cause->message();
+      break;
     case session::KillCause::DRAIN:
       update.set_reason(v1::TaskStatus::REASON_AGENT_DRAINING);
       text = "its agent is drained";

@@ -150,6 +150,7 @@ status cluster_applier::dispatch(const cluster::Entry& entry) {
       return on(entry.framework_recovered());
     case cluster::Entry::kRetainedReported:
       return on(entry.retained_reported());
+    case cluster::Entry::kGangAccepted:
     case cluster::Entry::ENTRY_NOT_SET:
       break;
   }
