@@ -38,6 +38,10 @@ namespace agora {
 /// machine. It is the launcher's key.
 using container_id = strong_id<struct container_id_tag>;
 
+/// The CDI names of GPUs, by their device files. The files identify a GPU,
+/// since a regenerated CDI file may give it another name.
+using gpu_set = std::map<std::string, std::string>;
+
 struct container_config;
 using container_config_ptr = std::shared_ptr<const container_config>;
 
@@ -292,6 +296,7 @@ struct task_launch {
   /// goes on, it does not begin anew.
   std::chrono::nanoseconds ran_for{0};
   secrets_ptr secrets = {};
+  gpu_set gpus = {};
 };
 
 /// To a built-in executor. The tasks of a group come in one message.

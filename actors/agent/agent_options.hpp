@@ -146,6 +146,9 @@ struct agent_options {
   std::shared_ptr<access_guard> guard = {};
   /// With a guard: signs the tokens of executors.
   std::string executor_key = {};
+  /// The device files and the CDI name of each GPU, in the order in which they
+  /// are assigned. Empty: `gpus` is only a number.
+  std::vector<std::pair<std::string, std::string>> gpus = {};
 };
 
 } // namespace agora

@@ -75,6 +75,7 @@ inline constexpr std::array known_variables = std::to_array<std::string_view>({
   "AGORA_ALLOW_PRIVILEGED",
   "AGORA_ATTRIBUTES",
   "AGORA_BRIDGE_SUBNET",
+  "AGORA_CDI_DIRS",
   "AGORA_CGROUPS_ROOT",
   "AGORA_CNI_CONFIG_DIR",
   "AGORA_CNI_PLUGINS",
@@ -85,6 +86,7 @@ inline constexpr std::array known_variables = std::to_array<std::string_view>({
   "AGORA_EXECUTOR_REREGISTRATION_TIMEOUT",
   "AGORA_EXECUTOR_SHUTDOWN_GRACE",
   "AGORA_FETCHER_CACHE_SIZE",
+  "AGORA_GPU_DEVICES",
   "AGORA_IMAGE_CACHE_SIZE",
   "AGORA_IMAGE_PULL_TIMEOUT",
   "AGORA_INSECURE_REGISTRIES",
@@ -149,8 +151,16 @@ inline constexpr std::array known_variables = std::to_array<std::string_view>({
   "AGORA_AGENT",
   "AGORA_EXECUTOR_ID",
   "AGORA_FRAMEWORK_ID",
+  "AGORA_TASK_GPUS",
   "AGORA_TASK_ID",
   "AGORA_TASK_KEY",
+  // what the master tells the tasks of a gang
+  "AGORA_GANG_HOSTS",
+  "AGORA_GANG_ID",
+  "AGORA_GANG_PEERS",
+  "AGORA_GANG_PORT",
+  "AGORA_GANG_RANK",
+  "AGORA_GANG_SIZE",
   // what the service framework tells a numbered instance
   "AGORA_INSTANCE",
   // what the job framework tells a task
