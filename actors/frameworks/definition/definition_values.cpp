@@ -37,7 +37,7 @@ measure measure_of(std::string_view name) {
   if (name == "mem" || name == "disk" || name == "size" || name == "max_size"
       || name == "shm_size")
     return measure::mebibytes;
-  if (name.ends_with("_seconds") || name == "backoff"
+  if (name.ends_with("seconds") || name == "backoff"
       || name == "max_launch_delay")
     return measure::seconds;
   return name == "cpus" ? measure::cpus : measure::plain;

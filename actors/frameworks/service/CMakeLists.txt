@@ -12,6 +12,7 @@ agora_library(actors/frameworks/service_model ACTORS
           model/instance.cpp model/instance_network.cpp
           model/instance_variables.cpp model/residency.cpp
           model/routing_view.cpp model/text_template.cpp
+          codec/release_validator.cpp
   DEPENDS agora::actors_frameworks_definition
           agora::actors_frameworks_service_names)
 

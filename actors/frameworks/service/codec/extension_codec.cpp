@@ -7,6 +7,7 @@
 #include "actors/frameworks/definition/service_id.hpp"
 #include "actors/frameworks/service/codec/app_validator.hpp"
 #include "actors/frameworks/service/codec/framework_codec.hpp"
+#include "actors/frameworks/service/codec/release_validator.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
 #include "actors/frameworks/service/model/text_template.hpp"
 #include "runtime/base/words.hpp"
@@ -129,6 +130,10 @@ void add_extension_keys(const App& app, json_value& definition) {
 }
 
 void set_extension_defaults(json_value& definition) {
+  // A partial update keeps a key that is null, so {} or false removes it.
+  for (const auto* key : {"canary", "autoscale"})
+    if (is_blank(definition[key]))
+      definition.take(key);
   if (flag_in(definition["numbered"]) == true
       && definition["unreachableStrategy"].is_null())
     definition.set("unreachableStrategy", "disabled");
@@ -148,6 +153,7 @@ void validate_extensions(const Spec& spec, const std::string& path,
                 "a framework is neither numbered nor a daemon");
   if (app.daemon())
     validate_daemon(app, path, found);
+  validate_release_keys(app, path, found);
   found.require(app.addresses().size() <= address_lists_limit,
                 path + "/addresses", "has more than 16 items");
   for (const auto& entry : app.addresses())
@@ -166,7 +172,8 @@ void validate_extension_change(const App* before, const App& after,
   found.require(!after.daemon() || after.instances() <= 1, "/instances",
                 named + " is a daemon app: 1 runs it, and 0 stops it");
   found.require(
-    (!after.numbered() && !lists_itself) || after.instances() <= peers_limit,
+    (!after.numbered() && !lists_itself)
+      || std::max(after.instances(), after.autoscale().max()) <= peers_limit,
     "/instances",
     named + " is numbered or lists itself, and may have 1000 instances");
   found.require(before == nullptr

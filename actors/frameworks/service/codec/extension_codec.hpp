@@ -13,8 +13,9 @@
 
 namespace agora::service {
 
-inline constexpr std::array extension_keys{"numbered", "daemon", "addresses",
-                                           "files", "minReadySeconds"};
+inline constexpr std::array extension_keys{
+  "numbered",        "daemon", "addresses", "files",
+  "minReadySeconds", "canary", "autoscale"};
 
 /// In the sandbox of every instance.
 inline constexpr auto task_description_file = ".task.json";

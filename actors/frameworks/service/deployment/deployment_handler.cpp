@@ -3,6 +3,7 @@
 #include "actors/frameworks/service/deployment/deployment_handler.hpp"
 
 #include "actors/frameworks/service/deployment/restore_planner.hpp"
+#include "actors/frameworks/service/state/service_goal.hpp"
 
 #include <algorithm>
 
@@ -191,7 +192,8 @@ change_outcome deployment_handler::roll_back(const std::string& id,
   std::vector<std::string> kept;
   for (const auto& step : which.steps) {
     for (const auto& member : step) {
-      const auto& record = context_.table.find(member)->record;
+      const auto& service = *context_.table.find(member);
+      const auto& record = service.record;
       auto& spec = change.services[member];
       // A framework that has finished is deleted, or it would run again.
       if (auto child = context_.table.children.find(member);
@@ -199,7 +201,11 @@ change_outcome deployment_handler::roll_back(const std::string& id,
           && child->second.record.has_ended_version()
           && child->second.record.ended_version() == record.target().version())
         continue;
-      if (record.has_original()) {
+      if (service.has_canary()) {
+        auto stable = *goal_of(context_.table, service, context_.now).old();
+        set_instances(spec.emplace(*stable.spec),
+                      static_cast<uint32_t>(stable.count));
+      } else if (record.has_original()) {
         spec = record.original();
       } else if (record.has_target() && holds_work(context_.table, member)) {
         // Only a deletion destroys data, or ends a framework's tasks.

@@ -77,12 +77,17 @@ struct census {
   bool only_leaving = true;
 };
 
+/// Chooses the instances that a plan is about; all if it is empty.
+using instance_filter = std::function<bool(const instance&)>;
+
 census take_census(const service_goal& goal, const instance_map& instances,
-                   timestamp now) {
+                   timestamp now, const instance_filter& includes) {
   const auto& spec = *goal.target();
   auto exclusive = is_exclusive(spec.app()) || is_resident(spec.app());
   census all;
   for (const auto& [id, one] : instances) {
+    if (includes && !includes(one))
+      continue;
     auto is_outdated = goal.replaces && one.record.config() != spec.config();
     auto is_old = is_outdated || one.leaving;
     const victim entry{&id, &one, one.is_proven(),
@@ -130,13 +135,14 @@ void kill_displaced(const service_goal& goal, census& all, size_t minimum,
   }
 }
 
-rollout_plan plan_rollout(const service_goal& goal,
-                          const instance_map& instances, timestamp now) {
+rollout_plan plan_rollout(const service_goal& goal, size_t wanted,
+                          const instance_map& instances, timestamp now,
+                          const instance_filter& includes = {}) {
   const auto& app = goal.target()->app();
-  auto all = take_census(goal, instances, now);
+  auto all = take_census(goal, instances, now, includes);
   auto& current = all.current;
   rollout_plan plan;
-  plan.wanted = app.instances();
+  plan.wanted = wanted;
   plan.kill = all.abandoned;
   auto [minimum, maximum] = capacity_of(app, plan.wanted);
   // A drain gives up no capacity where the strategy leaves room for more.
@@ -167,6 +173,38 @@ rollout_plan plan_rollout(const service_goal& goal,
   return plan;
 }
 
+/// Plans each version like a service of its own. It never converges.
+rollout_plan plan_canary(const service_goal& goal,
+                         const instance_map& instances, timestamp now) {
+  auto is_canary = [&](const instance& one) {
+    return one.record.config() == goal.target()->config();
+  };
+  auto plan_version
+    = [&](const version_goal& version, const instance_filter& includes) {
+        return plan_rollout({{version}, false}, version.count, instances, now,
+                            includes);
+      };
+  auto plan = plan_version(goal.versions.front(), is_canary);
+  auto stable = plan_version(*goal.old(), std::not_fn(is_canary));
+  auto stable_serves = false;
+  for (const auto& [id, one] : instances) {
+    if (is_canary(one) || !one.confirmed || one.record.stopping())
+      continue;
+    stable_serves = stable_serves || one.is_available();
+    // What a stuck upgrade has left must not hold a stable instance's place.
+    if (!goal.is_of_old(one) && !one.has_worked()
+        && std::ranges::count(stable.kill, id) == 0)
+      stable.kill.push_back(id);
+  }
+  // After a restore, surplus canaries may be all that is left.
+  if (!stable_serves)
+    plan.kill.clear();
+  plan.kill.insert(plan.kill.end(), stable.kill.begin(), stable.kill.end());
+  plan.heal = stable.launch;
+  plan.converged = false;
+  return plan;
+}
+
 rollout_plan plan_removal(const instance_map& instances) {
   rollout_plan plan;
   for (const auto& [id, one] : instances) {
@@ -185,11 +223,13 @@ rollout_plan plan_service(const service_goal& goal,
   if (goal.target() == nullptr)
     return plan_removal(service.instances);
   const auto& app = goal.target()->app();
+  if (goal.canary_percent)
+    return plan_canary(goal, service.instances, now);
   if (app.numbered())
     return plan_numbered(goal, service.instances, now);
   if (app.daemon() && app.instances() > 0)
     return plan_daemon(goal, service);
-  return plan_rollout(goal, service.instances, now);
+  return plan_rollout(goal, app.instances(), service.instances, now);
 }
 
 } // namespace agora::service

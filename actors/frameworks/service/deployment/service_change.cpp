@@ -25,6 +25,10 @@ void stamp(Spec& spec, const service_entry* service, bool restart,
            timestamp version) {
   const auto* before = service != nullptr ? service->target() : nullptr;
   auto is_same = before != nullptr && is_same_config(*before, spec);
+  // A rollback, a restart or a scale names a configuration, and keeps its mark.
+  if (!spec.has_config() && spec.app().has_canary()
+      && (!is_same || before->unproven()))
+    spec.set_unproven(true);
   if (restart)
     spec.set_config(version);
   else if (!spec.has_config() && is_same)
@@ -175,6 +179,8 @@ std::string action_name(const Spec* original, const Spec* target) {
 bool is_same_config(const Spec& left, const Spec& right) {
   auto scaled = right;
   set_instances(scaled, left.app().instances());
+  *scaled.mutable_app()->mutable_canary() = left.app().canary();
+  *scaled.mutable_app()->mutable_autoscale() = left.app().autoscale();
   // Quota and timeouts change without a new scheduler.
   if (is_framework(left.app()) && is_framework(right.app()))
     *scaled.mutable_app()->mutable_failover() = left.app().failover();
@@ -195,6 +201,10 @@ bool is_same_target(const Spec& left, const Spec& right) {
   using google::protobuf::util::MessageDifferencer;
   return left.config() == right.config()
          && left.app().instances() == right.app().instances()
+         && MessageDifferencer::Equals(left.app().canary(),
+                                       right.app().canary())
+         && MessageDifferencer::Equals(left.app().autoscale(),
+                                       right.app().autoscale())
          && (!is_framework(left.app())
              || MessageDifferencer::Equivalent(left.app(), right.app()));
 }

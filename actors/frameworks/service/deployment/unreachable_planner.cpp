@@ -33,6 +33,23 @@ timestamp expunge_delay(const App& app) {
   return app.daemon() ? std::max(delay, daemon_expunge_delay) : delay;
 }
 
+/// Whether the reachable instances are enough. A canary does not stand in for
+/// a stable instance.
+bool has_replacements(const service_goal& goal, const service_entry& service,
+                      const App& app) {
+  size_t all = 0;
+  size_t stable = 0;
+  for (const auto& [id, one] : service.instances)
+    if (one.is_proven() && one.confirmed) {
+      ++all;
+      stable += goal.is_of_old(one) ? 1 : 0;
+    }
+  if (!goal.canary_percent)
+    return all >= app.instances();
+  return stable >= goal.old()->count
+         && all - stable >= goal.versions.front().count;
+}
+
 } // namespace
 
 expunge_plan plan_expunges(const service_goal& goal,
@@ -62,13 +79,11 @@ expunge_plan plan_expunges(const service_goal& goal,
   }
   if (serving.empty())
     return plan;
-  auto replacements
-    = std::ranges::count_if(service.instances, [](const auto& entry) {
-        return entry.second.is_proven() && entry.second.confirmed;
-      });
+  auto wanted = std::max<size_t>(app.instances(),
+                                 goal.canary_percent ? goal.old()->count : 0);
   std::ranges::sort(serving);
-  if (replacements < app.instances())
-    serving.resize(excess(serving.size(), kept_per_instance * app.instances()));
+  if (!has_replacements(goal, service, app))
+    serving.resize(excess(serving.size(), kept_per_instance * wanted));
   for (auto& entry : serving)
     plan.expunge.push_back(std::move(entry.second));
   return plan;

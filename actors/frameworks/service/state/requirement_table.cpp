@@ -60,6 +60,14 @@ bool is_inferred_spec(const Spec& spec) {
   return spec.inferred();
 }
 
+bool uses_canary(const Spec& spec) {
+  return spec.app().has_canary();
+}
+
+bool uses_autoscale(const Spec& spec) {
+  return spec.app().has_autoscale();
+}
+
 struct scheduler_feature {
   const char* key;
   bool (*is_used_by)(const Spec&);
@@ -86,6 +94,8 @@ constexpr auto scheduler_features = std::to_array<scheduler_feature>({
    uses_scheduler_parameters},
   {"deployment/claim/upgrade this scheduler for inferred definitions",
    is_inferred_spec},
+  {"requires/canary", uses_canary},
+  {"requires/autoscale", uses_autoscale},
 });
 
 /// Field 6 with one stray byte. It is an empty ClaimRecord, but no valid

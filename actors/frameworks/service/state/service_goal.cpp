@@ -12,11 +12,6 @@ namespace agora::service {
 
 namespace {
 
-bool has_turn(const service_table& table, const service_entry& service) {
-  const auto* lock = table.lock_of(service);
-  return lock != nullptr && lock->record.step() >= service.record.step();
-}
-
 bool target_works(const service_entry& service) {
   return std::ranges::any_of(service.instances, [&](const auto& entry) {
     return entry.second.record.config() == service.target()->config()
@@ -97,10 +92,67 @@ void add_old_version(service_goal& goal, const service_entry& service,
   goal.old_missing = excess(added.count, present);
 }
 
+/// Null while the canary is halted, or has not begun.
+const CanaryRecord* running_canary(const service_table& table,
+                                   const service_entry& service) {
+  const auto& canary = service.record.canary();
+  return canary.config() == service.target()->config()
+             && has_turn(table, service)
+           ? &canary
+           : nullptr;
+}
+
+/// Enough instances for the step's share. A step at 0 % has those of the next
+/// one, so that blue-green switches at once.
+size_t canary_count(const CanaryRecord& canary, size_t instances) {
+  for (auto step = canary.steps().begin() + canary.step();
+       step != canary.steps().end(); ++step)
+    if (step->percent() > 0)
+      return (instances * step->percent() + 99) / 100;
+  return 1;
+}
+
+service_goal canary_goal(const service_table& table,
+                         const service_entry& service) {
+  auto tried = whole_version(service, *service.target(), service.failure);
+  auto stable
+    = whole_version(service, *service.old_spec(), service.old_failure);
+  // The count that came with the new version may not suit the old one. A later
+  // scale is meant for both.
+  if (service.record.has_canary()
+      && service.record.canary().instances() != tried.count)
+    stable.count = tried.count;
+  const auto* canary = running_canary(table, service);
+  tried.count = canary != nullptr ? canary_count(*canary, tried.count) : 0;
+  return {.versions = {tried, stable},
+          .target_is_suspect = true,
+          .canary_percent = canary_percent(table, service)};
+}
+
 } // namespace
+
+bool has_turn(const service_table& table, const service_entry& service) {
+  const auto* lock = table.lock_of(service);
+  return lock != nullptr && lock->record.step() >= service.record.step();
+}
+
+std::optional<uint32_t> canary_percent(const service_table& table,
+                                       const service_entry& service) {
+  if (!service.has_canary())
+    return std::nullopt;
+  const auto* canary = running_canary(table, service);
+  if (canary == nullptr)
+    return 0;
+  // The last share stays until the instances for the next are available.
+  auto step
+    = static_cast<int>(canary->step()) - (canary->has_shifted_at() ? 0 : 1);
+  return step < 0 ? 0 : canary->steps(step).percent();
+}
 
 service_goal goal_of(const service_table& table, const service_entry& service,
                      timestamp now) {
+  if (service.has_canary())
+    return canary_goal(table, service);
   service_goal goal{{}, has_turn(table, service)};
   const auto* target = table.effective_spec(service);
   if (target == nullptr)
@@ -138,6 +190,8 @@ const Spec* routed_spec(const service_table& table,
   const auto* old = service.old_spec();
   if (old == nullptr)
     return target;
+  if (service.has_canary())
+    return old;
   auto old_is_left
     = std::ranges::any_of(service.instances, [&](const auto& entry) {
         return entry.second.record.config() == old->config()

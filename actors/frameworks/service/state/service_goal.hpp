@@ -36,6 +36,9 @@ struct service_goal {
   /// The vacant places that those return to: reservations, agents of a daemon
   /// app, or numbers. Empty for a service whose instances may run anywhere.
   std::set<std::string> old_places = {};
+  /// During a canary: the target's share of the requests. Each version is then
+  /// held at its count, and neither displaces the other.
+  std::optional<uint32_t> canary_percent = {};
 
   const Spec* target() const {
     return versions.empty() ? nullptr : versions.front().spec;
@@ -53,6 +56,14 @@ struct service_goal {
 
 service_goal goal_of(const service_table& table, const service_entry& service,
                      timestamp now);
+
+/// Whether a deployment runs, and has come to the service's step.
+bool has_turn(const service_table& table, const service_entry& service);
+
+/// During a canary: the share of the requests, from 0 to 100, for the instances
+/// of the target's configuration.
+std::optional<uint32_t> canary_percent(const service_table& table,
+                                       const service_entry& service);
 
 /// The goal at the end of the service's deployment.
 service_goal final_goal(const service_entry& service);

@@ -48,7 +48,8 @@ void note_succession(service_entry& service, const Spec& next,
   const auto& present = record.target();
   const auto* old = service.old_spec();
   auto works = has_worked(service, present);
-  if (old == nullptr || (works && !has_worked(service, *old))) {
+  if (old == nullptr
+      || (works && !has_worked(service, *old) && !service.has_canary())) {
     // A crash just before the upgrade does not make a version a bad one.
     auto is_down
       = !works && service.failure.worked_config() != present.config()
@@ -85,6 +86,11 @@ const Spec* service_entry::old_spec() const {
              && old->app().instances() > 0
            ? old
            : nullptr;
+}
+
+bool service_entry::has_canary() const {
+  return record.target().unproven() && old_spec() != nullptr
+         && !old_spec()->inferred();
 }
 
 const Spec* service_entry::find_config(timestamp config) const {
@@ -244,6 +250,7 @@ void service_table::retarget(const std::string& id, std::optional<Spec> target,
   auto& service = services[id];
   auto& record = service.record;
   account(service, -1);
+  interrupted = interrupted || service.has_canary();
   if (target)
     note_succession(service, *target, interrupted);
   service.id = id;
@@ -269,11 +276,18 @@ void service_table::retarget(const std::string& id, std::optional<Spec> target,
   save_service(service);
 }
 
-void service_table::finish_upgrade(service_entry& service) {
+void service_table::edit(service_entry& service,
+                         const std::function<void(ServiceRecord&)>& change) {
   account(service, -1);
-  service.record.set_old_version(0);
+  change(service.record);
   account(service, 1);
   save_service(service);
+}
+
+void service_table::finish_upgrade(service_entry& service) {
+  edit(service, [](ServiceRecord& record) {
+    record.set_old_version(0);
+  });
 }
 
 void service_table::set_accounted_instances(service_entry& service,

@@ -70,6 +70,9 @@ struct service_entry {
   /// The working version that the target has yet to replace; null for none.
   const Spec* old_spec() const;
 
+  /// Whether the target is being tried beside old_spec().
+  bool has_canary() const;
+
   /// Any version with that configuration; null if none is kept.
   const Spec* find_config(timestamp config) const;
 
@@ -179,6 +182,10 @@ public:
 
   /// Makes the version that orphans run the one that a rollback returns to.
   void set_original(const Spec& spec, timestamp claimed_at);
+
+  /// Changes a service's record, and saves it.
+  void edit(service_entry& service,
+            const std::function<void(ServiceRecord&)>& change);
 
   void set_accounted_instances(service_entry& service, uint32_t count);
 

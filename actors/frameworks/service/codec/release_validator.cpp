@@ -1,0 +1,83 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/codec/release_validator.hpp"
+
+#include "actors/frameworks/service/codec/app_validator.hpp"
+#include "actors/frameworks/service/codec/framework_codec.hpp"
+#include "actors/frameworks/service/model/capacity.hpp"
+#include "actors/frameworks/service/model/residency.hpp"
+
+namespace agora::service {
+
+namespace {
+
+constexpr int canary_steps_limit = 20;
+
+/// Both keys add and remove instances freely.
+bool require_stateless(const App& app, const std::string& path,
+                       findings& found) {
+  const std::string kind = is_framework(app)  ? "a framework"
+                           : app.daemon()     ? "a daemon app"
+                           : is_resident(app) ? "an app with persistent volumes"
+                           : app.numbered()   ? "a numbered app"
+                                              : "";
+  return found.require(kind.empty(), path, "is not supported for " + kind);
+}
+
+void validate_canary(const App& app, const std::string& path, findings& found) {
+  const auto& canary = app.canary();
+  if (require_stateless(app, path, found))
+    found.require(!is_exclusive(app), path,
+                  "needs extra instances, which upgradeStrategy forbids");
+  const auto& steps = canary.steps();
+  found.require(!steps.empty() && steps.size() <= canary_steps_limit,
+                path + "/steps", "must have from 1 to 20 items");
+  for (int i = 0; i < steps.size(); ++i) {
+    auto place = item_path(path + "/steps", i) + "/percent";
+    if (found.require(steps[i].has_percent() && steps[i].percent() <= 100,
+                      place, "must be from 0 to 100"))
+      found.require(i == 0 || steps[i].percent() >= steps[i - 1].percent(),
+                    place, "must not be less than in the step before");
+  }
+  found.require(canary.max_error_percent() <= 100, path + "/maxErrorPercent",
+                "must be from 0 to 100");
+  found.require(canary.deadline_seconds() >= 1, path + "/deadlineSeconds",
+                "must be at least 1");
+}
+
+void validate_autoscale(const App& app, const std::string& path,
+                        findings& found) {
+  const auto& rule = app.autoscale();
+  require_stateless(app, path, found);
+  found.require(rule.min() >= 1, path + "/min",
+                "must be at least 1: without instances no load is measured");
+  if (found.require(rule.max() >= 1 && rule.max() <= instances_limit,
+                    path + "/max",
+                    "must be from 1 to " + std::to_string(instances_limit)))
+    found.require(rule.min() <= rule.max(), path + "/min",
+                  "must not be greater than max");
+  found.require(rule.has_cpu_percent() || rule.has_mem_percent()
+                  || rule.has_requests_per_second(),
+                path, "must have cpuPercent, memPercent or requestsPerSecond");
+  found.require(!rule.has_cpu_percent() || rule.cpu_percent() >= 1,
+                path + "/cpuPercent", "must be at least 1");
+  found.require(!rule.has_mem_percent()
+                  || (rule.mem_percent() >= 1 && app.mem() > 0),
+                path + "/memPercent", "must be at least 1, and needs mem");
+  found.require(
+    !rule.has_requests_per_second()
+      || (rule.requests_per_second() > 0 && !app.port_definitions().empty()),
+    path + "/requestsPerSecond", "must be above 0, and needs a port");
+}
+
+} // namespace
+
+void validate_release_keys(const App& app, const std::string& path,
+                           findings& found) {
+  if (app.has_canary())
+    validate_canary(app, path + "/canary", found);
+  if (app.has_autoscale())
+    validate_autoscale(app, path + "/autoscale", found);
+}
+
+} // namespace agora::service
