@@ -93,6 +93,7 @@ struct task_transition {
   bool awaits_acknowledgement = false;
   /// Complete, as the framework gets it.
   v1::TaskStatus status;
+  bool is_preemptible = false;
 };
 
 /// The framework has acknowledged a terminal state: its agent may forget it.
@@ -197,6 +198,8 @@ struct applied_entry {
   std::optional<task_acknowledged> acknowledged;
   /// KillRequested.
   std::optional<kill_requested> kill;
+  /// The ids of the gangs that a transition or a preemption has broken.
+  std::vector<std::pair<framework_id, std::string>> broken_gangs;
   /// TasksAccepted, TaskAdopted.
   std::vector<executor_change> executors_started;
   /// ExecutorEnded, AgentGone, FrameworkEnded.

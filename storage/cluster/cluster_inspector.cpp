@@ -102,6 +102,11 @@ private:
     demand(counts == framework.counts, who, "counts its tasks right");
     demand(framework.incarnation > 0 || framework.lineage, who,
            "has an incarnation");
+    for (auto& [name, gang] : framework.gangs) {
+      demand(!gang.tasks.empty(), who, "forgets a gang with its last task");
+      for (auto& id : gang.tasks)
+        demand(framework.tasks.contains(id), who, "has its gangs' tasks");
+    }
     for (auto& [name, child] : framework.children)
       demand(!framework.has_ended() && !child->has_ended()
                && child->lineage->parent_id().value() == framework.id.text()

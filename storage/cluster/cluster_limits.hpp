@@ -23,11 +23,12 @@ namespace agora {
 /// 12: the cause of a kill.
 /// 13: confined tenants; rotation of the cluster key; single sign-on.
 /// 14: the retained volumes of each agent.
+/// 15: preemptible tasks, gangs, and the highest priority in a policy.
 ///
 /// What a version has brought is written only once the cluster's own version
 /// (cluster_state::version) has been raised to it by an entry: until then a
 /// member that is older must be able to follow.
-inline constexpr uint32_t cluster_version = 14;
+inline constexpr uint32_t cluster_version = 15;
 
 /// The oldest format that is still understood: data of an older one is refused.
 inline constexpr uint32_t oldest_cluster_version = 2;
@@ -95,8 +96,14 @@ inline constexpr uint32_t descriptions_since_version = 13;
 /// From this version on an agent's record has its retained volumes.
 inline constexpr uint32_t retained_quota_since_version = 14;
 
+/// From this version on there are preemptible tasks and gangs.
+inline constexpr uint32_t preemption_since_version = 15;
+
 /// A longer name of a kill's requester is cut.
 inline constexpr size_t kill_requester_bytes = 64;
+
+/// Likewise of the message in its cause.
+inline constexpr size_t kill_message_bytes = 320;
 
 /// Levels of managed frameworks below one that has no parent.
 inline constexpr uint32_t nesting_depth_limit = 8;
@@ -204,6 +211,8 @@ inline constexpr size_t given_status_bytes = 1'536;
 ///  - TasksAccepted writes what its payload holds, once, and at most
 ///    agent_tasks records around it, the descriptions of its executors, and
 ///    the agent's record;
+///  - GangAccepted likewise, and each task that ends or is lost may add the
+///    small record of a broken gang;
 ///  - FrameworkStateChanged writes a value, or transaction_bytes at most twice,
 ///    and state_outcomes outcomes of made_message_bytes each;
 ///  - TermStarted, in a new generation, erases a small record per framework;

@@ -70,6 +70,14 @@ struct task_group {
   size_t members = 0;
 };
 
+/// Tasks on any agents that have started as one.
+struct gang_record {
+  /// The ids of those that have a task_record; never empty.
+  std::set<std::string> tasks;
+  /// Set once they must end. Each leader kills those that are left.
+  std::optional<session::KillCause> broken;
+};
+
 /// A task that has not ended, or whose terminal state its framework has not
 /// acknowledged. There may be a million: what is long stays serialized, what
 /// is shared is interned.
@@ -106,6 +114,19 @@ struct task_record {
   std::unique_ptr<const v1::KillPolicy> kill_policy;
   /// Of its first kill. Null if that was logged before cluster version 12.
   std::unique_ptr<const session::KillCause> kill_cause;
+  /// As in its TaskInfo; null if unset there.
+  std::unique_ptr<const v1::Preemptible> preemptible;
+  std::unique_ptr<const v1::GangMember> gang;
+
+  /// It is preempted, and its framework still has time to kill it.
+  bool is_draining() const {
+    return kill_cause && kill_cause->has_drain_until_ns();
+  }
+
+  /// Whether its agent is to kill it.
+  bool is_kill_due() const {
+    return kill_requested && !is_draining();
+  }
 
   task_key key() const;
 
@@ -181,6 +202,8 @@ struct agent_record {
   task_counts counts;
   /// Ordered by key: outcomes never depend on addresses.
   std::vector<task_record*> tasks;
+  /// How many of them are preemptible.
+  size_t preemptible_tasks = 0;
   /// By framework, then id.
   std::map<executor_key, executor_record> executors;
 
@@ -255,6 +278,8 @@ struct framework_record {
   launch_id recovered_from;
   /// Those of its tasks that it has yet to adopt after a restore, by id.
   std::map<std::string, cluster::OrphanState> orphans;
+  /// By id.
+  std::map<std::string, gang_record> gangs;
 
   /// Whether it outlives its schedulers by design, and so may store more.
   bool is_long_lived() const {

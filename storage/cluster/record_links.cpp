@@ -90,11 +90,17 @@ std::vector<std::string> users_of(const agent_record& agent,
 void link_task(task_record& task) {
   auto& all = task.agent->tasks;
   all.insert(std::lower_bound(all.begin(), all.end(), &task, key_less), &task);
+  if (task.preemptible)
+    ++task.agent->preemptible_tasks;
+  if (task.gang)
+    task.framework->gangs[task.gang->id()].tasks.insert(*task.id);
 }
 
 void unlink_task(task_record& task) {
   auto& all = task.agent->tasks;
   all.erase(std::lower_bound(all.begin(), all.end(), &task, key_less));
+  if (task.preemptible)
+    --task.agent->preemptible_tasks;
 }
 
 } // namespace agora

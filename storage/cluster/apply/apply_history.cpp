@@ -54,6 +54,8 @@ void cluster_applier::drop(task_record& task, stored_form form) {
     counts->remove(task.state);
   state_.task_info_bytes_ -= task.task_info.size();
   unlink_task(task);
+  if (task.gang)
+    leave_gang(task);
   owner.orphans.erase(*task.id);
   owner.tasks.erase(owner.tasks.find(*task.id));
 }

@@ -128,6 +128,8 @@ task_record& cluster_applier::start_task(framework_record& owner,
   task.launched_ns = out_.time_ns;
   task.task_info = what.task_info();
   state_.task_info_bytes_ += task.task_info.size();
+  if (state_.version_ >= preemption_since_version)
+    read_terms(what, task);
   link_task(task);
   for (auto* counts : {&state_.counts_, &owner.counts, &place.counts})
     counts->add(task.state);

@@ -108,6 +108,10 @@ void pin_inherited(const session::TaskPolicy& had,
         fields->GetBool(restored, field) && !fields->GetBool(had, field)
         && !fields->HasField(own, field))
       fields->SetBool(&own, field, false);
+  if (had.has_max_priority() && !own.has_max_priority()
+      && (!restored.has_max_priority()
+          || restored.max_priority() > had.max_priority()))
+    own.set_max_priority(had.max_priority());
   // Without it, an image's root would be the host's.
   if (had.user_namespace() && !restored.user_namespace()
       && !own.has_user_namespace())

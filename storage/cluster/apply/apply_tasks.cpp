@@ -11,6 +11,23 @@
 
 namespace agora {
 
+namespace {
+
+/// The task may have changed since the leader chose it.
+status check_kill_terms(const task_record& task, const cluster::KillRequested& kill) {
+  if (kill.has_launch_id() && launch_id_of(kill.launch_id()) != task.launch)
+    return fail(errc::conflict, "the kill is for another launch of the task");
+  if (kill.cause().kind() != session::KillCause::PREEMPTION)
+    return {};
+  if (!task.preemptible)
+    return fail(errc::conflict, "the task is not preemptible");
+  if (task.is_kill_due() || (task.is_draining() && kill.cause().has_drain_until_ns()))
+    return fail(errc::conflict, "the task is ending already");
+  return {};
+}
+
+} // namespace
+
 task_record* cluster_applier::find_task(const v1::FrameworkID& owner,
                                         const v1::TaskID& task) {
   auto found = state_.frameworks_.find(id_of<framework_id>(owner));
@@ -64,7 +81,10 @@ void cluster_applier::change_state(task_record& task, v1::TaskStatus news) {
     .became_terminal = is_terminal(to),
     .awaits_acknowledgement = is_terminal(to) && !news.uuid().empty(),
     .status = std::move(news),
+    .is_preemptible = task.preemptible != nullptr,
   });
+  if (task.gang)
+    review_gang(task);
 }
 
 status cluster_applier::on(const cluster::TasksConfirmedEntry& what) {
@@ -119,6 +139,15 @@ status cluster_applier::on(const cluster::KillRequested& what) {
     return err;
   auto* task = find_task(what.framework_id(), what.task_id());
   AGORA_CHECK(task != nullptr);
+  if (auto err = check_kill_terms(*task, what))
+    return err;
+  if (task->is_draining()) {
+    auto cause = std::make_unique<session::KillCause>(*task->kill_cause);
+    cause->clear_drain_until_ns();
+    task->kill_cause = std::move(cause);
+  }
+  if (task->gang && what.cause().kind() == session::KillCause::PREEMPTION)
+    break_gang(*task, what.cause().kind(), what.cause().message());
   auto is_first = !task->kill_requested;
   task->kill_requested = true;
   // An older member ignores the cause, and must reach the same state.

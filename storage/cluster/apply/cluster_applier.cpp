@@ -151,6 +151,7 @@ status cluster_applier::dispatch(const cluster::Entry& entry) {
     case cluster::Entry::kRetainedReported:
       return on(entry.retained_reported());
     case cluster::Entry::kGangAccepted:
+      return on(entry.gang_accepted());
     case cluster::Entry::ENTRY_NOT_SET:
       break;
   }

@@ -51,6 +51,7 @@ private:
   status on(const cluster::FrameworkEnded& what);
 
   status on(const cluster::TasksAccepted& what);
+  status on(const cluster::GangAccepted& what);
   status on(const cluster::TaskAdopted& what);
   status on(const cluster::OrphanResolved& what);
   status on(const cluster::FrameworkRecovered& what);
@@ -147,6 +148,12 @@ private:
   /// Gives the task its new state, and frees what it holds if that is
   /// terminal; its stored state is left to the caller.
   void change_state(task_record& task, v1::TaskStatus news);
+
+  /// Breaks the gang of a task whose new state is a failure or a loss.
+  void review_gang(const task_record& task);
+  /// A gang keeps its first cause.
+  void break_gang(const task_record& task, session::KillCause::Kind kind, std::string_view message);
+  void leave_gang(const task_record& task);
 
   // -- history ----------------------------------------------------------------
 

@@ -96,6 +96,8 @@ private:
       return add_state_client(key, value);
     if (key.starts_with(state_keys::state_values))
       return add_state_value(key, value);
+    if (key.starts_with(state_keys::gangs))
+      return load_broken_gang(state_.frameworks_, key, value);
     if (key.starts_with(state_keys::groups))
       return add_group(key, value);
     if (key == state_keys::machines)

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "storage/cluster/format/record_codec.hpp"
 
+#include "storage/cluster/format/state_keys.hpp"
 #include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "storage/cluster/cluster_limits.hpp"
@@ -86,6 +87,7 @@ cluster::TaskRecord to_stored(const task_record& task) {
   if (task.group)
     to.set_group_number(task.group->number);
   to.set_role(task.role.text());
+  write_terms(task, to);
   return to;
 }
 
@@ -160,6 +162,26 @@ cluster::TaskRecord ended_to_stored(const task_record& task,
   to.set_end_number(end_number);
   shrink(to, bytes_limit);
   return to;
+}
+
+cluster::BrokenGangRecord to_stored(const framework_id& framework, const std::string& gang, const session::KillCause& cause) {
+  cluster::BrokenGangRecord to;
+  to.set_framework_id(framework.text());
+  to.set_gang(gang);
+  *to.mutable_cause() = cause;
+  return to;
+}
+
+status load_broken_gang(std::map<framework_id, framework_record>& frameworks,
+                        std::string_view key, std::string_view value) {
+  cluster::BrokenGangRecord from;
+  if (!from.ParseFromString(std::string{value}))
+    return fail(errc::malformed_message, "it cannot be parsed");
+  auto owner = frameworks.find(framework_id{from.framework_id()});
+  if (owner == frameworks.end() || key != state_keys::of_gang(owner->first, from.gang()))
+    return fail(errc::conflict, "its framework has no record, or its content is that of another key");
+  owner->second.gangs[from.gang()].broken = from.cause();
+  return {};
 }
 
 cluster::TaskGroupRecord to_stored(const framework_id& framework,
@@ -314,6 +336,7 @@ result<task_record> task_from_stored(cluster::TaskRecord& from,
   to.launched_ns = from.launched_ns();
   to.launch = launch_id_of(from.launch_id());
   to.task_info = std::move(*from.mutable_task_info());
+  read_terms(from, to);
   return to;
 }
 

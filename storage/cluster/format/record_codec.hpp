@@ -37,6 +37,8 @@ cluster::TaskStateRecord state_to_stored(const task_record& task);
 cluster::TaskRecord ended_to_stored(const task_record& task,
                                     uint64_t end_number, size_t bytes_limit);
 
+cluster::BrokenGangRecord to_stored(const framework_id& framework, const std::string& gang, const session::KillCause& cause);
+
 cluster::TaskGroupRecord to_stored(const framework_id& framework,
                                    const task_group& group);
 
@@ -77,5 +79,36 @@ result<task_record> task_from_stored(cluster::TaskRecord& from,
 /// Fills in the rest; moves the long fields out of `from`.
 /// @returns errc::invalid_argument.
 status state_from_stored(cluster::TaskStateRecord& from, task_record& to);
+
+/// Adds a stored BrokenGangRecord to its framework.
+status load_broken_gang(std::map<framework_id, framework_record>& frameworks,
+                        std::string_view key, std::string_view value);
+
+/// Copies `preemptible` and `gang` from a message that has these fields.
+template <class From>
+void read_terms(const From& from, task_record& to) {
+  if (from.has_preemptible())
+    to.preemptible = std::make_unique<v1::Preemptible>(from.preemptible());
+  if (from.has_gang())
+    to.gang = std::make_unique<v1::GangMember>(from.gang());
+}
+
+/// The same, to such a message.
+template <class To>
+void write_terms(const task_record& from, To& to) {
+  if (from.preemptible)
+    *to.mutable_preemptible() = *from.preemptible;
+  if (from.gang)
+    *to.mutable_gang() = *from.gang;
+}
+
+/// The same, between two of them. Unknown fields could be of any size.
+template <class From, class To>
+void copy_terms(const From& from, To& to) {
+  if (from.has_preemptible())
+    (*to.mutable_preemptible() = from.preemptible()).DiscardUnknownFields();
+  if (from.has_gang())
+    (*to.mutable_gang() = from.gang()).DiscardUnknownFields();
+}
 
 } // namespace agora

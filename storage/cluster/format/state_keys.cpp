@@ -90,6 +90,10 @@ std::string of_operation(const framework_id& framework, std::string_view id) {
   return within(operations, framework).append(id);
 }
 
+std::string of_gang(const framework_id& framework, std::string_view id) {
+  return within(gangs, framework).append(id);
+}
+
 std::string of_role(std::string_view role) {
   return std::string{roles}.append(role);
 }

@@ -22,6 +22,7 @@ inline constexpr std::string_view executors = "executor/";
 inline constexpr std::string_view frameworks = "framework/";
 inline constexpr std::string_view state_clients = "framework_client/";
 inline constexpr std::string_view state_values = "framework_state/";
+inline constexpr std::string_view gangs = "gang/";
 inline constexpr std::string_view groups = "group/";
 inline constexpr std::string_view machines = "machines";
 inline constexpr std::string_view operations = "operation/";
@@ -73,6 +74,9 @@ std::string of_ended_task(uint64_t end_number);
 
 /// "operation/<framework>/<operation>"; without an id, the prefix of all.
 std::string of_operation(const framework_id& framework, std::string_view id);
+
+/// "gang/<framework>/<gang>"
+std::string of_gang(const framework_id& framework, std::string_view id);
 
 /// "role/<role>"
 std::string of_role(std::string_view role);

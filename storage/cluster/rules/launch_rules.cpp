@@ -82,6 +82,9 @@ private:
       return fail(errc::already_exists,
                   "task_id is taken by a task that has not ended, or whose "
                   "last status is not acknowledged");
+    if (task.has_gang())
+      if (auto err = check_object_id("gang.id", task.gang().id()))
+        return err;
     auto amount = resources_from_wire(task.resources());
     if (!amount)
       return fail(errc::invalid_resources, text_of(amount.error()));
