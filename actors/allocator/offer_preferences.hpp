@@ -17,6 +17,9 @@
 
 namespace agora {
 
+// actors/master/agents/agent_features.hpp
+struct agent_profile;
+
 /// What offer constraints can select of an agent, besides its host name.
 struct agent_traits {
   /// The first of each name. The value is unset unless it is text.
@@ -28,6 +31,10 @@ struct agent_traits {
   /// It cannot keep tenants from each other's files, or ports.
   bool shares_files = false;
   bool shares_ports = false;
+  /// The attributes that are not text, as the constraints of demands read them.
+  std::map<std::string, std::string> rendered = {};
+  /// For demand_spec::allows; may be null.
+  std::shared_ptr<const agent_profile> profile = {};
 };
 
 /// Null for an agent without attributes and fault domain.

@@ -150,6 +150,10 @@ void driver_machine::receive(Event event, time_point now) {
       if (event.offers().offers().empty())
         return;
       break;
+    case Event::DEMANDS:
+      if (!std::exchange(takes_demands_, true))
+        repeat_demands();
+      break;
     case Event::RESCIND:
       offers_.gone(id_of<offer_id>(event.rescind().offer_id()));
       break;
@@ -181,7 +185,9 @@ void driver_machine::on_subscribed(const Event& event, time_point now) {
   subscribe_deadline_.reset();
   events_.push_back(event);
   watch_.begin(now);
+  takes_demands_ = event.subscribed().takes_demands();
   send_waiting();
+  repeat_demands();
   tick(now);
 }
 
@@ -246,6 +252,8 @@ status driver_machine::call(Call call, time_point now) {
     return bad;
   if (call.type() == Call::TEARDOWN)
     return teardown(now);
+  if (call.type() == Call::SET_DEMANDS)
+    return set_demands(std::move(call));
 
   remember(call, now);
   if (phase_ != phase::subscribed)
@@ -315,6 +323,7 @@ status driver_machine::keep(Call call) {
     case Call::DECLINE_INVERSE_OFFERS: // Of offers that are void.
     case Call::WATCH_FRAMEWORKS: // It would have ended with the subscription.
     case Call::READ_USAGE:
+    case Call::SET_DEMANDS:
     case Call::LIST_AGENTS:
     case Call::LIST_ORPHANS:
     case Call::WRITE_FILES: // Their sender repeats them until it has an answer.
@@ -362,6 +371,9 @@ status driver_machine::keep(Call call) {
 }
 
 void driver_machine::pass(Call call) {
+  if (call.type() == Call::ACCEPT && !takes_demands_)
+    for (auto& event : refuse_unsupported(*call.mutable_accept()))
+      events_.push_back(std::move(event));
   if (call.type() == Call::ACCEPT)
     note_accept(call.accept());
   if (call.type() == Call::KILL)
@@ -437,26 +449,7 @@ void driver_machine::send(Call call) {
   ++sent_calls_;
 }
 
-// -- time and outputs ---------------------------------------------------------
-
-void driver_machine::tick(time_point now) {
-  if (ended_)
-    return;
-  if (teardown_deadline_ && now >= *teardown_deadline_)
-    return end(fail(errc::timeout, "no master confirmed the TEARDOWN in time; "
-                                   "the framework may still have tasks"));
-  if (auto at = give_up_at(); leaderless_ && at && now >= *at)
-    return end(fail(errc::not_leader, "masters are reached, but none leads: "
-                                      "no quorum?"));
-  if (subscribe_deadline_ && now >= *subscribe_deadline_) {
-    subscribe_deadline_.reset();
-    close_ = fail(errc::timeout, "the master did not answer SUBSCRIBE");
-  }
-  beat(now);
-  if (phase_ == phase::subscribed && !teardown_deadline_)
-    for (auto& call : watch_.take_calls(now))
-      send(std::move(call));
-}
+// -- outputs ------------------------------------------------------------------
 
 std::vector<Call> driver_machine::take_calls() {
   return std::exchange(calls_, {});
@@ -468,24 +461,6 @@ std::vector<Event> driver_machine::take_events() {
 
 std::optional<status> driver_machine::take_close() {
   return std::exchange(close_, std::nullopt);
-}
-
-std::optional<driver_machine::time_point> driver_machine::next_wakeup() const {
-  std::optional<time_point> next;
-  auto consider = [&next](const std::optional<time_point>& at) {
-    if (at && (!next || *at < *next))
-      next = at;
-  };
-  if (ended_)
-    return next;
-  consider(teardown_deadline_);
-  consider(subscribe_deadline_);
-  consider(next_heartbeat_);
-  if (leaderless_)
-    consider(give_up_at());
-  if (!teardown_deadline_)
-    consider(watch_.next_wakeup());
-  return next;
 }
 
 bool driver_machine::partition_aware() const {

@@ -217,6 +217,9 @@ private:
   void heard_of(const v1::TaskStatus& news);
   void send(call_type call);
   void note_accept(const call_type::Accept& accept);
+  status set_demands(call_type call);
+  /// Oldest first, so that they keep their order.
+  void repeat_demands();
   bool partition_aware() const;
   std::vector<std::string> roles() const;
 
@@ -241,6 +244,15 @@ private:
   std::map<task_id, call_type> kills_;
   /// Roles to revive once there is a subscription.
   std::set<std::string> revive_;
+
+  struct kept_demand {
+    uint64_t number = 0;
+    v1::Demand demand = {};
+  };
+  std::map<std::string, kept_demand> demands_;
+  uint64_t demands_made_ = 0;
+  /// Whether the leader does, and with them gangs and preemptible tasks.
+  bool takes_demands_ = false;
 
   /// Waits for a subscription.
   std::deque<call_type> queue_;

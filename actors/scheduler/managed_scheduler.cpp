@@ -37,6 +37,10 @@ driver_options as_managed(driver_options options) {
 void replace_default_role(v1::scheduler::Call& call, const std::string& role) {
   if (call.has_update_framework())
     replace_in(*call.mutable_update_framework(), role);
+  if (call.has_set_demands())
+    for (auto& demand : *call.mutable_set_demands()->mutable_demands())
+      if (demand.role() == "*")
+        demand.set_role(role);
   if (call.has_revive())
     std::ranges::replace(*call.mutable_revive()->mutable_roles(), "*", role);
   if (call.has_suppress())

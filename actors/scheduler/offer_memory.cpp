@@ -17,7 +17,7 @@ std::vector<Call> offer_memory::offered(offers& news, time_point now) {
   auto unwanted = [&](const v1::Offer& offer) {
     auto found = refusals_.find(
       {offer.agent_id().value(), offer.allocation_info().role()});
-    if (found == refusals_.end() || found->second.known)
+    if (found == refusals_.end() || found->second.known || offer.has_demand())
       return false;
     auto& refusal = found->second;
     auto amount = resources_from_wire(offer.resources());

@@ -219,4 +219,26 @@ v1::scheduler::Call remove_child(const std::string& name, bool recursive,
   return call;
 }
 
+Call set_demands(std::vector<v1::Demand> demands) {
+  auto call = of_type(Call::SET_DEMANDS);
+  auto& content = *call.mutable_set_demands();
+  for (auto& demand : demands)
+    *content.add_demands() = std::move(demand);
+  return call;
+}
+
+Call withdraw_demand(const std::string& name) {
+  v1::Demand demand;
+  demand.set_name(name);
+  demand.set_count(0);
+  return set_demands({demand});
+}
+
+Call launch_gang(const std::vector<v1::OfferID>& offers,
+                 std::vector<v1::TaskInfo> tasks) {
+  auto call = accept(offers, {launch(std::move(tasks))});
+  call.mutable_accept()->set_gang(true);
+  return call;
+}
+
 } // namespace agora::calls

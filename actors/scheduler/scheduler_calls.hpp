@@ -97,6 +97,17 @@ v1::scheduler::Call write_files(v1::WriteFiles files);
 v1::scheduler::Call list_agents(std::optional<uint64_t> revision = {},
                                 const std::string& after = {});
 
+/// Says what the framework waits for; see docs/demands.md. Demands of other
+/// names stay. The driver repeats them for each new leader.
+v1::scheduler::Call set_demands(std::vector<v1::Demand> demands);
+
+v1::scheduler::Call withdraw_demand(const std::string& name);
+
+/// Launches all tasks or none, on offers of any agents. Their order gives their
+/// ranks.
+v1::scheduler::Call launch_gang(const std::vector<v1::OfferID>& offers,
+                                std::vector<v1::TaskInfo> tasks);
+
 // -- what goes into them ------------------------------------------------------
 
 v1::Offer::Operation launch(std::vector<v1::TaskInfo> tasks);

@@ -1,10 +1,10 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 agora_library(actors/frameworks/kit_placement ACTORS
-  SOURCES constraint_matcher.cpp offer_balance.cpp open_offer.cpp
+  SOURCES offer_balance.cpp open_offer.cpp
           placement_planner.cpp role_subscription.cpp room_survey.cpp
           task_template.cpp disk_matcher.cpp offer_answers.cpp unused_offer.cpp
-  DEPENDS agora::actors_frameworks_kit agora::runtime_pattern
+  DEPENDS agora::actors_frameworks_kit agora::runtime_placement
           agora::runtime_resources)
 target_compile_options(agora_actors_frameworks_kit_placement PRIVATE
                        ${AGORA_COLD_CODE})

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/frameworks/kit/placement/constraint_matcher.hpp"
+#include "runtime/placement/constraint_matcher.hpp"
 
 #include "runtime/resources/attributes.hpp"
 
@@ -9,9 +9,7 @@
 #include <cmath>
 #include <utility>
 
-namespace agora::kit {
-
-namespace {
+namespace agora::placement_rules {
 
 std::optional<std::string> field_of(const v1::Offer& offer,
                                     const std::string& field) {
@@ -35,6 +33,16 @@ std::optional<std::string> field_of(const v1::Offer& offer,
     return to_string(one).substr(field.size() + 1);
   }
   return std::nullopt;
+}
+
+namespace {
+
+std::vector<constraint> constraints_in(const v1::Demand& demand) {
+  std::vector<constraint> all;
+  for (const auto& one : demand.constraints())
+    all.push_back({one.field(), static_cast<constraint::kind>(one.kind() - 1),
+                   one.value()});
+  return all;
 }
 
 size_t count_in(const std::map<std::string, size_t>& counts,
@@ -68,6 +76,31 @@ constraint_matcher::constraint_matcher(std::vector<constraint> constraints,
         || added.what == constraint::kind::unlike)
       if (auto pattern = compile_pattern(value))
         added.pattern = std::move(*pattern);
+  }
+}
+
+constraint_matcher::constraint_matcher(const v1::Demand& demand)
+  : constraint_matcher(constraints_in(demand), demand.home_region()) {
+  for (int i = 0; i < demand.constraints_size(); ++i)
+    for (const auto& peers : demand.constraints(i).peers())
+      if (peers.second > 0)
+        rules_[i].counts[peers.first] = peers.second;
+}
+
+void constraint_matcher::describe(v1::Demand& demand) const {
+  using kind = constraint::kind;
+  if (!only_region_.empty())
+    demand.set_home_region(only_region_);
+  for (const auto& one : rules_) {
+    auto& wire = *demand.add_constraints();
+    wire.set_field(one.field);
+    wire.set_kind(static_cast<v1::Demand::Constraint::Kind>(
+      static_cast<int>(one.what) + 1));
+    wire.set_value(one.value);
+    if (one.what != kind::like && one.what != kind::unlike
+        && one.what != kind::is)
+      for (const auto& [value, count] : one.counts)
+        (*wire.mutable_peers())[value] = static_cast<uint32_t>(count);
   }
 }
 
@@ -146,4 +179,4 @@ void constraint_matcher::add_peer(const task_place& place, bool is_stopping) {
     ++by_zone_[*place.zone];
 }
 
-} // namespace agora::kit
+} // namespace agora::placement_rules
