@@ -26,6 +26,7 @@ agora_library(actors/discovery_decisions ACTORS
           routing/shared_name.cpp routing/nested_ports.cpp
           verification/catalog_verifier.cpp verification/claim_dates.cpp
           verification/instance_filter.cpp verification/placement_table.cpp
+          routing/server_weights.cpp traffic_meter.cpp
   DEPENDS agora::actors_frameworks_service_names agora::proto
           agora::runtime_http_client agora::runtime_json
           agora::runtime_messaging agora::runtime_security)
@@ -37,7 +38,7 @@ agora_library(actors/discovery_outputs ACTORS
           haproxy/worker_tracker.cpp nginx/nginx_directory.cpp
           nginx/nginx_output.cpp dns/dns_output.cpp dns/name_table.cpp
           haproxy/certificate_directory.cpp source/host_resolver.cpp
-          dns/host_follower.cpp
+          dns/host_follower.cpp haproxy/server_stats.cpp
   DEPENDS agora::actors_discovery_decisions agora::runtime_dns
           agora::runtime_security agora::runtime_validation agora::storage_store)
 target_include_directories(agora_actors_discovery_outputs SYSTEM PRIVATE

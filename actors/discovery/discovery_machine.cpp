@@ -3,6 +3,7 @@
 #include "actors/discovery/discovery_machine.hpp"
 
 #include "actors/discovery/catalog/catalog_store.hpp"
+#include "actors/discovery/traffic_meter.hpp"
 #include "runtime/http/http_message.hpp"
 
 #include <algorithm>
@@ -388,6 +389,10 @@ void discovery_machine::take_report(size_t output, output_report report,
     routes_.set_certificates(*files);
     distribute(now);
   }
+  if (auto reading = std::exchange(report.traffic, std::nullopt))
+    for (auto& one : sources_)
+      if (one.is_live)
+        one.traffic.push_back(take_sample(*reading, one.framework, state.kind));
   state.last = std::move(report);
 }
 
@@ -445,6 +450,8 @@ discovery_machine::take_source_report(size_t source) {
       continue;
     auto& listed = *summary.add_outputs();
     listed.set_kind(output.kind);
+    if (service::is_proxy_kind(output.kind) && !output.last.cannot_measure)
+      listed.set_measures(true);
     // A proxy's message may name the backend of another tenant.
     listed.set_error(state.root && !output.last.error.empty()
                        ? "it is failing; the administrator can see why"
@@ -469,9 +476,10 @@ discovery_machine::take_source_report(size_t source) {
       return routes_.is_left_out(name);
     });
   auto bytes = summary.SerializeAsString();
-  if (std::exchange(state.reported, bytes) == bytes)
+  if (std::exchange(state.reported, bytes) == bytes && state.traffic.empty())
     return std::nullopt;
-  return balancer_report{std::move(summary), state.findings};
+  return balancer_report{std::move(summary), state.findings,
+                         std::exchange(state.traffic, {})};
 }
 
 std::optional<steady_time> discovery_machine::next_deadline() const {

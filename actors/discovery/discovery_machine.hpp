@@ -30,6 +30,8 @@ struct source_state {
   /// What it was last told.
   std::string reported;
   std::shared_ptr<const catalog::Findings> findings;
+  /// For its next report.
+  std::vector<catalog::TrafficSample> traffic;
 };
 
 struct output_state {

@@ -54,6 +54,14 @@ private:
   bool has_changed_ = false;
 };
 
+/// What a proxy has counted since its last reading.
+struct traffic_reading {
+  steady_time from;
+  steady_time until;
+  /// By framework. Only their items are set.
+  std::map<std::string, catalog::TrafficSample> samples = {};
+};
+
 struct output_report {
   /// Whether no removed server gets new requests. This may hold despite
   /// `error`.
@@ -66,6 +74,9 @@ struct output_report {
   uint64_t reloads = 0;
   /// Set if the output serves certificates, and they have changed.
   std::optional<certificate_names> certificates = {};
+  std::optional<traffic_reading> traffic = {};
+  /// It is a proxy that will never have a reading.
+  bool cannot_measure = false;
 
   static output_report failure(const status& why) {
     return {false, text_of(why)};

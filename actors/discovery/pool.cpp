@@ -38,6 +38,10 @@ bool has_answering_instance(const catalog::Service& service) {
   });
 }
 
+bool serves_by_weight(const catalog::Instance& one) {
+  return one.needs_weight() && one.state() == catalog::Instance::STARTING;
+}
+
 bool is_routed(const catalog::Instance& one, bool has_alternative) {
   if (one.is_displaced() || (one.has_task_address() && one.address().empty()))
     return false;

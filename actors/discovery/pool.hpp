@@ -61,6 +61,8 @@ struct server {
   /// Whether HAProxy checks it. It would dial a port that nothing listens on
   /// for ever, such as a worker's default port, or one of an emulated agent.
   bool is_checked = false;
+  /// It has a limited share, so it must not stand in for the others.
+  bool is_canary = false;
 
   /// "10.0.0.1:80" or "[::1]:80".
   std::string endpoint() const;
@@ -112,6 +114,9 @@ const std::string& agent_address_of(const catalog::Instance& one);
 
 /// Whether it is ready, or was when the masters lost its agent.
 bool is_serving(const catalog::Instance& one);
+
+/// Whether it is ready for outputs with weights only; see needs_weight.
+bool serves_by_weight(const catalog::Instance& one);
 
 /// Whether the service has an instance that is serving and not silent.
 bool has_answering_instance(const catalog::Service& service);

@@ -51,6 +51,8 @@ struct balancer_report {
   catalog::Report summary;
   /// The same object for as long as they are unchanged.
   std::shared_ptr<const catalog::Findings> findings;
+  /// Unlike the rest, they are sent only once.
+  std::vector<catalog::TrafficSample> traffic = {};
 };
 
 } // namespace agora::discovery

@@ -76,6 +76,7 @@ add_unlisted(std::optional<catalog::Service> listed,
     kept.set_is_unlisted(true);
     kept.set_state(catalog::Instance::UNREACHABLE);
     kept.set_was_ready(true);
+    kept.clear_canary_percent();
     if (can_be_probed(routed, kept))
       instances[one.id()] = std::move(kept);
   }

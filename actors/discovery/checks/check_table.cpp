@@ -68,16 +68,16 @@ void check_table::put(const std::string& name, const service_ptr& service) {
       = !is_unreachable && (one.is_confirmed() || !one.has_is_confirmed());
     if (std::exchange(known.owns_ports, owns_ports) != owns_ports)
       outdated_.insert(place.first);
+    auto serves = is_serving(one) || serves_by_weight(one);
     if (!is_new && known.tcp_ports == ports
-        && known.task_address == task_address
-        && known.is_serving == is_serving(one)
+        && known.task_address == task_address && known.is_serving == serves
         && known.is_unreachable == is_unreachable
         && known.is_unlisted == one.is_unlisted())
       continue;
     // The stored catalog has the verdicts of the last process.
     known = {{},
              std::move(ports),
-             is_serving(one),
+             serves,
              is_unreachable,
              is_new ? one.is_silent() : known.is_silent,
              one.is_unlisted(),

@@ -47,12 +47,15 @@ public:
 
   output_report sync(const output_batch& batch, steady_time now) override {
     take_changes(batch.pools);
+    meter_.take_changes(batch.pools);
     output_report report;
     auto bad = apply(now);
     if (!bad)
       bad = workers_.find_busy(batch.draining, report.busy);
     if (bad)
       workers_.forget();
+    else
+      report.traffic = read_traffic();
     report.applied = !bad;
     report.error = bad ? text_of(bad) : config_error_;
     if (reported_findings_ != file_.findings())
@@ -82,6 +85,15 @@ private:
             changed_backends_[entry.first] = name;
       file_is_stale_ = true;
     }
+  }
+
+  /// What a failure leaves unread is part of the next reading.
+  std::optional<traffic_reading> read_traffic() {
+    // A reload may have taken seconds since the sync began.
+    auto now = std::chrono::steady_clock::now();
+    if (!meter_.is_due(now) || workers_.count_traffic())
+      return std::nullopt;
+    return meter_.finish(now);
   }
 
   status apply(steady_time now) {
@@ -143,6 +155,9 @@ private:
     auto before = socket_.processes();
     if (!before)
       return before.error();
+    // The next worker counts from 0.
+    if (auto bad = workers_.count_traffic())
+      meter_.interrupt();
     socket_.reload();
     if (auto bad = await_worker(before->failed_reloads))
       return bad;
@@ -214,7 +229,8 @@ private:
   std::unique_ptr<proxy_process> program_;
   config_file file_;
   master_socket socket_;
-  worker_tracker workers_{socket_};
+  traffic_meter meter_;
+  worker_tracker workers_{socket_, meter_};
 
   pool_changes pools_;
   /// With the name of their pool.

@@ -133,20 +133,12 @@ result<worker_contents> master_socket::contents(int worker) const {
   return found;
 }
 
-result<std::set<std::string>>
-master_socket::busy_servers(int worker, const std::string& backend) const {
+result<std::vector<server_stats>>
+master_socket::stats(int worker, const std::string& backend) const {
   auto answer = run(worker, {"show stat " + backend + " 4 -1"});
   if (!answer)
     return answer.error();
-  if (!answer->starts_with("# pxname"))
-    return fail(errc::malformed_message,
-                "HAProxy answers " + quoted_excerpt(*answer));
-  std::set<std::string> busy;
-  enum column { name = 1, queued, sessions = 4 };
-  for (const auto& row : rows_of(*answer, ",", sessions + 1))
-    if (row[queued] != "0" || row[sessions] != "0")
-      busy.insert(row[name]);
-  return busy;
+  return parse_server_stats(*answer);
 }
 
 result<std::set<std::string>> master_socket::busy_servers(int worker) const {

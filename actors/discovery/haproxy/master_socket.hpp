@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/discovery/haproxy/server_planner.hpp"
+#include "actors/discovery/haproxy/server_stats.hpp"
 
 #include <filesystem>
 
@@ -34,11 +35,11 @@ public:
   result<haproxy_processes> processes() const;
   result<worker_contents> contents(int worker) const;
 
-  /// The servers of a backend that have sessions.
-  result<std::set<std::string>> busy_servers(int worker,
-                                             const std::string& backend) const;
+  /// Of the servers of a backend; by default, of all backends.
+  result<std::vector<server_stats>> stats(int worker, const std::string& backend
+                                                      = "-1") const;
 
-  /// The same for all backends. It lists every session: for old workers.
+  /// The servers that have sessions. It lists every session: for old workers.
   result<std::set<std::string>> busy_servers(int worker) const;
 
   /// Runs commands in a worker, and returns their answers.

@@ -26,7 +26,8 @@ constexpr std::string_view check_arguments
 std::map<std::string, server> servers_with_backup(const backend& one) {
   auto all = one.servers;
   auto first = std::ranges::find_if(all, [](const auto& entry) {
-    return entry.second.is_checked && entry.second.weight > 0;
+    return entry.second.is_checked && entry.second.weight > 0
+           && !entry.second.is_canary;
   });
   if (first != all.end()) {
     auto& copy = all[first->first + std::string{backup_suffix}] = first->second;
@@ -90,7 +91,7 @@ void plan_servers(const std::string& backend_name, const backend& wanted,
       commands.push_back("enable health " + path);
     if (!known.is_enabled)
       commands.push_back(fmt::format("set server {} state ready", path));
-    known = {where, true, known.id};
+    known = {where, true, known.id, known.counted};
   }
   for (auto& [name, known] : live)
     if (!servers.contains(name) && std::exchange(known.is_enabled, false))

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/discovery/pool.hpp"
+#include "actors/discovery/traffic_meter.hpp"
 
 namespace agora::discovery {
 
@@ -11,6 +11,8 @@ struct live_server {
   /// Not in maintenance.
   bool is_enabled = true;
   uint32_t id = 0;
+  /// Its counters when they were last read.
+  traffic_counts counted = {};
 };
 
 /// The servers that one backend of a running HAProxy has, by name.

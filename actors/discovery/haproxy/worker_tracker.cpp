@@ -69,21 +69,47 @@ status worker_tracker::set_servers(const backend_map& backends) {
   return {};
 }
 
+void worker_tracker::count(const server_stats& row) {
+  auto live = loaded_.backends.find(row.backend);
+  if (live == loaded_.backends.end() || !live->second.contains(row.name))
+    return;
+  auto added = row.total.since(
+    std::exchange(live->second.at(row.name).counted, row.total));
+  added.latency_ms = (added.requests - added.connections) * row.latency_ms;
+  meter_.add(row.backend, original_server(row.name), added);
+}
+
+status worker_tracker::count_traffic() {
+  auto rows = socket_.stats(worker_);
+  if (!rows)
+    return rows.error();
+  for (const auto& row : *rows)
+    count(row);
+  return {};
+}
+
 /// Deletes a backend's disabled servers that are idle, and notes the others.
 status worker_tracker::retire_servers(const std::string& name,
                                       std::set<std::string>& busy) {
-  auto active = socket_.busy_servers(worker_, name);
-  if (!active)
-    return active.error();
-  for (const auto& used : *active)
-    busy.insert(original_server(used));
+  auto rows = socket_.stats(worker_, name);
+  if (!rows)
+    return rows.error();
+  std::set<std::string> active;
+  for (const auto& row : *rows) {
+    // A server's counters are deleted with it.
+    count(row);
+    if (row.is_busy) {
+      active.insert(row.name);
+      busy.insert(original_server(row.name));
+    }
+  }
   auto is_done = true;
   std::erase_if(loaded_.backends.at(name), [&](const auto& entry) {
     if (entry.second.is_enabled)
       return false;
     // HAProxy refuses while it has an idle connection to the server.
     auto answer
-      = active->contains(entry.first)
+      = active.contains(entry.first)
           ? std::string{}
           : socket_.run(worker_, {"del server " + name + "/" + entry.first});
     auto is_deleted = answer && answer->starts_with("Server deleted");

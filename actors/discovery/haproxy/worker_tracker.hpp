@@ -11,7 +11,8 @@ namespace agora::discovery {
 /// one. After any failure, call forget().
 class worker_tracker {
 public:
-  explicit worker_tracker(const master_socket& socket) : socket_(socket) {
+  worker_tracker(const master_socket& socket, traffic_meter& meter)
+    : socket_(socket), meter_(meter) {
     // nop
   }
 
@@ -21,6 +22,7 @@ public:
   /// The next follow() reads the worker again.
   void forget() {
     worker_ = 0;
+    meter_.interrupt();
   }
 
   /// Its pid; 0 if it is not known.
@@ -40,6 +42,9 @@ public:
   status find_busy(const std::set<std::string>& draining,
                    std::set<std::string>& busy);
 
+  /// Gives the meter what all servers have got since they were last read.
+  status count_traffic();
+
 private:
   /// Its servers cannot be changed any more, and each of its idle clients may
   /// still send one request.
@@ -50,9 +55,11 @@ private:
   };
 
   void note_old_workers(const std::set<int>& pids);
+  void count(const server_stats& row);
   status retire_servers(const std::string& name, std::set<std::string>& busy);
 
   const master_socket& socket_;
+  traffic_meter& meter_;
   int worker_ = 0;
   worker_contents loaded_;
   /// Backends that have disabled servers.

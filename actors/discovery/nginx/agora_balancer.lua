@@ -20,15 +20,22 @@
 -- An empty text is "-". agora_requests counts the open requests of each server
 -- and worker, so that those of a worker that has crashed can be ignored.
 -- It also has "down NAME" for each server that cannot be connected to.
+--
+-- agora_traffic has the sums that discovery has yet to read, as
+-- "BACKEND NAME ok", "BACKEND NAME failed" and "BACKEND NAME ms".
 
 local balancer = require "ngx.balancer"
 
 local shared = ngx.shared.agora_routes
 local requests = ngx.shared.agora_requests
+-- It is nil where a site has its own copy of an older agora_http.conf.
+local traffic = ngx.shared.agora_traffic
 
 local MORE_TRIES = 3
 local CONNECT_SECONDS = 2
 local CHECK_PAUSE_SECONDS = 0.25
+local MORE_DRAWS = 16
+local ABANDONED_SECONDS = 1
 local HOST_BYTES = 253
 local COOKIE = "agora_server"
 
@@ -66,6 +73,7 @@ local function add_routes(name, value)
   local sticky, stripped = value:match("^(%d) ([^;]+)")
   local tenant = value:match(";@(.+)$")
   local backend = {
+    name = name,
     key = "s:" .. name,
     sticky = sticky == "1",
     stripped = stripped ~= "-" and stripped or nil,
@@ -204,20 +212,32 @@ local function note_failure(ctx)
 end
 
 ---@param ctx table
+---@param server table
+local function is_usable(ctx, server)
+  return not (ctx.tried and ctx.tried[server.name]) and not is_down(server)
+end
+
+---@param ctx table
 ---@param servers table
 local function choose(ctx, servers)
   local wanted = not ctx.tries and ctx.cookie and servers.by_name[ctx.cookie]
   if #servers == 0 or (wanted and not is_down(wanted)) then
     return wanted or nil
   end
-  -- A retry goes to the neighbour of the server that failed.
-  ctx.index = ctx.index and ctx.index % #servers + 1 or next_index(servers)
-  -- If all are down, this ends where it began.
-  for _ = 1, #servers do
-    if not is_down(servers[ctx.index]) then break end
-    ctx.index = ctx.index % #servers + 1
+  -- Always taking the neighbour of a failed server would ignore the weights,
+  -- and could give all of its requests to a canary.
+  local index
+  for _ = 0, MORE_DRAWS do
+    index = next_index(servers)
+    if is_usable(ctx, servers[index]) then return servers[index] end
   end
-  return servers[ctx.index]
+  local fallback = servers[index]
+  for _ = 1, #servers do
+    index = index % #servers + 1
+    if is_usable(ctx, servers[index]) then return servers[index] end
+    if not is_down(servers[index]) then fallback = servers[index] end
+  end
+  return fallback
 end
 
 -- Matches the request again if its backend was renamed or removed.
@@ -266,6 +286,48 @@ local function is_busy(name)
   return false
 end
 
+-- Traffic --------------------------------------------------------------------
+
+---@param ctx table
+---@param has_failed boolean
+---@param seconds number
+local function record_try(ctx, has_failed, seconds)
+  if not traffic then return end
+  local key = ctx.backend.name .. " " .. ctx.server.name
+  traffic:incr(key .. (has_failed and " failed" or " ok"), 1, 0)
+  if seconds > 0 then
+    traffic:incr(key .. " ms", math.floor(seconds * 1000 + 0.5), 0)
+  end
+end
+
+---@param ctx table
+local function record_last_try(ctx)
+  local times = ngx.var.upstream_header_time or ""
+  local answered = tonumber(times:match("[^ ]*$"))
+  local waited = ngx.now() - ctx.tried_at
+  -- Clients give up on a server that hangs long before nginx does.
+  local has_failed = ngx.status >= 500
+    or (not answered and waited >= ABANDONED_SECONDS)
+  if answered or has_failed then
+    record_try(ctx, has_failed, answered or waited)
+  end
+end
+
+-- Subtracts what it has read, so that it loses nothing that a worker adds
+-- meanwhile. A key goes once it has been idle for a whole interval.
+---@param answer string[]
+local function take_traffic(answer)
+  for _, key in ipairs(traffic:get_keys(0)) do
+    local sum = traffic:get(key) or 0
+    if sum > 0 then
+      traffic:incr(key, -sum)
+      answer[#answer + 1] = string.format("%s %d", key, sum)
+    else
+      traffic:delete(key)
+    end
+  end
+end
+
 -- The phases of a request ----------------------------------------------------
 
 -- $agora_trusted is "1" for a balancer in front, and undefined without any.
@@ -303,7 +365,12 @@ end
 
 function M.balance()
   local ctx = ngx.ctx.agora
-  if ctx.tries then note_failure(ctx) end
+  if ctx.tries then
+    note_failure(ctx)
+    record_try(ctx, true, ngx.now() - ctx.tried_at)
+    ctx.tried = ctx.tried or {}
+    ctx.tried[ctx.server.name] = true
+  end
   -- A request is counted before its server is checked again, so a drain that
   -- sees no request can miss none.
   repeat
@@ -330,7 +397,10 @@ function M.set_cookie()
 end
 
 function M.finish()
-  if ngx.ctx.agora then release(ngx.ctx.agora) end
+  local ctx = ngx.ctx.agora
+  if not ctx then return end
+  release(ctx)
+  if ctx.server then record_last_try(ctx) end
 end
 
 -- The control socket ---------------------------------------------------------
@@ -347,6 +417,7 @@ local commands = {
       end
     end
   end,
+  traffic = take_traffic,
   busy = function(answer, name)
     if is_busy(name) then answer[#answer + 1] = name end
   end,
@@ -355,6 +426,7 @@ local commands = {
 -- Runs one command a line. The answer's first line is the value of "boot".
 function M.control()
   ngx.req.read_body()
+  ngx.header["Agora-Traffic"] = traffic and "1"
   local answer = { shared:get("boot") }
   for line in (ngx.req.get_body_data() or ""):gmatch("[^\n]+") do
     local name, key, value = line:match("^(%a+) ?(%S*) ?(.*)$")

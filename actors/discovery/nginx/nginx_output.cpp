@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/discovery/nginx/nginx_output.hpp"
 
+#include "actors/discovery/traffic_meter.hpp"
 #include "runtime/base/await_condition.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/http/http_client.hpp"
@@ -10,6 +11,7 @@
 #include <spdlog/fmt/fmt.h>
 
 #include <algorithm>
+#include <sstream>
 
 namespace agora::discovery {
 
@@ -66,13 +68,17 @@ public:
       keys_.set(name, is_served ? nginx_keys_of(*changed) : key_values{});
       findings_.set(name, std::move(found));
     }
+    meter_.take_changes(batch.pools);
     auto busy = apply(batch.draining);
     if (!busy && code_of(busy.error()) == errc::conflict)
       busy = apply(batch.draining);
     if (!busy)
       return output_report::failure(busy.error());
-    return {true, reload_if_outdated(now), std::move(*busy),
-            findings_.take_changed()};
+    output_report report{true, reload_if_outdated(now), std::move(*busy),
+                         findings_.take_changed()};
+    report.traffic = read_traffic();
+    report.cannot_measure = !counts_traffic_;
+    return report;
   }
 
   void stop() override {
@@ -81,6 +87,24 @@ public:
   }
 
 private:
+  std::optional<traffic_reading> read_traffic() {
+    auto now = std::chrono::steady_clock::now();
+    if (!counts_traffic_ || !meter_.is_due(now))
+      return std::nullopt;
+    auto answer = ask("traffic\n");
+    if (!answer)
+      return std::nullopt;
+    std::istringstream lines{*answer};
+    std::string backend_name;
+    std::string server_id;
+    std::string what;
+    for (uint64_t n = 0; lines >> backend_name >> server_id >> what >> n;)
+      meter_.add(backend_name, server_id,
+                 what == "ms" ? traffic_counts{.latency_ms = n}
+                              : traffic_counts{n, what == "failed" ? n : 0});
+    return meter_.finish(now);
+  }
+
   /// @returns an error's text once a reload has had its time.
   std::string reload_if_outdated(steady_time now) {
     constexpr std::chrono::seconds reload_interval{10};
@@ -98,9 +122,11 @@ private:
     if (daemon_ && !daemon_->is_running())
       if (auto bad = start())
         return bad;
-    if (boot_.empty())
+    if (boot_.empty()) {
+      meter_.interrupt();
       if (auto bad = compare())
         return bad;
+    }
     std::string commands;
     for (const auto& line : take_commands(draining)) {
       if (commands.size() > push_bytes) {
@@ -193,6 +219,7 @@ private:
       return fail(errc::conflict, "nginx has restarted");
     boot_ = boot;
     loaded_marker_ = field_value(answer->headers, "Agora-Marker");
+    counts_traffic_ = !field_value(answer->headers, "Agora-Traffic").empty();
     return std::string{rest};
   }
 
@@ -203,6 +230,9 @@ private:
   uint64_t reloads_ = 0;
   std::unique_ptr<proxy_process> daemon_;
   key_mirror keys_;
+  traffic_meter meter_;
+  /// An existing nginx may have loaded the files of an older release.
+  bool counts_traffic_ = false;
   findings_table findings_;
   /// Of the nginx whose dictionary `keys_` knows; empty for none.
   std::string boot_;

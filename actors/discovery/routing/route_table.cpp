@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/discovery/routing/route_table.hpp"
 
+#include "actors/discovery/routing/server_weights.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/resources/role_name.hpp"
 
@@ -20,17 +21,6 @@ std::string pool_name_of(const catalog::Service& service,
   std::ranges::replace(name, '/', '_');
   return service.framework() + ":"
          + (deployment_group.empty() ? name : "_" + deployment_group);
-}
-
-void add_servers(const catalog::Service& service, int index, uint32_t weight,
-                 bool has_alternative, backend& into) {
-  for (const auto& one : service.instances())
-    if (is_routed(one, has_alternative) && !one.address().empty()
-        && index < one.ports_size() && one.ports(index) > 0
-        && one.ports(index) <= UINT16_MAX)
-      into.servers[server_name(one.id())]
-        = {one.address(), static_cast<uint16_t>(one.ports(index)), weight,
-           into.routing.settings.is_http && one.agent_port() != 0};
 }
 
 /// What keeps instances from being routed, with the first host of each cause.
@@ -398,10 +388,13 @@ pool_ptr route_table::build_pool(const std::string& pool_name) const {
       for (const auto& match : port.routing.matches)
         if (std::ranges::count(into.routing.matches, match) == 0)
           into.routing.matches.push_back(match);
-      add_servers(*which.service, index, port.weight,
-                  answering.contains(backend), into);
+      add_servers(*which.service,
+                  {index, port.weight, answering.contains(backend),
+                   members_.at(pool_name).size() == 1},
+                  into);
     }
   }
+  balance_by_weight(*built);
   return built->members.empty() ? nullptr : built;
 }
 

@@ -19,6 +19,7 @@ constexpr auto shortest_report_interval = 20ms;
 constexpr auto heartbeat_interval = 2s;
 constexpr auto report_timeout = 3s;
 constexpr auto first_snapshot_timeout = 4s;
+constexpr size_t unsent_samples_limit = 8;
 constexpr int snapshot_doublings_limit = 3;
 /// A stream has a blank line at once, and then every 10 s.
 constexpr auto stream_begin_timeout = 2s;
@@ -88,6 +89,8 @@ std::vector<source_request> source_follower::take_requests(steady_time now) {
     auto body = report_->summary;
     if (std::exchange(sent_findings_, report_->findings) != report_->findings)
       *body.mutable_findings() = *report_->findings;
+    for (auto& sample : std::exchange(traffic_, {}))
+      *body.add_traffic() = std::move(sample);
     add(exchange_kind::report, "PUT", registration_url(), report_timeout)->body
       = to_json(body);
     reported_at_ = now;
@@ -98,6 +101,9 @@ std::vector<source_request> source_follower::take_requests(steady_time now) {
 }
 
 void source_follower::set_report(balancer_report report) {
+  for (auto& sample : std::exchange(report.traffic, {}))
+    if (is_live_ && traffic_.size() < unsent_samples_limit)
+      traffic_.push_back(std::move(sample));
   report_ = std::move(report);
   report_has_changed_ = true;
 }
@@ -108,6 +114,7 @@ void source_follower::disconnect(const std::string& why, steady_time now) {
   is_open_ = is_live_ = report_in_flight_ = false;
   report_has_changed_ = true;
   sent_findings_ = nullptr;
+  traffic_.clear();
   unread_.clear();
   retry_at_ = now + pause_;
   pause_ = std::clamp(2 * pause_, first_pause, longest_pause);

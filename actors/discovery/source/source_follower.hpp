@@ -110,6 +110,8 @@ private:
   std::optional<balancer_report> report_;
   /// The findings that the scheduler has, or is being sent.
   std::shared_ptr<const catalog::Findings> sent_findings_;
+  /// Not sent yet. A break drops them, or they would count for a later time.
+  std::vector<catalog::TrafficSample> traffic_;
   bool report_has_changed_ = false;
   bool report_in_flight_ = false;
   steady_time reported_at_;

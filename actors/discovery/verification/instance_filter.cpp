@@ -124,6 +124,7 @@ bool instance_filter::check_address(const std::string& key,
   // to displace an unreachable instance.
   one.set_state(catalog::Instance::STARTING);
   one.clear_number();
+  one.clear_needs_weight();
   return true;
 }
 

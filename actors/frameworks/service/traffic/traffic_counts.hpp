@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <string_view>
 
 namespace agora::service {
 
@@ -33,6 +34,11 @@ struct traffic_counts {
   friend bool operator==(const traffic_counts&, const traffic_counts&)
     = default;
 };
+
+/// Whether requests pass through a balancer's output of this kind.
+inline bool is_proxy_kind(std::string_view kind) {
+  return kind == "haproxy" || kind == "nginx";
+}
 
 /// How much of a service's traffic the figures show.
 enum class traffic_coverage : uint8_t {

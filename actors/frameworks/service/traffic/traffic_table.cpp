@@ -11,10 +11,6 @@ namespace {
 /// Of one proxy within the rate window. It sends about one a second.
 constexpr size_t recent_samples_limit = 64;
 
-bool is_proxy_kind(const std::string& kind) {
-  return kind == "haproxy" || kind == "nginx";
-}
-
 bool uses_config(const service_entry& service, timestamp config) {
   return service.last_spec().config() == config
          || std::ranges::any_of(service.instances, [&](const auto& entry) {

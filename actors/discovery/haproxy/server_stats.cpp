@@ -1,0 +1,64 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/discovery/haproxy/server_stats.hpp"
+
+#include "runtime/base/text_file.hpp"
+
+#include <array>
+#include <charconv>
+
+namespace agora::discovery {
+
+namespace {
+
+server_stats parse_stats_row(std::string_view line) {
+  // HAProxy only ever appends columns.
+  // clang-format off
+  enum column { pxname, svname, qcur, scur = 4, stot = 7, econ = 13, eresp,
+                wretr, wredis, hrsp_1xx = 39, hrsp_5xx = 43, hrsp_other,
+                srv_abrt = 50, rtime = 60 };
+  // clang-format on
+  std::array<std::string_view, rtime + 1> cells;
+  for (auto& cell : cells) {
+    // The text of a check's result is quoted if it has a comma.
+    auto from = line.starts_with('"') ? line.find("\",", 1) : 0;
+    cell = line.substr(0, line.find(',', from));
+    line.remove_prefix(std::min(line.size(), cell.size() + 1));
+  }
+  auto number = [&](size_t index) {
+    uint64_t value = 0;
+    auto cell = cells.at(index);
+    std::from_chars(cell.data(), cell.data() + cell.size(), value);
+    return value;
+  };
+  // A request that went on to another server has failed on this one.
+  traffic_counts total{.errors = number(econ) + number(wredis)};
+  if (cells[hrsp_1xx].empty()) {
+    total.requests = total.connections
+      = number(stot) - std::min(number(stot), number(wretr));
+  } else {
+    // A response that broke off is counted by its status too.
+    total.requests = total.errors + number(eresp)
+                     - std::min(number(eresp), number(srv_abrt));
+    for (size_t i = hrsp_1xx; i <= hrsp_other; ++i)
+      total.requests += number(i);
+    total.errors += number(eresp) + number(hrsp_5xx);
+  }
+  return {std::string{cells[pxname]}, std::string{cells[svname]},
+          number(qcur) + number(scur) > 0, total, number(rtime)};
+}
+
+} // namespace
+
+result<std::vector<server_stats>> parse_server_stats(std::string_view answer) {
+  if (!answer.starts_with("# pxname"))
+    return fail(errc::malformed_message,
+                "HAProxy answers " + quoted_excerpt(answer));
+  std::vector<server_stats> rows;
+  while (!answer.empty())
+    if (auto line = take_line(answer); !line.empty() && line[0] != '#')
+      rows.push_back(parse_stats_row(line));
+  return rows;
+}
+
+} // namespace agora::discovery
