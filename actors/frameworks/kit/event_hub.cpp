@@ -22,7 +22,8 @@ std::shared_ptr<const std::string>
 event_hub::newest(size_t count, const std::set<std::string>& types) const {
   std::string text;
   for (auto i = kept_.size() - count; i < kept_.size(); ++i)
-    if (types.empty() || types.contains(kept_[i].type))
+    if (types.empty() ? !is_opt_in_event(kept_[i].type)
+                      : types.contains(kept_[i].type))
       text += kept_[i].text;
   return std::make_shared<const std::string>(std::move(text));
 }

@@ -9,6 +9,12 @@
 
 namespace agora::kit {
 
+/// Marathon's clients reject types that they do not know, so these go only to
+/// streams that name them.
+inline bool is_opt_in_event(std::string_view type) {
+  return type.starts_with("agora_");
+}
+
 /// Fans events out to server-sent event streams, and keeps the newest so that a
 /// client can resume. An event's id is "EPOCH-NUMBER"; each period in which a
 /// scheduler is active has its own epoch.

@@ -43,6 +43,8 @@ agora_library(actors/frameworks/service_decisions ACTORS
           tenants/tenant_names.cpp tenants/placement_directory.cpp
           balancing/claim_store.cpp state/requirement_table.cpp
           balancing/traffic_split.cpp traffic/traffic_table.cpp
+          canary/canary_handler.cpp canary/canary_judge.cpp
+          canary/canary_watch.cpp canary/error_tally.cpp
   DEPENDS agora::actors_frameworks_service_model agora::actors_frameworks_kit
           agora::actors_frameworks_kit_placement)
 
@@ -56,6 +58,7 @@ agora_library(actors/frameworks/service_api ACTORS
           api/definition_routes.cpp api/tenant_route.cpp
           api/route_table.cpp api/service_metrics.cpp api/task_routes.cpp
           api/site_change.cpp api/site_codec.cpp api/site_routes.cpp
+          api/canary_routes.cpp
   DEPENDS agora::actors_frameworks_service_decisions agora::runtime_http_server
           agora::runtime_metrics agora::actors_frameworks_definition_api)
 

@@ -33,6 +33,17 @@ public:
     parts_.deployments.cancel(id, "cancelled");
   }
 
+  /// See canary_handler::promote.
+  status promote_canary(const std::string& id, bool is_full) const {
+    return parts_.canaries.promote(*table().find(id), is_full);
+  }
+
+  change_outcome roll_back_canary(const std::string& id,
+                                  findings& found) const {
+    return parts_.canaries.roll_back(*table().find(id), "a user asked for it",
+                                     found);
+  }
+
   /// Ends the delay of a service's launches.
   void reset_delay(const std::string& id) const;
 

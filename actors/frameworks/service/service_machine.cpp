@@ -288,6 +288,7 @@ void service_machine::converge(service_entry& service) {
       wake(service, instances.finish_drains(service));
     return wake(service, files.review(service));
   }
+  wake(service, canaries.review(service, !balancers.is_suspended()));
   using allowed = framework_handler::verdict::kind;
   auto verdict = frameworks.review(service);
   wake(service, verdict.next);

@@ -5,6 +5,7 @@
 #include "actors/frameworks/service/balancing/balancer_handler.hpp"
 #include "actors/frameworks/service/balancing/catalog_publisher.hpp"
 #include "actors/frameworks/service/balancing/claim_store.hpp"
+#include "actors/frameworks/service/canary/canary_handler.hpp"
 #include "actors/frameworks/service/configuration/file_handler.hpp"
 #include "actors/frameworks/service/deployment/deployment_handler.hpp"
 #include "actors/frameworks/service/deployment/instance_tracker.hpp"
@@ -51,6 +52,7 @@ struct service_parts {
   catalog_publisher publisher{context};
   claim_store claims{context};
   framework_handler frameworks{context, deployments, instances};
+  canary_handler canaries{context, deployments, instances, traffic};
   cluster_directory directory{context};
   adoption_handler adoptions{context, deployments};
   orphan_finder orphans{context, instances, reservations, adoptions};

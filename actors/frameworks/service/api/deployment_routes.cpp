@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/app_views.hpp"
+#include "actors/frameworks/service/api/canary_routes.hpp"
 #include "actors/frameworks/service/api/route_handlers.hpp"
 #include "actors/frameworks/service/codec/app_codec.hpp"
 #include "actors/frameworks/service/codec/pod_codec.hpp"
@@ -138,6 +139,7 @@ http_response get_deployment(api_call& call) {
   size_t available = 0;
   size_t outdated = 0;
   json_value failing;
+  json_array canaries;
   for (const auto& step : which.steps) {
     for (const auto& member : step) {
       const auto& service = *table.find(member);
@@ -148,6 +150,8 @@ http_response get_deployment(api_call& call) {
       if (failing.is_null() && which.pending.contains(member)
           && service.failure.at() >= which.record.version())
         failing = member;
+      if (auto canary = canary_view(call, service); !canary.is_null())
+        canaries.push_back(std::move(canary));
     }
   }
   return json_response(json_object{{"id", id},
@@ -158,6 +162,7 @@ http_response get_deployment(api_call& call) {
                                    {"available", available},
                                    {"outdated", outdated},
                                    {"failing", failing},
+                                   {"canaries", std::move(canaries)},
                                    {"waitingFor", which.pending.empty()
                                                     ? json_value{}
                                                     : *which.pending.begin()}});

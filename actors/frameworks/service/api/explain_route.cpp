@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/api/canary_routes.hpp"
 #include "actors/frameworks/service/api/route_handlers.hpp"
 #include "actors/frameworks/service/placement/spec_needs.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
@@ -189,7 +190,7 @@ void explain_daemon(const api_call& call, const service_entry& service,
 /// not available, or else the one that failed last. Empty if all is well.
 std::string suspect_task(const service_entry& service,
                          const rollout_plan& plan) {
-  if (plan.converged)
+  if (plan.converged || (service.has_canary() && plan.available == plan.wanted))
     return {};
   const auto& failure = service.failure;
   // While instances keep failing, the newest has not said why yet.
@@ -215,7 +216,9 @@ void explain_old_version(const api_call& call, const service_entry& service,
   auto name = "The old version " + format_time(spec->version());
   if (count > 0)
     lines.emplace_back(name + " is kept at " + counted(count, "instance")
-                       + " until new ones are available.");
+                       + (goal.canary_percent
+                            ? " until the canary is promoted."
+                            : " until new ones are available."));
   if (routed_spec(call.table(), service) == spec
       && !call.table().balancers.empty())
     lines.emplace_back(
@@ -267,6 +270,7 @@ http_response explain_service(api_call& call) {
     lines.emplace_back(std::move(hold));
   if (const auto* lock = call.table().lock_of(*service))
     explain_deployment(*service, *lock, lines);
+  explain_canary(call, *service, lines);
   std::map<std::string, size_t> waiting;
   // Those that go for another reason than an upgrade.
   size_t stopping = 0;
@@ -284,7 +288,7 @@ http_response explain_service(api_call& call) {
            ? ": replaced one at a time, while all others are available."
            : ": kept for minimumHealthCapacity until new ones are available."));
   if (call.table().lock_of(*service) == nullptr && spec != nullptr
-      && !spec->app().daemon()
+      && !spec->app().daemon() && !service->has_canary()
       && std::ranges::any_of(service->instances, [&](const auto& entry) {
            return entry.second.record.config() != spec->config();
          }))
@@ -327,6 +331,9 @@ http_response explain_service(api_call& call) {
                                 : service->record.target().app().instances(),
                 "instance")
       + " available.";
+  if (service->has_canary())
+    summary = std::to_string(plan.available) + " of "
+              + counted(plan.wanted, "canary instance") + " available.";
   if (auto orphans = count_orphans(*service); orphans > 0)
     summary = counted(service->instances.size(), "instance") + ", including "
               + counted(orphans, "orphan") + ".";

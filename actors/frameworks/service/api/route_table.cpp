@@ -3,6 +3,7 @@
 #include "actors/frameworks/service/api/route_table.hpp"
 
 #include "actors/frameworks/definition/definition_api.hpp"
+#include "actors/frameworks/service/api/canary_routes.hpp"
 #include "actors/frameworks/service/api/definition_routes.hpp"
 #include "actors/frameworks/service/api/route_handlers.hpp"
 
@@ -85,6 +86,9 @@ constexpr auto all = std::to_array<http_route<state_handler>>({
   {"GET", "agora/site", "get_site", view, {get_site}},
   {"POST", "agora/site", "apply_site", operate, {with_body<apply_site>}},
   {"GET", "agora/deployments/?", "get_deployment", view, {get_deployment}},
+  {"GET", "agora/canary/+", "get_canary", view, {get_canary}},
+  {"POST", "agora/promote/+", "promote_canary", operate, {promote_canary}},
+  {"POST", "agora/rollback/+", "roll_back_canary", operate, {roll_back_canary}},
   {"POST", "agora/restart/+", "restart_service", operate, {restart_service}},
   {"GET", "agora/volumes/+", "list_volumes", view, {list_volumes}},
   {"GET", "agora/deleted", "list_deleted", view, {list_deleted}},

@@ -76,7 +76,7 @@ std::vector<kit::api_route> service_api::routes() {
 status service_api::prepare_target(http_target& target) const {
   split_pod_suffix(target.path);
   return kit::check_flags(target.query, {"force", "dryRun", "partialUpdate",
-                                         "scale", "wipe", "recursive"});
+                                         "scale", "wipe", "recursive", "full"});
 }
 
 kit::route_result service_api::list_hosts(const kit::api_call& /*call*/) const {
@@ -133,6 +133,9 @@ void service_api::publish(std::vector<kit::api_event>&& events) {
   catalog_events_.publish({changes, events.end()});
   events.erase(changes, events.end());
   events_.publish(events);
+  std::erase_if(events, [](const auto& one) {
+    return kit::is_opt_in_event(one.type);
+  });
   callbacks_.publish(machine_.view().context.table.callbacks, events);
 }
 

@@ -17,9 +17,11 @@ void add_state_metrics(std::vector<metric>& all, const service_parts& view) {
   size_t unknown = 0;
   size_t on_trial = 0;
   size_t outdated = 0;
+  size_t canaries = 0;
   for (const auto& [id, service] : table.services) {
     services.at(service.is_pod() ? 1 : 0)
       += service.target() != nullptr ? 1 : 0;
+    canaries += service.has_canary() ? 1 : 0;
     for (const auto& [instance_id, which] : service.instances) {
       running += which.is_running() ? 1 : 0;
       unknown += which.is_unknown() ? 1 : 0;
@@ -38,6 +40,11 @@ void add_state_metrics(std::vector<metric>& all, const service_parts& view) {
   add("deleted_definitions", "Deleted definitions that are kept for a restore.",
       table.deleted.records().size());
   add("deployments", "Deployments that are running.", table.deployments.size());
+  add("canaries", "Apps whose new version is being tried.", canaries);
+  add("canary_promotions_total", "Canaries that were promoted.",
+      view.canaries.promotions());
+  add("canary_rollbacks_total", "Canaries that were rolled back or replaced.",
+      view.canaries.rollbacks());
   add("instances_wanted", "Instances that definitions ask for.",
       table.total().instances);
   add("instances_running", "Instances that are running.", running);

@@ -323,6 +323,9 @@ App container_app(const Spec& spec, const Container& container) {
 Spec read_pod(json_value definition, const std::string& group,
               const std::string& path, findings& found) {
   Spec spec;
+  for (const auto* key : {"canary", "autoscale"})
+    found.require(is_blank(definition.take(key)), path + "/" + key,
+                  "is not supported for a pod");
   auto is_supported = normalize_pod(definition, path, found);
   auto& pod = *spec.mutable_pod();
   read_definition(definition, pod, path, found);

@@ -3,7 +3,6 @@
 #include "actors/frameworks/service/deployment/deployment_handler.hpp"
 
 #include "actors/frameworks/service/deployment/restore_planner.hpp"
-#include "actors/frameworks/service/state/service_goal.hpp"
 
 #include <algorithm>
 
@@ -202,9 +201,7 @@ change_outcome deployment_handler::roll_back(const std::string& id,
           && child->second.record.ended_version() == record.target().version())
         continue;
       if (service.has_canary()) {
-        auto stable = *goal_of(context_.table, service, context_.now).old();
-        set_instances(spec.emplace(*stable.spec),
-                      static_cast<uint32_t>(stable.count));
+        spec = stable_spec(context_.table, service);
       } else if (record.has_original()) {
         spec = record.original();
       } else if (record.has_target() && holds_work(context_.table, member)) {

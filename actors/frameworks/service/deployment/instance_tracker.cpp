@@ -131,6 +131,19 @@ void note_mismatch(service_entry& service, timestamp config,
                             service.old_failure.delayed_until()});
 }
 
+/// Keeps a canary's failure for its judge, unless the agent is to blame.
+void note_canary_crash(service_table& table, service_entry& service,
+                       timestamp config) {
+  const auto& canary = service.record.canary();
+  const auto& message = service.failure.message();
+  if (canary.has_entered_at() && canary.config() == config
+      && !canary.has_crash()
+      && message.find("is held by another process") == std::string::npos)
+    table.edit(service, [&](ServiceRecord& record) {
+      record.mutable_canary()->set_crash("a new instance failed: " + message);
+    });
+}
+
 } // namespace
 
 service_entry* instance_tracker::take_update(const v1::TaskStatus& update) {
@@ -295,6 +308,8 @@ void instance_tracker::note_failure(service_entry& service,
                            : short_message(update.message()));
   if (auto wrong = wrong_architecture_of(update); !wrong.empty())
     note_mismatch(service, record.config(), std::move(wrong), context_.now);
+  else
+    note_canary_crash(context_.table, service, record.config());
 }
 
 void instance_tracker::record_failure(service_entry& service,

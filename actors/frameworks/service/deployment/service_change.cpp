@@ -215,6 +215,13 @@ void set_instances(Spec& spec, uint32_t instances) {
     spec.mutable_pod()->mutable_scaling()->set_instances(instances);
 }
 
+Spec stable_spec(const service_table& table, const service_entry& service) {
+  auto spec = *service.old_spec();
+  set_instances(spec,
+                static_cast<uint32_t>(goal_of(table, service, 0).old()->count));
+  return spec;
+}
+
 void prepare_change(service_change& change, const service_table& table,
                     timestamp version, findings& found) {
   port_assigner ports{change, table};

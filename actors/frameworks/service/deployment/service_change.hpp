@@ -53,6 +53,9 @@ bool is_same_target(const Spec& left, const Spec& right);
 
 void set_instances(Spec& spec, uint32_t instances);
 
+/// What the rollback of a canary deploys: the old version at its present count.
+Spec stable_spec(const service_table& table, const service_entry& service);
+
 /// Completes a change against the present state: assigns service ports and
 /// configurations, drops what changes nothing, and checks ids and limits.
 void prepare_change(service_change& change, const service_table& table,

@@ -141,12 +141,13 @@ std::optional<uint32_t> canary_percent(const service_table& table,
   if (!service.has_canary())
     return std::nullopt;
   const auto* canary = running_canary(table, service);
-  if (canary == nullptr)
-    return 0;
-  // The last share stays until the instances for the next are available.
+  return canary != nullptr ? percent_in_force(*canary) : 0;
+}
+
+uint32_t percent_in_force(const CanaryRecord& canary) {
   auto step
-    = static_cast<int>(canary->step()) - (canary->has_shifted_at() ? 0 : 1);
-  return step < 0 ? 0 : canary->steps(step).percent();
+    = static_cast<int>(canary.step()) - (canary.has_shifted_at() ? 0 : 1);
+  return step < 0 ? 0 : canary.steps(step).percent();
 }
 
 service_goal goal_of(const service_table& table, const service_entry& service,

@@ -65,6 +65,10 @@ bool has_turn(const service_table& table, const service_entry& service);
 std::optional<uint32_t> canary_percent(const service_table& table,
                                        const service_entry& service);
 
+/// A step's share applies once its instances are available. Until then, that of
+/// the step before stays.
+uint32_t percent_in_force(const CanaryRecord& canary);
+
 /// The goal at the end of the service's deployment.
 service_goal final_goal(const service_entry& service);
 

@@ -42,3 +42,8 @@ target_compile_definitions(actors_job_core_test PRIVATE
 agora_test(actors_durable_test
   SOURCES durable/durable_machine_test.cpp
   DEPENDS agora::actors_frameworks_durable)
+
+agora_test(actors_canary_test
+  SOURCES service/canary/judge_test.cpp service/canary/steps_test.cpp
+          service/canary/interference_test.cpp
+  DEPENDS agora::actors_frameworks_service_api)

@@ -80,6 +80,26 @@ TEST_F(RecoveryTest, AtMostOneAppWaitsForTheConfirmation) {
   EXPECT_EQ(count_by(command_of), (counts{{"a", 1}, {"plain", 1}}));
 }
 
+TEST_F(RecoveryTest, ACanaryThatWasPromotedSinceTheBackupKeepsItsInstances) {
+  run("'cmd': 'a', 'instances': 3");
+  run("'cmd': 'b', 'canary': {'steps': [{'percent': 0}]}");
+  backup = stored;
+  auto known = tasks;
+  request("POST", "/agora/promote/app");
+  converge();
+  for (const auto& entry : tasks)
+    if (!known.contains(entry.first))
+      add_orphan(entry.first);
+  restore();
+  for (const auto& entry : known)
+    update(entry.first,
+           tasks.contains(entry.first) ? v1::TASK_RUNNING : v1::TASK_GONE);
+  for (const auto& entry : tasks)
+    update(entry.first, v1::TASK_RUNNING);
+  converge();
+  EXPECT_EQ(count_by(command_of), (counts{{"b", 3}}));
+}
+
 TEST_F(RecoveryTest, ResidentAndNumberedAppsWaitOnlyForAMinute) {
   restore();
   offered_role = "r";

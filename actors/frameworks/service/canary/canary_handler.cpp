@@ -1,0 +1,216 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/canary/canary_handler.hpp"
+
+#include <algorithm>
+
+namespace agora::service {
+
+namespace {
+
+constexpr timestamp canary_review_interval = 1'000;
+
+bool is_same_step(const Canary::Step& left, const Canary::Step& right) {
+  return left.SerializeAsString() == right.SerializeAsString();
+}
+
+} // namespace
+
+std::optional<timestamp> canary_handler::review(service_entry& service,
+                                                bool may_judge) {
+  const auto& record = service.record;
+  if (record.has_canary()
+      && record.canary().config() != record.target().config())
+    finish(service, false, "withdrawn by a rollback or another deployment");
+  if (!record.has_canary() && !record.target().unproven())
+    return std::nullopt;
+  if (!service.has_canary() || was_replaced_since_backup(service)) {
+    finish(service, true,
+           record.target().unproven() ? "no old version is left to compare with"
+                                      : "its steps were removed");
+    return std::nullopt;
+  }
+  align_record(service);
+  if (!has_turn(context_.table, service))
+    return std::nullopt;
+  auto [watch, is_new] = watches_.try_emplace(service.id);
+  if (is_new || !may_judge)
+    watch->second.seen.watched_since = context_.now;
+  if (may_judge)
+    judge(service);
+  return (context_.now / canary_review_interval + 1) * canary_review_interval;
+}
+
+/// A restored record must not hide a version that has been promoted since.
+bool canary_handler::was_replaced_since_backup(
+  const service_entry& service) const {
+  const auto& target = *service.target();
+  return target.version() <= context_.table.groups.at("/").restore().version()
+         && service.instances.size() >= target.app().instances()
+         && std::ranges::all_of(service.instances, [&](const auto& entry) {
+              return entry.second.record.config() == target.config()
+                     && entry.second.confirmed;
+            });
+}
+
+/// A canary starts from its first step when it is new, has other steps, or was
+/// halted.
+void canary_handler::align_record(service_entry& service) {
+  const auto& app = service.target()->app();
+  const auto& before = service.record.canary();
+  auto runs = has_turn(context_.table, service);
+  if (before.has_entered_at() == runs
+      && std::ranges::equal(before.steps(), app.canary().steps(), is_same_step))
+    return;
+  CanaryRecord canary;
+  canary.set_config(service.target()->config());
+  *canary.mutable_steps() = app.canary().steps();
+  canary.set_instances(before.has_instances() ? before.instances()
+                                              : app.instances());
+  canary.set_balanced(before.balanced());
+  if (runs)
+    canary.set_entered_at(context_.now);
+  watches_.erase(service.id);
+  store(service, canary);
+  publish(service, state_name(canary));
+}
+
+void canary_handler::judge(service_entry& service) {
+  using action = canary_verdict::action;
+  auto now = context_.now;
+  auto& watch = watches_.at(service.id);
+  auto canary = service.record.canary();
+  watch.seen.coverage = traffic_.coverage(service.id);
+  if (watch.seen.coverage >= traffic_coverage::partial)
+    canary.set_balanced(true);
+  watch.take_traffic(canary, traffic_.total(service.id, canary.config()),
+                     traffic_.total(service.id, service.old_spec()->config()),
+                     now);
+  watch.take_instances(canary, goal_of(context_.table, service, now),
+                       service.instances, now);
+  auto verdict
+    = judge_canary(service.target()->app().canary(), canary, watch.seen, now);
+  if (verdict.what == action::shift)
+    watch.shift(canary, now);
+  store(service, canary);
+  if (verdict.what == action::shift) {
+    publish(service, state_name(canary));
+  } else if (verdict.what == action::pass) {
+    pass_step(service);
+  } else if (verdict.what == action::roll_back) {
+    findings found;
+    roll_back(service, verdict.reason, found);
+    // That halts the canary, which takes its requests away too.
+    if (!found.errors.empty())
+      deployments_.cancel(service.record.deployment(),
+                          verdict.reason + ". It cannot be rolled back: "
+                            + found.errors.front().text);
+  }
+}
+
+void canary_handler::pass_step(service_entry& service) {
+  auto canary = service.record.canary();
+  canary.set_step(canary.step() + 1);
+  if (std::cmp_equal(canary.step(), canary.steps_size()))
+    return finish(service, true, "promoted after its last step");
+  canary.set_entered_at(context_.now);
+  canary.clear_shifted_at();
+  store(service, canary);
+  publish(service, state_name(canary));
+}
+
+status canary_handler::promote(service_entry& service, bool is_full) {
+  const auto* seen = evidence_of(service.id);
+  if (seen == nullptr)
+    return fail(errc::conflict, "its canary is halted");
+  if (is_full) {
+    finish(service, true, "promoted on request");
+    return {};
+  }
+  const auto& canary = service.record.canary();
+  if (auto obstacle = instance_obstacle(canary, *seen); !obstacle.empty())
+    return fail(errc::conflict, obstacle);
+  if (!canary.has_shifted_at())
+    return fail(errc::conflict, "its step has not begun");
+  pass_step(service);
+  return {};
+}
+
+change_outcome canary_handler::roll_back(service_entry& service,
+                                         const std::string& why,
+                                         findings& found) {
+  auto reason = "rolled back at "
+                + std::to_string(percent_in_force(service.record.canary()))
+                + " %: " + why;
+  change_outcome outcome;
+  if (const auto* lock = context_.table.lock_of(service)) {
+    auto is_alone = lock->steps.size() == 1 && lock->steps.front().size() == 1;
+    outcome = deployments_.roll_back(
+      lock->id, is_alone ? reason : service.id + " " + reason, found);
+  } else {
+    service_change change;
+    change.services[service.id] = stable_spec(context_.table, service);
+    outcome = deployments_.submit(std::move(change), found);
+  }
+  if (found.errors.empty())
+    finish(service, false, reason);
+  return outcome;
+}
+
+void canary_handler::finish(service_entry& service, bool is_promoted,
+                            const std::string& reason) {
+  auto config = service.record.canary().config();
+  auto has_begun = service.record.has_canary();
+  // Without the record they would have full weight, so they cannot wait for
+  // missing stable instances.
+  for (const auto& [id, one] : service.instances)
+    if (!is_promoted && one.record.config() == config && !one.record.stopping())
+      instances_.stop(service, id);
+  if (has_begun) {
+    ++(is_promoted ? promotions_ : rollbacks_);
+    publish(service, is_promoted ? "promoted" : "rolledBack", reason);
+  }
+  context_.table.edit(service, [&](ServiceRecord& record) {
+    if (is_promoted)
+      record.mutable_target()->clear_unproven();
+    if (!has_begun)
+      return;
+    record.clear_canary();
+    auto& last = *record.mutable_last_canary();
+    last.set_version(config);
+    last.set_at(context_.now);
+    last.set_promoted(is_promoted);
+    last.set_reason(reason);
+  });
+  watches_.erase(service.id);
+  context_.changed.insert(service.id);
+}
+
+void canary_handler::store(service_entry& service, const CanaryRecord& canary) {
+  if (canary.SerializeAsString() == service.record.canary().SerializeAsString())
+    return;
+  context_.table.edit(service, [&](ServiceRecord& record) {
+    *record.mutable_canary() = canary;
+  });
+  context_.changed.insert(service.id);
+}
+
+void canary_handler::publish(const service_entry& service, const char* state,
+                             const std::string& reason) {
+  const auto& canary = service.record.canary();
+  context_.publish("agora_canary_event",
+                   {{"appId", service.id},
+                    {"version", format_time(canary.config())},
+                    {"state", state},
+                    {"step", canary.step() + 1},
+                    {"percent", percent_in_force(canary)},
+                    {"reason", reason}});
+}
+
+const canary_evidence*
+canary_handler::evidence_of(const std::string& id) const {
+  auto found = watches_.find(id);
+  return found != watches_.end() ? &found->second.seen : nullptr;
+}
+
+} // namespace agora::service

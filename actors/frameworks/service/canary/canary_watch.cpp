@@ -1,0 +1,101 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/canary/canary_watch.hpp"
+
+#include <algorithm>
+
+namespace agora::service {
+
+namespace {
+
+constexpr timestamp recent_tally_seconds = 10;
+
+/// A common cause does not hit all instances in the same moment.
+constexpr timestamp common_failure_window = 2'000;
+
+/// How much later than another instance one may notice the same failure.
+timestamp check_lag(const App& app) {
+  double seconds = 0;
+  for (const auto& check : app.health_checks())
+    seconds = std::max(seconds, check.interval_seconds());
+  return milliseconds_of(seconds);
+}
+
+/// Whether the share in force leaves the stable version no requests.
+bool takes_all_requests(const CanaryRecord& record) {
+  return percent_in_force(record) == 100;
+}
+
+} // namespace
+
+void canary_watch::take_traffic(const CanaryRecord& record,
+                                const traffic_counts& canary,
+                                const traffic_counts& stable, timestamp now) {
+  auto before = totals_.value_or(std::pair{canary, stable});
+  totals_.emplace(canary, stable);
+  auto interval = tally_interval(
+    canary.since(before.first), stable.since(before.second),
+    takes_all_requests(record)
+      ? traffic_counts{record.baseline_requests(), record.baseline_errors()}
+      : last_stable_);
+  if (interval.stable.requests > 0)
+    last_stable_ = interval.stable;
+  // No later figures will make the baseline more certain.
+  else if (takes_all_requests(record))
+    interval.uncertainty = 0;
+  auto second = now / 1000;
+  if (recent_.empty() || recent_.back().first < second)
+    recent_.emplace_back(second, error_tally{});
+  recent_.back().second += interval;
+  while (recent_.front().first <= second - recent_tally_seconds)
+    recent_.pop_front();
+  seen.whole += interval;
+  seen.recent = {};
+  for (const auto& entry : recent_)
+    seen.recent += entry.second;
+}
+
+void canary_watch::take_instances(CanaryRecord& record,
+                                  const service_goal& goal,
+                                  const instance_map& instances,
+                                  timestamp now) {
+  seen.wanted = goal.versions.front().count;
+  seen.available = 0;
+  size_t stable = 0;
+  auto window = common_failure_window;
+  for (const auto& [id, one] : instances) {
+    if (one.record.config() != record.config()) {
+      stable += one.may_serve() ? 1 : 0;
+    } else if (one.is_proven() && one.confirmed) {
+      ++seen.available;
+    } else if (one.healthy() == false && one.has_worked()
+               && !one.record.stopping()) {
+      window = common_failure_window
+               + std::max(check_lag(goal.target()->app()),
+                          check_lag(goal.old()->spec->app()));
+      if (!record.has_crash())
+        record.set_crash("a new instance failed its health check: "
+                         + one.record.tasks(0).failure_cause());
+    }
+  }
+  if (2 * stable < goal.old()->count)
+    stable_failed_at_ = now;
+  if (stable_failed_at_ && now <= *stable_failed_at_ + window)
+    record.clear_crash();
+  if (!record.has_crash())
+    seen.blame_at.reset();
+  else if (!seen.blame_at)
+    seen.blame_at = now + window;
+}
+
+void canary_watch::shift(CanaryRecord& record, timestamp now) {
+  if (!takes_all_requests(record) && seen.whole.stable.requests > 0) {
+    record.set_baseline_requests(seen.whole.stable.requests);
+    record.set_baseline_errors(seen.whole.stable.errors);
+  }
+  record.set_shifted_at(now);
+  recent_.clear();
+  seen.whole = seen.recent = {};
+}
+
+} // namespace agora::service

@@ -1,0 +1,209 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/unit/actors/frameworks/service/canary/canary_fixture.hpp"
+
+namespace agora::service {
+namespace {
+
+using testing::HasSubstr;
+
+TEST_F(CanaryTest, AGoodVersionPassesItsStepsBesideTheWholeOldOne) {
+  serve(1);
+  release(timed);
+  EXPECT_EQ(settled(), "4 v1, 1 v2");
+  serve(9, {50, 0}, {950, 0});
+  EXPECT_EQ(progress(), "observing at 5");
+  serve(1, {50, 0}, {950, 0});
+  EXPECT_EQ(settled(), "4 v1, 2 v2");
+  EXPECT_EQ(progress(), "observing at 50");
+  serve(10, {500, 0}, {500, 0});
+  EXPECT_EQ(settled(), "4 v2");
+  EXPECT_EQ(outcome_of(deployment_id), "SUCCEEDED");
+}
+
+TEST_F(CanaryTest, ErrorsRollBackWithTheirNumbers) {
+  serve(1);
+  release(timed);
+  serve(1, {100, 31}, {1900, 0});
+  EXPECT_EQ(reason(), "rolled back at 5 %: 31 of 100 requests failed; the old "
+                      "version failed 0 of 1,900");
+  EXPECT_THAT(killed, testing::ElementsAreArray(tasks_of("v2")));
+  EXPECT_EQ(settled(), "4 v1");
+  EXPECT_THAT(explanation_of("/web"), HasSubstr(reason()));
+  EXPECT_THAT(request("GET", "/metrics/prometheus").raw.body,
+              HasSubstr("canary_rollbacks_total 1\n"));
+}
+
+TEST_F(CanaryTest, ALongGoodRunHidesNoLateErrors) {
+  release();
+  serve(300, {100, 0}, {1900, 0});
+  EXPECT_EQ(progress(), "paused at 5");
+  serve(3, {100, 30}, {1900, 0});
+  EXPECT_EQ(progress(), "rolledBack");
+}
+
+TEST_F(CanaryTest, TooFewRequestsNeverPass) {
+  release(timed);
+  serve(69, {1, 0}, {19, 0});
+  EXPECT_THAT(explanation_of("/web"), HasSubstr("fewer than 100 requests"));
+  EXPECT_EQ(progress(), "observing at 5");
+  serve(1);
+  EXPECT_THAT(reason(), HasSubstr("deadlineSeconds is over"));
+}
+
+TEST_F(CanaryTest, ALostBalancerDoesNotLeaveItToHealth) {
+  serve(1);
+  release(timed);
+  pass(40'000);
+  EXPECT_EQ(progress(), "observing at 5");
+  pass(30'000);
+  EXPECT_THAT(reason(), HasSubstr("report no figures"));
+}
+
+TEST_F(CanaryTest, AnOutageOfBothVersionsHoldsTheStep) {
+  release(timed);
+  serve(30, {50, 50}, {950, 950});
+  EXPECT_THAT(explanation_of("/web"), HasSubstr("both versions fail"));
+  serve(10, {50, 0}, {950, 0});
+  EXPECT_EQ(progress(), "starting at 5");
+}
+
+TEST_F(CanaryTest, WithoutABalancerHealthDecides) {
+  release("{'percent':25,'seconds':10}");
+  EXPECT_THAT(explanation_of("/web"), HasSubstr("judged by health alone"));
+  pass(10'000);
+  EXPECT_EQ(settled(), "4 v2");
+}
+
+TEST_F(CanaryTest, ACrashRollsBackEvenAcrossAFailover) {
+  release();
+  crash("v2");
+  EXPECT_EQ(promote(), 409);
+  fail_over();
+  pass(2'000);
+  EXPECT_EQ(reason(), "rolled back at 5 %: a new instance failed: exit 1");
+}
+
+TEST_F(CanaryTest, AFailedCheckRollsBackUnlessTheOldVersionFailsToo) {
+  release();
+  for (auto [command, healthy] :
+       {std::pair{"v2", false}, {"v1", false}, {"v1", true}, {"v2", true}}) {
+    report_all(command, healthy);
+    for (int i = 0; i < 5; ++i)
+      pass(1'000);
+  }
+  pass(60'000);
+  EXPECT_EQ(progress(), "paused at 5");
+  report_all("v2", false);
+  pass(7'000);
+  EXPECT_THAT(reason(), HasSubstr("failed its health check"));
+}
+
+TEST_F(CanaryTest, BlueGreenSwitchesAtOnceAndBack) {
+  release("{'percent':0},{'percent':100}");
+  EXPECT_EQ(settled(), "4 v1, 4 v2");
+  serve(2, {}, {1000, 100});
+  EXPECT_EQ(promote(), 200);
+  serve(5, {1000, 100});
+  EXPECT_EQ(progress(), "paused at 100");
+  serve(1, {1000, 400});
+  EXPECT_THAT(reason(), HasSubstr("rolled back at 100 %"));
+  EXPECT_THAT(killed, testing::ElementsAreArray(tasks_of("v2")));
+}
+
+TEST_F(CanaryTest, AFailoverKeepsTheStepAndNeedsNewFigures) {
+  release(timed);
+  promote();
+  converge();
+  serve(5, {500, 0}, {500, 0});
+  now += 3'600'000;
+  fail_over();
+  report_all("v1", true);
+  report_all("v2", true);
+  serve(5);
+  EXPECT_EQ(progress(), "observing at 50");
+  EXPECT_EQ(settled(), "4 v1, 2 v2");
+  serve(1, {500, 0}, {500, 0});
+  EXPECT_EQ(progress(), "promoted");
+}
+
+TEST_F(CanaryTest, PromotionChecksItsRequest) {
+  EXPECT_EQ(promote(), 409);
+  EXPECT_EQ(promote("x"), 404);
+  release();
+  EXPECT_EQ(promote("?dryRun=true"), 400);
+  EXPECT_EQ(promote("?full=perhaps"), 400);
+  EXPECT_EQ(promote("?step=2"), 409);
+  EXPECT_EQ(promote("?step=1"), 200);
+  EXPECT_EQ(promote(), 409);
+  EXPECT_EQ(promote("?full=true"), 200);
+  EXPECT_EQ(settled(), "4 v2");
+}
+
+TEST_F(CanaryTest, MarathonsClientsSeeAnOrdinaryDeployment) {
+  release();
+  EXPECT_EQ(get("/v2/deployments").items().size(), 1U);
+  for (const auto* path : {"/v2/apps/web", "/v2/deployments", "/agora/events"})
+    EXPECT_THAT(request("GET", path).raw.body,
+                testing::Not(HasSubstr("canar")));
+  EXPECT_THAT(
+    request("GET", "/agora/events?event_type=agora_canary_event").raw.body,
+    HasSubstr("paused"));
+  request("DELETE", "/v2/deployments/" + deployment_id);
+  EXPECT_EQ(settled(), "4 v1");
+}
+
+TEST_F(CanaryTest, TheKeysChangeInPlaceAndFenceOlderSchedulers) {
+  auto before = tasks_of("v1");
+  put("/web", "'canary':{},'autoscale':{'max':9,'cpuPercent':50}");
+  converge();
+  EXPECT_FALSE(stored.contains("requires/canary"));
+  EXPECT_TRUE(stored.contains("requires/autoscale"));
+  put("/web", "'canary':{'steps':[{'percent':7}]},'autoscale':false");
+  converge();
+  EXPECT_TRUE(stored.contains("requires/canary"));
+  EXPECT_FALSE(stored.contains("requires/autoscale"));
+  EXPECT_EQ(tasks_of("v1"), before);
+}
+
+TEST_F(CanaryTest, BadDefinitionsAreRefusedByName) {
+  auto expect_refused
+    = [&](const std::string& fields, const std::string& path) {
+        auto got = request("PUT", "/v2/apps/bad", "{'cmd':'x'," + fields + "}");
+        EXPECT_EQ(got.status, 422) << fields;
+        EXPECT_THAT(got.raw.body, HasSubstr('"' + path + '"'));
+      };
+  const std::string canary = "'canary':{'steps':[{'percent':5}]},";
+  const std::string autoscale = "'autoscale':{'max':2,'cpuPercent':50},";
+  for (const auto* kind : {"'daemon':true", "'numbered':true",
+                           "'container':{'volumes':[{'containerPath':'d','"
+                           "persistent':{'size':1}}]}"}) {
+    expect_refused(canary + kind, "/canary");
+    expect_refused(autoscale + kind, "/autoscale");
+  }
+  expect_refused(
+    canary
+      + "'upgradeStrategy':{'minimumHealthCapacity':0,'maximumOverCapacity':0}",
+    "/canary");
+  expect_refused("'canary':true", "/canary");
+  expect_refused("'canary':{'steps':[]}", "/canary/steps");
+  for (const std::string second :
+       {"'percent':4", "'percent':101", "'percent':5.5", "'seconds':1"})
+    expect_refused("'canary':{'steps':[{'percent':5},{" + second + "}]}",
+                   "/canary/steps(1)/percent");
+  expect_refused("'autoscale':{'min':3,'max':2,'cpuPercent':50}",
+                 "/autoscale/min");
+  expect_refused("'autoscale':{'cpuPercent':50}", "/autoscale/max");
+  expect_refused("'autoscale':{'max':2}", "/autoscale");
+  for (const auto& key : {canary, autoscale})
+    EXPECT_EQ(
+      request(
+        "PUT", "/v2/pods/bad",
+        "{" + key
+          + "'containers':[{'name':'c','exec':{'command':{'shell':'x'}}}]}")
+        .status,
+      422);
+}
+
+} // namespace
+} // namespace agora::service
