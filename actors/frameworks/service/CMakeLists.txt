@@ -59,6 +59,7 @@ agora_library(actors/frameworks/service_api ACTORS
           api/route_table.cpp api/service_metrics.cpp api/task_routes.cpp
           api/site_change.cpp api/site_codec.cpp api/site_routes.cpp
           api/canary_routes.cpp
+          api/traffic_routes.cpp
   DEPENDS agora::actors_frameworks_service_decisions agora::runtime_http_server
           agora::runtime_metrics agora::actors_frameworks_definition_api)
 

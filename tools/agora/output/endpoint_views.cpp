@@ -33,10 +33,12 @@ void add_endpoint_rows(const json_value& service, table& rows) {
   for (size_t i = 0; i < ports.size(); ++i) {
     const auto& number = ports[i]["servicePort"];
     auto add = [&](const std::string& endpoint, const table_cell& state) {
-      rows.add(
-        {service_label(service), number.number() > 0 ? to_json(number) : "-",
-         ports[i]["name"].text(), endpoint, state,
-         state.text == "ready" ? balancers_cell(ports[i]["balancers"]) : "-"});
+      rows.add({service_label(service),
+                number.number() > 0 ? to_json(number) : "-",
+                ports[i]["name"].text(), endpoint, state,
+                state.text == "ready" || state.text == "canary"
+                  ? balancers_cell(ports[i]["balancers"])
+                  : "-"});
     };
     for (const auto& one : service["instances"].items())
       if (const auto& own = one["ports"].items();

@@ -260,7 +260,8 @@ json_value app_view(const service_table& table, const service_entry& service,
   return view;
 }
 
-std::string endpoint_lines(const service_entry& service) {
+std::string endpoint_lines(const service_entry& service,
+                           const std::set<std::string>& withheld) {
   const auto& ports = service.target()->app().port_definitions();
   auto name = service.id.substr(1);
   std::ranges::replace(name, '/', '_');
@@ -269,6 +270,8 @@ std::string endpoint_lines(const service_entry& service) {
     lines += name + "\t"
              + (ports.empty() ? " " : std::to_string(ports[i].port())) + "\t";
     for (const auto& [id, which] : service.instances) {
+      if (withheld.contains(id))
+        continue;
       auto [host, own] = endpoints_of(service, which.record);
       if (which.may_serve() && ports.empty())
         lines += host + "\t";

@@ -39,8 +39,9 @@ v1::TaskState shown_state(const instance& which,
 json_array readiness_view(const service_entry& service);
 
 /// A line for each service port: the app, the port, and HOST:PORT of each
-/// available instance, separated by tabs.
-std::string endpoint_lines(const service_entry& service);
+/// available instance that is not `withheld`, separated by tabs.
+std::string endpoint_lines(const service_entry& service,
+                           const std::set<std::string>& withheld);
 
 /// The kept versions, newest first.
 json_array versions_view(const service_entry& service);

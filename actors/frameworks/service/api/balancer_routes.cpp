@@ -40,6 +40,12 @@ uint32_t balanced_port(const catalog::Definition& app, int index) {
   return port;
 }
 
+std::string endpoint_state(const catalog::Instance& one) {
+  if (one.needs_weight())
+    return one.canary_percent() > 0 ? "canary" : "standby";
+  return ascii_lower(catalog::Instance::State_Name(one.state()));
+}
+
 json_value endpoints_view(const api_call& call, const catalog::Service& entry) {
   const auto& id = entry.definition().id();
   json_array ports;
@@ -53,11 +59,10 @@ json_value endpoints_view(const api_call& call, const catalog::Service& entry) {
   }
   auto instances = to_json_array(entry.instances(), [](const auto& listed) {
     auto one = as_reached(listed);
-    return json_object{
-      {"id", one.id()},
-      {"host", one.host()},
-      {"ports", to_json_array(one.ports())},
-      {"state", ascii_lower(catalog::Instance::State_Name(one.state()))}};
+    return json_object{{"id", one.id()},
+                       {"host", one.host()},
+                       {"ports", to_json_array(one.ports())},
+                       {"state", endpoint_state(one)}};
   });
   return json_object{{"id", id},
                      {"ports", std::move(ports)},

@@ -49,11 +49,13 @@ json_value rules_view(const service_table& table) {
   return all;
 }
 
-json_array bamboo_tasks(const service_entry& service) {
+json_array bamboo_tasks(const service_entry& service,
+                        const std::set<std::string>& withheld) {
   json_array tasks;
   for (const auto& [id, which] : service.instances) {
     const auto& record = which.record;
-    if (auto [host, ports] = endpoints_of(service, record); !ports.empty())
+    if (auto [host, ports] = endpoints_of(service, record);
+        !ports.empty() && !withheld.contains(id))
       tasks.emplace_back(json_object{
         {"Id", task_id_of(id, record.tasks(0))},
         {"Host", host},
@@ -66,7 +68,8 @@ json_array bamboo_tasks(const service_entry& service) {
   return tasks;
 }
 
-json_value bamboo_app(const service_entry& service) {
+json_value bamboo_app(const service_table& table,
+                      const service_entry& service) {
   const auto& app = service.target()->app();
   auto parts = split_words(service.id, "/");
   std::string dns_id;
@@ -96,7 +99,7 @@ json_value bamboo_app(const service_entry& service) {
     {"HealthChecks", checks},
     {"ReadinessCheckPath",
      app.readiness_checks().empty() ? "" : app.readiness_checks(0).path()},
-    {"Tasks", bamboo_tasks(service)},
+    {"Tasks", bamboo_tasks(service, withheld_instances(table, service))},
     {"ServicePort", ports.empty() ? json_value{0} : ports.front()},
     {"ServicePorts", ports},
     {"Env", sorted_object(app.env())},
@@ -138,7 +141,7 @@ http_response get_bamboo_state(api_call& call) {
   list_response apps{"Apps"};
   for (const auto& [id, service] : call.table().services)
     if (service.target() != nullptr && !service.is_pod())
-      apps.add(bamboo_app(service));
+      apps.add(bamboo_app(call.table(), service));
   return apps.finish({{"Services", rules_view(call.table())}});
 }
 

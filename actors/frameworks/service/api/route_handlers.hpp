@@ -115,6 +115,9 @@ http_response explain_missing(const api_call& call);
 /// How far the restore of a reservation is; empty if there is none.
 std::string explain_restore(const api_call& call, const std::string& id);
 
+// traffic_routes.cpp
+http_response get_traffic(api_call& call);
+
 // tenant_route.cpp
 kit::route_result forward_to_tenant(const service_parts& view,
                                     const kit::api_call& call);

@@ -105,6 +105,7 @@ constexpr auto all = std::to_array<http_route<state_handler>>({
    operate, {with_body<update_tenant>}},
   {"GET", "agora/catalog", "read_catalog", read_catalog, {get_catalog}},
   {"GET", "agora/endpoints", "list_endpoints", view, {list_endpoints}},
+  {"GET", "agora/traffic/+", "get_traffic", view, {get_traffic}},
   {"PUT", "agora/balancers/?", "report_balancer",
    balance, {report_balancer, kit::route_kind::heartbeat}},
   {"DELETE", "agora/balancers/?", "remove_balancer",

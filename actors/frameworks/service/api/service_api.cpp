@@ -161,8 +161,10 @@ kit::route_result service_api::metrics(const kit::api_call& call) const {
       && field_value(request.headers, "Accept").find("text/plain")
            == std::string::npos)
     return {json_response(kit::metrics_as_json(all))};
-  if (is_active)
+  if (is_active) {
     add_framework_metrics(all, machine_.view().directory);
+    add_traffic_metrics(all, machine_.view());
+  }
   return {http_response{200,
                         {{"Content-Type", kit::prometheus_type}},
                         to_prometheus_text(all)

@@ -16,4 +16,7 @@ void add_state_metrics(std::vector<metric>& all, const service_parts& view);
 void add_framework_metrics(std::vector<metric>& all,
                            const cluster_directory& directory);
 
+/// Adds the balancers' figures, labelled by app and version.
+void add_traffic_metrics(std::vector<metric>& all, const service_parts& view);
+
 } // namespace agora::service

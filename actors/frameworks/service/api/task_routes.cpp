@@ -129,7 +129,9 @@ http_response task_list(const api_call& call, const Entries& entries) {
     if (service.is_pod())
       continue;
     if (as_text) {
-      lines += service.target() != nullptr ? endpoint_lines(service) : "";
+      if (service.target() != nullptr)
+        lines
+          += endpoint_lines(service, withheld_instances(call.table(), service));
       continue;
     }
     for (const auto& [instance_id, which] : service.instances) {

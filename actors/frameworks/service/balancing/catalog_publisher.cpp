@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/balancing/catalog_publisher.hpp"
 
+#include "actors/frameworks/service/balancing/traffic_split.hpp"
 #include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/model/instance_network.hpp"
 #include "actors/frameworks/service/model/routing_view.hpp"
@@ -134,7 +135,22 @@ std::optional<catalog::Service> catalog_entry(const service_table& table,
                              : nullptr;
     add_endpoints(which.record, launched, *spec, listed);
   }
+  if (auto percent = canary_percent(table, service))
+    apply_split(
+      {record.target().config(), *percent, record.canary().balanced()}, entry);
   return entry;
+}
+
+std::set<std::string> withheld_instances(const service_table& table,
+                                         const service_entry& service) {
+  std::set<std::string> ids;
+  if (!canary_percent(table, service))
+    return ids;
+  if (auto entry = catalog_entry(table, service))
+    for (const auto& one : entry->instances())
+      if (one.state() != catalog::Instance::READY && !one.was_ready())
+        ids.insert(one.id());
+  return ids;
 }
 
 catalog::Instance as_reached(catalog::Instance listed) {

@@ -16,6 +16,10 @@ std::optional<catalog::Service> catalog_entry(const service_table& table,
                                               const service_entry& service,
                                               const Spec* spec = nullptr);
 
+/// During a canary, the instances that balancers without weights must not use.
+std::set<std::string> withheld_instances(const service_table& table,
+                                         const service_entry& service);
+
 /// The instance with the host and ports that clients use. On a named network,
 /// the host is empty until the task has its address.
 catalog::Instance as_reached(catalog::Instance listed);

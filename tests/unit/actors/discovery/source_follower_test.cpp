@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/discovery/source/source_follower.hpp"
+#include "runtime/json/json_value.hpp"
 #include "tests/unit/actors/discovery/sample_services.hpp"
 
 namespace agora::discovery {
@@ -110,6 +111,28 @@ TEST_F(SourceFollowerTest, RepeatsTheFindingsOfARefusedReport) {
   EXPECT_THAT(follower.take_update().value_or(source_update{}).error,
               testing::HasSubstr("refused"));
   EXPECT_THAT(next().request.body, testing::HasSubstr("findings"));
+}
+
+TEST_F(SourceFollowerTest, SendsEachSampleOnceAndNoneFromBeforeABreak) {
+  auto add_sample = [&] {
+    follower.set_report(
+      {{}, std::make_shared<catalog::Findings>(), {catalog::TrafficSample{}}});
+  };
+  auto sent_samples = [&] {
+    auto sent = next();
+    answer(sent, http_response{200, {}, R"({"epoch":"e"})"});
+    return (*parse_json(sent.request.body))["traffic"].items().size();
+  };
+  open_stream();
+  add_sample();
+  add_sample();
+  EXPECT_EQ(sent_samples(), 2U);
+  EXPECT_EQ(sent_samples(), 0U);
+  add_sample();
+  follower.resynchronize(now);
+  add_sample();
+  open_stream();
+  EXPECT_EQ(sent_samples(), 0U);
 }
 
 TEST(TenantUrlTest, NeedsTlsAndKeepsItsPath) {

@@ -25,7 +25,7 @@ agora_test(actors_service_test
           service/features_test.cpp service/recovery_test.cpp
           service/networks_test.cpp
           service/serving_test.cpp service/tenants_test.cpp
-          service/requirements_test.cpp
+          service/requirements_test.cpp service/traffic_test.cpp
   DEPENDS agora::actors_discovery_decisions
           agora::tools_agora_site agora::tools_agora_views
           agora::actors_frameworks_service_api)

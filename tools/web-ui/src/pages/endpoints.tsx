@@ -22,7 +22,8 @@ async function loadEndpoints(framework: string) {
   const {services} = await get<{services: Service[]}>(
     `${servicesApi(framework)}/agora/endpoints`, {}, schedulerTimeoutMs);
   return services.flatMap(({id, ports, instances, findings}) => {
-    const ready = instances.filter((one) => one.state === "ready");
+    const ready = instances.filter(
+      (one) => ["ready", "canary"].includes(one.state));
     return ports.map((port, index) => ({
       framework, id: String(id),
       port: `${port.name} (${port.protocol})`,
