@@ -44,6 +44,8 @@ struct field_reader {
         return read_flag(value);
       case field_type::CPPTYPE_ENUM:
         return read_enumerator(value);
+      case field_type::CPPTYPE_INT32:
+        return read_signed(value);
       default:
         return read_number(value);
     }
@@ -84,6 +86,14 @@ struct field_reader {
       names += (i == 0 ? "" : ", ") + option->name();
     }
     found.require(false, path, "must be one of " + names);
+  }
+
+  void read_signed(const json_value& value) const {
+    auto number = number_in(value, measure_of(field->name())).value_or(NAN);
+    if (found.require(number == std::trunc(number)
+                        && std::abs(number) <= largest_number,
+                      path, "must be a whole number"))
+      access.SetInt32(&message, field, static_cast<int32_t>(number));
   }
 
   void read_number(const json_value& value) const {
@@ -211,6 +221,8 @@ json_value write_field_value(const pb::Message& message,
       return access.GetEnum(message, field)->name();
     case field_type::CPPTYPE_DOUBLE:
       return access.GetDouble(message, field);
+    case field_type::CPPTYPE_INT32:
+      return access.GetInt32(message, field);
     default:
       return index < 0 ? access.GetUInt32(message, field)
                        : access.GetRepeatedUInt32(message, field, index);

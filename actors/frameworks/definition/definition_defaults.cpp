@@ -42,6 +42,10 @@ const char* filled_in(const Descriptor& holder, std::string_view key) {
     return "0";
   if (&holder == HealthCheck::descriptor() && key == "portIndex")
     return "0";
+  if (key == "priority")
+    return "0";
+  if (key == "preemptible")
+    return "false";
   if (key == "httpStatusCodesForReady")
     return "[200]";
   if (key == "networks")

@@ -32,9 +32,10 @@ constexpr auto further_keys = std::to_array<word_pair>({
   {"Job", "args cmd constraints container cpus disk env fetch gpus labels mem "
           "networks role secrets user container.docker.image schedule.cron "
           "schedule.timezone schedule.startingDeadline schedule.catchUp "
-          "array.count array.parallelism"},
+          "array.count array.parallelism preemptible priority"},
   {"Pod", "scaling.instances scheduling.placement.constraints "
-          "scheduling.minReadySeconds scheduling.unreachableStrategy"},
+          "scheduling.minReadySeconds scheduling.unreachableStrategy "
+          "scheduling.preemptible scheduling.priority"},
   {"PortDefinition", "servicePort"},
 });
 

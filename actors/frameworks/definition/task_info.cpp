@@ -121,6 +121,8 @@ v1::TaskInfo task_info(const App& app, task_variables env) {
   add_scalar(*task.mutable_resources(), "disk", app.disk());
   add_scalar(*task.mutable_resources(), "gpus", app.gpus());
   add_limits(task, limits_of(app));
+  if (app.preemptible())
+    task.mutable_preemptible()->set_priority(app.priority());
   if (auto container = container_info(app); container.has_type())
     *task.mutable_container() = std::move(container);
   if (!app.labels().empty())

@@ -7,6 +7,7 @@
 #include "actors/frameworks/definition/task_network.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/resources/role_name.hpp"
+#include "runtime/validation/demand_limits.hpp"
 
 #include <algorithm>
 #include <set>
@@ -78,6 +79,15 @@ void validate_placement(const App& app, const std::string& path,
     path
       + (has_own_network(app) ? "/container/portMappings" : "/portDefinitions"),
     found);
+}
+
+void validate_priority(const App& app, bool is_gang, const std::string& path,
+                       findings& found) {
+  found.require(std::abs(app.priority()) <= priority_limit, path + "/priority",
+                "must be from -1000 to 1000");
+  found.require(app.priority() == 0 || app.preemptible() || is_gang,
+                path + "/priority",
+                "needs preemptible: true; other tasks are never preempted");
 }
 
 void validate_roles(const App& app, const std::string& path, findings& found) {

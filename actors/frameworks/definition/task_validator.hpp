@@ -18,4 +18,7 @@ void validate_roles(const App& app, const std::string& path, findings& found);
 /// Validates the command with its container, executor, variables and artifacts.
 void validate_command(const App& app, const std::string& path, findings& found);
 
+void validate_priority(const App& app, bool is_gang, const std::string& path,
+                       findings& found);
+
 } // namespace agora::service

@@ -57,6 +57,8 @@ void durable_machine::begin() {
 void durable_machine::handle(const v1::scheduler::Event& event) {
   if (event.has_update())
     tasks_.take_update(event.update().status(), *user_);
+  if (event.type() == v1::scheduler::Event::DEMANDS)
+    tasks_.queue().stated().take_statuses(event.demands());
   if (event.has_offers()) {
     settle();
     tasks_.queue().take_offers(event.offers());

@@ -49,6 +49,10 @@ struct task {
   /// Everything else, such as a container, secrets or a kill policy. It must
   /// have no ids, resources or executor.
   v1::TaskInfo info = {};
+  /// It may borrow idle capacity, and ends as `lost` when others need that.
+  bool preemptible = false;
+  /// Among the role's preemptible tasks, from -1000 to 1000; higher wins.
+  int32_t priority = 0;
 };
 
 enum class task_outcome : uint8_t {
@@ -56,8 +60,8 @@ enum class task_outcome : uint8_t {
   failed,
   /// By context::kill() or by an operator.
   killed,
-  /// Its agent is gone, drained or unreachable. It may have done any part of
-  /// its work, and is killed if it turns up again.
+  /// It was preempted, or its agent is gone, drained or unreachable. It may
+  /// have done any part of its work, and is killed if it turns up again.
   lost,
 };
 

@@ -7,6 +7,7 @@
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/resources/resources_codec.hpp"
+#include "runtime/validation/demand_limits.hpp"
 #include "runtime/validation/required_fields.hpp"
 
 #include <cmath>
@@ -107,6 +108,11 @@ const char* mistake_in(const task& what) {
     return "delay: must be from 0 to a year";
   if (what.lost_after.count() < 0)
     return "lost_after: must not be negative";
+  if (what.priority < -priority_limit || what.priority > priority_limit
+      || (what.priority != 0 && !what.preemptible))
+    return "priority: must be from -1000 to 1000, and needs preemptible";
+  if (info.has_preemptible() || info.has_gang())
+    return "info: must have neither preemptible nor gang";
   if (info.has_task_id() || info.has_agent_id() || info.has_executor()
       || !info.resources().empty())
     return "info: must have no ids, resources or executor";
@@ -170,6 +176,8 @@ result<TaskRecord> record_of(const task& what) {
   if (auto bad = add_constraints(what.constraints, needs))
     return bad;
   auto& info = *record.mutable_info() = what.info;
+  if (what.preemptible)
+    info.mutable_preemptible()->set_priority(what.priority);
   if (!info.has_name())
     info.set_name(what.name);
   if (!what.command.empty())
@@ -204,13 +212,19 @@ std::string peers_key_of(const TaskRecord& record) {
   return shared.SerializeAsString();
 }
 
+kit::task_class class_of(const TaskRecord& record) {
+  return {.is_preemptible = record.info().has_preemptible(),
+          .priority = record.info().preemptible().priority()};
+}
+
 std::string demand_key_of(const TaskRecord& record) {
   auto needs = features_of(record.info());
+  auto kind = class_of(record);
   return record.needs().SerializeAsString()
-         + to_json(json_array{to_json_array(needs.features),
-                              to_json_array(needs.users),
-                              to_json_array(needs.networks),
-                              to_json_array(needs.seccomp_profiles)});
+         + to_json(json_array{
+           kind.is_preemptible, kind.priority, to_json_array(needs.features),
+           to_json_array(needs.users), to_json_array(needs.networks),
+           to_json_array(needs.seccomp_profiles)});
 }
 
 kit::placement_request request_of(const TaskRecord& record,
@@ -222,6 +236,9 @@ kit::placement_request request_of(const TaskRecord& record,
     = kit::constraint_matcher{constraints_of(record), home_region};
   request.features = features_of(record.info());
   request.may_defer = false;
+  request.kind = class_of(record);
+  auto gpus = request.needs.scalars.back();
+  request.is_packed = request.kind.is_preemptible || gpus > 0;
   return request;
 }
 

@@ -19,6 +19,8 @@ bool is_readable(const TaskRecord& record);
 /// constraints count nothing.
 std::string peers_key_of(const TaskRecord& record);
 
+kit::task_class class_of(const TaskRecord& record);
+
 /// Equal for tasks that fit the same offers.
 std::string demand_key_of(const TaskRecord& record);
 

@@ -3,6 +3,7 @@
 #include "actors/frameworks/durable/task_queue.hpp"
 
 #include "actors/frameworks/durable/task_codec.hpp"
+#include "actors/frameworks/kit/placement/demand_codec.hpp"
 #include "actors/frameworks/kit/placement/offer_answers.hpp"
 #include "runtime/base/words.hpp"
 
@@ -33,28 +34,34 @@ void note_launch(TaskRecord& record, const kit::placement& placed,
 } // namespace
 
 task_queue::task_queue(const std::string& role, uint64_t seed,
-                       kit::commit_queue& commits, placed_handler on_placed)
+                       kit::commit_queue& commits, const kit::timestamp& now,
+                       placed_handler on_placed)
   : role_(role),
     random_(seed),
     commits_(commits),
+    now_(now),
     on_placed_(std::move(on_placed)),
     roles_(role) {
   // nop
 }
 
-void task_queue::subscribed(std::string home_region) {
-  home_region_ = std::move(home_region);
+void task_queue::subscribed(const v1::scheduler::Event::Subscribed& what) {
+  home_region_ = what.master_info().domain().fault_domain().region().name();
+  stated_.subscribed(what);
   roles_.resubscribed();
 }
 
 void task_queue::add(TaskRecord& record) {
   if (!record.has_launch()) {
-    auto& tasks = demands_[demand_key_of(record)].tasks;
+    auto wanted = demand_key_of(record);
+    stated_.want(wanted, class_of(record));
+    auto& tasks = demands_[wanted].tasks;
     if (tasks.empty())
       roles_.revive(role_);
     tasks[record.number()] = &record;
   } else if (auto key = peers_key_of(record); !key.empty()) {
     peers_[key].insert(&record);
+    stated_.refresh();
     // An agent that was too crowded may be the right one now.
     roles_.revive(role_);
   }
@@ -66,11 +73,14 @@ void task_queue::remove(const TaskRecord& record) {
     if (found == demands_.end())
       return;
     found->second.tasks.erase(record.number());
-    if (found->second.tasks.empty())
-      demands_.erase(found);
+    if (!found->second.tasks.empty())
+      return stated_.want(found->first, class_of(record));
+    stated_.withdraw(found->first);
+    demands_.erase(found);
   } else if (auto found = peers_.find(peers_key_of(record));
              found != peers_.end()) {
     found->second.erase(&record);
+    stated_.refresh();
     if (found->second.empty())
       peers_.erase(found);
     roles_.revive(role_);
@@ -78,7 +88,8 @@ void task_queue::remove(const TaskRecord& record) {
 }
 
 void task_queue::take_offers(const v1::scheduler::Event::Offers& batch) {
-  roles_.offered(role_);
+  if (!std::ranges::all_of(batch.offers(), &v1::Offer::has_demand))
+    roles_.offered(role_);
   std::vector<kit::open_offer> offers(batch.offers().begin(),
                                       batch.offers().end());
   auto backlog = commits_.bytes();
@@ -90,12 +101,14 @@ void task_queue::take_offers(const v1::scheduler::Event::Offers& batch) {
   for (size_t tried = 0; tried < std::min(count, demands_per_round); ++tried) {
     if (next == demands_.end())
       next = demands_.begin();
-    serve(next->second, offers, backlog);
+    serve(next->first, offers, backlog);
+    if (next->second.tasks.empty())
+      stated_.withdraw(next->first);
     next = next->second.tasks.empty() ? demands_.erase(next) : std::next(next);
   }
   kit::answer_offers(
     offers, count > demands_per_round || backlog >= kit::launch_backlog_bytes,
-    commits_, calls_);
+    commits_, stated_, calls_);
 }
 
 kit::placement_request task_queue::request_for(const TaskRecord& record) {
@@ -115,12 +128,21 @@ kit::placement_request task_queue::request_for(const TaskRecord& record) {
   return request;
 }
 
-void task_queue::serve(demand& wanted, std::vector<kit::open_offer>& offers,
-                       size_t& backlog) {
-  auto& [tasks, unused] = wanted;
+v1::Demand task_queue::describe(const std::string& key) {
+  const auto& tasks = demands_.at(key).tasks;
+  const auto& first = *tasks.begin()->second;
+  auto request = request_for(first);
+  request.count = tasks.size();
+  return kit::demand_of(request, first.name());
+}
+
+void task_queue::serve(const std::string& key,
+                       std::vector<kit::open_offer>& offers, size_t& backlog) {
+  auto& [tasks, unused] = demands_.at(key);
+  auto request = request_for(*tasks.begin()->second);
+  request.demand = stated_.name_of(key);
   kit::room_survey survey;
-  kit::placement_planner planner{request_for(*tasks.begin()->second), offers,
-                                 survey, 0};
+  kit::placement_planner planner{std::move(request), offers, survey, 0};
   while (!tasks.empty() && backlog < kit::launch_backlog_bytes) {
     auto plan = planner.plan(1, random_);
     for (const auto& refused : plan.refusals) {
@@ -134,6 +156,7 @@ void task_queue::serve(demand& wanted, std::vector<kit::open_offer>& offers,
     if (plan.placements.empty())
       return;
     plan.apply(offers);
+    stated_.postpone(key, now_);
     const auto& placed = plan.placements.front();
     auto& open = offers[placed.offer];
     auto& record = *tasks.extract(tasks.begin()).mapped();
@@ -147,9 +170,12 @@ void task_queue::serve(demand& wanted, std::vector<kit::open_offer>& offers,
 
 std::vector<v1::scheduler::Call> task_queue::take_calls() {
   kit::role_subscription::role_set wanted;
-  if (!demands_.empty())
+  if (std::ranges::any_of(demands_, [](const auto& entry) {
+        return !class_of(*entry.second.tasks.begin()->second).needs_demand();
+      }))
     wanted.insert(role_);
   kit::add_role_calls(roles_.take_calls({}, wanted), calls_);
+  stated_.flush();
   return std::exchange(calls_, {});
 }
 
@@ -169,6 +195,8 @@ std::vector<std::string> task_queue::explain() const {
       who += fmt::format(" (and {} like it)", wanted->tasks.size() - 1);
     if (wanted->last_unused.empty())
       lines.push_back(who + " has had no offer");
+    if (auto state = stated_.explain(demand_key_of(first)); !state.empty())
+      lines.push_back(fmt::format("{} waits: {}", who, state));
     for (const auto& unused : wanted->last_unused)
       lines.push_back(fmt::format(
         "{} does not fit agent {}: {}", who, unused.agent_id,

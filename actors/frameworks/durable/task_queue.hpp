@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/frameworks/kit/commit_queue.hpp"
+#include "actors/frameworks/kit/placement/demand_table.hpp"
 #include "actors/frameworks/kit/placement/role_subscription.hpp"
 #include "actors/frameworks/kit/placement/unused_offer.hpp"
 
@@ -18,9 +18,9 @@ public:
   using placed_handler = std::function<void(const TaskRecord&)>;
 
   task_queue(const std::string& role, uint64_t seed, kit::commit_queue& commits,
-             placed_handler on_placed);
+             const kit::timestamp& now, placed_handler on_placed);
 
-  void subscribed(std::string home_region);
+  void subscribed(const v1::scheduler::Event::Subscribed& what);
 
   /// A placed task counts as a peer, and any other waits. The queue refers to
   /// the record until remove().
@@ -33,6 +33,14 @@ public:
   /// Why the oldest waiting tasks do not fit.
   std::vector<std::string> explain() const;
 
+  kit::demand_table& stated() {
+    return stated_;
+  }
+
+  std::optional<kit::timestamp> next_deadline() const {
+    return stated_.next_deadline();
+  }
+
 private:
   struct demand {
     /// By number.
@@ -41,18 +49,22 @@ private:
   };
 
   kit::placement_request request_for(const TaskRecord& record);
+  v1::Demand describe(const std::string& key);
   /// @param backlog The bytes that wait for the log; launches add to it.
-  void serve(demand& wanted, std::vector<kit::open_offer>& offers,
+  void serve(const std::string& key, std::vector<kit::open_offer>& offers,
              size_t& backlog);
 
   std::string role_;
   std::string home_region_;
   std::mt19937_64 random_;
   kit::commit_queue& commits_;
+  const kit::timestamp& now_;
   placed_handler on_placed_;
   kit::role_subscription roles_;
   std::map<std::string, demand> demands_;
   std::map<std::string, std::set<const TaskRecord*>> peers_;
+  kit::demand_table stated_{commits_, now_,
+                            std::bind_front(&task_queue::describe, this)};
   std::vector<v1::scheduler::Call> calls_;
 };
 

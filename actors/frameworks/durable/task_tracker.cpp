@@ -69,7 +69,7 @@ task_tracker::task_tracker(const std::string& role, uint64_t seed,
                            state_writer& state, const kit::timestamp& now)
   : state_(state),
     now_(now),
-    queue_(role, seed, state.commits(), [this](const TaskRecord& placed) {
+    queue_(role, seed, state.commits(), now, [this](const TaskRecord& placed) {
       save(placed);
       set_review(tasks_.at(placed.name()), now_ + review_pause);
     }) {
@@ -93,7 +93,7 @@ bool task_tracker::load(const std::string& key, const std::string& value) {
 
 void task_tracker::resume(const v1::scheduler::Event::Subscribed& what) {
   generation_ = std::max(generation_, what.generation());
-  queue_.subscribed(what.master_info().domain().fault_domain().region().name());
+  queue_.subscribed(what);
   // This also finds the tasks that were given up before their kill was sent.
   state_.commits().call(calls::reconcile());
   for (auto& [name, one] : tasks_)
@@ -272,9 +272,10 @@ void task_tracker::review(scheduler& user) {
 }
 
 std::optional<kit::timestamp> task_tracker::next_review() const {
+  auto next = queue_.next_deadline();
   if (reviews_.empty())
-    return std::nullopt;
-  return reviews_.begin()->first;
+    return next;
+  return std::min(reviews_.begin()->first, next.value_or(INT64_MAX));
 }
 
 task_counts task_tracker::counts() const {

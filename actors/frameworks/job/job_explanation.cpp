@@ -33,6 +33,14 @@ std::string task_wait_of(const active_run& run) {
   return with_message("is starting on " + first.host(), first);
 }
 
+/// With the reason why an attempt must be repeated, such as a preemption.
+std::string offer_wait_of(const active_run& run) {
+  const auto* text = "waits for an offer";
+  return run.retries.empty()
+           ? text
+           : with_message(text, run.attempts.at(run.retries.begin()->second));
+}
+
 void explain_offers(const job_parts& parts, const Run& run,
                     job_explanation& out) {
   const auto* demand = parts.queue.demand_of(run.id());
@@ -40,6 +48,8 @@ void explain_offers(const job_parts& parts, const Run& run,
     return;
   out.waits_for_offers = true;
   out.role = demand->role;
+  if (auto state = parts.queue.explain(run.id()); !state.empty())
+    out.reasons.push_back("Room: " + state + ".");
   auto job = parts.context.definition_of(run);
   std::vector<std::string> constraints;
   for (const auto& one : job.task().constraints())
@@ -62,9 +72,8 @@ void explain_active_runs(const job_parts& parts, const job_entry& job,
   size_t listed = 0;
   for (auto number : context.runs.of_job(job.id).active) {
     const auto& run = context.runs.active_at(number).record;
-    explain_offers(parts, run, out);
     if (++listed > explained_items_limit)
-      continue;
+      break;
     auto wait = waiting_reason(parts, run.id());
     auto text = "Run " + run.id() + " " + (wait.empty() ? "is running" : wait);
     if (auto counts = progress_of(context, run); run.has_count())
@@ -77,6 +86,8 @@ void explain_active_runs(const job_parts& parts, const job_entry& job,
     out.reasons.push_back(text + ".");
     find_suspect(*find_run(context, run.id()), out);
   }
+  for (auto number : context.runs.of_job(job.id).active)
+    explain_offers(parts, context.runs.active_at(number).record, out);
 }
 
 void explain_last_run(const job_context& context, const job_entry& job,
@@ -153,7 +164,7 @@ std::string waiting_reason(const job_parts& parts, const std::string& run) {
       return parts.queue.is_at_limit()
                ? "waits because the scheduler is at its limit of "
                    + std::to_string(context.limits.attempts) + " tasks"
-               : "waits for an offer";
+               : offer_wait_of(*active);
     case run_plan::step::await_earlier_run:
       return "waits for another run of the job to end";
     case run_plan::step::await_retry: {

@@ -76,6 +76,7 @@ void job_machine::set_time(timestamp now) {
 void job_machine::subscribed(const v1::scheduler::Event::Subscribed& what) {
   auto& context = parts_->context;
   context.is_connected = true;
+  parts_->queue.stated().subscribed(what);
   context.framework_id = what.framework_id().value();
   context.generation = std::max(context.generation, what.generation());
   context.home_region
@@ -120,8 +121,12 @@ void job_machine::begin() {
 void job_machine::handle(const v1::scheduler::Event& event) {
   if (parts_->restore.take_event(event))
     return;
-  if (event.has_update())
+  if (event.has_update()) {
+    parts_->queue.task_changed(event.update().status().task_id().value());
     parts_->attempts.take_update(event.update().status());
+  }
+  if (event.type() == v1::scheduler::Event::DEMANDS)
+    parts_->queue.stated().take_statuses(event.demands());
   if (event.has_offers()) {
     settle();
     parts_->queue.take_offers(event.offers(), !parts_->is_paused());
@@ -163,6 +168,7 @@ std::optional<timestamp> job_machine::next_deadline() const {
   if (!parts_->is_paused()) {
     consider(parts_->job_wakeups.next());
     consider(parts_->run_wakeups.next());
+    consider(parts_->queue.stated().next_deadline());
   }
   return next;
 }

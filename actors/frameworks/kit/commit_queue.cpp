@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/kit/commit_queue.hpp"
 
+#include <utility>
+
 namespace agora::kit {
 
 commit& commit_queue::open(size_t bytes) {
@@ -34,9 +36,9 @@ void commit_queue::reply(std::function<void()> send) {
 
 void commit_queue::atomically(const std::function<void()>& change) {
   open(0);
-  atomic_ = true;
+  auto is_nested = std::exchange(atomic_, true);
   change();
-  atomic_ = false;
+  atomic_ = is_nested;
 }
 
 std::optional<commit> commit_queue::take() {

@@ -45,6 +45,7 @@ agora_library(actors/frameworks/service_decisions ACTORS
           balancing/traffic_split.cpp traffic/traffic_table.cpp
           canary/canary_handler.cpp canary/canary_judge.cpp
           canary/canary_watch.cpp canary/error_tally.cpp
+          placement/launch_request.cpp deployment/preemption_handler.cpp
   DEPENDS agora::actors_frameworks_service_model agora::actors_frameworks_kit
           agora::actors_frameworks_kit_placement)
 

@@ -3,6 +3,7 @@
 #include "actors/frameworks/service/service_machine.hpp"
 
 #include "actors/frameworks/service/deployment/daemon_planner.hpp"
+#include "actors/frameworks/service/deployment/preemption_handler.hpp"
 #include "actors/frameworks/service/deployment/restore_planner.hpp"
 #include "actors/frameworks/service/deployment/trial_handler.hpp"
 #include "actors/frameworks/service/deployment/unreachable_planner.hpp"
@@ -38,6 +39,7 @@ void service_machine::subscribed(const v1::scheduler::Event::Subscribed& what) {
   const auto& master = what.master_info();
   context.framework_id = what.framework_id().value();
   orphans.subscribed(what.generation());
+  launches.stated().subscribed(what);
   context.home_region = master.domain().fault_domain().region().name();
   // The masters that this process was told of may all have been replaced.
   auto leader = to_string(
@@ -101,6 +103,10 @@ void service_machine::handle(const v1::scheduler::Event& event) {
   if (auto over = drains_.extract(
         event.rescind_inverse_offer().inverse_offer_id().value()))
     end_drain(over.key(), over.mapped());
+  if (event.type() == v1::scheduler::Event::DEMANDS)
+    launches.stated().take_statuses(event.demands());
+  if (event.has_preemption())
+    take_preemption(context, instances, event.preemption());
   if (event.has_frameworks())
     take_report(event.frameworks());
   if (event.has_child_result())

@@ -127,7 +127,8 @@ json_value kept_keys(const Job* stored, std::vector<const char*> more) {
   json_object kept;
   const auto all = stored != nullptr ? short_form(*stored) : json_value{};
   more.insert(more.end(), {"role", "acceptedResourceRoles", "resourceLimits",
-                           "array", "parameters", "atMostOnce", "history"});
+                           "array", "parameters", "atMostOnce", "history",
+                           "gang", "preemptible", "priority"});
   for (const auto* key : more)
     if (!all[key].is_null())
       kept.emplace_back(key, all[key]);

@@ -75,6 +75,8 @@ std::vector<metric> job_metrics(const job_context& context) {
   add("attempts_failed_total", "Tasks that failed.", counters.failed_attempts);
   add("attempts_lost_total", "Tasks that the cluster lost.",
       counters.lost_attempts);
+  add("attempts_preempted_total", "Tasks or gangs that were preempted.",
+      counters.preempted_attempts);
   for (auto state : {Run::SUCCEEDED, Run::FAILED, Run::KILLED, Run::SKIPPED}) {
     add("runs_ended_total", "Runs that have ended.",
         counters.ended_runs.at(state));

@@ -38,8 +38,7 @@ service::task_variables attempt_variables(const Job& job,
     {"AGORA_JOB_PLANNED_AT", service::format_time(facts.planned_at)},
     {"AGORA_JOB_ATTEMPT", std::to_string(facts.attempt)},
     {"AGORA_JOB_INDEX", std::to_string(facts.index)},
-    {"AGORA_JOB_COUNT",
-     std::to_string(job.has_array() ? job.array().count() : 1)}};
+    {"AGORA_JOB_COUNT", std::to_string(index_count_of(job))}};
   if (!job.has_origin())
     return env;
   if (job.origin().api() == Origin::CHRONOS) {
@@ -65,9 +64,17 @@ void append_arguments(service::App& task, const std::string& arguments) {
   }
 }
 
+/// The tasks of a gang need a port to reach each other.
+service::App task_with_ports(const Job& job) {
+  auto task = job.task();
+  if (job.has_gang() && task.port_definitions().empty())
+    task.add_port_definitions()->set_host_port(0);
+  return task;
+}
+
 /// The job's task with the run's parameters, arguments and labels.
 service::App task_of_attempt(const Job& job, const attempt_facts& facts) {
-  auto task = job.task();
+  auto task = task_with_ports(job);
   for (const auto& [name, preset] : job.parameters()) {
     auto given = facts.parameters.find(name);
     (*task.mutable_env())[name]
@@ -81,11 +88,20 @@ service::App task_of_attempt(const Job& job, const attempt_facts& facts) {
 
 } // namespace
 
+uint32_t index_count_of(const Job& job) {
+  return std::max({job.array().count(), job.gang(), 1U});
+}
+
+kit::task_class class_of(const Job& job) {
+  return {job.task().preemptible(), job.has_gang(), job.task().priority()};
+}
+
 kit::placement_request placement_request_of(const Job& job,
                                             const std::string& home_region) {
-  const auto& task = job.task();
+  auto task = task_with_ports(job);
   kit::placement_request request;
   request.role = task.role();
+  request.kind = class_of(job);
   request.needs = service::needs_of(task);
   request.constraints
     = kit::constraint_matcher{service::constraints_of(task), home_region};

@@ -28,6 +28,11 @@ struct attempt_facts {
   std::string tenant = {};
 };
 
+/// How many indexes a run has. Those of a gang are its ranks.
+uint32_t index_count_of(const Job& job);
+
+kit::task_class class_of(const Job& job);
+
 /// The role, needs, constraints and features of a job's attempts. The caller
 /// adds their count, their ids and the places of their peers.
 kit::placement_request placement_request_of(const Job& job,

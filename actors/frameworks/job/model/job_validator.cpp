@@ -8,6 +8,7 @@
 #include "actors/frameworks/job/model/job_schedule.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/resources/role_name.hpp"
+#include "runtime/validation/demand_limits.hpp"
 
 namespace agora::jobs {
 
@@ -92,11 +93,25 @@ void validate_job_numbers(const Job& job, const std::string& path,
                 "is larger than " + std::to_string(job_bytes_limit) + " bytes");
 }
 
+void validate_gang(const Job& job, const std::string& path, findings& found) {
+  // All of its tasks are one call and one log entry.
+  constexpr size_t gang_bytes_limit = size_t{1} << 20;
+  if (found.require(job.gang() >= 1 && job.gang() <= gang_size_limit, path,
+                    "must be from 1 to " + std::to_string(gang_size_limit)))
+    found.require(job.gang() * job.ByteSizeLong() <= gang_bytes_limit, path,
+                  "times the size of the definition must be at most 1 MiB");
+  found.require(!job.has_array() && !job.task().has_executor(), path,
+                "cannot be combined with array or executor");
+}
+
 } // namespace
 
 void validate_job(const Job& job, const std::string& path, findings& found) {
   validate_job_task(job.task(), path, found);
   validate_job_numbers(job, path, found);
+  service::validate_priority(job.task(), job.has_gang(), path, found);
+  if (job.has_gang())
+    validate_gang(job, path + "/gang", found);
   if (job.task().has_executor() && job.timeout_seconds() > 0)
     found.warn(
       path + "/timeout",

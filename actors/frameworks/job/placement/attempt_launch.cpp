@@ -8,8 +8,10 @@
 #include "actors/frameworks/job/state/index_set.hpp"
 #include "actors/frameworks/job/state/run_id.hpp"
 #include "actors/frameworks/kit/placement/peer_constraints.hpp"
+#include "actors/scheduler/scheduler_calls.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace agora::jobs {
 
@@ -20,10 +22,16 @@ kit::placement_request own_request(const Job& job, const active_run& run,
                                    const std::string& home_region) {
   auto request = placement_request_of(job, home_region);
   request.features.wrong_architectures = run.wrong_architectures;
-  // If this agent is offered it has returned, and an update is on the way.
-  for (const auto& [at, index] : run.retries)
-    if (const auto& attempt = run.attempts.at(index); !attempt.has_ended_at())
+  request.is_packed = true;
+  for (const auto& [at, index] : run.retries) {
+    const auto& attempt = run.attempts.at(index);
+    // If this agent is offered it has returned, and an update is on the way.
+    if (!attempt.has_ended_at())
       request.ignored_agents.insert(attempt.agent_id());
+    // Packing would send each retry back to an agent that may be broken.
+    if (attempt.failures() > 0)
+      request.is_packed = false;
+  }
   return request;
 }
 
@@ -82,11 +90,14 @@ bool depends_on_peers(const Job& job) {
 std::string demand_key_of(const Job& job, const active_run& run) {
   auto request = own_request(job, run, {});
   const auto& features = request.features;
-  std::vector texts{request.role, depends_on_peers(job) ? job.id() : ""};
+  std::vector texts{request.role, depends_on_peers(job) ? job.id() : "",
+                    job.has_gang() ? run.record.id() : ""};
   for (const auto& one : job.task().constraints())
     texts.push_back(service::describe_constraint(one));
   std::string key = job.high_priority() ? "!" : " ";
   add_to_key(key, texts);
+  add_to_key(key, std::array<int, 3>{request.kind.is_preemptible,
+                                     request.kind.priority, request.is_packed});
   add_to_key(key, request.needs.scalars);
   add_to_key(key, request.needs.ports);
   add_to_key(key, request.needs.accepted_roles);
@@ -150,6 +161,33 @@ v1::Offer::Operation launch_attempt(job_context& context, const Job& job,
   });
   ++context.counters.launched_attempts;
   return launch;
+}
+
+v1::scheduler::Call launch_gang(job_context& context, const Job& job,
+                                active_run& run,
+                                std::vector<kit::open_offer>& offers,
+                                std::vector<kit::placement> placements) {
+  // Neighbouring ranks exchange the most data, so they share an agent.
+  std::ranges::stable_sort(placements, {}, &kit::placement::offer);
+  std::vector<v1::OfferID> used;
+  std::vector<v1::TaskInfo> tasks;
+  context.commits.atomically([&] {
+    // A user's retry leaves out the ranks that have finished; a gang needs all.
+    run.record.clear_succeeded();
+    run.record.clear_failed();
+    for (uint32_t rank = 0; rank < placements.size(); ++rank) {
+      if (!run.attempts.contains(rank))
+        add_indexes(*run.record.mutable_waiting(), rank, rank + 1);
+      auto& open = offers[placements[rank].offer];
+      if (!std::exchange(open.is_in_gang, true))
+        used.push_back(open.offer->id());
+      tasks.push_back(
+        launch_attempt(context, job, run, rank, *open.offer, placements[rank])
+          .launch()
+          .task_infos(0));
+    }
+  });
+  return calls::launch_gang(used, std::move(tasks));
 }
 
 } // namespace agora::jobs

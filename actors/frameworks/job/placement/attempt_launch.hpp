@@ -20,6 +20,13 @@ v1::Offer::Operation launch_attempt(job_context& context, const Job& job,
                                     const v1::Offer& offer,
                                     const kit::placement& placed);
 
+/// Stores an attempt for each rank in one transaction, and returns their
+/// ACCEPT.
+v1::scheduler::Call launch_gang(job_context& context, const Job& job,
+                                active_run& run,
+                                std::vector<kit::open_offer>& offers,
+                                std::vector<kit::placement> placements);
+
 /// Whether a constraint of the job looks at where its other tasks are.
 bool depends_on_peers(const Job& job);
 

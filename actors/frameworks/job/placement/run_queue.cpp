@@ -3,8 +3,11 @@
 #include "actors/frameworks/job/placement/run_queue.hpp"
 
 #include "actors/frameworks/definition/task_needs.hpp"
+#include "actors/frameworks/job/model/attempt_builder.hpp"
 #include "actors/frameworks/job/placement/attempt_launch.hpp"
 #include "actors/frameworks/job/planning/run_planner.hpp"
+#include "actors/frameworks/job/state/run_id.hpp"
+#include "actors/frameworks/kit/placement/demand_codec.hpp"
 #include "actors/frameworks/kit/placement/offer_answers.hpp"
 
 #include <algorithm>
@@ -33,6 +36,7 @@ struct run_queue::round {
   }
 
   std::vector<kit::open_offer> offers;
+  std::vector<v1::scheduler::Call> gangs;
   std::set<std::string> roles;
   /// No offer has more than this.
   kit::scalar_amounts most{};
@@ -41,6 +45,7 @@ struct run_queue::round {
 };
 
 struct run_queue::contender {
+  const std::string* key;
   run_demand* demand;
   std::unique_ptr<kit::placement_planner> planner = {};
 };
@@ -56,6 +61,7 @@ void run_queue::enqueue(const active_run& run) {
   const auto& id = run.record.id();
   auto job = context_.definition_of(run.record);
   auto key = demand_key_of(job, run);
+  stated_.want(key, class_of(job));
   if (auto held = places_.find(id);
       held != places_.end() && held->second.demand->first == key)
     return;
@@ -63,9 +69,16 @@ void run_queue::enqueue(const active_run& run) {
   auto [demand, is_new] = demands_.try_emplace(std::move(key));
   if (is_new) {
     demand->second = {job.task().role(), service::needs_of(job.task()).scalars,
-                      job.high_priority(), context_.counters.launched_attempts};
-    ++wanted_roles_[demand->second.role];
-    roles_.revive(demand->second.role);
+                      job.high_priority(), context_.counters.launched_attempts,
+                      class_of(job)};
+    if (!demand->second.kind.needs_demand()) {
+      ++wanted_roles_[demand->second.role];
+      roles_.revive(demand->second.role);
+    }
+    if (depends_on_peers(job))
+      by_peers_.emplace(demand->second.peers = job.id(), demand->first);
+    if (job.high_priority() && urgent_demands_++ == 0)
+      stated_.refresh();
   }
   auto& runs = demand->second.runs;
   places_[id] = {demand, runs.insert(runs.end(), id)};
@@ -75,18 +88,71 @@ void run_queue::dequeue(const std::string& run) {
   auto held = places_.extract(run);
   if (held.empty())
     return;
-  auto& demand = held.mapped().demand->second;
+  auto& [key, demand] = *held.mapped().demand;
   demand.runs.erase(held.mapped().position);
   if (!demand.runs.empty())
-    return;
-  if (--wanted_roles_.at(demand.role) == 0)
+    return stated_.want(key, demand.kind);
+  stated_.withdraw(key);
+  by_peers_.erase({demand.peers, key});
+  if (demand.is_urgent && --urgent_demands_ == 0)
+    stated_.refresh();
+  if (!demand.kind.needs_demand() && --wanted_roles_.at(demand.role) == 0)
     wanted_roles_.erase(demand.role);
   demands_.erase(held.mapped().demand);
+}
+
+void run_queue::task_changed(const std::string& task) {
+  if (by_peers_.empty())
+    return;
+  auto job = job_of_run(parse_task_id(task).run);
+  for (auto at = by_peers_.lower_bound({job, ""});
+       at != by_peers_.end() && at->first == job; ++at)
+    stated_.want(at->second, demands_.at(at->second).kind);
 }
 
 const run_demand* run_queue::demand_of(const std::string& run) const {
   auto held = places_.find(run);
   return held != places_.end() ? &held->second.demand->second : nullptr;
+}
+
+std::string run_queue::explain(const std::string& run) const {
+  auto held = places_.find(run);
+  return held != places_.end() ? stated_.explain(held->second.demand->first)
+                               : "";
+}
+
+v1::Demand run_queue::describe(const std::string& key) const {
+  // The others are asked for as these are launched.
+  constexpr size_t counted_runs = 256;
+  const auto& demand = demands_.at(key);
+  kit::placement_request request;
+  std::string label;
+  size_t tasks = 0;
+  size_t counted = 0;
+  for (const auto& id : demand.runs) {
+    // While the scheduler is paused, ended runs stay in the queue.
+    const auto* run = context_.runs.find_active(id);
+    if (run == nullptr)
+      continue;
+    auto job = context_.definition_of(run->record);
+    if (label.empty()) {
+      request = request_for(context_, job, *run);
+      label = job.id();
+    }
+    tasks += launchable_tasks(context_, job, *run);
+    if (++counted == counted_runs)
+      break;
+  }
+  if (is_at_limit())
+    tasks = 0;
+  else if (!demand.kind.is_gang)
+    tasks = std::min(tasks,
+                     context_.limits.attempts - context_.runs.attempt_count());
+  request.count = tasks;
+  // A policy may forbid raising a highPriority job, so the others step back.
+  if (urgent_demands_ > 0 && !demand.is_urgent && !demand.kind.needs_demand())
+    request.kind.priority = -1;
+  return kit::demand_of(request, label);
 }
 
 void run_queue::take_offers(const v1::scheduler::Event::Offers& batch,
@@ -96,22 +162,27 @@ void run_queue::take_offers(const v1::scheduler::Event::Offers& batch,
   for (const auto& offer : batch.offers()) {
     current.offers.emplace_back(offer);
     current.roles.insert(offer.allocation_info().role());
-    roles_.offered(offer.allocation_info().role());
+    if (!offer.has_demand())
+      roles_.offered(offer.allocation_info().role());
   }
   if (may_launch) {
     current.measure();
     serve(current, true);
     serve(current, false);
   }
-  kit::answer_offers(current.offers, current.is_full() || is_at_limit(),
-                     context_.commits, calls_);
+  context_.commits.atomically([&] {
+    for (auto& accept : current.gangs)
+      context_.commits.call(std::move(accept));
+    kit::answer_offers(current.offers, current.is_full() || is_at_limit(),
+                       context_.commits, stated_, calls_);
+  });
 }
 
 void run_queue::serve(round& current, bool urgent) {
   std::list<contender> line;
   for (auto& [key, demand] : demands_)
     if (demand.is_urgent == urgent && current.roles.contains(demand.role))
-      line.push_back({&demand});
+      line.push_back({&key, &demand});
   line.sort([](const contender& one, const contender& other) {
     return one.demand->turn < other.demand->turn;
   });
@@ -144,37 +215,54 @@ bool run_queue::take_turn(round& current, contender& who) {
   return has_others;
 }
 
+void run_queue::note_refusals(round& current, contender& who,
+                              const std::vector<kit::refusal>& refusals) {
+  auto& demand = *who.demand;
+  for (const auto& refused : refusals)
+    if (refused.reasons.any())
+      kit::remember_unused(
+        demand.last_unused,
+        kit::make_unused_offer(current.offers[refused.offer], refused,
+                               who.planner->request(), context_.now));
+  while (demands_.size() > fully_explained_demands
+         && demand.last_unused.size() > 2)
+    demand.last_unused.pop_front();
+  current.measure();
+}
+
 bool run_queue::place_attempt(round& current, contender& who, const Job& job,
                               active_run& run, uint32_t index) {
   auto& demand = *who.demand;
   if (!who.planner) {
     auto request = request_for(context_, job, run);
+    request.demand = stated_.name_of(*who.key);
     request.next_offer = context_.counters.launched_attempts;
     who.planner = std::make_unique<kit::placement_planner>(
       std::move(request), current.offers, current.survey, context_.now);
   }
-  auto plan = who.planner->plan(1, context_.random);
+  auto plan
+    = who.planner->plan(job.has_gang() ? job.gang() : 1, context_.random);
   if (plan.placements.empty()) {
-    for (const auto& refused : plan.refusals)
-      if (refused.reasons.any())
-        kit::remember_unused(
-          demand.last_unused,
-          kit::make_unused_offer(current.offers[refused.offer], refused,
-                                 who.planner->request(), context_.now));
-    while (demands_.size() > fully_explained_demands
-           && demand.last_unused.size() > 2)
-      demand.last_unused.pop_front();
-    current.measure();
+    note_refusals(current, who, plan.refusals);
     return false;
   }
   plan.apply(current.offers);
-  const auto& placed = plan.placements.front();
-  auto& open = current.offers[placed.offer];
   auto queued = context_.commits.bytes();
-  current.backlog += open.add_launch(
-    launch_attempt(context_, job, run, index, *open.offer, placed));
+  if (job.has_gang()) {
+    current.gangs.push_back(launch_gang(context_, job, run, current.offers,
+                                        std::move(plan.placements)));
+    current.backlog += current.gangs.back().ByteSizeLong();
+    for (const auto& [rank, attempt] : run.attempts)
+      attempts_.doubt(attempt.task_id());
+  } else {
+    const auto& placed = plan.placements.front();
+    auto& open = current.offers[placed.offer];
+    current.backlog += open.add_launch(
+      launch_attempt(context_, job, run, index, *open.offer, placed));
+    attempts_.doubt(run.attempts.at(index).task_id());
+  }
   current.backlog += context_.commits.bytes() - queued;
-  attempts_.doubt(run.attempts.at(index).task_id());
+  stated_.postpone(*who.key, context_.now);
   demand.turn = context_.counters.launched_attempts;
   // An agent that was too crowded may be the right one now.
   if (depends_on_peers(job))
@@ -191,6 +279,9 @@ std::vector<v1::scheduler::Call> run_queue::take_calls() {
     for (const auto& entry : wanted_roles_)
       wanted.insert(entry.first);
   kit::add_role_calls(roles_.take_calls(std::move(all), wanted), calls_);
+  if (std::exchange(was_at_limit_, is_at_limit()) != is_at_limit())
+    stated_.refresh();
+  stated_.flush();
   return std::exchange(calls_, {});
 }
 

@@ -30,8 +30,9 @@ attempt_outcome outcome_of_failure(const TaskStatus& update) {
       return attempt_outcome::timed_out;
     case TaskStatus::REASON_AGENT_DRAINING:
     case TaskStatus::REASON_AGENT_RESTARTED:
-    case TaskStatus::REASON_CONTAINER_PREEMPTED:
       return attempt_outcome::lost;
+    case TaskStatus::REASON_CONTAINER_PREEMPTED:
+      return attempt_outcome::preempted;
     case TaskStatus::REASON_RECONCILIATION:
     case TaskStatus::REASON_TASK_KILLED_DURING_LAUNCH:
       // They hide the cause of a kill, which may be a shutdown of the machine.
@@ -105,6 +106,10 @@ attempt_plan plan_attempt(const Job& job, const Run& run,
       return plan_retry(job, run, attempt, Run::TIMEOUT, now);
     case attempt_outcome::never_started:
       return plan_replacement(attempt, now);
+    case attempt_outcome::preempted:
+      return job.at_most_once() ? attempt_plan{.failure = Run::LOST}
+                                : attempt_plan{now};
+    case attempt_outcome::gang_broken:
     case attempt_outcome::lost:
       return job.at_most_once() ? attempt_plan{.failure = Run::LOST}
                                 : plan_replacement(attempt, now);

@@ -11,7 +11,7 @@ namespace agora::jobs {
 /// How often an index may lose its task before it fails.
 inline constexpr uint32_t attempt_losses_limit = 100;
 
-/// What a status update says about an attempt.
+/// What a status update says about an attempt. Gangs store it: append only.
 enum class attempt_outcome : uint8_t {
   alive,
   succeeded,
@@ -24,6 +24,9 @@ enum class attempt_outcome : uint8_t {
   unreachable,
   /// It may have ended in any way after the backup that was restored.
   forgotten,
+  preempted,
+  /// It was killed, presumably because another task of its gang has ended.
+  gang_broken,
 };
 
 /// @param predates_restore It was launched before the cluster was restored.

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/job/planning/run_planner.hpp"
 
+#include "actors/frameworks/job/state/index_set.hpp"
+
 #include <algorithm>
 
 namespace agora::jobs {
@@ -40,17 +42,35 @@ bool has_too_many_retries(const job_context& context, const active_run& run) {
   return run.retries.size() >= (is_full ? 1 : retries_limit);
 }
 
+bool has_waiting_indexes(const Run& run) {
+  return !run.stopping() && !run.waiting().bounds().empty()
+         && run.failed().bounds_size() < 2 * failed_ranges_limit;
+}
+
 } // namespace
+
+size_t launchable_tasks(const job_context& context, const Job& job,
+                        const active_run& run) {
+  if (job.has_gang())
+    return job.gang();
+  size_t count = std::distance(
+    run.retries.begin(), run.retries.upper_bound({context.now, UINT32_MAX}));
+  if (has_waiting_indexes(run.record) && !has_too_many_retries(context, run))
+    count += count_indexes(run.record.waiting());
+  const size_t most = job.array().parallelism();
+  return most > 0 ? std::min(count, most - std::min(most, run.running()))
+                  : count;
+}
 
 run_plan plan_run(const job_context& context, const Job& job,
                   const active_run& run) {
   using step = run_plan::step;
   const auto& record = run.record;
-  auto has_more = !record.stopping() && !record.waiting().bounds().empty()
-                  && record.failed().bounds_size() < 2 * failed_ranges_limit;
+  auto has_more = has_waiting_indexes(record);
   if (!has_more && run.attempts.empty())
     return {step::end};
-  auto parallelism = job.array().parallelism();
+  // A gang is launched whole, so any task of it that is left holds it up.
+  auto parallelism = job.has_gang() ? 1 : job.array().parallelism();
   if (record.stopping() || (parallelism > 0 && run.running() >= parallelism))
     return {step::await_tasks};
   std::optional<timestamp> wake_at;

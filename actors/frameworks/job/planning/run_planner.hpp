@@ -32,4 +32,8 @@ struct run_plan {
 run_plan plan_run(const job_context& context, const Job& job,
                   const active_run& run);
 
+/// How many tasks a run whose plan is to launch could start now.
+size_t launchable_tasks(const job_context& context, const Job& job,
+                        const active_run& run);
+
 } // namespace agora::jobs

@@ -3,7 +3,8 @@
 #include "actors/frameworks/job/runs/attempt_tracker.hpp"
 
 #include "actors/frameworks/batch/exit_code.hpp"
-#include "actors/frameworks/job/planning/attempt_planner.hpp"
+#include "actors/frameworks/job/planning/gang_planner.hpp"
+#include "actors/frameworks/job/runs/attempt_results.hpp"
 #include "actors/frameworks/job/runs/run_lifecycle.hpp"
 #include "actors/frameworks/job/state/run_id.hpp"
 #include "actors/frameworks/kit/reconcile_batch.hpp"
@@ -83,34 +84,6 @@ void note_status(Attempt& attempt, const v1::TaskStatus& update,
   }
 }
 
-void count_outcome(Attempt& attempt, attempt_outcome outcome,
-                   job_counters& counters) {
-  if (outcome == attempt_outcome::failed
-      || outcome == attempt_outcome::timed_out) {
-    attempt.set_failures(attempt.failures() + 1);
-    ++counters.failed_attempts;
-  } else {
-    attempt.set_losses(attempt.losses() + 1);
-    ++counters.lost_attempts;
-  }
-}
-
-std::string describe_failure(const Attempt& attempt, Run::Cause cause) {
-  auto detail = attempt.has_message() ? attempt.message()
-                                      : v1::TaskState_Name(attempt.state());
-  switch (cause) {
-    case Run::RESTORED:
-      return reason_of(cause);
-    case Run::LOST:
-      return (attempt.losses() > attempt_losses_limit
-                ? "its task was lost too often: "
-                : "its task was lost, and the job runs at most once: ")
-             + detail;
-    default:
-      return detail;
-  }
-}
-
 void apply_update(job_context& context, active_run& run, Attempt attempt,
                   const v1::TaskStatus& update) {
   constexpr size_t architectures_limit = 16;
@@ -118,8 +91,7 @@ void apply_update(job_context& context, active_run& run, Attempt attempt,
   auto outcome = outcome_of(attempt, update,
                             parse_task_id(attempt.task_id()).generation
                               < context.generation);
-  auto plan = plan_attempt(context.definition_of(record), record, attempt,
-                           outcome, context.now);
+  auto job = context.definition_of(record);
   if (!attempt.has_started_at()
       && (update.state() == v1::TASK_RUNNING
           || update.state() == v1::TASK_FINISHED))
@@ -128,20 +100,15 @@ void apply_update(job_context& context, active_run& run, Attempt attempt,
   if (auto wrong = wrong_architecture_of(update);
       !wrong.empty() && run.wrong_architectures.size() < architectures_limit)
     run.wrong_architectures.insert(std::move(wrong));
-  auto has_failed = plan.failure != Run::NONE;
-  if ((has_failed || plan.retry_at) && !record.stopping())
-    count_outcome(attempt, outcome, context.counters);
-  if (has_failed && !record.stopping()) {
-    record.set_cause(plan.failure);
-    record.set_reason(describe_failure(attempt, plan.failure));
-  }
-  if (plan.retry_at)
-    attempt.set_retry_at(*plan.retry_at);
   context.changed_runs.insert(record.id());
-  if (has_failed || outcome == attempt_outcome::succeeded)
-    close_index(context, run, std::move(attempt));
-  else
-    context.runs.put_attempt(run, std::move(attempt));
+  if (!job.has_gang())
+    return conclude_attempt(context, job, run, std::move(attempt), outcome);
+  attempt.set_outcome(static_cast<uint32_t>(member_outcome(outcome, update)));
+  // An unreachable task that returns does not revive its gang.
+  if (const auto& before = run.attempts.at(attempt.index());
+      before.has_retry_at())
+    attempt.set_retry_at(before.retry_at());
+  context.runs.put_attempt(run, std::move(attempt));
 }
 
 bool is_live_state(v1::TaskState state) {

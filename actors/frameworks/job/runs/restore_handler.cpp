@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/job/runs/restore_handler.hpp"
 
+#include "actors/frameworks/job/model/attempt_builder.hpp"
 #include "actors/frameworks/job/runs/planned_times.hpp"
 #include "actors/frameworks/job/runs/run_lifecycle.hpp"
 #include "actors/frameworks/job/runs/run_review.hpp"
@@ -209,7 +210,7 @@ void restore_handler::take_orphan(
       || data.run().id() != name.run || data.run().job() != job->id
       || data.attempt().task_id() != task.value()
       || data.attempt().index() != name.index
-      || name.index >= std::max(job->definition().array().count(), 1U))
+      || name.index >= index_count_of(job->definition()))
     return;
   if (!attempts_.knows(task.value()) && !was_archived(context_, data)) {
     if (context_.runs.find_active(name.run) == nullptr)

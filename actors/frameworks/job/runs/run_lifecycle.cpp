@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/job/runs/run_lifecycle.hpp"
 
+#include "actors/frameworks/job/model/attempt_builder.hpp"
 #include "actors/frameworks/job/state/index_set.hpp"
 #include "actors/frameworks/kit/api_event.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
@@ -48,8 +49,8 @@ void use_present_definition(const job_entry& job, Run& run) {
   auto before = run.count();
   run.set_version(job.record.version());
   run.clear_count();
-  if (definition.has_array())
-    run.set_count(definition.array().count());
+  if (definition.has_array() || definition.has_gang())
+    run.set_count(index_count_of(definition));
   if (run.count() == before)
     return;
   run.clear_succeeded();

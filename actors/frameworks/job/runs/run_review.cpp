@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/job/runs/run_review.hpp"
 
+#include "actors/frameworks/job/runs/attempt_results.hpp"
 #include "actors/frameworks/job/runs/run_lifecycle.hpp"
 #include "actors/frameworks/job/state/index_set.hpp"
 
@@ -9,8 +10,8 @@ namespace agora::jobs {
 
 namespace {
 
-std::string failure_reason(const Run& run) {
-  if (!run.has_count())
+std::string failure_reason(const Job& job, const Run& run) {
+  if (!job.has_array())
     return run.reason();
   auto text = std::to_string(count_indexes(run.failed())) + " of "
               + std::to_string(run.count()) + " indexes failed";
@@ -29,7 +30,8 @@ void conclude_run(job_context& context, const Run& run) {
   else if (run.failed().bounds().empty())
     end_run(context, run, Run::SUCCEEDED);
   else
-    end_run(context, run, Run::FAILED, run.cause(), failure_reason(run));
+    end_run(context, run, Run::FAILED, run.cause(),
+            failure_reason(context.definition_of(run), run));
 }
 
 void give_up_index(job_context& context, active_run& run, uint32_t index) {
@@ -72,11 +74,14 @@ run_plan review_run(job_context& context, active_run& run) {
     context.runs.save(run);
     context.changed_jobs.insert(job.id);
   }
-  if (record.stopping())
-    cancel_retries(context, run);
   if (record.stopping() && record.cause() == Run::REQUESTED)
     give_up_unreachable(context, run);
-  auto plan = plan_run(context, context.definition_of(record), run);
+  auto definition = context.definition_of(record);
+  if (definition.has_gang())
+    conclude_gang(context, definition, run);
+  if (record.stopping())
+    cancel_retries(context, run);
+  auto plan = plan_run(context, definition, run);
   if (plan.what == run_plan::step::expire)
     expire_run(context, run);
   else if (plan.what == run_plan::step::end)

@@ -20,6 +20,7 @@ struct job_counters {
   uint64_t launched_attempts = 0;
   uint64_t failed_attempts = 0;
   uint64_t lost_attempts = 0;
+  uint64_t preempted_attempts = 0;
 };
 
 /// What the parts of one active scheduler share.

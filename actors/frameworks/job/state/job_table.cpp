@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/job/state/job_table.hpp"
 
+#include "actors/frameworks/job/model/attempt_builder.hpp"
 #include "actors/frameworks/job/model/job_schedule.hpp"
 #include "actors/frameworks/job/state/record_keys.hpp"
 
@@ -77,6 +78,8 @@ job_entry& job_table::define(const Job& definition, timestamp now) {
     record.set_ready_parents(keep_ready_parents(job, before, definition));
   record.set_version(record.version() + 1);
   record.set_deployed_at(now);
+  if (fenced_ == 0 && class_of(definition).needs_demand())
+    commits_.write(demands_fence_key, "1");
   add_version(job, record.version(), definition);
   index(job, definition);
   commits_.write(definition_key(job.id, record.version()),
@@ -92,6 +95,7 @@ void job_table::add_version(job_entry& job, uint64_t version,
   job.versions[version] = definition.SerializeAsString();
   bytes_ += bytes_of(definition);
   ++roles_[definition.task().role()];
+  fenced_ += class_of(definition).needs_demand() ? 1 : 0;
 }
 
 void job_table::index(job_entry& job, const Job& definition) {
@@ -121,6 +125,8 @@ void job_table::erase_version(job_entry& job, uint64_t version) {
     roles_.erase(definition.task().role());
   job.versions.erase(version);
   commits_.write(definition_key(job.id, version), std::nullopt);
+  if (class_of(definition).needs_demand() && --fenced_ == 0)
+    commits_.write(demands_fence_key, std::nullopt);
 }
 
 void job_table::erase(job_entry& job) {
@@ -133,6 +139,8 @@ void job_table::erase(job_entry& job) {
 }
 
 bool job_table::load(const std::string& key, const std::string& value) {
+  if (key == demands_fence_key)
+    return true;
   if (key.starts_with(definition_prefix)) {
     auto rest = std::string_view{key}.substr(key.rfind('@') + 1);
     auto version = take_key_number<uint64_t>(rest);

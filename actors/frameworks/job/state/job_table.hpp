@@ -103,6 +103,8 @@ private:
   job_graph graph_;
   std::map<std::string, size_t> roles_;
   size_t bytes_ = 0;
+  /// The stored definitions that need demands_fence_key.
+  size_t fenced_ = 0;
 };
 
 /// Whether two schedules plan the same times.

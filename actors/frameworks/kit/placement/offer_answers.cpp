@@ -9,17 +9,20 @@
 namespace agora::kit {
 
 void answer_offers(std::vector<open_offer>& offers, bool was_cut_short,
-                   commit_queue& commits,
+                   commit_queue& commits, demand_table& demands,
                    std::vector<v1::scheduler::Call>& direct_calls) {
   using namespace std::chrono_literals;
   std::vector<v1::OfferID> unused;
-  for (auto& open : offers) {
-    if (open.operations.empty())
-      unused.push_back(open.offer->id());
-    else
-      commits.call(
-        calls::accept({open.offer->id()}, std::move(open.operations), 0ms));
-  }
+  commits.atomically([&] {
+    for (auto& open : offers) {
+      if (!open.operations.empty())
+        commits.call(
+          calls::accept({open.offer->id()}, std::move(open.operations), 0ms));
+      else if (!open.is_in_gang)
+        unused.push_back(open.offer->id());
+    }
+    demands.flush();
+  });
   if (!unused.empty())
     direct_calls.push_back(
       calls::decline(unused, was_cut_short ? 100ms : 5'000ms));

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/frameworks/kit/commit_queue.hpp"
+#include "actors/frameworks/kit/placement/demand_table.hpp"
 #include "actors/frameworks/kit/placement/open_offer.hpp"
 
 namespace agora::kit {
@@ -11,10 +11,11 @@ namespace agora::kit {
 inline constexpr size_t launch_backlog_bytes = size_t{4} << 20;
 
 /// Accepts the offers that have operations, behind the writes in `commits`, and
-/// adds the DECLINE of the others to `direct_calls`.
+/// adds the DECLINE of the others to `direct_calls`. The lowered demands follow
+/// in the same commit, or the master would preempt for tasks that are launched.
 /// @param was_cut_short Not all tasks were tried, so offers should return soon.
 void answer_offers(std::vector<open_offer>& offers, bool was_cut_short,
-                   commit_queue& commits,
+                   commit_queue& commits, demand_table& demands,
                    std::vector<v1::scheduler::Call>& direct_calls);
 
 /// Adds the calls of a role_subscription. A SUPPRESS goes before the declines,

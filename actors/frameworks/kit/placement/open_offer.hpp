@@ -30,6 +30,8 @@ public:
   /// Volumes and reservations with labels, which are not in the balance.
   resources owned;
   std::vector<v1::Offer::Operation> operations;
+  /// The ACCEPT of a gang has it, so it needs no answer of its own.
+  bool is_in_gang = false;
 
 private:
   size_t launch_bytes_ = 0;

@@ -3,6 +3,7 @@
 #include "actors/frameworks/kit/placement/placement_planner.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace agora::kit {
@@ -18,9 +19,14 @@ placement_plan placement_planner::plan(size_t count, std::mt19937_64& random) {
     auto index = choose(made);
     if (!index) {
       made.refusals = refusals(made);
+      if (request_.kind.is_gang) {
+        made.placements.clear();
+        made.balances.clear();
+      }
       break;
     }
-    made.is_deferred = should_defer(made);
+    made.is_deferred
+      = !offers_[*index].offer->has_demand() && should_defer(made);
     if (made.is_deferred)
       break;
     auto id = request_.new_id();
@@ -61,7 +67,10 @@ task_place placement_planner::count_at(const v1::Offer& offer) {
 
 bool placement_planner::wants(const v1::Offer& offer) const {
   const auto& agent = offer.agent_id().value();
-  return offer.allocation_info().role() == request_.role
+  auto is_meant = offer.has_demand()
+                    ? offer.demand() == request_.demand
+                    : !request_.kind.needs_demand() && !offer.borrowed();
+  return is_meant && offer.allocation_info().role() == request_.role
          && !request_.ignored_agents.contains(agent)
          && (!request_.only_agents || request_.only_agents->contains(agent));
 }
@@ -81,9 +90,19 @@ bool placement_planner::fits(size_t offer, const placement_plan& plan) const {
          && request_.features.unmet_by(open.offer->features()).empty();
 }
 
+std::array<int64_t, 3>
+placement_planner::slack_of(size_t offer, const placement_plan& plan) const {
+  if (!request_.is_packed)
+    return {};
+  auto [cpus, mem, disk, gpus]
+    = balance_of(offer, plan).scalars(request_.needs);
+  return {gpus, cpus, mem};
+}
+
 std::optional<size_t> placement_planner::choose(const placement_plan& plan) {
   std::optional<size_t> best;
   crowding least;
+  std::array<int64_t, 3> least_slack{};
   for (size_t tried = 0; tried < offers_.size(); ++tried) {
     auto index = request_.next_offer++ % offers_.size();
     const auto& offer = *offers_[index].offer;
@@ -91,7 +110,10 @@ std::optional<size_t> placement_planner::choose(const placement_plan& plan) {
         || request_.avoided_agents.contains(offer.agent_id().value()))
       continue;
     auto here = request_.constraints.crowding_at(offer);
-    if ((best && here >= least)
+    if (request_.is_packed)
+      here = {here.in_groups};
+    auto slack = slack_of(index, plan);
+    if ((best && std::tie(here, slack) >= std::tie(least, least_slack))
         || request_.constraints.first_violated(offer) >= 0)
       continue;
     if (!fits(index, plan)) {
@@ -101,12 +123,17 @@ std::optional<size_t> placement_planner::choose(const placement_plan& plan) {
     }
     best = index;
     least = here;
-    if (least <= least_)
+    least_slack = slack;
+    // When packing, only the last choice can have less slack than it had.
+    if (least <= least_ && slack <= least_slack_)
       break;
   }
   if (!best && !std::exchange(request_.avoided_agents, {}).empty())
     return choose(plan);
   least_ = least;
+  least_slack_ = least_slack;
+  if (best && request_.is_packed)
+    request_.next_offer = *best;
   return best;
 }
 

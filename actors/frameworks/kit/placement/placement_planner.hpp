@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/kit/placement/open_offer.hpp"
 #include "actors/frameworks/kit/placement/room_survey.hpp"
+#include "actors/frameworks/kit/placement/task_class.hpp"
 #include "runtime/validation/agent_needs.hpp"
 
 #include <functional>
@@ -33,6 +34,11 @@ struct placement_request {
   agent_needs features;
   /// Whether to wait a moment for a less crowded agent; see room_survey.
   bool may_defer = true;
+  task_class kind;
+  /// Fills the fullest agent first, which keeps others whole for large tasks.
+  bool is_packed = false;
+  /// The name of its demand. The offers for other demands are left to those.
+  std::string demand;
 };
 
 struct placement {
@@ -65,7 +71,7 @@ struct placement_plan {
   std::map<size_t, offer_balance> balances;
 };
 
-/// Chooses the least crowded agents for one request in one batch of offers. It
+/// Chooses the agents for one request in one batch of offers. It
 /// never changes an offer, so a plan that is dropped leaves nothing behind.
 /// Each plan builds on the earlier ones: drop the planner with its plan.
 class placement_planner {
@@ -82,7 +88,7 @@ public:
     // nop
   }
 
-  /// Plans up to `count` more of the request's tasks.
+  /// Plans up to `count` more of the request's tasks; of a gang, all or none.
   placement_plan plan(size_t count, std::mt19937_64& random);
 
   /// What each wanted offer lacks for one more task after `plan`.
@@ -108,6 +114,9 @@ private:
   const offer_balance& balance_of(size_t offer,
                                   const placement_plan& plan) const;
   bool fits(size_t offer, const placement_plan& plan) const;
+  /// The GPUs, cpus and memory that are left, if the request is packed.
+  std::array<int64_t, 3> slack_of(size_t offer,
+                                  const placement_plan& plan) const;
   std::optional<size_t> choose(const placement_plan& plan);
   bool should_defer(const placement_plan& plan);
 
@@ -118,6 +127,7 @@ private:
   std::set<size_t> unfit_;
   /// No offer can be less crowded than the last one that was chosen.
   crowding least_;
+  std::array<int64_t, 3> least_slack_{};
   /// How many more may be placed without asking the survey.
   size_t credit_ = 0;
   bool has_surveyed_ = false;

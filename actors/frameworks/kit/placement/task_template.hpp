@@ -30,4 +30,12 @@ v1::Offer::Operation make_launch(std::vector<task_template> tasks,
                                  const std::string& agent, resources pool,
                                  std::optional<v1::ExecutorInfo> executor = {});
 
+/// The tasks of a LAUNCH or LAUNCH_GROUP.
+inline auto& tasks_of(v1::Offer::Operation& launch) {
+  return launch.has_launch() ? *launch.mutable_launch()->mutable_task_infos()
+                             : *launch.mutable_launch_group()
+                                  ->mutable_task_group()
+                                  ->mutable_tasks();
+}
+
 } // namespace agora::kit

@@ -302,6 +302,8 @@ http_response explain_service(api_call& call) {
   auto demand = demands.find({service->id});
   if (spec != nullptr && demand != demands.end()) {
     explain_launches(call, *service, demand->second, lacks_addresses, lines);
+    if (auto state = call.view.launches.explain(demand->first); !state.empty())
+      lines.emplace_back("Room: " + state + ".");
     if (const auto& roles = spec->app().accepted_resource_roles();
         !roles.empty() && !demand->second.last_unused.empty())
       lines.emplace_back(
@@ -319,6 +321,10 @@ http_response explain_service(api_call& call) {
   if (const auto& failure = service->failure; failure.has_task_id())
     lines.emplace_back("Last failure, at " + format_time(failure.at()) + " on "
                        + failure.host() + ": " + failure.message());
+  if (const auto& failure = service->failure; failure.has_preempted_at())
+    lines.emplace_back("Last preemption, at "
+                       + format_time(failure.preempted_at()) + ": "
+                       + failure.preemption());
   if (service->failure.message().find("is held by another process")
       != std::string::npos)
     lines.emplace_back("If that process listens for the app, as with `docker "

@@ -58,6 +58,8 @@ void add_state_metrics(std::vector<metric>& all, const service_parts& view) {
   add("instances_queued", "Instances that wait for an offer.", queued);
   add("task_failures_total", "Tasks that have failed.",
       view.instances.failures());
+  add("task_preemptions_total", "Tasks that were preempted.",
+      view.instances.preemptions());
   add("balancers", "Discovery processes that drains wait for.",
       table.balancers.size());
   add("drain_timeouts_total", "Instances killed before they were drained.",

@@ -148,6 +148,11 @@ void validate_scheduling(const App& app, const std::string& path,
   found.require(app.instances() <= instances_limit, path + "/instances",
                 "must be at most " + std::to_string(instances_limit));
   validate_placement(app, path, found);
+  validate_priority(app, false, path, found);
+  found.require(!app.preemptible() || app.container().volumes().empty(),
+                path + "/preemptible",
+                "cannot be combined with persistent volumes, whose "
+                "reservations no preemption frees");
   found.require(app.min_ready_seconds() <= 86400, path + "/minReadySeconds",
                 "must be from 0 to 86400");
   found.require(app.backoff_factor() >= 1, path + "/backoffFactor",

@@ -82,6 +82,8 @@ void validate_framework(const App& app, const std::string& path,
       && app.upgrade_strategy().maximum_over_capacity() == 0,
     path + "/upgradeStrategy",
     "must be 0 and 0 for a framework: the old scheduler stops first");
+  found.require(!app.preemptible(), path + "/preemptible",
+                "a framework's scheduler must keep running");
   found.require(!is_resident(app), path + "/container/volumes",
                 "a framework keeps its state in the cluster, not in a volume");
   found.require(app.failover().start_timeout_seconds() >= 1

@@ -127,6 +127,10 @@ App scheduling_view(const Pod& pod) {
   app.set_kill_selection(scheduling.kill_selection());
   if (scheduling.has_min_ready_seconds())
     app.set_min_ready_seconds(scheduling.min_ready_seconds());
+  if (scheduling.preemptible())
+    app.set_preemptible(true);
+  if (scheduling.priority() != 0)
+    app.set_priority(scheduling.priority());
   app.set_role(pod.role());
   for (const auto& volume : pod.volumes()) {
     if (!volume.has_persistent())
@@ -291,6 +295,8 @@ App container_app(const Spec& spec, const Container& container) {
   app.set_mem(container.resources().mem());
   app.set_disk(container.resources().disk());
   app.set_gpus(container.resources().gpus());
+  app.set_preemptible(spec.app().preemptible());
+  app.set_priority(spec.app().priority());
   *app.mutable_env() = container.environment();
   app.mutable_env()->insert(pod.environment().begin(), pod.environment().end());
   *app.mutable_secrets() = pod.secrets();

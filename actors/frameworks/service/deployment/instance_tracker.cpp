@@ -198,7 +198,10 @@ void instance_tracker::apply(service_entry& service, const task_name& name,
   }
   if (health_before != std::pair{task.has_healthy(), task.healthy()})
     publish_health(service, name, which, task);
-  if (moves && has_ended(state) && !record.stopping())
+  if (moves && has_ended(state)
+      && update.reason() == v1::TaskStatus::REASON_CONTAINER_PREEMPTED)
+    note_preemption(service, update);
+  else if (moves && has_ended(state) && !record.stopping())
     note_failure(service, name, record, task, update);
   auto has_returned = was_unreachable && !which.is_unreachable();
   auto resend_kill = (!std::exchange(which.confirmed, true) || has_returned)
@@ -310,6 +313,14 @@ void instance_tracker::note_failure(service_entry& service,
     note_mismatch(service, record.config(), std::move(wrong), context_.now);
   else
     note_canary_crash(context_.table, service, record.config());
+}
+
+void instance_tracker::note_preemption(service_entry& service,
+                                       const v1::TaskStatus& update) {
+  ++preemptions_;
+  service.failure.set_preempted_at(context_.now);
+  service.failure.set_preemption(short_message(update.message()));
+  context_.table.save_failure(service);
 }
 
 void instance_tracker::record_failure(service_entry& service,

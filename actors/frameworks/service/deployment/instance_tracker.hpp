@@ -47,6 +47,10 @@ public:
     return failures_;
   }
 
+  uint64_t preemptions() const {
+    return preemptions_;
+  }
+
   /// The number of drains that ended by their deadline.
   uint64_t drain_timeouts() const {
     return drain_timeouts_;
@@ -63,6 +67,7 @@ private:
                     const InstanceRecord& record,
                     const InstanceRecord::Task& task,
                     const v1::TaskStatus& update);
+  void note_preemption(service_entry& service, const v1::TaskStatus& update);
   void record_failure(service_entry& service, const InstanceRecord& record,
                       const std::string& task_id, v1::TaskState state,
                       const std::string& message);
@@ -70,6 +75,7 @@ private:
 
   service_context& context_;
   uint64_t failures_ = 0;
+  uint64_t preemptions_ = 0;
   uint64_t drain_timeouts_ = 0;
 };
 

@@ -2,13 +2,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/placement/launch_queue.hpp"
 
+#include "actors/frameworks/kit/placement/demand_codec.hpp"
 #include "actors/frameworks/kit/placement/offer_answers.hpp"
-#include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/model/capacity.hpp"
 #include "actors/frameworks/service/model/instance_id.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
+#include "actors/frameworks/service/placement/launch_request.hpp"
 #include "actors/frameworks/service/placement/placement_round.hpp"
-#include "actors/frameworks/service/placement/spec_needs.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 #include "runtime/resources/role_name.hpp"
 
@@ -33,32 +33,11 @@ bool displaces_others(const service_entry& service, const Spec& spec) {
   });
 }
 
-kit::placement_request request_for(const Spec& spec, service_context& context,
-                                   const service_entry& service) {
-  kit::placement_request request;
-  request.needs = needs_of(spec);
-  request.features = agent_needs_of(spec);
-  if (auto wrong = service.mismatches.find(spec.config());
-      wrong != service.mismatches.end() && context.now < wrong->second.until)
-    request.features.wrong_architectures = wrong->second.names;
-  request.constraints = constraints_of(spec, context, service);
-  request.new_id = [&context, &service] {
-    return make_instance_id(service.id, context.new_uuid());
-  };
-  request.avoided_agents = service.avoided.at(context.now);
-  if (spec.app().daemon())
-    request.only_agents = service.vacant_agents();
-  if (is_framework(spec.app()))
-    request.occupied_agents.emplace();
-  for (const auto& [id, one] : service.instances) {
-    // If this agent is offered it has returned, and an update is on the way.
-    if (one.is_unreachable() && one.may_serve())
-      request.ignored_agents.insert(one.record.agent_id());
-    // An agent that has not even ended the last scheduler may be cut off.
-    if (request.occupied_agents)
-      request.occupied_agents->insert(one.record.agent_id());
-  }
-  return request;
+/// Marks the key of an old version; an id begins with '/'.
+constexpr char old_mark = '-';
+
+std::string key_text(const demand_key& key) {
+  return key.is_old ? old_mark + key.service : key.service;
 }
 
 } // namespace
@@ -66,7 +45,8 @@ kit::placement_request request_for(const Spec& spec, service_context& context,
 bool launch_queue::unready(const demand_key& key) {
   urgent_.erase(key);
   auto was = ready_.extract(key);
-  if (!was.empty() && --ready_roles_.at(was.mapped()) == 0)
+  if (!was.empty() && !was.mapped().empty()
+      && --ready_roles_.at(was.mapped()) == 0)
     ready_roles_.erase(was.mapped());
   return !was.empty();
 }
@@ -86,6 +66,7 @@ void launch_queue::set_demand(const demand_key& key,
   auto was_ready = unready(key);
   if (count == 0) {
     demands_.erase(key);
+    stated_.withdraw(key_text(key));
     return;
   }
   const auto* spec = version->spec;
@@ -102,9 +83,14 @@ void launch_queue::set_demand(const demand_key& key,
     demand.since = context_.now;
     was_ready = false;
   }
+  if (delayed || !was_ready)
+    stated_.withdraw(key_text(key));
   if (!delayed) {
-    ready_.emplace(key, demand.role);
-    ++ready_roles_[demand.role];
+    stated_.want(key_text(key), class_of(*spec));
+    auto offered_role = class_of(*spec).needs_demand() ? "" : demand.role;
+    ready_.emplace(key, offered_role);
+    if (!offered_role.empty())
+      ++ready_roles_[offered_role];
     if (is_urgent || spec->app().daemon())
       urgent_.insert(key);
   }
@@ -130,6 +116,10 @@ launch_queue::make_contender(const demand_key& key,
   request.role = demand.role;
   request.count = demand.count;
   request.next_offer = next_offer_++;
+  request.demand = stated_.name_of(key_text(key));
+  request.new_id = [this, &service] {
+    return make_instance_id(service.id, context_.new_uuid());
+  };
   if (request.only_agents)
     std::erase_if(*request.only_agents, is_foreign);
   contender who{service,
@@ -153,10 +143,51 @@ launch_queue::make_contender(const demand_key& key,
   return who;
 }
 
+v1::Demand launch_queue::describe(const std::string& key) {
+  const std::vector<kit::open_offer> none;
+  auto is_old = key.front() == old_mark;
+  auto who = make_contender({key.substr(is_old ? 1 : 0), is_old}, none);
+  auto request = who.planner.request();
+  // An instance that returns to its reservation needs no new room.
+  if (is_resident(who.spec.app()))
+    request.count = std::min(request.count, who.room);
+  else if (who.spec.app().numbered())
+    request.count = std::min(request.count, who.numbers.size());
+  return kit::demand_of(request, who.service.id);
+}
+
+std::string launch_queue::explain(const demand_key& key) const {
+  return stated_.explain(key_text(key));
+}
+
+bool launch_queue::take_turn(placement_round& round, contender& who) {
+  const demand_key key{who.service.id, who.is_old};
+  if (!round.place_one(who)) {
+    if (who.is_deferred) {
+      revives_.emplace(who.demand.survey.deadline(), who.demand.role);
+      stated_.postpone(key_text(key), who.demand.survey.deadline());
+    }
+    return false;
+  }
+  if (who.demand.count == 0) {
+    unready(key);
+    stated_.withdraw(key_text(key));
+    return false;
+  }
+  stated_.postpone(key_text(key), context_.now);
+  // An agent that was too crowded may be the right one now.
+  if (who.planner.has_surveyed() || !who.spec.app().constraints().empty())
+    roles_.revive(who.demand.role);
+  return true;
+}
+
 void launch_queue::take_offers(const v1::scheduler::Event::Offers& offers) {
   placement_round round{context_, offers};
   for (size_t i = 0; i < round.offers.size(); ++i) {
     auto& open = round.offers[i];
+    // It has only the room of a demand, and says nothing about reservations.
+    if (open.offer->has_demand())
+      continue;
     roles_.offered(open.offer->allocation_info().role());
     reservations_.drop_partial(*open.offer, round.own[i]);
     open.add_operations(reservations_.take_releases(*open.offer, round.own[i]));
@@ -164,24 +195,9 @@ void launch_queue::take_offers(const v1::scheduler::Event::Offers& offers) {
       reservations_.take_restores(*open.offer, round.own[i], open.balance));
   }
   std::list<contender> again;
-  auto take_turn = [&](contender& who) {
-    if (!round.place_one(who)) {
-      if (who.is_deferred)
-        revives_.emplace(who.demand.survey.deadline(), who.demand.role);
-      return false;
-    }
-    // An agent that was too crowded may be the right one now.
-    if (who.demand.count > 0
-        && (who.planner.has_surveyed()
-            || !who.spec.app().constraints().empty()))
-      roles_.revive(who.demand.role);
-    if (who.demand.count == 0)
-      unready({who.service.id, who.is_old});
-    return who.demand.count > 0;
-  };
   for (const auto& key : std::set{urgent_}) {
     auto who = make_contender(key, round.offers);
-    while (!round.is_full() && take_turn(who))
+    while (!round.is_full() && take_turn(round, who))
       continue;
   }
   for (auto turns = ready_.size(); turns > 0 && !round.is_full(); --turns) {
@@ -189,18 +205,27 @@ void launch_queue::take_offers(const v1::scheduler::Event::Offers& offers) {
     last_served_ = (next != ready_.end() ? next : ready_.begin())->first;
     if (urgent_.contains(last_served_))
       continue;
-    if (auto who = make_contender(last_served_, round.offers); take_turn(who))
+    if (auto who = make_contender(last_served_, round.offers);
+        take_turn(round, who))
       again.push_back(std::move(who));
   }
   while (!again.empty() && !round.is_full())
     again.remove_if([&](contender& who) {
-      return !round.is_full() && !take_turn(who);
+      return !round.is_full() && !take_turn(round, who);
     });
-  kit::answer_offers(round.offers, round.is_full(), context_.commits, calls_);
+  kit::answer_offers(round.offers, round.is_full(), context_.commits, stated_,
+                     calls_);
 }
 
 void launch_queue::resubscribed() {
   roles_.resubscribed();
+}
+
+std::optional<timestamp> launch_queue::next_deadline() const {
+  auto next = stated_.next_deadline();
+  if (revives_.empty())
+    return next;
+  return std::min(revives_.begin()->first, next.value_or(INT64_MAX));
 }
 
 std::vector<v1::scheduler::Call> launch_queue::take_calls() {
@@ -223,6 +248,10 @@ std::vector<v1::scheduler::Call> launch_queue::take_calls() {
   for (size_t i = 0; i < std::min(schedulers.size(), scheduler_roles); ++i)
     wanted.insert(schedulers[(first + i) % schedulers.size()]);
   kit::add_role_calls(roles_.take_calls(std::move(all), wanted), calls_);
+  // The master drops the demands of a role that the framework leaves.
+  if (std::ranges::any_of(calls_, &v1::scheduler::Call::has_update_framework))
+    stated_.refresh();
+  stated_.flush();
   return std::exchange(calls_, {});
 }
 

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/frameworks/kit/placement/demand_table.hpp"
 #include "actors/frameworks/kit/placement/open_offer.hpp"
 #include "actors/frameworks/kit/placement/role_subscription.hpp"
 #include "actors/frameworks/service/placement/launch_demand.hpp"
@@ -12,6 +13,7 @@
 namespace agora::service {
 
 struct contender;
+class placement_round;
 
 /// Places waiting instances on offers, and asks for offers only while some
 /// wait. Services take turns, and each spreads over the agents on offer.
@@ -36,10 +38,14 @@ public:
   /// The master may have forgotten or ignored what was asked for.
   void resubscribed();
 
-  /// When take_calls() asks again for offers that were deferred.
-  std::optional<timestamp> next_deadline() const {
-    return revives_.empty() ? std::nullopt
-                            : std::optional{revives_.begin()->first};
+  /// When take_calls() asks again for deferred offers, or states a demand.
+  std::optional<timestamp> next_deadline() const;
+
+  /// What the master does for these instances; empty if nothing is known.
+  std::string explain(const demand_key& key) const;
+
+  kit::demand_table& stated() {
+    return stated_;
   }
 
   const std::map<demand_key, launch_demand>& demands() const {
@@ -53,11 +59,15 @@ private:
   bool unready(const demand_key& key);
   contender make_contender(const demand_key& key,
                            const std::vector<kit::open_offer>& offers);
+  v1::Demand describe(const std::string& key);
+  /// @returns whether it wants another turn.
+  bool take_turn(placement_round& round, contender& who);
 
   service_context& context_;
   reservation_handler& reservations_;
   std::map<demand_key, launch_demand> demands_;
-  /// The demands that are not delayed, each with its role.
+  /// The demands that are not delayed, each with the role in which it wants
+  /// ordinary offers, if it does.
   std::map<demand_key, std::string> ready_;
   /// Those that are served first: daemons, which cannot go elsewhere, and the
   /// more promising of a service's two versions.
@@ -70,6 +80,8 @@ private:
   demand_key last_served_;
   size_t next_offer_ = 0;
   kit::role_subscription roles_{context_.table.scope.role};
+  kit::demand_table stated_{context_.commits, context_.now,
+                            std::bind_front(&launch_queue::describe, this)};
   std::vector<v1::scheduler::Call> calls_;
 };
 

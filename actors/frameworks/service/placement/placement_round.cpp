@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/definition/task_network.hpp"
 #include "actors/frameworks/kit/placement/offer_answers.hpp"
+#include "actors/frameworks/kit/placement/task_template.hpp"
 #include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/configuration/instance_files.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
@@ -77,6 +78,13 @@ std::vector<uint32_t> kept_host_ports(const App& app,
     if (i >= app.port_definitions_size() || takes_host_port(app, i))
       kept.push_back(record.ports(i));
   return kept;
+}
+
+/// Makes a preemption wait until the balancers have drained the instance.
+void ask_for_drain(v1::Offer::Operation& launch, timestamp timeout) {
+  for (auto& task : kit::tasks_of(launch))
+    task.mutable_preemptible()->mutable_drain()->set_nanoseconds(timeout
+                                                                 * 1'000'000);
 }
 
 } // namespace
@@ -179,6 +187,8 @@ void placement_round::launch_resident(
   place.clear_resources();
   place.clear_executor_ids();
   place.clear_freed_ports();
+  place.clear_demand();
+  place.clear_demand_tasks();
   if (place.has_features())
     place.mutable_features()->clear_missing();
   *(operations.empty() ? record.mutable_resources() : record.mutable_planned())
@@ -233,6 +243,8 @@ placement_round::make_launch(contender& who, const kit::placement& placed,
   variables.merge(catalog_variables(table.scope, who.addresses));
   auto operation = build_launch(who.spec, placed.id, placed.given.amount,
                                 record, std::move(variables));
+  if (who.spec.app().preemptible() && !record.ports().empty())
+    ask_for_drain(operation, context_.drain_timeout);
   add_recovery_data(operation, table, who.spec, record);
   add_files(operation, table.scope, who.spec, record, who.addresses);
   return operation;

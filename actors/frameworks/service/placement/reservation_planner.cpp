@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/placement/reservation_planner.hpp"
 
+#include "actors/frameworks/kit/placement/task_template.hpp"
 #include "actors/frameworks/service/model/container_command.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
 #include "actors/frameworks/service/placement/spec_needs.hpp"
@@ -164,11 +165,7 @@ plan_volume_restore(const Spec& spec, const v1::Offer& offer,
 }
 
 void require_volume_data(v1::Offer::Operation& launch) {
-  auto& tasks
-    = launch.has_launch()
-        ? *launch.mutable_launch()->mutable_task_infos()
-        : *launch.mutable_launch_group()->mutable_task_group()->mutable_tasks();
-  for (auto& task : tasks)
+  for (auto& task : kit::tasks_of(launch))
     container_command(task).set_needs_volume_data(true);
 }
 

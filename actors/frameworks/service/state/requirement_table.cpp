@@ -55,6 +55,10 @@ bool uses_scheduler_parameters(const Spec& spec) {
                               is_for_agent);
 }
 
+bool uses_preemption(const Spec& spec) {
+  return spec.app().preemptible();
+}
+
 /// Older schedulers would launch it.
 bool is_inferred_spec(const Spec& spec) {
   return spec.inferred();
@@ -96,6 +100,7 @@ constexpr auto scheduler_features = std::to_array<scheduler_feature>({
    is_inferred_spec},
   {"requires/canary", uses_canary},
   {"requires/autoscale", uses_autoscale},
+  {"requires/preemption", uses_preemption},
 });
 
 /// Field 6 with one stray byte. It is an empty ClaimRecord, but no valid

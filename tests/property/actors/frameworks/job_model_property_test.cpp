@@ -73,6 +73,7 @@ std::string random_job_keys(std::mt19937& random) {
   const std::vector<std::vector<std::string>> alternatives{
     {"cmd: 'false'", "cmd: '', args: ['1.10', '']",
      "executor: own, executorResources: {}, disk: 1"},
+    {"preemptible: true, priority: -7", "preemptible: false, priority: 0"},
     {bridge, named, bridge + default_port, named + default_port,
      named + ", container: {portMappings: [{hostPort: 0}]}",
      "portDefinitions: [{name: default}]", "portDefinitions: [{}]",

@@ -26,6 +26,7 @@ agora_test(actors_service_test
           service/networks_test.cpp
           service/serving_test.cpp service/tenants_test.cpp
           service/requirements_test.cpp service/traffic_test.cpp
+          service/preemption_test.cpp
   DEPENDS agora::actors_discovery_decisions
           agora::tools_agora_site agora::tools_agora_views
           agora::actors_frameworks_service_api)
@@ -35,6 +36,7 @@ target_compile_definitions(actors_service_test PRIVATE
 agora_test(actors_job_core_test
   SOURCES job/attempts_test.cpp job/planned_times_test.cpp job/planners_test.cpp
           job/stored_state_test.cpp job/workflows_test.cpp
+          job/demands_test.cpp job/gangs_test.cpp kit/demand_table_test.cpp
   DEPENDS agora::actors_frameworks_job_core agora::runtime_yaml)
 target_compile_definitions(actors_job_core_test PRIVATE
   AGORA_JOB_FIXTURES="${PROJECT_SOURCE_DIR}/tests/compatibility/jobs")

@@ -3,6 +3,7 @@
 #include "actors/frameworks/durable/durable_api.hpp"
 #include "actors/frameworks/durable/durable_machine.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
+#include "tests/support/stated_demands.hpp"
 
 #include <gtest/gtest.h>
 
@@ -55,6 +56,7 @@ public:
         else
           stored.erase(key);
       for (const auto& call : commit->calls) {
+        sent.push_back(call);
         kills += call.has_kill() ? 1 : 0;
         for (const auto& operation : call.accept().operations())
           launched.push_back(operation.launch().task_infos(0));
@@ -121,8 +123,25 @@ public:
   kit::timestamp now = 0;
   std::map<std::string, std::string> stored;
   std::vector<v1::TaskInfo> launched;
+  std::vector<v1::scheduler::Call> sent;
   int kills = 0;
 };
+
+TEST_F(DurableMachineTest, APreemptibleTaskRunsOnTheRoomOfItsDemand) {
+  EXPECT_EQ(launch({.name = "a", .command = "x", .priority = 3}), 400);
+  launch({.name = "a", .command = "x", .preemptible = true, .priority = 3});
+  launch({.name = "b", .command = "x", .cpus = 5});
+  take_over();
+  machine->handle(demands_event());
+  EXPECT_EQ(offer(), 0U);
+  machine->handle(room_for(stated_demands(sent).at("a"), {8}));
+  pass(1s);
+  ASSERT_EQ(launched.size(), 1U);
+  EXPECT_EQ(launched[0].preemptible().priority(), 3);
+  EXPECT_FALSE(stated_demands(sent).at("b").preemptible());
+  kill("b");
+  EXPECT_TRUE(stated_demands(sent).empty());
+}
 
 TEST_F(DurableMachineTest, RepeatsADroppedLaunchAndReportsOneEnd) {
   launch({"a", "true"});

@@ -7,6 +7,7 @@
 #include "actors/frameworks/job/state/run_id.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 #include "tests/support/job_definitions.hpp"
+#include "tests/support/stated_demands.hpp"
 
 namespace agora::jobs {
 
@@ -32,6 +33,8 @@ protected:
     machine->set_time(now += downtime);
     Event::Subscribed subscribed;
     subscribed.set_generation(generation);
+    subscribed.set_takes_demands(true);
+    take(Call::SET_DEMANDS);
     machine->subscribed(subscribed);
     for (const auto& [key, value] : stored)
       EXPECT_FALSE(machine->load(key, value)) << key;
@@ -118,6 +121,24 @@ protected:
     one.mutable_allocation_info()->set_role("*");
     *one.add_resources() = calls::scalar("cpus", cpus);
     *one.add_resources() = calls::scalar("mem", 1e6);
+    return launches_on(event);
+  }
+
+  v1::Demand demand(const std::string& job) const {
+    return stated_demands(sent).at(job);
+  }
+
+  /// Offers room for a job's demand; see room_for().
+  task_ids grant(const std::string& job, const std::vector<int>& cpus) {
+    return launches_on(room_for(demand(job), cpus));
+  }
+
+  void preempt(const std::string& task) {
+    report(task, v1::TASK_KILLED, TaskStatus::REASON_CONTAINER_PREEMPTED,
+           "preempted for /web");
+  }
+
+  task_ids launches_on(const Event& event) {
     handle(event);
     task_ids ids;
     for (const auto& call : take(Call::ACCEPT))

@@ -65,6 +65,15 @@ TEST_F(PlacementPlannerTest, OnlyAnAppliedPlanTakesResources) {
   EXPECT_EQ(place(4), "a");
 }
 
+TEST_F(PlacementPlannerTest, PackingFillsTheFullestAgentAndSparesGpus) {
+  add_offer("a", "cpus:8");
+  add_offer("b", "cpus:1;gpus:1");
+  add_offer("c", "cpus:2");
+  add_offer("d", "cpus:4");
+  request.is_packed = true;
+  EXPECT_EQ(place(5), "ccddd");
+}
+
 TEST_F(PlacementPlannerTest, RefusalsCountThePlansOwnPlacements) {
   add_offer("a", "cpus:3;mem:3;disk:3;gpus:3;ports:[1-3]");
   const std::vector<std::pair<task_needs, shortage>> rows{

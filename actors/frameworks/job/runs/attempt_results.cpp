@@ -1,0 +1,110 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/job/runs/attempt_results.hpp"
+
+#include "actors/frameworks/job/planning/gang_planner.hpp"
+#include "actors/frameworks/job/runs/run_lifecycle.hpp"
+
+namespace agora::jobs {
+
+namespace {
+
+void count_outcome(Attempt& attempt, attempt_outcome outcome,
+                   job_counters& counters) {
+  if (outcome == attempt_outcome::failed
+      || outcome == attempt_outcome::timed_out) {
+    attempt.set_failures(attempt.failures() + 1);
+    ++counters.failed_attempts;
+  } else if (outcome == attempt_outcome::preempted) {
+    ++counters.preempted_attempts;
+  } else {
+    attempt.set_losses(attempt.losses() + 1);
+    ++counters.lost_attempts;
+  }
+}
+
+std::string describe_failure(const Attempt& attempt, Run::Cause cause) {
+  auto detail = attempt.has_message() ? attempt.message()
+                                      : v1::TaskState_Name(attempt.state());
+  switch (cause) {
+    case Run::RESTORED:
+      return reason_of(cause);
+    case Run::LOST:
+      return (attempt.losses() > attempt_losses_limit
+                ? "its task was lost too often: "
+                : "its task was lost, and the job runs at most once: ")
+             + detail;
+    default:
+      return detail;
+  }
+}
+
+/// Writes a plan into the attempt and its run, which the caller saves.
+/// @returns whether the index has ended.
+bool note_plan(job_context& context, Run& record, Attempt& attempt,
+               attempt_outcome outcome, const attempt_plan& plan) {
+  auto has_failed = plan.failure != Run::NONE;
+  if ((has_failed || plan.retry_at) && !record.stopping())
+    count_outcome(attempt, outcome, context.counters);
+  if (has_failed && !record.stopping()) {
+    record.set_cause(plan.failure);
+    record.set_reason(describe_failure(attempt, plan.failure));
+  }
+  if (plan.retry_at)
+    attempt.set_retry_at(*plan.retry_at);
+  return has_failed || outcome == attempt_outcome::succeeded;
+}
+
+void close_gang(job_context& context, active_run& run, Attempt culprit) {
+  auto& record = run.record;
+  if (record.has_reason() && !record.stopping()
+      && record.cause() != Run::RESTORED)
+    record.set_reason("rank " + std::to_string(culprit.index()) + ": "
+                      + record.reason());
+  for (const auto& [rank, member] : std::map{run.attempts})
+    if (rank != culprit.index())
+      close_index(context, run, member);
+  // The last one gives the run its exit code.
+  close_index(context, run, std::move(culprit));
+}
+
+void retry_gang(job_context& context, active_run& run, const Attempt& culprit) {
+  for (auto& [rank, member] : std::map{run.attempts}) {
+    member.set_failures(culprit.failures());
+    member.set_losses(culprit.losses());
+    member.set_retry_at(culprit.retry_at());
+    kill_attempt(context, member);
+    context.runs.put_attempt(run, std::move(member));
+  }
+}
+
+} // namespace
+
+void conclude_attempt(job_context& context, const Job& job, active_run& run,
+                      Attempt attempt, attempt_outcome outcome) {
+  auto plan = plan_attempt(job, run.record, attempt, outcome, context.now);
+  if (note_plan(context, run.record, attempt, outcome, plan))
+    close_index(context, run, std::move(attempt));
+  else
+    context.runs.put_attempt(run, std::move(attempt));
+}
+
+void conclude_gang(job_context& context, const Job& job, active_run& run) {
+  auto verdict = judge_gang(run.attempts);
+  if (!verdict)
+    return;
+  auto outcome = verdict->outcome;
+  // After a restore, nobody knows what has become of the missing ranks.
+  if (run.attempts.size() < run.record.count())
+    outcome = attempt_outcome::forgotten;
+  auto culprit = run.attempts.at(verdict->rank);
+  auto plan = plan_attempt(job, run.record, culprit, outcome, context.now);
+  context.commits.atomically([&] {
+    if (note_plan(context, run.record, culprit, outcome, plan))
+      close_gang(context, run, culprit);
+    else if (plan.retry_at)
+      retry_gang(context, run, culprit);
+  });
+}
+
+} // namespace agora::jobs

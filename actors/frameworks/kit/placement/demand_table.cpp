@@ -1,0 +1,197 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/kit/placement/demand_table.hpp"
+
+#include "actors/scheduler/scheduler_calls.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+namespace agora::kit {
+
+namespace {
+
+using v1::DemandStatus;
+
+constexpr timestamp rotation_interval = 500;
+/// The pause after a refusal grows from 100 ms to 6.4 s.
+constexpr timestamp first_refusal_pause = 100;
+constexpr uint32_t refusal_doublings = 6;
+
+const char* phrase_of(DemandStatus::State state) {
+  switch (state) {
+    case DemandStatus::NEVER_FITS:
+      return "it would not fit even an empty cluster";
+    case DemandStatus::HOLDING:
+      return "the master is collecting room for it";
+    case DemandStatus::PREEMPTING:
+      return "tasks are being preempted for it";
+    case DemandStatus::OFFERED:
+      return "its room is on offer";
+    case DemandStatus::REFUSED:
+      return "the master refuses its demand";
+    default:
+      return "the master has no room for it yet";
+  }
+}
+
+} // namespace
+
+void demand_table::subscribed(const v1::scheduler::Event::Subscribed& what) {
+  is_supported_ = what.takes_demands();
+  refresh();
+}
+
+void demand_table::take_statuses(const v1::scheduler::Event::Demands& news) {
+  is_supported_ = true;
+  for (const auto& reported : news.statuses()) {
+    const auto& name = reported.name();
+    uint64_t number = 0;
+    std::from_chars(name.data(), name.data() + name.size(), number);
+    auto found = stated_.find(number);
+    if (found == stated_.end())
+      continue;
+    auto& one = *found->second;
+    one.status = reported;
+    // A policy may change, and a new role takes a moment to become valid.
+    if (reported.state() == DemandStatus::REFUSED)
+      delay(one, now_
+                   + (first_refusal_pause
+                      << std::min(one.refusals++, refusal_doublings)));
+  }
+}
+
+void demand_table::want(const std::string& key, task_class kind) {
+  auto& one = entries_[key];
+  if (one.number == 0) {
+    one = {key, ++last_number_, kind};
+    delay(one, now_ + (kind.needs_demand() ? 0 : demand_delay));
+  } else if (stated_.contains(one.number)) {
+    changed_.insert(one.number);
+  }
+}
+
+void demand_table::refresh() {
+  for (const auto& [number, one] : stated_)
+    changed_.insert(number);
+}
+
+void demand_table::postpone(const std::string& key, timestamp from) {
+  auto found = entries_.find(key);
+  if (found == entries_.end())
+    return;
+  if (auto& one = found->second; stated_.contains(one.number))
+    changed_.insert(one.number);
+  else if (!one.kind.needs_demand())
+    delay(one, from + demand_delay);
+}
+
+void demand_table::withdraw(const std::string& key) {
+  if (auto gone = entries_.extract(key))
+    unlist(gone.mapped());
+}
+
+void demand_table::delay(entry& one, timestamp until) {
+  unlist(one);
+  one.due = until;
+  delayed_[{until, one.number}] = &one;
+}
+
+void demand_table::unlist(entry& one) {
+  delayed_.erase({one.due, one.number});
+  queued_.erase(one.position());
+  changed_.erase(one.number);
+  if (stated_.erase(one.number) > 0)
+    withdrawn_.insert(one.number);
+}
+
+/// Demands that get nothing must not keep the others from the master. The
+/// older half stays, because a demand's age protects it from starvation.
+void demand_table::rotate() {
+  std::vector<entry*> idle;
+  size_t rank = 0;
+  for (const auto& [number, one] : stated_) {
+    auto is_young = ++rank > stated_demands_limit / 2;
+    if (one->status.state() == DemandStatus::NEVER_FITS
+        || (is_young && one->status.state() == DemandStatus::WAITING))
+      idle.push_back(one);
+  }
+  idle.resize(std::min(idle.size(), queued_.size()));
+  for (auto* one : idle)
+    unlist(*one);
+  fill_slots();
+  for (auto* one : idle) {
+    ++one->turns;
+    queued_[one->position()] = one;
+  }
+}
+
+void demand_table::fill_slots() {
+  while (!queued_.empty() && stated_.size() < stated_demands_limit) {
+    auto* one = queued_.extract(queued_.begin()).mapped();
+    stated_[one->number] = one;
+    changed_.insert(one->number);
+  }
+}
+
+void demand_table::flush() {
+  if (!is_supported_)
+    return;
+  // After a step back of the clock, the deadlines would lie far ahead.
+  auto horizon = now_ < std::exchange(flushed_at_, now_) ? INT64_MAX : now_;
+  while (!delayed_.empty() && delayed_.begin()->second->due <= horizon) {
+    auto* one = delayed_.extract(delayed_.begin()).mapped();
+    queued_[one->position()] = one;
+  }
+  fill_slots();
+  if (!queued_.empty() && rotate_at_ <= horizon) {
+    rotate_at_ = now_ + rotation_interval;
+    rotate();
+  }
+  std::vector<v1::Demand> changes;
+  for (auto number : std::exchange(withdrawn_, {})) {
+    changes.emplace_back().set_name(std::to_string(number));
+    changes.back().set_count(0);
+  }
+  for (auto number : std::exchange(changed_, {})) {
+    auto& one = *stated_.at(number);
+    changes.emplace_back(describe_(one.key)).set_name(std::to_string(number));
+    // The master sends no status for it, and it must still yield its slot.
+    if (changes.back().count() == 0) {
+      one.status.Clear();
+      one.status.set_state(DemandStatus::WAITING);
+    }
+  }
+  if (!changes.empty())
+    commits_.call(calls::set_demands(std::move(changes)));
+}
+
+std::optional<timestamp> demand_table::next_deadline() const {
+  auto next
+    = std::min(delayed_.empty() ? INT64_MAX : delayed_.begin()->second->due,
+               queued_.empty() ? INT64_MAX : rotate_at_);
+  return is_supported_ && next != INT64_MAX ? std::optional{next}
+                                            : std::nullopt;
+}
+
+std::string demand_table::name_of(const std::string& key) const {
+  auto found = entries_.find(key);
+  return found != entries_.end() ? std::to_string(found->second.number) : "";
+}
+
+std::string demand_table::explain(const std::string& key) const {
+  auto found = entries_.find(key);
+  if (found == entries_.end())
+    return {};
+  const auto& one = found->second;
+  if (!is_supported_ && one.kind.needs_demand())
+    return "gangs and preemptible tasks need cluster version 15";
+  if (!one.status.has_name())
+    return {};
+  const auto& detail = one.status.message();
+  return phrase_of(one.status.state())
+         + (detail.empty() ? "" : " (" + detail + ")");
+}
+
+} // namespace agora::kit
