@@ -36,6 +36,7 @@ void choose_rules(Job& job, simulation::random_source& random) {
   job.set_overlap(static_cast<Job::Overlap>(random.below(3)));
   job.set_retries(random.below(3));
   job.set_at_most_once(job.at_most_once() || random.chance(0.2));
+  job.mutable_task()->set_preemptible(random.chance(0.3));
   if (random.chance(0.3))
     job.set_timeout_seconds(3'600);
   if (job.has_schedule() && random.chance(0.5))
@@ -73,6 +74,8 @@ job_catalog make_catalog(timeline& time) {
   add("id: /backup, schedule: {cron: '0 4 * * sun'}",
       every(7 * day, 2 * day + 4 * hour));
   add("id: /report, after: [/pay, /backup]");
+  add("id: /train, gang: 5, schedule: {repeat: 'R/2027-01-01T05:00:00Z/P3D'}",
+      every(3 * day, 5 * hour));
   return catalog;
 }
 

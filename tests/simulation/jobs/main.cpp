@@ -26,6 +26,8 @@ public:
                     std::bind_front(&simulated_year::inject_fault, this));
     };
     cluster_.on_start = [this](size_t agent) {
+      if (strikes(0.05))
+        cluster_.preempt_tasks(agent);
       if (strikes(0.01))
         cut_agent(agent, time_.random_duration(hour));
     };

@@ -49,11 +49,12 @@ void model_cluster::exchange_messages(task& one) {
     return start_process(one);
   if (std::exchange(one.is_kill_requested, false))
     later(time_.random_duration(30 * second), one, [this](task& killed) {
-      end_process(killed, v1::TASK_KILLED, no_reason);
+      end_process(killed, v1::TASK_KILLED, killed.kill_reason);
     });
   if (one.updates.empty())
     return;
   one.known = one.updates.front();
+  break_gang(one);
   tell(one.known);
   if (calls::is_terminal(one.known.state()))
     plan_offers(1);
@@ -96,6 +97,31 @@ void model_cluster::report(task& one, TaskStatus update) {
   update.set_uuid(time_.random.bytes(16));
   one.updates.push_back(std::move(update));
   exchange_messages(one);
+}
+
+void model_cluster::kill_for(task& one, TaskStatus::Reason reason) {
+  if (one.kill_reason != no_reason)
+    return;
+  one.kill_reason = reason;
+  one.is_kill_requested = true;
+  later(1, one, std::bind_front(&model_cluster::exchange_messages, this));
+}
+
+void model_cluster::break_gang(const task& one) {
+  if (one.gang.empty() || one.known.state() == v1::TASK_RUNNING
+      || one.known.state() == v1::TASK_FINISHED)
+    return;
+  for (auto& [id, peer] : tasks_)
+    if (peer.gang == one.gang)
+      kill_for(peer, TaskStatus::REASON_GANG_BROKEN);
+}
+
+void model_cluster::preempt_tasks(size_t agent_number) {
+  for (auto* one : unended_tasks_on(machines_[agent_number]))
+    if (one->is_preemptible) {
+      time_.note("preemptions", one->id);
+      kill_for(*one, TaskStatus::REASON_CONTAINER_PREEMPTED);
+    }
 }
 
 void model_cluster::drain_agent(size_t number) {
@@ -144,6 +170,7 @@ void model_cluster::declare(task& one, v1::TaskState state,
                             TaskStatus::Reason reason) {
   checker_.lost(one.id);
   one.known = status_of(one, state, reason);
+  break_gang(one);
   tell(one.known);
   if (calls::is_terminal(state))
     retire(one);

@@ -30,6 +30,7 @@ public:
   /// unreachable after 75 s.
   void cut_agent(size_t number, int64_t duration, outcome then);
   void drain_agent(size_t number);
+  void preempt_tasks(size_t agent_number);
 
   /// Every task has ended, and its end is acknowledged.
   void check_settled() const;
@@ -49,6 +50,7 @@ private:
   struct agent {
     contact state = contact::attached;
     std::string offer;
+    std::string offered_demand;
     int offered_cpus = 0;
     /// No more than these are offered again until that time.
     int refused_cpus = 0;
@@ -63,6 +65,10 @@ private:
     int64_t timeout = 0;
     phase at = phase::sent;
     bool is_kill_requested = false;
+    v1::TaskStatus::Reason kill_reason = {};
+    bool is_preemptible = false;
+    /// The id of its gang's first task.
+    std::string gang = {};
     /// What the master knows.
     v1::TaskStatus known = {};
     /// The agent's unacknowledged updates.
@@ -73,6 +79,13 @@ private:
   void subscribe();
   void plan_offers(int64_t delay);
   void send_offers();
+  int offerable_cpus(const std::string& agent_id);
+  void add_offer(v1::scheduler::Event& event, const std::string& agent_id,
+                 int cpus, const std::string& demand);
+  void serve_demand(const v1::Demand& demand, v1::scheduler::Event& event);
+  void launch(const v1::TaskInfo& info, const std::string& gang, bool is_valid);
+  void break_gang(const task& one);
+  void kill_for(task& one, v1::TaskStatus::Reason reason);
   bool take_offer(const v1::OfferID& id, const v1::Filters& filters, int used);
   void accept(const v1::scheduler::Call::Accept& call);
   void acknowledge(const v1::scheduler::Call::Acknowledge& call);
@@ -108,6 +121,7 @@ private:
   std::vector<std::string> machines_;
   std::map<std::string, agent> agents_;
   std::map<std::string, task> tasks_;
+  std::map<std::string, v1::Demand> demands_;
   std::map<std::string, v1::TaskStatus> retired_;
   /// Unanswered reconciliations: the agent's id by the task's.
   std::map<std::string, std::string> questions_;

@@ -27,6 +27,11 @@ v1::Offer model_offer(const std::string& id, const std::string& agent_id,
     part.set_type(v1::Value::SCALAR);
     part.mutable_scalar()->set_value(amount);
   }
+  auto& ports = *offer.add_resources();
+  ports.set_name("ports");
+  ports.set_type(v1::Value::RANGES);
+  ports.mutable_ranges()->add_range()->set_begin(1);
+  ports.mutable_ranges()->mutable_range(0)->set_end(cpus);
   return offer;
 }
 
@@ -42,6 +47,7 @@ void model_cluster::connect(listener scheduler) {
   scheduler_ = std::move(scheduler);
   is_subscribed_ = false;
   questions_.clear();
+  demands_.clear();
   for (const auto& id : machines_) {
     agents_[id].offer.clear();
     agents_[id].refused_until = 0;
@@ -65,6 +71,11 @@ void model_cluster::receive(const Call& call) {
       for (const auto& id : call.decline().offer_ids())
         take_offer(id, call.decline().filters(), 0);
       return;
+    case Call::SET_DEMANDS:
+      for (const auto& demand : call.set_demands().demands())
+        if (demands_.erase(demand.name()); demand.count() > 0)
+          demands_[demand.name()] = demand;
+      return plan_offers(1);
     case Call::ACCEPT:
       return accept(call.accept());
     case Call::ACKNOWLEDGE:
@@ -83,6 +94,7 @@ void model_cluster::subscribe() {
   Event event;
   event.set_type(Event::SUBSCRIBED);
   event.mutable_subscribed()->mutable_framework_id()->set_value("jobs");
+  event.mutable_subscribed()->set_takes_demands(true);
   scheduler_(event);
   for (auto& [id, one] : tasks_)
     later(time_.random_duration(second), one, [this](task& repeated) {
@@ -97,21 +109,56 @@ void model_cluster::plan_offers(int64_t delay) {
   });
 }
 
+int model_cluster::offerable_cpus(const std::string& agent_id) {
+  const auto& one = agents_[agent_id];
+  auto cpus
+    = cpus_per_agent - static_cast<int>(unended_tasks_on(agent_id).size());
+  auto is_refused = time_.now() < one.refused_until && cpus <= one.refused_cpus;
+  return one.state > contact::silent || !one.offer.empty() || is_refused ? 0
+                                                                         : cpus;
+}
+
+void model_cluster::add_offer(Event& event, const std::string& agent_id,
+                              int cpus, const std::string& demand) {
+  if (cpus <= 0)
+    return;
+  auto& one = agents_[agent_id];
+  one.offer = "offer-" + std::to_string(++last_id_);
+  one.offered_cpus = cpus;
+  one.offered_demand = demand;
+  auto& offer = *event.mutable_offers()->add_offers()
+    = model_offer(one.offer, agent_id, cpus);
+  if (!demand.empty())
+    offer.set_demand(demand);
+}
+
+/// It holds no room, and preempts only as a fault.
+void model_cluster::serve_demand(const v1::Demand& demand, Event& event) {
+  auto left = static_cast<int>(demand.count());
+  std::map<std::string, int> shares;
+  for (const auto& id : machines_) {
+    if (!agents_[id].offer.empty()
+        && agents_[id].offered_demand == demand.name())
+      return;
+    if (std::ranges::count(demand.excluded_agents(), id, &v1::AgentID::value)
+        == 0)
+      left -= shares[id] = std::min(left, offerable_cpus(id));
+  }
+  if (left == 0 || !demand.all_or_none())
+    for (const auto& [id, cpus] : shares)
+      add_offer(event, id, cpus, demand.name());
+}
+
 void model_cluster::send_offers() {
-  if (!is_subscribed_ || is_suppressed_)
+  if (!is_subscribed_)
     return;
   Event event;
   event.set_type(Event::OFFERS);
-  for (const auto& id : machines_) {
-    auto& one = agents_[id];
-    auto cpus = cpus_per_agent - static_cast<int>(unended_tasks_on(id).size());
-    if (one.state > contact::silent || !one.offer.empty()
-        || cpus <= (time_.now() < one.refused_until ? one.refused_cpus : 0))
-      continue;
-    one.offer = "offer-" + std::to_string(++last_id_);
-    one.offered_cpus = cpus;
-    *event.mutable_offers()->add_offers() = model_offer(one.offer, id, cpus);
-  }
+  for (const auto& [name, demand] : demands_)
+    serve_demand(demand, event);
+  if (!is_suppressed_)
+    for (const auto& id : machines_)
+      add_offer(event, id, offerable_cpus(id), "");
   if (event.has_offers())
     scheduler_(event);
 }
@@ -135,25 +182,35 @@ bool model_cluster::take_offer(const v1::OfferID& id,
 }
 
 void model_cluster::accept(const Call::Accept& call) {
-  auto is_valid
-    = take_offer(call.offer_ids(0), call.filters(), call.operations_size());
+  auto is_valid = true;
+  for (const auto& id : call.offer_ids())
+    is_valid &= take_offer(id, call.filters(), call.operations_size());
   for (const auto& operation : call.operations()) {
-    const auto& info = operation.launch().task_infos(0);
-    task one{info.task_id().value(), info.agent_id().value(),
-             info.max_completion_time().nanoseconds() / 1'000'000};
-    if (!is_valid) {
-      tell(status_of(one, v1::TASK_DROPPED, TaskStatus::REASON_INVALID_OFFERS));
-      continue;
-    }
-    one.known
-      = status_of(one, v1::TASK_STAGING, TaskStatus::REASON_RECONCILIATION);
-    tasks_[one.id] = one;
-    // An agent that is only slow must not have its task replaced.
-    auto longest = time_.random.chance(0.02) ? 20 * minute : second;
-    later(time_.random_duration(longest), one, [this](task& sent) {
-      exchange_messages(sent);
-    });
+    const auto& infos = operation.launch().task_infos();
+    for (const auto& info : infos)
+      launch(info, call.gang() ? infos[0].task_id().value() : "", is_valid);
   }
+}
+
+void model_cluster::launch(const v1::TaskInfo& info, const std::string& gang,
+                           bool is_valid) {
+  task one{info.task_id().value(), info.agent_id().value(),
+           info.max_completion_time().nanoseconds() / 1'000'000};
+  if (!is_valid)
+    return tell(
+      status_of(one, v1::TASK_DROPPED, TaskStatus::REASON_INVALID_OFFERS));
+  one.is_preemptible = info.has_preemptible();
+  one.gang = gang;
+  one.known
+    = status_of(one, v1::TASK_STAGING, TaskStatus::REASON_RECONCILIATION);
+  tasks_[one.id] = one;
+  time_.require(std::ssize(unended_tasks_on(one.agent_id)) <= cpus_per_agent,
+                one.agent_id, "is overdrawn");
+  // An agent that is only slow must not have its task replaced.
+  auto longest = time_.random.chance(0.02) ? 20 * minute : second;
+  later(time_.random_duration(longest), one, [this](task& sent) {
+    exchange_messages(sent);
+  });
 }
 
 void model_cluster::acknowledge(const Call::Acknowledge& call) {
@@ -257,7 +314,8 @@ void model_cluster::retire(const task& one) {
 void model_cluster::check_settled() const {
   for (const auto& [id, one] : tasks_)
     time_.require(false, id, "has no acknowledged end");
-  time_.require(is_suppressed_, "the idle scheduler", "asks for offers");
+  time_.require(is_suppressed_ && demands_.empty(), "the idle scheduler",
+                "asks for offers");
 }
 
 } // namespace agora::jobs::simulated

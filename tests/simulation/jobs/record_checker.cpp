@@ -235,6 +235,8 @@ void record_checker::called(const v1::scheduler::Call& call) {
   for (const auto& operation : call.accept().operations())
     for (const auto& task : operation.launch().task_infos())
       check_launch(task);
+  if (call.accept().gang())
+    tasks_.launched_gang(call.accept().operations(0).launch());
 }
 
 void record_checker::check_launch(const v1::TaskInfo& task) {

@@ -3,6 +3,7 @@
 #include "tests/simulation/jobs/task_checker.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace agora::jobs::simulated {
 
@@ -14,10 +15,53 @@ void task_checker::launched(const std::string& task, const Run& run,
                 "is launched twice");
 }
 
+void task_checker::launched_gang(const v1::Offer::Operation::Launch& launch) {
+  time_.note("gangs");
+  ++gangs_;
+  for (uint32_t rank = 0; const auto& task : launch.task_infos()) {
+    auto& one = processes_.at(task.task_id().value());
+    one.gang = gangs_;
+    time_.require(
+      one.index == rank++
+        && std::cmp_equal(launch.task_infos_size(),
+                          catalog_.at(one.of.first).definition.gang()),
+      task.task_id().value(), "is in a partial gang");
+  }
+}
+
+std::set<uint32_t> task_checker::failed_gangs(const step& which,
+                                              int64_t retried_at) {
+  std::set<uint32_t> found;
+  for (const auto* one : started_[which])
+    if (one->gang > 0 && one->state == process_state::failed
+        && one->retried_at == retried_at)
+      found.insert(one->gang);
+  return found;
+}
+
+void task_checker::check_gang(const std::string& task, const process& next) {
+  time_.require(next.gang > 0, task, "is launched without its gang");
+  auto failed = failed_gangs(next.of, next.retried_at);
+  for (const auto* other : started_[next.of]) {
+    if (other->gang == next.gang)
+      continue;
+    time_.require(other->is_lost || next.is_lost
+                    || other->state != process_state::running,
+                  task, "runs beside another attempt of its gang");
+    if (catalog_.at(next.of.first).definition.at_most_once()
+        && other->retried_at == next.retried_at)
+      time_.require(failed.contains(other->gang), task,
+                    "repeats a gang that is at most once");
+  }
+}
+
 void task_checker::started(const std::string& task) {
   time_.note("processes", task);
   auto& next = processes_.at(task);
-  check_repetition(task, next);
+  if (catalog_.at(next.of.first).definition.has_gang())
+    check_gang(task, next);
+  else
+    check_repetition(task, next);
   if (!next.is_lost)
     check_concurrency(task, next);
   next.state = process_state::running;
@@ -58,8 +102,9 @@ void task_checker::check_concurrency(const std::string& task,
     else
       time_.require(job.overlap() == Job::ALLOW, task, "overlaps another run");
   }
-  time_.require(siblings < std::max(job.array().parallelism(), 1U), task,
-                "exceeds the parallelism");
+  time_.require(siblings
+                  < std::max({job.array().parallelism(), job.gang(), 1U}),
+                task, "exceeds the parallelism");
 }
 
 void task_checker::ended(const std::string& task, process_state how) {
@@ -75,12 +120,15 @@ void task_checker::lost(const std::string& task) {
 }
 
 bool task_checker::has_succeeded(const step& which) {
-  std::set<uint32_t> indexes;
+  const auto& job = catalog_.at(which.first).definition;
+  std::map<uint32_t, std::set<uint32_t>> by_gang;
   for (const auto* one : started_[which])
     if (one->state == process_state::succeeded)
-      indexes.insert(one->index);
-  return indexes.size()
-         == std::max(catalog_.at(which.first).definition.array().count(), 1U);
+      by_gang[one->gang].insert(one->index);
+  return std::ranges::any_of(by_gang, [&](const auto& indexes) {
+    return indexes.second.size()
+           == std::max({job.array().count(), job.gang(), 1U});
+  });
 }
 
 void task_checker::check_result(const Run& run) {
@@ -88,7 +136,8 @@ void task_checker::check_result(const Run& run) {
   const auto& job = catalog_.at(run.job()).definition;
   const auto& own = started_[which];
   std::map<uint32_t, uint32_t> failures;
-  auto is_exhausted = false;
+  auto is_exhausted
+    = failed_gangs(which, run.retried_at()).size() > job.retries();
   for (const auto* one : own) {
     time_.require(one->is_lost || one->state != process_state::running,
                   run.id(), "has ended before its task");

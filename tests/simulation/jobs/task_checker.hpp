@@ -28,6 +28,8 @@ public:
 
   /// @param run The durable record at the time of the launch.
   void launched(const std::string& task, const Run& run, uint32_t index);
+  /// After launched() for each of its tasks.
+  void launched_gang(const v1::Offer::Operation::Launch& launch);
   void started(const std::string& task);
   void ended(const std::string& task, process_state how);
   /// The master has called it unreachable or gone, so it may be replaced.
@@ -53,10 +55,15 @@ private:
     process_state state = process_state::unstarted;
     bool is_lost = false;
     int64_t started_at = 0;
+    /// Counts the launches of gangs, from 1.
+    uint32_t gang = 0;
   };
 
   void check_repetition(const std::string& task, const process& next);
   void check_concurrency(const std::string& task, const process& next);
+  void check_gang(const std::string& task, const process& next);
+  /// The launches of a gang in which a task has failed.
+  std::set<uint32_t> failed_gangs(const step& which, int64_t retried_at);
   bool has_succeeded(const step& which);
 
   timeline& time_;
@@ -65,6 +72,7 @@ private:
   std::map<step, std::vector<const process*>> started_;
   std::vector<const process*> running_;
   int64_t last_end_ = 0;
+  uint32_t gangs_ = 0;
 };
 
 } // namespace agora::jobs::simulated
