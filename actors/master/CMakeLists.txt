@@ -42,6 +42,7 @@ agora_library(actors/master_decisions
           tasks/launch_sender.cpp agents/agent_loss.cpp
           agents/agent_loss_policy.cpp offers/freed_port_table.cpp operator/orphan_requests.cpp
           tasks/orphan_handler.cpp tasks/task_kills.cpp tasks/task_origin.cpp
+          tasks/usage_relay.cpp
   DEPENDS agora::actors_allocator agora::proto
           agora::runtime_base agora::runtime_messaging
           agora::runtime_resources agora::runtime_validation

@@ -6,4 +6,5 @@ agora_library(runtime/process
           host_sockets.cpp port_filter.cpp user_namespace.cpp
           posix_launcher.cpp process_identity.cpp shim_record.cpp shim_spawn.cpp
           shim_watcher.cpp shim_watcher_outcome.cpp user_lookup.cpp
+          tree_usage.cpp
   DEPENDS agora::runtime_base Threads::Threads)

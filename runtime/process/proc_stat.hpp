@@ -23,6 +23,9 @@ struct process_stat {
   pid_t session = 0;
   /// When the process started, in clock ticks since boot.
   uint64_t start_ticks = 0;
+  /// Its cpu time, with that of the children that it has reaped.
+  uint64_t user_ticks = 0;
+  uint64_t system_ticks = 0;
 };
 
 /// Reads a decimal number at the front of `text` and removes it, with one space
@@ -59,7 +62,8 @@ inline bool parse_process_stat(std::string_view line, process_stat& out) {
     return false;
   out.state = line[name_end + 2];
   line.remove_prefix(name_end + 4);
-  // Fields 4, 5, 6 are parent, group, session; 22 is the start.
+  out.user_ticks = out.system_ticks = 0;
+  // Fields 4, 5, 6 are parent, group, session; 14 to 17 are cpu times; 22 is the start.
   for (int field = 4; field <= 22; ++field) {
     if (!line.empty() && line.front() == '-') // tpgid of a process without tty
       line.remove_prefix(1);
@@ -71,6 +75,8 @@ inline bool parse_process_stat(std::string_view line, process_stat& out) {
       out.group = static_cast<pid_t>(number);
     else if (field == 6)
       out.session = static_cast<pid_t>(number);
+    else if (field >= 14 && field <= 17)
+      (field % 2 == 0 ? out.user_ticks : out.system_ticks) += number;
   }
   out.start_ticks = number;
   return true;

@@ -105,6 +105,10 @@ status check_call(const v1::scheduler::Call& call) {
   auto name = v1::scheduler::Call::Type_Name(call.type());
   if (auto bad = check_call_content(call))
     return bad;
+  if (call.read_usage().task_ids_size() > usage_tasks_limit)
+    return fail(errc::invalid_argument, "READ_USAGE may name "
+                                          + std::to_string(usage_tasks_limit)
+                                          + " tasks");
   if (auto bad = check_sandbox_files(call.write_files().files()))
     return bad;
   if (call.type() != v1::scheduler::Call::ACCEPT || !call.has_accept())

@@ -8,6 +8,9 @@
 
 namespace agora {
 
+/// Of one READ_USAGE.
+inline constexpr int usage_tasks_limit = 1000;
+
 /// Whether all that the call needs is there: otherwise errc::invalid_argument,
 /// with the path of the field. The tasks of an ACCEPT are not looked at: each
 /// is judged alone, when it is launched (see task_validator.hpp), and a wrong

@@ -4,6 +4,7 @@
 
 #include "actors/agent/actor/agent_masters.hpp"
 #include "actors/agent/actor/task_files.hpp"
+#include "actors/agent/actor/task_usage.hpp"
 #include "actors/agent/containerizer/containerizer_actor.hpp"
 #include "actors/agent/host/host_check.hpp"
 #include "actors/agent/machine/attachment.hpp"
@@ -165,6 +166,8 @@ void obey(agent_ptr self, session::MasterMessage& what) {
       return self->send(self->state.containers, what.reclaim_disk());
     case message::kWriteFiles:
       return write_task_files(self, *what.mutable_write_files());
+    case message::kReadUsage:
+      return read_task_usage(self, what.read_usage());
     case message::kResendStatuses:
       return resend_statuses(self, id_of<framework_id>(what.resend_statuses()));
     case message::kFrameworkMessage:

@@ -70,6 +70,10 @@ public:
     return bodies_.empty();
   }
 
+  bool is_full() const {
+    return backlog_.is_full();
+  }
+
   /// In order; takes them out.
   std::vector<session::AgentToMaster> take() {
     bytes_ = 0;

@@ -19,6 +19,7 @@
 #include <chrono>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -85,6 +86,9 @@ struct agent_state {
   /// Kept by a secure agent only.
   sandbox_owners owners;
   port_blocker stale_ports;
+  /// The tasks that wait for the next reading of usage; one runs at a time.
+  std::set<task_key> unmeasured;
+  bool is_measuring = false;
   wakeup_timer timer;
 };
 

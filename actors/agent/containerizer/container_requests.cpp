@@ -6,9 +6,12 @@
 #include "actors/agent/containerizer/process_spec.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/process/container_names.hpp"
+#include "runtime/process/tree_usage.hpp"
 #include "runtime/security/authorization.hpp"
 
 #include <algorithm>
+#include <map>
+#include <set>
 
 namespace agora {
 
@@ -137,26 +140,47 @@ status authorize_launch(containerizer_ptr self,
                   "without rlimits");
 }
 
+/// Fills in what no cgroup has told.
+void add_tree_usage(const process_identity& shim, v1::ResourceStatistics& out) {
+  if (out.has_cpus_user_time_secs() && out.has_mem_rss_bytes())
+    return;
+  auto used = read_tree_usage(shim);
+  if (used && !out.has_cpus_user_time_secs()) {
+    out.set_cpus_user_time_secs(used->user_seconds);
+    out.set_cpus_system_time_secs(used->system_seconds);
+  }
+  if (used && !out.has_mem_rss_bytes())
+    out.set_mem_rss_bytes(used->anonymous_bytes);
+}
+
 void list_containers(containerizer_ptr self,
                      const session::ContainerRequest& request,
                      list_promise answer) {
   auto with_usage = request.list();
   session::ContainerList list;
+  std::map<std::string, process_identity> shims;
+  const std::set<std::string> only{request.only().begin(),
+                                   request.only().end()};
   for (const auto& [id, which] : self->state.containers)
     if ((which.what.config || !which.owner)
-        && !authorize_for(self, request, permission::view_metrics, id))
+        && (only.empty() || only.contains(id.text()))
+        && !authorize_for(self, request, permission::view_metrics, id)) {
       *list.add_containers() = summary_of(self, which);
+      shims[id.text()] = which.process.shim;
+    }
   if (!with_usage || !self->state.options.host) {
     answer.deliver(std::move(list));
     return;
   }
   on_host(
     self, self->state.quick_jobs,
-    [list](container_host& host) -> result<session::ContainerList> {
+    [list, shims](container_host& host) -> result<session::ContainerList> {
       auto measured = list;
       for (auto& one : *measured.mutable_containers())
-        if (one.has_statistics())
+        if (one.has_statistics()) {
           host.read_usage(container_id{one.id()}, *one.mutable_statistics());
+          add_tree_usage(shims.at(one.id()), *one.mutable_statistics());
+        }
       return measured;
     },
     [answer](result<session::ContainerList> measured) mutable {

@@ -4,6 +4,7 @@
 #include "actors/master/access/request_access.hpp"
 #include "actors/master/agents/machine_handler.hpp"
 #include "actors/master/core/master_machine.hpp"
+#include "actors/master/tasks/usage_relay.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/validation/call_validator.hpp"
 #include "runtime/validation/framework_roles.hpp"
@@ -129,6 +130,8 @@ void master_machine::handle_subscribed(const framework_id& framework,
       if (auto bad = offers_.launches().relay(framework, call))
         context_.out.refuse_call(from, call.type(), bad);
       return;
+    case wire::READ_USAGE:
+      return relay_usage_request(context_, framework, call.read_usage());
     case wire::LIST_AGENTS:
       return listing_.answer(from.session, framework, call.list_agents());
     case wire::LIST_ORPHANS:

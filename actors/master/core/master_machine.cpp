@@ -9,6 +9,7 @@
 #include "actors/master/rotation/rotation_handler.hpp"
 #include "actors/master/tasks/file_relay.hpp"
 #include "runtime/base/check.hpp"
+#include "actors/master/tasks/usage_relay.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -119,6 +120,8 @@ void master_machine::handle(const agent_id& agent,
     case session::AgentMessage::kFilesWritten:
       return relay_files_written(context_, agent,
                                  *message.mutable_files_written());
+    case session::AgentMessage::kUsage:
+      return relay_usage(context_, agent, message.usage());
     case session::AgentMessage::kHostCondition:
       drains_.take_condition(agent, message.host_condition());
       return agents_.condition_changed(agent, message.host_condition());

@@ -367,8 +367,10 @@ void framework_desk::send_subscribed(session_number session,
   auto& note = *event.mutable_subscribed();
   note.mutable_framework_id()->set_value(record.id.text());
   note.set_heartbeat_interval_seconds(heartbeat_interval_seconds);
-  if (!is_mesos_compatible(record.info))
+  if (!is_mesos_compatible(record.info)) {
     note.set_generation(context_.own_epoch.generation);
+    note.set_reads_usage(true);
+  }
   auto& master = *note.mutable_master_info();
   auto& address = context_.settings.address;
   master.set_id(to_string(context_.own_epoch));

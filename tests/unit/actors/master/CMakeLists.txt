@@ -15,4 +15,5 @@ agora_test(actors_master_test
           teardown_test.cpp agent_loss_test.cpp freed_port_table_test.cpp
           kill_cause_test.cpp
           rotation_planner_test.cpp rotation_test.cpp
+          usage_test.cpp
   DEPENDS agora::actors_master_decisions agora::actors_allocator)
