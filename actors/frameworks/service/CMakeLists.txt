@@ -46,6 +46,9 @@ agora_library(actors/frameworks/service_decisions ACTORS
           canary/canary_handler.cpp canary/canary_judge.cpp
           canary/canary_watch.cpp canary/error_tally.cpp
           placement/launch_request.cpp deployment/preemption_handler.cpp
+          autoscale/autoscale_handler.cpp autoscale/load_estimate.cpp
+          autoscale/scaling_planner.cpp autoscale/usage_table.cpp
+          deployment/autoscaled_count.cpp
   DEPENDS agora::actors_frameworks_service_model agora::actors_frameworks_kit
           agora::actors_frameworks_kit_placement)
 
@@ -61,6 +64,7 @@ agora_library(actors/frameworks/service_api ACTORS
           api/site_change.cpp api/site_codec.cpp api/site_routes.cpp
           api/canary_routes.cpp
           api/traffic_routes.cpp
+          api/usage_routes.cpp
   DEPENDS agora::actors_frameworks_service_decisions agora::runtime_http_server
           agora::runtime_metrics agora::actors_frameworks_definition_api)
 

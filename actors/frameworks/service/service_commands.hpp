@@ -57,6 +57,11 @@ public:
   void wipe_instance(const std::string& id,
                      const std::string& instance_id) const;
 
+  /// Has its cpu and memory measured for a while. Nothing is stored.
+  void watch_usage(const std::string& id) const {
+    parts_.scaler.watch(id);
+  }
+
   void release_reservation(const std::string& id) const {
     parts_.reservations.release(id);
   }

@@ -40,6 +40,7 @@ void service_machine::subscribed(const v1::scheduler::Event::Subscribed& what) {
   context.framework_id = what.framework_id().value();
   orphans.subscribed(what.generation());
   launches.stated().subscribed(what);
+  scaler.subscribed(what.reads_usage());
   context.home_region = master.domain().fault_domain().region().name();
   // The masters that this process was told of may all have been replaced.
   auto leader = to_string(
@@ -111,6 +112,8 @@ void service_machine::handle(const v1::scheduler::Event& event) {
     take_report(event.frameworks());
   if (event.has_child_result())
     frameworks.take_result(event.child_result());
+  if (event.has_usage())
+    scaler.take_usage(event.usage());
   if (event.has_agents())
     agents.take_page(event.agents());
   if (event.has_files_written()) {
@@ -213,6 +216,7 @@ void service_machine::settle() {
     frameworks.define_lost_tenants();
   balancers.expire();
   reservations.ask_if_due();
+  scaler.run_if_due();
   do {
     // They stay out of `changed`, or two that list each other would loop.
     std::set<std::string> readers;
@@ -287,6 +291,7 @@ void service_machine::converge(service_entry& service) {
   context.table.note_requirements(service);
   if (orphans.is_recovering())
     return;
+  scaler.review(service);
   leave_before_shutdown(service);
   if (adoptions.review(service)) {
     launches.set_demands(service.id, {}, 0, 0);
@@ -339,11 +344,12 @@ void service_machine::converge(service_entry& service) {
 
 std::optional<timestamp> service_machine::next_deadline() const {
   auto next = deployments.next_deadline();
-  for (auto other : {reconcile_at_, balancers.next_deadline(),
-                     reservations.next_deadline(), agents.next_deadline(),
-                     orphans.next_deadline(), launches.next_deadline(),
-                     wakeups_.empty() ? std::nullopt
-                                      : std::optional{wakeups_.begin()->first}})
+  for (auto other :
+       {reconcile_at_, balancers.next_deadline(), reservations.next_deadline(),
+        agents.next_deadline(), orphans.next_deadline(), scaler.next_deadline(),
+        launches.next_deadline(),
+        wakeups_.empty() ? std::nullopt
+                         : std::optional{wakeups_.begin()->first}})
     if (other && (!next || *other < *next))
       next = other;
   return next;

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/frameworks/service/autoscale/autoscale_handler.hpp"
 #include "actors/frameworks/service/balancing/balancer_handler.hpp"
 #include "actors/frameworks/service/balancing/catalog_publisher.hpp"
 #include "actors/frameworks/service/balancing/claim_store.hpp"
@@ -49,6 +50,7 @@ struct service_parts {
   file_handler files{context};
   balancer_handler balancers{context};
   traffic_table traffic{context};
+  autoscale_handler scaler{context, traffic};
   catalog_publisher publisher{context};
   claim_store claims{context};
   framework_handler frameworks{context, deployments, instances};

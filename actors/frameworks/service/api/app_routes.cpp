@@ -32,13 +32,17 @@ http_response list_matching(const api_call& call, const Entries& entries,
   return list.finish();
 }
 
-/// A body with just a version, and perhaps the id, asks for that version.
-bool is_rollback(const json_value& update) {
-  return !update["version"].is_null()
-         && std::ranges::all_of(update.members(), [](const auto& member) {
-              return member.first == "id" || member.first == "version"
+/// Whether the body has just `key`, and perhaps the id.
+bool sets_only(const json_value& update, std::string_view key) {
+  return !update[key].is_null()
+         && std::ranges::all_of(update.members(), [key](const auto& member) {
+              return member.first == "id" || member.first == key
                      || member.second.is_null();
             });
+}
+
+bool is_rollback(const json_value& update) {
+  return sets_only(update, "version");
 }
 
 /// Adds the update of the app `id` to `change`.
@@ -64,6 +68,8 @@ std::optional<http_response> add_update(api_call& call, service_change& change,
   }
   if (!update["version"].is_null() && update["versionInfo"].is_null())
     call.found.warn(path + "/version", "is ignored beside other fields");
+  if (sets_only(update, "instances"))
+    change.scaled.insert(id);
   update.set("id", id);
   // After a restore, omitted fields keep the values that orphans run with.
   const auto* base = service != nullptr ? service->target() : nullptr;

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/canary_routes.hpp"
 #include "actors/frameworks/service/api/route_handlers.hpp"
+#include "actors/frameworks/service/api/usage_routes.hpp"
 #include "actors/frameworks/service/placement/spec_needs.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
 
@@ -316,6 +317,7 @@ http_response explain_service(api_call& call) {
                     {"reasons", offer_reasons(*spec, unused)}});
   }
   explain_old_version(call, *service, lines);
+  explain_autoscaling(call, *service, lines);
   explain_reservations(call, *service, lines);
   explain_child(call, service->id, lines);
   if (const auto& failure = service->failure; failure.has_task_id())

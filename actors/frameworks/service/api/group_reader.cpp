@@ -164,6 +164,7 @@ private:
                          path + "/scaleBy", "gives too many instances"))
         set_instances(spec, static_cast<uint32_t>(count));
       change_.services[child] = std::move(spec);
+      change_.scaled.insert(child);
     }
   }
 

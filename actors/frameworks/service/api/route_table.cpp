@@ -6,6 +6,7 @@
 #include "actors/frameworks/service/api/canary_routes.hpp"
 #include "actors/frameworks/service/api/definition_routes.hpp"
 #include "actors/frameworks/service/api/route_handlers.hpp"
+#include "actors/frameworks/service/api/usage_routes.hpp"
 
 #include <array>
 
@@ -90,6 +91,7 @@ constexpr auto all = std::to_array<http_route<state_handler>>({
   {"POST", "agora/promote/+", "promote_canary", operate, {promote_canary}},
   {"POST", "agora/rollback/+", "roll_back_canary", operate, {roll_back_canary}},
   {"POST", "agora/restart/+", "restart_service", operate, {restart_service}},
+  {"GET", "agora/usage/+", "get_usage", view, {get_usage}},
   {"GET", "agora/volumes/+", "list_volumes", view, {list_volumes}},
   {"GET", "agora/deleted", "list_deleted", view, {list_deleted}},
   {"POST", "agora/restore/*", "restore_deleted", operate, {restore_deleted}},

@@ -7,6 +7,7 @@
 #include "actors/frameworks/service/api/route_handlers.hpp"
 #include "actors/frameworks/service/api/route_table.hpp"
 #include "actors/frameworks/service/api/service_metrics.hpp"
+#include "actors/frameworks/service/api/usage_routes.hpp"
 #include "runtime/security/security_counters.hpp"
 
 #include <algorithm>
@@ -164,6 +165,7 @@ kit::route_result service_api::metrics(const kit::api_call& call) const {
   if (is_active) {
     add_framework_metrics(all, machine_.view().directory);
     add_traffic_metrics(all, machine_.view());
+    add_usage_metrics(all, machine_.view());
   }
   return {http_response{200,
                         {{"Content-Type", kit::prometheus_type}},

@@ -43,7 +43,8 @@ void drop_tenant_defaults(json_value& fields, const service_scope& scope) {
 bool changes_in_place(std::string_view key) {
   auto top = key.substr(0, key.find('.'));
   return top == "instances" || key == "scaling.instances" || top == "failover"
-         || top == "guarantees" || top == "limits" || top == "weight";
+         || top == "guarantees" || top == "limits" || top == "weight"
+         || top == "canary" || top == "autoscale";
 }
 
 /// Null if the definition stays, although a deployment may still have work.
@@ -104,6 +105,8 @@ json_value site_fields_of(const Spec& spec, const service_scope& scope) {
   const auto& accepted = app.accepted_resource_roles();
   if (app.role() == role && (accepted.size() != 1 || accepted[0] == "*"))
     fields.take("role");
+  if (app.has_autoscale() && app.instances() > 0)
+    fields.take("instances");
   if (is_blank(fields["failover"]))
     fields.take("failover");
   if (app.has_tenant())

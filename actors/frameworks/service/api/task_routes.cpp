@@ -83,6 +83,7 @@ http_response kill_and_scale(api_call& call, const kill_list& victims) {
     set_instances(spec,
                   before - std::min(before, static_cast<uint32_t>(active)));
     change.services[id] = std::move(spec);
+    change.scaled.insert(id);
   }
   return call.deploy(std::move(change), [&](const change_outcome& outcome) {
     stop_all(call, victims);

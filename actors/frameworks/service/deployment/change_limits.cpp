@@ -18,7 +18,6 @@ constexpr size_t change_writes_limit = 45'000;
 constexpr size_t roles_limit = 64;
 
 constexpr size_t objects_limit = 50'000;
-constexpr size_t all_instances_limit = 250'000;
 constexpr size_t all_bytes_limit = size_t{256} << 20;
 constexpr size_t all_group_bytes_limit = size_t{32} << 20;
 

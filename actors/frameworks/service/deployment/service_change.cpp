@@ -6,6 +6,7 @@
 #include "actors/frameworks/service/codec/extension_codec.hpp"
 #include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/codec/volume_codec.hpp"
+#include "actors/frameworks/service/deployment/autoscaled_count.hpp"
 #include "actors/frameworks/service/deployment/change_limits.hpp"
 #include "actors/frameworks/service/deployment/port_assigner.hpp"
 #include "actors/frameworks/service/deployment/rollout_planner.hpp"
@@ -231,6 +232,7 @@ void prepare_change(service_change& change, const service_table& table,
       continue;
     }
     fit_into_scope(*spec, change, table, found);
+    keep_autoscaled_count(*spec, change, table, found);
     // After a restore, a change starts from the version that orphans run.
     const auto* service = table.find(id);
     const auto* running = service != nullptr ? orphan_spec(*service) : nullptr;

@@ -32,6 +32,8 @@ struct service_change {
   std::vector<uint32_t> reserved_ports = {};
   /// Runs once the change is accepted. What it writes is stored first.
   std::function<void()> before_apply = {};
+  /// The services whose count it sets even if they are autoscaled.
+  std::set<std::string> scaled = {};
 };
 
 struct planned_action {

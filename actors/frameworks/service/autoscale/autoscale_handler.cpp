@@ -1,0 +1,197 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/autoscale/autoscale_handler.hpp"
+
+#include "actors/frameworks/service/deployment/change_limits.hpp"
+#include "actors/frameworks/service/model/capacity.hpp"
+#include "actors/frameworks/service/state/orphans.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+
+namespace agora::service {
+
+namespace {
+
+constexpr timestamp usage_answer_wait = 500;
+constexpr timestamp room_retry_pause = 300'000;
+
+bool needs_usage(const service_entry& service) {
+  return service.record.target().app().has_autoscale() || service.has_canary();
+}
+
+/// Canaries come on top of the count.
+size_t count_placed(const service_entry& service) {
+  auto has_canary = service.has_canary();
+  return std::ranges::count_if(service.instances, [&](const auto& entry) {
+    const auto& record = entry.second.record;
+    return !record.stopping()
+           && (!has_canary || record.config() != service.target()->config());
+  });
+}
+
+} // namespace
+
+void autoscale_handler::review(const service_entry& service) {
+  if (needs_usage(service))
+    services_.try_emplace(service.id);
+}
+
+void autoscale_handler::watch(const std::string& id) {
+  services_[id].watched_until = context_.now + traffic_table::history_length;
+}
+
+void autoscale_handler::run_if_due() {
+  auto now = context_.now;
+  // A pause of the process or a step of the clock is no time of low load.
+  auto has_gap = std::abs(now - due_at_) > usage_.lifetime();
+  if (services_.empty() || (now < due_at_ && !has_gap))
+    return;
+  std::erase_if(services_, [&](const auto& entry) {
+    const auto* service = context_.table.find(entry.first);
+    return service == nullptr || service->target() == nullptr
+           || (!needs_usage(*service) && entry.second.watched_until < now);
+  });
+  if (has_gap)
+    for (auto& entry : services_)
+      entry.second.planner = {};
+  has_asked_ = has_gap || !has_asked_;
+  due_at_ = now
+            + (has_asked_ ? usage_answer_wait
+                          : usage_.interval() - usage_answer_wait);
+  if (has_asked_)
+    return ask();
+  for (auto& [id, state] : services_) {
+    auto& service = *context_.table.find(id);
+    measure(service, state);
+    scale(service, state);
+  }
+}
+
+void autoscale_handler::ask() {
+  std::vector<const instance_map*> all;
+  if (reads_usage_)
+    for (const auto& entry : services_)
+      all.push_back(&context_.table.find(entry.first)->instances);
+  usage_.ask(all, context_.commits);
+}
+
+void autoscale_handler::measure(const service_entry& service,
+                                measured_service& state) const {
+  auto now = context_.now;
+  const auto& app = service.target()->app();
+  const auto& used = state.used
+    = survey_usage(app, service.instances, usage_, now);
+  auto& history = state.history;
+  while (!history.empty()
+         && (history.back().at > now
+             || history.front().at < now - traffic_table::history_length))
+    history.pop_front();
+  if (history.empty()
+      || now - history.back().at >= traffic_table::history_interval)
+    history.push_back({now, app.instances(),
+                       static_cast<uint32_t>(used.instances),
+                       static_cast<uint32_t>(used.measured), used.total});
+}
+
+void autoscale_handler::scale(service_entry& service, measured_service& state) {
+  const auto& table = context_.table;
+  const auto& app = service.target()->app();
+  auto count = app.instances();
+  state.hold = count == 0 ? "it is scaled to 0"
+               : count_orphans(service) > 0 || service.record.awaits_orphans()
+                   || table.unverified.contains(service.id)
+                 ? "its orphans are not adopted"
+                 : "";
+  if (!app.has_autoscale() || !state.hold.empty()) {
+    state.planner = {};
+    state.load = {};
+    state.plan = {};
+    return;
+  }
+  auto is_deploying = table.lock_of(service) != nullptr;
+  state.load
+    = estimate_load(app, state.used, traffic_.requests_per_second(service.id),
+                    traffic_.coverage(service.id));
+  if (!reads_usage_
+      && (app.autoscale().has_cpu_percent()
+          || app.autoscale().has_mem_percent()))
+    state.load.missing = "the leading master is too old to pass usage on";
+  // A canary may last for days, and leaves the old version whole.
+  if (is_deploying && !service.has_canary())
+    state.load.missing = "a deployment is running";
+  state.plan
+    = state.planner.plan(app.autoscale(), count, state.load, context_.now);
+  // The deployment would wait for them for ever. No instance stops for this.
+  if (review_room(service) && is_deploying
+      && service.failure.config() != service.target()->config()) {
+    state.full_until = context_.now + room_retry_pause;
+    return set_count(
+      service,
+      std::max(count - service.record.last_scaling().unplaced(),
+               app.autoscale().min()),
+      "the added instances found no room, and held up a deployment");
+  }
+  auto is_full = is_deploying && context_.now < state.full_until;
+  auto most
+    = count
+      + (is_full ? 0 : excess(all_instances_limit, table.total().instances));
+  if (state.plan.count > most)
+    state.hold = is_full ? "more instances found no room during this deployment"
+                         : "the scheduler has as many instances as it can";
+  set_count(service,
+            static_cast<uint32_t>(std::min<size_t>(state.plan.count, most)),
+            state.load.figures);
+}
+
+bool autoscale_handler::review_room(service_entry& service) {
+  const auto& last = service.record.last_scaling();
+  if (last.unplaced() == 0)
+    return false;
+  // A count that a user has chosen is not the autoscaler's to give up.
+  auto left = last.to() == service.target()->app().instances()
+                ? excess(last.to(), count_placed(service))
+                : 0;
+  if (left >= last.unplaced())
+    return context_.now - last.unplaced_since() >= room_timeout;
+  context_.table.edit(service, [&](ServiceRecord& record) {
+    record.mutable_last_scaling()->set_unplaced(static_cast<uint32_t>(left));
+    record.mutable_last_scaling()->set_unplaced_since(context_.now);
+  });
+  return false;
+}
+
+void autoscale_handler::set_count(service_entry& service, uint32_t count,
+                                  const std::string& reason) {
+  auto before = service.target()->app().instances();
+  if (count == before)
+    return;
+  context_.table.edit(service, [&](ServiceRecord& record) {
+    set_instances(*record.mutable_target(), count);
+    record.mutable_target()->set_scaled_at(context_.now);
+    // The old version serves during a deployment, and after its rollback.
+    if (const auto& old = record.original().app();
+        old.has_autoscale() && old.instances() > 0
+        && (context_.table.lock_of(service) != nullptr
+            || service.old_spec() != nullptr))
+      set_instances(
+        *record.mutable_original(),
+        std::clamp(count, old.autoscale().min(), old.autoscale().max()));
+    auto& last = *record.mutable_last_scaling();
+    if (last.unplaced() == 0)
+      last.set_unplaced_since(context_.now);
+    last.set_unplaced(
+      static_cast<uint32_t>(excess(last.unplaced() + count, before)));
+    last.set_at(context_.now);
+    last.set_from(before);
+    last.set_to(count);
+    last.set_reason(reason);
+  });
+  context_.changed.insert(service.id);
+  context_.publish("agora_autoscale_event", {{"appId", service.id},
+                                             {"from", before},
+                                             {"to", count},
+                                             {"reason", reason}});
+}
+
+} // namespace agora::service

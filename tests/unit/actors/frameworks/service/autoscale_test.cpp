@@ -1,0 +1,365 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/unit/actors/frameworks/service/service_fixture.hpp"
+
+namespace agora::service {
+
+namespace {
+
+using testing::HasSubstr;
+
+/// /web has instances of one cpu, which share `load` evenly.
+class AutoscaleTest : public ServiceTest {
+protected:
+  AutoscaleTest() {
+    meet_new_master();
+    deploy("v1");
+    run(40);
+  }
+
+  void meet_new_master() {
+    v1::scheduler::Event::Subscribed what;
+    what.mutable_framework_id()->set_value("own");
+    what.set_reads_usage(true);
+    machine->subscribed(what);
+    for (const auto& entry : tasks)
+      update(entry.first, v1::TASK_RUNNING);
+  }
+
+  std::string definition(const std::string& command,
+                         const std::string& more = "") const {
+    return "{'cmd':'" + command
+           + "','cpus':1,'mem':100,'autoscale':{'scaleDownSeconds':60," + rule
+           + "}" + more + "}";
+  }
+
+  /// Replaces the definition, without force.
+  answer deploy(const std::string& command, const std::string& more = "") {
+    auto got = request("PUT", "/v2/apps/web?partialUpdate=false",
+                       definition(command, more));
+    EXPECT_EQ(got.status / 100, 2) << got.raw.body;
+    deployment = got.body["deploymentId"].text();
+    return got;
+  }
+
+  answer scale_to(int instances) {
+    return request("PUT", "/v2/apps/web",
+                   "{'instances':" + std::to_string(instances) + "}");
+  }
+
+  void run(int seconds) {
+    for (int i = 0; i < 2 * seconds; ++i) {
+      for (const auto& entry : tasks) {
+        auto& [age, used] = counters[entry.first];
+        auto share = load / static_cast<double>(tasks.size());
+        used += 0.5 * (age < burn_seconds ? 4 : std::min(share, cpus_limit));
+        age += 0.5;
+      }
+      pass(500);
+      answer_usage();
+      report_requests();
+      if (!suppressed)
+        for (const auto& task : offer())
+          update(task, v1::TASK_RUNNING);
+      while (!killed.empty())
+        update(std::string{*killed.begin()}, v1::TASK_KILLED);
+    }
+  }
+
+  void answer_usage() {
+    v1::scheduler::Event event;
+    for (const auto& call : std::exchange(all_calls, {}))
+      for (const auto& id : call.read_usage().task_ids()) {
+        ++readings;
+        if (id.value() == silent_task)
+          continue;
+        auto& task = *event.mutable_usage()->add_tasks();
+        *task.mutable_task_id() = id;
+        task.set_clock_seconds(static_cast<double>(now) / 1000);
+        task.set_cpu_seconds(counters[id.value()].second);
+        task.set_mem_bytes(mem << 20);
+      }
+    handle(event);
+  }
+
+  void report_requests() {
+    if (!requests)
+      return;
+    catalog::Report report;
+    report.mutable_findings();
+    report.add_outputs()->set_kind("haproxy");
+    report.mutable_outputs(0)->set_measures(true);
+    auto& sample = *report.add_traffic();
+    sample.set_output("haproxy");
+    sample.set_until_ms(now);
+    sample.set_duration_ms(500);
+    auto& item = *sample.add_items();
+    item.set_id("/web");
+    item.set_config(target().config());
+    item.set_requests(*requests / 2);
+    ASSERT_FALSE(machine->commands().report_balancer("edge", report));
+  }
+
+  const Spec& target() const {
+    return *machine->view().context.table.target_of("/web");
+  }
+
+  int count() const {
+    return static_cast<int>(target().app().instances());
+  }
+
+  void grow_to(int instances) {
+    load = 0.6 * instances;
+    run(50);
+    ASSERT_EQ(count(), instances);
+  }
+
+  std::string rule = "'min':2,'max':12,'cpuPercent':60";
+  std::string deployment;
+  double load = 1.2;
+  double cpus_limit = 100;
+  double burn_seconds = 0;
+  uint64_t mem = 50;
+  std::optional<uint32_t> requests;
+  std::string silent_task;
+  size_t readings = 0;
+  /// By task: its age and its cpu time, in seconds.
+  std::map<std::string, std::pair<double, double>> counters;
+};
+
+TEST_F(AutoscaleTest, TripledLoadIsMetWithin20SecondsWithoutAVersion) {
+  EXPECT_EQ(tasks.size(), 2U);
+  load *= 3;
+  run(10);
+  EXPECT_EQ(tasks.size(), 6U);
+  EXPECT_EQ(get("/v2/apps/web/versions")["versions"].items().size(), 1U);
+  EXPECT_THAT(
+    explanation_of("/web"),
+    HasSubstr("from 2 to 6: cpuPercent is 180 on 2 instances (target 60)"));
+  run(10);
+  auto before = stored;
+  run(100);
+  EXPECT_EQ(stored, before);
+  EXPECT_THAT(request("GET", "/metrics/prometheus").raw.body,
+              HasSubstr("agora_app_autoscale_needed{app=\"/web\"} 6"));
+}
+
+TEST_F(AutoscaleTest, ThrottledInstancesMeetTripledLoadInTwoSteps) {
+  cpus_limit = 1;
+  load *= 3;
+  run(20);
+  EXPECT_EQ(tasks.size(), 6U);
+}
+
+TEST_F(AutoscaleTest, ItFollowsRequestsAndDrainsOnTheWayDown) {
+  rule = "'min':2,'max':12,'requestsPerSecond':100";
+  deploy("v1");
+  requests = 200;
+  run(20);
+  EXPECT_EQ(count(), 2);
+  requests = 600;
+  run(20);
+  EXPECT_EQ(tasks.size(), 6U);
+  requests = 0;
+  run(55);
+  EXPECT_EQ(count(), 6);
+  run(12);
+  EXPECT_LT(count(), 6);
+  EXPECT_THAT(explanation_of("/web"),
+              HasSubstr("once balancer edge has drained"));
+}
+
+TEST_F(AutoscaleTest, ItStopsAtMaxAndSaysSo) {
+  load = 60;
+  run(20);
+  EXPECT_EQ(count(), 12);
+  EXPECT_THAT(explanation_of("/web"), HasSubstr("needs 100 instances"));
+}
+
+// hashicorp/nomad#25509
+TEST_F(AutoscaleTest, ADeploymentKeepsTheCount) {
+  auto first = format_time(target().version());
+  grow_to(7);
+  EXPECT_EQ(field_value(deploy("v2").raw.headers, "Warning"), "");
+  run(10);
+  EXPECT_THAT(std::string{field_value(
+                deploy("v3", ",'instances':2").raw.headers, "Warning")},
+              HasSubstr("gets 7 instances instead of 2"));
+  EXPECT_EQ(count(), 7);
+  put("/web", "'version':'" + first + "'");
+  EXPECT_EQ(count(), 7);
+}
+
+// nomad-ops/nomad-ops#21
+TEST_F(AutoscaleTest, ScalingIsNoDriftOfASite) {
+  auto exported = to_json(get("/agora/site"));
+  grow_to(7);
+  EXPECT_EQ(to_json(get("/agora/site")), exported);
+  EXPECT_EQ(
+    to_json(
+      request("POST", "/agora/site?dryRun=true", exported).body["changes"]),
+    "[]");
+  EXPECT_EQ(request("POST", "/agora/site", exported).status, 200);
+  EXPECT_EQ(count(), 7);
+}
+
+// hashicorp/nomad#14669
+TEST_F(AutoscaleTest, StartingInstancesRaiseNothing) {
+  rule += ",'memPercent':50";
+  burn_seconds = 25;
+  deploy("v2", ",'minReadySeconds':10");
+  run(70);
+  EXPECT_EQ(count_by(command_of), (counts{{"v2", 2}}));
+  EXPECT_EQ(std::ranges::count(events, "agora_autoscale_event"), 0);
+}
+
+// hashicorp/nomad#8143
+TEST_F(AutoscaleTest, ADeploymentGoesOnAndIsOnlyScaledUp) {
+  deploy("v2", ",'constraints':[['hostname','IS','none']]");
+  load = 3;
+  run(12);
+  EXPECT_EQ(count_by(command_of), (counts{{"v1", 5}}));
+  load = 0;
+  run(100);
+  EXPECT_EQ(count(), 5);
+  EXPECT_EQ(outcome_of(deployment), "RUNNING");
+}
+
+// hashicorp/nomad-autoscaler#529
+TEST_F(AutoscaleTest, OneTargetThatIsMetKeepsTheCount) {
+  grow_to(6);
+  rule += ",'memPercent':50";
+  deploy("v1");
+  load = 0;
+  run(80);
+  EXPECT_EQ(count(), 6);
+  mem = 25;
+  run(70);
+  EXPECT_EQ(count(), 3);
+}
+
+// hashicorp/nomad-autoscaler#562
+TEST_F(AutoscaleTest, OneTargetWithoutFiguresForbidsOnlyGoingDown) {
+  rule += ",'requestsPerSecond':100";
+  deploy("v1");
+  grow_to(6);
+  load = 0;
+  run(100);
+  EXPECT_EQ(count(), 6);
+  EXPECT_THAT(explanation_of("/web"), HasSubstr("no balancer measures"));
+}
+
+// hashicorp/nomad-autoscaler#577
+TEST_F(AutoscaleTest, NewBoundsHoldWithoutFigures) {
+  rule = "'min':5,'max':7,'requestsPerSecond':1";
+  deploy("v1");
+  run(5);
+  EXPECT_EQ(tasks.size(), 5U);
+}
+
+TEST_F(AutoscaleTest, ASilentAgentForbidsGoingDown) {
+  grow_to(6);
+  silent_task = tasks.begin()->first;
+  load = 0;
+  run(100);
+  EXPECT_EQ(count(), 6);
+  EXPECT_THAT(explanation_of("/web"), HasSubstr("no usage for 1 of"));
+  silent_task.clear();
+  run(70);
+  EXPECT_EQ(tasks.size(), 2U);
+}
+
+TEST_F(AutoscaleTest, ACounterThatDipsOrResetsRaisesNothing) {
+  auto& used = counters.begin()->second.second;
+  used -= 20;
+  run(2);
+  used += 20;
+  run(3);
+  EXPECT_NEAR(get("/agora/usage/web")["cpus"].number(), 1.2, 0.01);
+  used = 0;
+  run(14);
+  EXPECT_NEAR(get("/agora/usage/web")["cpus"].number(), 1.2, 0.01);
+}
+
+TEST_F(AutoscaleTest, AFailoverOrAStepOfTheClockRestartsTheWait) {
+  grow_to(6);
+  load = 0;
+  run(50);
+  fail_over();
+  meet_new_master();
+  EXPECT_THAT(explanation_of("/web"), HasSubstr("from 2 to 6"));
+  for (const timestamp step : {3'600'000, -1'800'000}) {
+    run(50);
+    EXPECT_EQ(count(), 6);
+    pass(step);
+  }
+  run(70);
+  EXPECT_EQ(count(), 2);
+}
+
+TEST_F(AutoscaleTest, ItScalesACanaryAndItsRollbackKeepsTheCount) {
+  deploy("v2", ",'canary':{'steps':[{'percent':25}]}");
+  run(40);
+  grow_to(8);
+  EXPECT_EQ(count_by(command_of), (counts{{"v1", 8}, {"v2", 2}}));
+  load = 2.4;
+  run(80);
+  EXPECT_EQ(count_by(command_of), (counts{{"v1", 4}, {"v2", 1}}));
+  EXPECT_EQ(request("POST", "/agora/rollback/web").status, 200);
+  run(1);
+  EXPECT_EQ(count_by(command_of), (counts{{"v1", 4}}));
+}
+
+TEST_F(AutoscaleTest, InstancesWithoutRoomDoNotHoldUpADeployment) {
+  agents = {{"a", 4}};
+  grow_to(10);
+  EXPECT_THAT(explanation_of("/web"), HasSubstr("no room or quota for 6"));
+  fail_over();
+  meet_new_master();
+  deploy("v2", ",'upgradeStrategy':{'minimumHealthCapacity':0.5}");
+  run(20);
+  EXPECT_EQ(outcome_of(deployment), "SUCCEEDED");
+  EXPECT_EQ(count_by(command_of), (counts{{"v2", 4}}));
+  agents[0].cpus = 20;
+  run(40);
+  EXPECT_EQ(tasks.size(), 10U);
+}
+
+TEST_F(AutoscaleTest, AUserMayScaleWithinTheBoundsOrSuspend) {
+  EXPECT_THAT(scale_to(13).raw.body, HasSubstr("from 2 to 12"));
+  auto undone = scale_to(9).body["deploymentId"].text();
+  request("DELETE", "/v2/deployments/" + undone);
+  EXPECT_EQ(count(), 2);
+  EXPECT_EQ(scale_to(8).status, 200);
+  run(55);
+  EXPECT_EQ(tasks.size(), 8U);
+  EXPECT_EQ(scale_to(0).status, 200);
+  run(20);
+  EXPECT_EQ(tasks.size(), 0U);
+  deploy("v1");
+  EXPECT_EQ(count(), 2);
+}
+
+TEST_F(AutoscaleTest, OtherAppsAreMeasuredOnlyWhileSomeoneLooks) {
+  put("/web", "'autoscale':{}");
+  readings = 0;
+  run(10);
+  EXPECT_EQ(readings, 0U);
+  EXPECT_TRUE(get("/agora/usage/web")["cpus"].is_null());
+  run(5);
+  EXPECT_EQ(get("/agora/usage/web")["mem"].number(), 100);
+  pass(601'000);
+  EXPECT_FALSE(machine->view().scaler.next_deadline());
+}
+
+TEST_F(AutoscaleTest, AnOlderMasterIsNotAsked) {
+  resubscribe();
+  readings = 0;
+  run(10);
+  EXPECT_EQ(readings, 0U);
+  EXPECT_THAT(explanation_of("/web"), HasSubstr("master is too old"));
+}
+
+} // namespace
+
+} // namespace agora::service
