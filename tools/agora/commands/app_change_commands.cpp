@@ -11,6 +11,7 @@
 #include "tools/agora/output/change_views.hpp"
 #include "tools/agora/output/history_views.hpp"
 #include "tools/agora/output/progress_printer.hpp"
+#include "tools/agora/output/release_views.hpp"
 #include "tools/agora/output/service_views.hpp"
 #include "tools/agora/site/site_reader.hpp"
 
@@ -49,6 +50,7 @@ result<json_value> await_deployment(services_client& api,
   auto deadline = std::chrono::steady_clock::now() + timeout;
   progress_printer progress;
   std::set<std::string> explained{""};
+  std::string canaries;
   for (auto pause = 10ms;; pause = std::min(pause * 3 / 2, 200ms)) {
     auto seen = api.get("/agora/deployments/" + id);
     auto is_over = seen ? (*seen)["state"].text() != "RUNNING"
@@ -59,6 +61,11 @@ result<json_value> await_deployment(services_client& api,
     if (seen && explained.insert((*seen)["failing"].text()).second) {
       progress.clear();
       print_explanation(api, tool, (*seen)["failing"].text());
+    }
+    if (seen && canaries != canaries_view(*seen)) {
+      canaries = canaries_view(*seen);
+      progress.clear();
+      std::fputs(canaries.c_str(), stderr);
     }
     progress.show(seen ? progress_view(*seen)
                        : "waiting for the service framework");

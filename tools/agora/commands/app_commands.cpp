@@ -17,11 +17,20 @@ tool_exit print_json(const json_value& answer) {
                     + "\n");
 }
 
-command& add_change_flags(command& cmd, app_settings& app) {
+namespace {
+
+command& add_wait_flags(command& cmd, app_settings& app) {
   cmd.flag("--wait", app.wait,
            "wait for the deployment; fail unless it succeeds");
   cmd.option("--wait-timeout", app.wait_timeout,
              "stop waiting after this long; the deployment goes on");
+  return cmd;
+}
+
+} // namespace
+
+command& add_change_flags(command& cmd, app_settings& app) {
+  add_wait_flags(cmd, app);
   cmd.option("--rollback-after", app.rollback_after,
              "roll the deployment back if it still runs after this long");
   cmd.flag("--force", app.force, "cancel a deployment that is in the way");
@@ -58,6 +67,12 @@ void add_app_commands(command& line, command& explain,
               "its definition in JSON or YAML; - for standard input");
   add(apps, "list", list_apps, "Lists the apps and pods.");
   of_app(add(apps, "show", show_app, "Shows an app and its instances."));
+  of_app(add(apps, "stats", show_app_stats,
+             "Shows an app's requests, cpu, memory, canary and autoscaling."));
+  add_wait_flags(of_app(add(apps, "promote", promote_app,
+                            "Passes the present step of a canary.")),
+                 app)
+    .flag("--full", app.full, "skip the remaining steps too");
   changes(
     of_app(add(apps, "scale", scale_app, "Sets the number of instances.")))
     .argument("INSTANCES", app.instances, "how many");
@@ -65,8 +80,9 @@ void add_app_commands(command& line, command& explain,
                      "Replaces all instances, as an upgrade does.")));
   of_app(add(apps, "versions", list_versions,
              "Lists the versions, and what each one changed."));
-  changes(of_app(add(apps, "rollback", roll_back_app,
-                     "Returns to the version before the present one.")))
+  changes(
+    of_app(add(apps, "rollback", roll_back_app,
+               "Returns to the previous version, or withdraws a canary.")))
     .option("--to", app.version,
             "return to this version instead; previous-config: the last one "
             "that differs in more than scale");

@@ -25,6 +25,7 @@ struct app_settings {
   uint32_t instances = 0;
   std::string version;
   bool group = false;
+  bool full = false;
 
   bool force = false;
   bool dry_run = false;
@@ -82,6 +83,13 @@ tool_exit list_versions(const tool_settings& tool, const app_settings& app);
 tool_exit roll_back_app(const tool_settings& tool, const app_settings& app);
 tool_exit list_deleted_apps(const tool_settings& tool, const app_settings& app);
 tool_exit restore_app(const tool_settings& tool, const app_settings& app);
+
+// app_release_commands.cpp
+tool_exit show_app_stats(const tool_settings& tool, const app_settings& app);
+tool_exit promote_app(const tool_settings& tool, const app_settings& app);
+
+/// See stats_view. It lacks the parts that the scheduler does not answer.
+json_value fetch_stats(services_client& api, const app_settings& app);
 
 // app_inspect_commands.cpp
 tool_exit list_apps(const tool_settings& tool, const app_settings& app);

@@ -67,6 +67,12 @@ result<json_value> rollback_target(services_client& api,
 /// On standard error, because scripts read the deployment's id from the output.
 void announce_rollback(const json_array& all, const json_value& target) {
   auto changes = changes_between(all[0], target);
+  // The count is the autoscaler's, unless the app is suspended or resumed.
+  if (!target["autoscale"].is_null() && target["instances"].number() > 0
+      && all[0]["instances"].number() > 0)
+    std::erase_if(changes, [](const json_value& one) {
+      return one["key"].text() == "instances";
+    });
   auto text
     = "Back to version " + printable(target["version"].text())
       + (changes.empty() ? ", which has the same definition.\n" : ":\n");
@@ -81,6 +87,20 @@ void announce_rollback(const json_array& all, const json_value& target) {
                                      : "This only undoes a change of scale. "}
          + "`--to previous-config` returns to the previous configuration.\n";
   std::fputs(text.c_str(), stderr);
+}
+
+tool_exit withdraw_canary(services_client& api, const tool_settings& tool,
+                          const app_settings& app, const json_value& canary) {
+  auto text = "Back to version " + printable(canary["stableVersion"].text())
+              + ", without the canary.\n";
+  if (app.rollback_after)
+    return report(fail(errc::invalid_config,
+                       "--rollback-after would bring the canary back"));
+  if (app.dry_run)
+    return tool.json() ? print_json(json_object{{"withdraws", canary}})
+                       : print_text(text);
+  std::fputs(text.c_str(), stderr);
+  return send_change(api, tool, app, "POST", "/agora/rollback" + app.path());
 }
 
 } // namespace
@@ -104,6 +124,12 @@ tool_exit list_versions(const tool_settings& tool, const app_settings& app) {
 
 tool_exit roll_back_app(const tool_settings& tool, const app_settings& app) {
   services_client api{tool, app.services};
+  // After a scale, the previous version would be the canary's too.
+  if (auto seen = api.get("/agora/canary" + app.path());
+      seen && app.version.empty() && !(*seen)["canary"].is_null())
+    return withdraw_canary(api, tool, app, (*seen)["canary"]);
+  else if (!seen && code_of(seen.error()) == errc::unreachable)
+    return report(seen.error());
   auto history = fetch_history(api, app);
   if (!history)
     return report(history.error());

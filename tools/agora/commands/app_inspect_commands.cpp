@@ -8,6 +8,7 @@
 #include "tools/agora/commands/inspect_commands.hpp"
 #include "tools/agora/output/endpoint_views.hpp"
 #include "tools/agora/output/human.hpp"
+#include "tools/agora/output/release_views.hpp"
 #include "tools/agora/output/service_views.hpp"
 
 #include <algorithm>
@@ -192,12 +193,17 @@ tool_exit list_apps(const tool_settings& tool, const app_settings& app) {
 
 tool_exit show_app(const tool_settings& tool, const app_settings& app) {
   services_client api{tool, app.services};
-  return show_answer(tool, find_app_or_pod(api, app),
-                     [](const json_value& found, const view_style& style) {
-                       return found["app"].is_null()
-                                ? pod_view(found, style)
-                                : app_view(found["app"], style);
-                     });
+  auto found = find_app_or_pod(api, app);
+  if (!found)
+    return report(found.error());
+  // It can be deployed again, so it has no figures.
+  if (tool.json())
+    return print_json(*found);
+  auto style = style_of(tool);
+  auto text = (*found)["app"].is_null() ? pod_view(*found, style)
+                                        : app_view((*found)["app"], style);
+  auto stats = stats_view(fetch_stats(api, app), style);
+  return print_text(stats.empty() ? text : text + "\n" + stats);
 }
 
 tool_exit show_app_logs(const tool_settings& tool, const app_settings& app) {

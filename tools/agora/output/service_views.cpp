@@ -256,8 +256,9 @@ std::string event_view(const json_value& event) {
       break;
     }
   }
-  for (const auto* key : {"run", "state", "taskStatus", "condition", "alive",
-                          "healthy", "message", "reason"})
+  for (const auto* key :
+       {"run", "state", "taskStatus", "condition", "alive", "healthy",
+        "percent", "from", "to", "message", "reason"})
     if (!event[key].is_null() && !cell_text(event[key]).empty())
       line += std::string{" "} + key + "=" + to_json(event[key]);
   return printable(line) + "\n";

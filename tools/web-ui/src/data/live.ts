@@ -111,7 +111,8 @@ export function useLive<T>(key: string,
 const reconnectMs = 3000;
 const eventTypes = ["event_stream_attached", "deployment_info",
   "deployment_success", "deployment_failed", "instance_changed_event",
-  "instance_health_changed_event"];
+  "instance_health_changed_event", "agora_canary_event",
+  "agora_autoscale_event"];
 
 /** Refreshes the page at each event of the services API at `api`. */
 export function useServiceEvents(api: string) {

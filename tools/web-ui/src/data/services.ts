@@ -85,6 +85,17 @@ export function serviceUrl({framework, kind, id}: ServiceKey): string {
   return `${servicesApi(framework)}/v2/${kind}s${encodePath(id)}`;
 }
 
+/** One of Agora's own routes about a service. */
+export function routeUrl({framework, id}: Omit<ServiceKey, "kind">,
+  route: string): string {
+  return `${servicesApi(framework)}/agora/${route}${encodePath(id)}`;
+}
+
+export function useRoute<T>(key: Omit<ServiceKey, "kind">, route: string) {
+  const url = routeUrl(key, route);
+  return useLive(url, () => get<T>(url));
+}
+
 /** What follows the host of an instance on named networks. */
 function ownAddresses(addresses: string[] = []): string {
   return addresses.length ? ` (${addresses.join(", ")})` : "";
@@ -232,8 +243,7 @@ export interface Explanation {
   agents: {agentId: string, host: string, reasons: string[]}[];
 }
 
-export function useExplanation({framework, id}: Omit<ServiceKey, "kind">,
+export function useExplanation(key: Omit<ServiceKey, "kind">,
   route = "explain") {
-  const url = `${servicesApi(framework)}/agora/${route}${encodePath(id)}`;
-  return useLive(url, () => get<Explanation>(url));
+  return useRoute<Explanation>(key, route);
 }

@@ -1,10 +1,10 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 import {useFrameworkName, usePermissions} from "../data/cluster";
-import {encodePath, get, send, withQuery} from "../data/http";
+import {get, send, withQuery} from "../data/http";
 import {useLive, useServiceEvents} from "../data/live";
 import {type Instance, loadDefinition, loadService, needsAttention,
-  type Service, servicesApi, serviceUrl} from "../data/services";
+  routeUrl, type Service, servicesApi, serviceUrl} from "../data/services";
 import {ago, amounts, counted, dateTime} from "../format";
 import {Action, Ending} from "../parts/action";
 import {Table} from "../parts/table";
@@ -12,7 +12,9 @@ import {Why} from "../parts/why";
 import {Badge, Bar, Card, currentTab, Facts, Heading, Loaded, Pairs, Tabs}
   from "../parts/widgets";
 import {link, serviceInUrl, serviceLink} from "../route";
+import {Canary} from "./canary";
 import {LostVolumes} from "./deleted";
+import {Load} from "./load";
 import {Versions} from "./versions";
 
 async function scale(app: Service, force: string, instances: number) {
@@ -26,8 +28,7 @@ async function scale(app: Service, force: string, instances: number) {
 
 function Actions({app}: {app: Service}) {
   const tasks = app.instances.map((one) => one.task);
-  const restartUrl
-    = `${servicesApi(app.framework)}/agora/restart${encodePath(app.id)}`;
+  const restartUrl = routeUrl(app, "restart");
   return <>
     <a class="button primary" href={serviceLink(app, "edit")}>Edit</a>
     <Action label="Scale" title={`Scale ${app.id}`} change={(force, fields) =>
@@ -137,7 +138,7 @@ function DefinitionText({app}: {app: Service}) {
   }</Loaded></Card>;
 }
 
-const tabs = ["instances", "versions", "definition"];
+const tabs = ["instances", "load", "versions", "definition"];
 
 export function AppPage() {
   const key = serviceInUrl();
@@ -161,12 +162,13 @@ export function AppPage() {
         [app.kind === "pod" ? "Containers" : "Command"]:
           <code class="clamped">{app.command}</code>,
       }}/></Card>
-      <Deployment app={app}/>
+      <Canary app={app}><Deployment app={app}/></Canary>
       {needsAttention(app) && <Why of={app}/>}
       <Tabs names={tabs}/>
       {tab === "instances" ? <Instances app={app}/>
-        : tab === "versions" ? <Versions app={app}/>
-          : <DefinitionText app={app}/>}
+        : tab === "load" ? <Load app={app}/>
+          : tab === "versions" ? <Versions app={app}/>
+            : <DefinitionText app={app}/>}
     </>}</Loaded>
   </>;
 }

@@ -22,19 +22,27 @@ function timeRange({data: [times]}: uPlot): [number, number] {
   return [Math.min(times[0] ?? last, last - shortestSpanSeconds), last];
 }
 
-/** Seconds since the Unix epoch, a value, and its ceiling. */
-export type Point = [number, number, number];
+/** Seconds since the Unix epoch, and a value for each label. */
+export type Point = [number, ...(number | null)[]];
 
-export function Chart({points, labels, format}: {
-  points: Point[], labels: [string, string], format: (value: number) => string,
+const valueAndCeiling = [{stroke: "#3b82f6", fill: "#3b82f630", width: 2},
+  {stroke: "#7d8799", dash: [4, 4], points: {show: false}}];
+export const peerLines = ["#3b82f6", "#e08a00", "#a855f7", "#14a89a"]
+  .map((stroke) => ({stroke, width: 2}));
+
+export function Chart({points, labels, format, lines = valueAndCeiling}: {
+  points: Point[], labels: string[], format: (value: number) => string,
+  lines?: uPlot.Series[],
 }) {
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>();
   useEffect(() => {
     const target = box.current as HTMLDivElement;
-    const value = (self: uPlot, pointed: number | null, series: number) =>
-      self.data[0].length ? format(pointed ?? self.data[series]?.at(-1) ?? 0)
-        : "–";
+    const value = (self: uPlot, pointed: number | null, series: number,
+      index: number | null) => {
+      const shown = index === null ? self.data[series]?.at(-1) : pointed;
+      return typeof shown === "number" ? format(shown) : "–";
+    };
     const made = plot.current = new uPlot({
       width: target.clientWidth, height,
       cursor: {y: false, drag: {x: false}},
@@ -48,11 +56,9 @@ export function Chart({points, labels, format}: {
           values: (_, ticks) => ticks.map(format)}],
       series: [
         {label: "Time", value: (_, at) => at ? clock(at) : "now"},
-        {label: labels[0], value, stroke: "#3b82f6", fill: "#3b82f630",
-          width: 2, points: {show: points.length < 2}},
-        {label: labels[1], value, stroke: "#7d8799", dash: [4, 4],
-          points: {show: false}}],
-    }, [[], [], []], target);
+        ...labels.map((label, index) => ({label, value,
+          points: {show: points.length < 2}, ...lines[index]}))],
+    }, [[], ...labels.map(() => [])], target);
     const observer = new ResizeObserver(() =>
       made.setSize({width: target.clientWidth, height}));
     observer.observe(target);
@@ -60,8 +66,9 @@ export function Chart({points, labels, format}: {
       observer.disconnect();
       made.destroy();
     };
-  }, [points.length < 2]);
+  }, [points.length < 2, labels.join()]);
   useEffect(() => plot.current?.setData([points.map((one) => one[0]),
-    points.map((one) => one[1]), points.map((one) => one[2])]), [points]);
+    ...labels.map((_, index) => points.map((one) => one[index + 1]))]),
+  [points]);
   return <div class="chart" ref={box}/>;
 }

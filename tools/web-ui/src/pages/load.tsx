@@ -1,0 +1,91 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+import {type Service, useRoute} from "../data/services";
+import {amount, dateTime, number} from "../format";
+import {Chart, peerLines, type Point} from "../parts/chart";
+import {Card, Lines, Loaded, Warnings} from "../parts/widgets";
+
+type Rate = "requestsPerSecond" | "errorsPerSecond" | "latencyMs";
+
+interface Version {
+  version: string;
+  instances: number;
+  history: ({at: number} & Record<Rate, number | null>)[];
+}
+
+interface Traffic {
+  coverage: string;
+  versions: Version[];
+}
+
+interface Usage {
+  autoscale: {reasons: string[]} | null;
+  history: {at: number, wanted: number, instances: number, measured: number,
+    cpus: number | null, mem: number | null}[];
+}
+
+function pointsOf(versions: Version[], rate: Rate): Point[] {
+  const lines = versions.map(({history}) =>
+    new Map(history.map((one) => [one.at, one[rate]])));
+  return [...new Set(lines.flatMap((line) => [...line.keys()]))]
+    .sort((a, b) => a - b)
+    .map((at) => [at / 1000, ...lines.map((line) => line.get(at) ?? null)]);
+}
+
+function Requests({coverage, versions}: Traffic) {
+  if (coverage === "none") {
+    return <p class="muted">No balancer measures its requests.</p>;
+  }
+  // Those with instances come first, and then the latest.
+  const shown = [...versions.filter((one) => one.instances),
+    ...versions.filter((one) => !one.instances).reverse()]
+    .slice(0, peerLines.length);
+  const chart = (title: string, rate: Rate) => <Card title={title}>
+    <Chart labels={shown.map((one) => dateTime(one.version))} format={number}
+      lines={peerLines} points={pointsOf(shown, rate)}/>
+  </Card>;
+  return <>
+    <Warnings of={coverage === "complete" ? []
+      : ["A balancer does not report, so these figures are too low."]}/>
+    {shown.length > 0 && <div class="columns wide">
+      {chart("Requests a second", "requestsPerSecond")}
+      {chart("Errors a second", "errorsPerSecond")}
+      {chart("Mean latency (ms)", "latencyMs")}
+    </div>}
+  </>;
+}
+
+function Resources({app, usage}: {app: Service, usage: Usage}) {
+  const chart = (title: string, name: "cpus" | "mem") => <Card title={title}>
+    <Chart labels={["Used", "Allocated"]}
+      format={(value) => amount(name, value)}
+      points={usage.history.map((one) =>
+        [one.at / 1000, one[name], one.instances * app[name]])}/>
+  </Card>;
+  return <>
+    {usage.autoscale && <Card title="Autoscaling">
+      <div class="padded"><Lines of={usage.autoscale.reasons}/></div>
+    </Card>}
+    <div class="columns wide">
+      {chart("CPUs", "cpus")}
+      {chart("Memory", "mem")}
+      <Card title="Instances">
+        <Chart labels={["Launched", "Wanted"]} format={number}
+          points={usage.history.map((one) =>
+            [one.at / 1000, one.instances, one.wanted])}/>
+      </Card>
+    </div>
+  </>;
+}
+
+/** The last ten minutes, as far as the active scheduler has seen them. */
+export function Load({app}: {app: Service}) {
+  return <>
+    <Loaded live={useRoute<Traffic>(app, "traffic")}>
+      {(traffic) => <Requests {...traffic}/>}
+    </Loaded>
+    <Loaded live={useRoute<Usage>(app, "usage")}>
+      {(usage) => <Resources app={app} usage={usage}/>}
+    </Loaded>
+  </>;
+}
