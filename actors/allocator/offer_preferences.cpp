@@ -191,6 +191,7 @@ read_offer_preferences(const v1::FrameworkInfo& info,
        has(capability::RESERVATION_REFINEMENT)};
   made->common.takes_disk_sources
     = has(capability::DISK_SOURCES) || has(capability::MESOS_COMPATIBLE);
+  made->common.takes_revocable = has(capability::REVOCABLE_RESOURCES);
   auto of_role = [&](const std::string& role) -> role_preferences& {
     return made->by_role.try_emplace(role, made->common).first->second;
   };

@@ -43,7 +43,11 @@ agora_library(actors/master_decisions
           agents/agent_loss_policy.cpp offers/freed_port_table.cpp operator/orphan_requests.cpp
           tasks/orphan_handler.cpp tasks/task_kills.cpp tasks/task_origin.cpp
           tasks/usage_relay.cpp
-  DEPENDS agora::actors_allocator agora::proto
+          demands/demand_codec.cpp demands/demand_handler.cpp
+          demands/demand_listings.cpp demands/preemptible_tasks.cpp
+          demands/preemption_handler.cpp offers/gang_launches.cpp
+          offers/launch_terms.cpp offers/offer_sending.cpp
+  DEPENDS agora::actors_allocator agora::proto agora::runtime_placement
           agora::runtime_base agora::runtime_messaging
           agora::runtime_resources agora::runtime_validation
           agora::storage_cluster)

@@ -6,6 +6,7 @@
 #include "runtime/base/words.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "runtime/validation/container_options.hpp"
+#include "runtime/validation/demand_limits.hpp"
 #include "runtime/validation/network_options.hpp"
 #include "runtime/validation/policy_fields.hpp"
 
@@ -59,6 +60,8 @@ status check_policy(const session::TaskPolicy& policy) {
     for (const auto& name : policy.networks())
       if (auto bad = check_network_name(name))
         return bad;
+  if (policy.max_priority() < 0 || policy.max_priority() > priority_limit)
+    return bad_policy("the highest priority must be from 0 to 1000");
   if (auto bad = check_routed_names(policy))
     return bad;
   return check_role_path(policy.role());

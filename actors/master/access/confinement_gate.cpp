@@ -3,6 +3,7 @@
 #include "actors/master/access/confinement_gate.hpp"
 
 #include "actors/allocator/offer_preferences.hpp"
+#include "actors/master/agents/agent_features.hpp"
 #include "storage/cluster/access/id_ranges.hpp"
 #include "storage/cluster/access/task_policies.hpp"
 
@@ -54,11 +55,12 @@ void mark_suppressed(framework_active& known,
 
 std::shared_ptr<const agent_traits>
 confining_traits(const master_context& context, const agent_record& agent) {
-  auto plain = traits_of(agent.info(), context.settings.domain);
+  auto info = agent.info();
+  auto plain = traits_of(info, context.settings.domain);
   auto traits = plain ? *plain : agent_traits{};
-  if (note_gaps(context, agent.id, traits))
-    return std::make_shared<agent_traits>(std::move(traits));
-  return plain;
+  note_gaps(context, agent.id, traits);
+  add_profile(context, info, traits);
+  return std::make_shared<agent_traits>(std::move(traits));
 }
 
 bool is_barred(const master_context& context, const agent_id& agent,

@@ -72,8 +72,12 @@ void explain_confinement(const cluster_state& state, bool is_secure,
   for (const auto& role : roles_of(framework->info)) {
     if (is_scheduler_role(role))
       continue;
-    auto applied = plan_confinement(state, framework->info,
-                                    effective_policy(state, role), is_secure);
+    auto policy = effective_policy(state, role);
+    auto applied = plan_confinement(state, framework->info, policy, is_secure);
+    if (policy.has_max_priority())
+      explanation.add_caps("the task policy of role " + role
+                           + " allows priorities up to "
+                           + std::to_string(policy.max_priority()));
     auto add = [&](const char* text) {
       explanation.add_caps("the task policy of role " + role + " has no "
                            + text);

@@ -23,6 +23,10 @@ void tool_desk::set_policy(session_number session,
   auto bad = check_policy(policy);
   if (!bad && !removes)
     bad = check_changed_fields(wanted);
+  if (policy.has_max_priority()
+      && context_.state.version() < preemption_since_version)
+    bad = fail(errc::version_mismatch,
+               "priorities need every master to be upgraded");
   cluster::AccessChanged change;
   if (removes)
     *change.mutable_erase()->mutable_policy() = policy;

@@ -64,6 +64,17 @@ struct response_filter {
     }
   }
 
+  void filter(session::DemandPreview& preview) const {
+    for (auto& victim : *preview.mutable_victims()) {
+      if (sees(framework_scope(state, victim.framework_id())))
+        continue;
+      auto whole = std::exchange(victim, {});
+      *victim.mutable_agent_id() = whole.agent_id();
+      victim.set_hostname(whole.hostname());
+      *victim.mutable_resources() = whole.resources();
+    }
+  }
+
   /// @returns false for a response that has no rule.
   bool filter(ToolResponse& response) const {
     auto keep = [this](auto* list, auto visible_part) {
@@ -127,6 +138,14 @@ struct response_filter {
       case ToolResponse::kExplanation:
         filter(*response.mutable_explanation());
         return true;
+      case ToolResponse::kDemandPreview:
+        filter(*response.mutable_demand_preview());
+        return true;
+      case ToolResponse::kTasks:
+        for (auto& task : *response.mutable_tasks()->mutable_tasks())
+          if (task.kill_cause().kind() == session::KillCause::PREEMPTION)
+            task.mutable_kill_cause()->clear_requester();
+        return true;
       case ToolResponse::kStatus:
         response.mutable_status()->clear_zookeeper_problem();
         if (response.status().has_security()) {
@@ -137,7 +156,7 @@ struct response_filter {
         return true;
       // These are totals, or their requests were limited to the role.
       case ToolResponse::kMasters:
-      case ToolResponse::kTasks:
+      case ToolResponse::kDemands:
       case ToolResponse::kFrameworkState:
       case ToolResponse::kAccess:
       case ToolResponse::kRetained:
@@ -201,6 +220,10 @@ request_target target_of(const ToolRequest& request,
       return of_framework(request.explain_framework());
     case ToolRequest::kGetFrameworkState:
       return of_framework(request.get_framework_state());
+    case ToolRequest::kPreviewDemand:
+      return request.preview_demand().has_framework_id()
+               ? of_framework(request.preview_demand())
+               : request_target{request.preview_demand().demand().role()};
     case ToolRequest::kSetWeight:
       return of_share(request.set_weight());
     case ToolRequest::kSetQuota:
@@ -261,6 +284,15 @@ status authorize_request(const principal_ptr& who, ToolRequest& request,
     request.mutable_get_frameworks()->mutable_page()->clear_limit();
   if (request.has_get_tasks() && !who->role().empty())
     request.mutable_get_tasks()->set_within_role(who->role());
+  if (request.has_get_demands() && !who->role().empty())
+    request.mutable_get_demands()->set_within_role(who->role());
+  if (request.has_preview_demand() && !who->role().empty()) {
+    auto& demand = *request.mutable_preview_demand()->mutable_demand();
+    if (demand.role().empty() || demand.role() == "*")
+      demand.set_role(who->role());
+    if (auto denied = authorize(who, permission::view, demand.role()))
+      return denied;
+  }
   auto bad = authorize(
     who, request.check_token().has_token() ? permission::serve : row->needs,
     target_of(request, state).role);

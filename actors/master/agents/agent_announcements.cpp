@@ -3,6 +3,7 @@
 #include "actors/master/agents/agent_announcements.hpp"
 
 #include "actors/master/access/confinement_gate.hpp"
+#include "actors/master/demands/preemptible_tasks.hpp"
 #include "actors/master/offers/operation_handler.hpp"
 #include "runtime/resources/reservations.hpp"
 
@@ -26,6 +27,9 @@ void announce_agent(master_context& context, const agent_record& agent) {
   for (const auto& one : agent.usage)
     news.used.push_back({one.framework, one.role, one.amount});
   context.out.allocate(std::move(news));
+  if (agent.preemptible_tasks > 0)
+    for (const auto* task : agent.tasks)
+      announce_preemptible(context, *task);
   if (!context.agents.attached(agent.id))
     context.out.allocate(agent_withdrawn{agent.id});
   else if (is_withheld(context, agent)

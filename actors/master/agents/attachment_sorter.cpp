@@ -146,7 +146,7 @@ void attachment_sorter::catch_up(const task_record& task,
       && !task.terminal())
     take_over(task, held);
   // A copy of this agent may have reported its end.
-  if (task.kill_requested || task.terminal())
+  if (task.is_kill_due() || task.terminal())
     send_kill(context_.out, session_, task.key(), task.kill_policy.get());
 }
 
@@ -201,7 +201,7 @@ void attachment_sorter::sort_out_missing() {
   // After what it is to end: the agent may have got neither.
   for (auto* task : agent_.tasks) {
     if (task->terminal() || held_.contains(task->key()) || task->confirmed
-        || !task->kill_requested)
+        || !task->is_kill_due())
       continue;
     send_kill(context_.out, session_, task->key(), task->kill_policy.get());
   }

@@ -24,6 +24,7 @@ void master_machine::session_drained(session_number session) {
 
 master_outbox master_machine::take_outbox() {
   roles_.review_lost_launches();
+  demands_.flush();
   auto probe = [this](const auto& messages) {
     for (const auto& [session, unused] : messages) {
       if (!context_.open_sessions.contains(session))

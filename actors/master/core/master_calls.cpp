@@ -110,6 +110,10 @@ void master_machine::handle_subscribed(const framework_id& framework,
       return children_.take(from.session, std::move(call));
     case wire::ACCEPT:
       return offers_.accept(framework, from, *call.mutable_accept());
+    case wire::SET_DEMANDS:
+      if (auto bad = demands_.set(framework, *call.mutable_set_demands()))
+        context_.out.refuse_call(from, call.type(), bad);
+      return;
     case wire::DECLINE:
       return offers_.decline(framework, call.decline());
     case wire::REVIVE:

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/master/demands/demand_book.hpp"
 #include "actors/master/agents/agent_book.hpp"
 #include "actors/master/core/master_counters.hpp"
 #include "actors/master/core/master_outbox.hpp"
@@ -88,6 +89,8 @@ struct master_context {
   rotation_book rotation = {};
 
   master_counters counters = {};
+
+  demand_book demands = {};
 
   bool is_full(session_number session) const {
     auto found = sending.find(session);

@@ -175,7 +175,21 @@ void master_machine::barrier_failed(session_number session,
 // -- allocator ----------------------------------------------------------------
 
 void master_machine::planned(planned_offers offers) {
+  auto decisions = offers.decisions;
   offers_.send_offers(std::move(offers));
+  if (!decisions)
+    return;
+  for (const auto& offer : decisions->rescinds)
+    offers_.rescind(offer.agent, offer.framework, offer.role);
+  for (const auto& victim : decisions->preemptions)
+    preemptions_.preempt(victim);
+  demands_.take_statuses(decisions->statuses);
+}
+
+void master_machine::previewed(session_number session, const session::ToolRequest& request, result<demand_preview> preview) {
+  if (!preview)
+    return tools_.failed(session, request.id(), preview.error());
+  tools_.previewed(session, request, *preview->decisions);
 }
 
 void master_machine::explained(
@@ -247,6 +261,8 @@ status master_machine::apply(const log_entry& entry, write_batch& changes) {
       watches_.applied(applied);
       listing_.applied(applied, parsed);
       frameworks_.gate().applied(applied, parsed);
+      demands_.applied(applied, parsed);
+      preemptions_.applied(applied);
       orphans_.applied(applied, parsed);
       rotation_handler{context_}.applied(parsed);
       publish_changes(context_, applied);
@@ -279,6 +295,8 @@ void master_machine::spread(const applied_entry& applied,
     offers_.launch_applied(applied, entry.tasks_accepted(), std::move(*accept));
     return offers_.launches().release_calls(entry.tasks_accepted());
   }
+  if (auto* gang = std::get_if<proposed_gang>(&why))
+    return offers_.gang_applied(applied, entry.gang_accepted(), std::move(*gang));
   for (auto& change : applied.acquired)
     if (!applied.attached) // An attached agent is reported as a whole.
       context_.out.allocate(

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/master/demands/demand_handler.hpp"
+#include "actors/master/demands/preemption_handler.hpp"
 #include "actors/master/agents/agent_desk.hpp"
 #include "actors/master/agents/agent_listing.hpp"
 #include "actors/master/agents/drain_handler.hpp"
@@ -81,6 +83,7 @@ public:
   void planned(planned_offers offers);
   void explained(session_number session, uint64_t request_id,
                  result<session::FrameworkExplanation> explanation);
+  void previewed(session_number session, const session::ToolRequest& request, result<demand_preview> preview);
   void shares_known(session_number session, const session::ToolRequest& request,
                     result<share_report> shares);
 
@@ -194,6 +197,8 @@ private:
   watch_handler watches_{context_};
   agent_listing listing_{context_};
   orphan_handler orphans_{context_, roles_};
+  demand_handler demands_{context_};
+  preemption_handler preemptions_{context_};
   framework_state_desk states_{context_};
   struct own_proposal {
     proposal_context why;

@@ -88,6 +88,11 @@ struct proposed_accept {
   std::optional<std::chrono::nanoseconds> refuse_for = {};
 };
 
+struct proposed_gang {
+  /// As in GangAccepted.
+  std::vector<proposed_accept> parts;
+};
+
 struct proposed_for_tool {
   session_number session = 0;
   uint64_t request_id = 0;
@@ -123,7 +128,7 @@ using proposal_context
   = std::variant<std::monostate, proposed_attach, proposed_subscription,
                  proposed_update, proposed_accept, proposed_for_tool,
                  proposed_state_change, proposed_for_parent,
-                 proposed_late_update, proposed_end_step>;
+                 proposed_late_update, proposed_end_step, proposed_gang>;
 
 /// What a leader wants to have happen after one turn: gathered while messages
 /// are handled, sent together. Order is kept for each receiver.
@@ -150,6 +155,8 @@ public:
   struct allocator_query {
     session_number session = 0;
     session::ToolRequest request;
+    /// Set for a preview.
+    std::shared_ptr<const demand_spec> demand = {};
   };
 
   /// A framework's question about its own state, which has to wait for the

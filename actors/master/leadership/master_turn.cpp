@@ -67,49 +67,37 @@ void proposal_refused(master_ptr self, master_leadership& leading,
   leading.unproposed.clear();
 }
 
-void ask_allocator(master_ptr self, master_outbox::allocator_query query) {
+/// Calls `deliver(machine, result<Answer>)`, unless the leadership ends first.
+template <class Answer, class Question, class Deliver>
+void query_allocator(master_ptr self, Question question, Deliver deliver) {
   auto& leading = *self->state.leading;
-  auto number = query.session;
-  auto id = query.request.id();
-  auto since = leading.number;
-  if (query.request.has_explain_framework()) {
-    auto framework
-      = id_of<framework_id>(query.request.explain_framework().framework_id());
-    auto take = [self, number, id,
-                 since](result<session::FrameworkExplanation> answer) {
-      if (same_leadership(self, since) == nullptr)
-        return;
-      machine_at_now(self).explained(number, id, std::move(answer));
-      schedule_flush(self);
-    };
-    self
-      ->request(
-        leading.allocator, allocator_timeout,
-        explain_framework{framework, query.request.explain_framework().role()})
-      .then(
-        [take](session::FrameworkExplanation& answer) {
-          take(std::move(answer));
-        },
-        [take](caf::error& reason) {
-          take(std::move(reason));
-        });
-    return;
-  }
-  auto take = [self, number, since,
-               request = query.request](result<share_report> shares) {
+  auto take = [self, deliver = std::move(deliver), since = leading.number](result<Answer> answer) {
     if (same_leadership(self, since) == nullptr)
       return;
-    machine_at_now(self).shares_known(number, request, std::move(shares));
+    deliver(machine_at_now(self), std::move(answer));
     schedule_flush(self);
   };
-  self->request(leading.allocator, allocator_timeout, get_shares{})
-    .then(
-      [take](share_report& shares) {
-        take(std::move(shares));
-      },
-      [take](caf::error& reason) {
-        take(std::move(reason));
+  self->request(leading.allocator, allocator_timeout, std::move(question))
+    .then([take](Answer& answer) { take(std::move(answer)); },
+          [take](caf::error& reason) { take(std::move(reason)); });
+}
+
+void ask_allocator(master_ptr self, master_outbox::allocator_query query) {
+  auto number = query.session;
+  auto request = std::move(query.request);
+  if (const auto& asked = request.explain_framework(); request.has_explain_framework())
+    return query_allocator<session::FrameworkExplanation>(self, explain_framework{id_of<framework_id>(asked.framework_id()), asked.role()},
+      [number, id = request.id()](master_machine& machine, auto answer) {
+        machine.explained(number, id, std::move(answer));
       });
+  if (query.demand)
+    return query_allocator<demand_preview>(self, preview_demand{id_of<framework_id>(request.preview_demand().framework_id()), query.demand},
+      [number, request](master_machine& machine, auto answer) {
+        machine.previewed(number, request, std::move(answer));
+      });
+  query_allocator<share_report>(self, get_shares{}, [number, request](master_machine& machine, auto answer) {
+    machine.shares_known(number, request, std::move(answer));
+  });
 }
 
 void request_drain(master_ptr self, session_number number) {

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/offers/accept_planner.hpp"
 
+#include "actors/master/offers/launch_terms.hpp"
+#include "storage/cluster/format/record_codec.hpp"
 #include "actors/master/access/confinement_planner.hpp"
 #include "actors/master/access/launch_access.hpp"
 #include "actors/master/offers/task_validator.hpp"
@@ -135,6 +137,8 @@ private:
     auto has_any = [&](auto is_such) {
       return !step.converted.filtered(is_such).empty();
     };
+    if (request_.unborrowed)
+      return fail(errc::invalid_argument, "a borrowed offer is for tasks only");
     if (auto denied = reserves ? status{} : check_owned(step.consumed, false))
       return denied;
     if (reserves && !operation.reserve().source().empty())
@@ -255,6 +259,8 @@ private:
   }
 
   status check_in_context(const v1::TaskInfo& task) const {
+    if (auto bad = check_terms(state_, request_.role, task, request_.is_gang))
+      return bad;
     if (volume_refusal_)
       if (auto amount = resources_from_wire(task.resources());
           amount && !volumes_of(amount->minus_saturated(pool_)).empty())
@@ -294,7 +300,7 @@ private:
       copy_id(accepted.mutable_executor_id(), task.executor().executor_id());
       *accepted.mutable_executor_resources() = task.executor().resources();
     }
-    auto taken = take(launch);
+    auto taken = take(launch, task.executor());
     if (taken)
       return refuse(task, v1::TaskStatus::REASON_TASK_INVALID, text_of(taken));
     // Every task carries what its executor needs: the one that is to start it
@@ -313,6 +319,8 @@ private:
         task.clear_executor();
     auto bad
       = validate_group(executor, group, request_.framework, request_.agent);
+    if (!bad)
+      bad = check_same_terms(group.tasks());
     if (!bad && request_.is_mesos)
       bad = check_mesos_executor(executor, request_.role);
     if (!bad)
@@ -336,7 +344,7 @@ private:
         describe_task(task, accepted);
         copy_id(accepted.mutable_executor_id(), executor.executor_id());
       }
-      bad = take(launch);
+      bad = take(launch, executor);
     }
     if (bad) {
       for (auto& task : group.tasks())
@@ -354,12 +362,13 @@ private:
     copy_id(accepted.mutable_task_id(), task.task_id());
     accepted.set_name(task.name());
     *accepted.mutable_resources() = task.resources();
+    copy_terms(task, accepted);
     // Serialized as it is launched: the agent id and all are in it.
     accepted.set_task_info(task.SerializeAsString());
   }
 
   /// Takes what the launch needs out of the pool.
-  status take(const cluster::AcceptedLaunch& launch) {
+  status take(const cluster::AcceptedLaunch& launch, const v1::ExecutorInfo& executor) {
     // More than is described: names and resources stand in it twice.
     if (auto bytes = launch.ByteSizeLong(); bytes > entry_bytes_limit)
       return fail(errc::invalid_argument,
@@ -389,6 +398,9 @@ private:
     if (!pool_.contains(demand->shared))
       return fail(errc::invalid_resources,
                   "resources: the offers lack " + to_string(demand->shared));
+    if (request_.unborrowed && pool_.contains(demand->sum))
+      if (auto bad = take_unborrowed(*request_.unborrowed, launch, executor, *demand))
+        return bad;
     if (pool_.subtract(demand->sum))
       return fail(errc::invalid_resources,
                   "resources: needs " + to_string(demand->sum)

@@ -45,6 +45,10 @@ struct accept_request {
   bool agent_has_user_namespaces = true;
   /// Asked before a tenant under a disk quota gets volumes; may be empty.
   std::function<status(const disk_quota_table::volume_request&)> check_volumes = {};
+  /// Set if an offer is borrowed: the sum of the others.
+  std::optional<resources> unborrowed = {};
+  /// The tasks come from prepare_gang.
+  bool is_gang = false;
 };
 
 /// What becomes of an ACCEPT call.

@@ -28,6 +28,8 @@ struct outstanding_offer {
   std::chrono::steady_clock::time_point offered;
   /// The end of time if it does not run out.
   std::chrono::steady_clock::time_point deadline;
+  /// Only preemptible tasks may use it.
+  bool borrowed = false;
 };
 
 /// The outstanding offers of one leader: who may still accept what, and until
@@ -56,6 +58,9 @@ public:
 
   /// Removes every offer of the agent.
   std::vector<outstanding_offer> take_agent(const agent_id& agent);
+
+  /// Removes the agent's offers to one framework in one role.
+  std::vector<outstanding_offer> take_agent(const agent_id& agent, const framework_id& framework, const std::string& role);
 
   /// Removes the framework's offers, up to `most`.
   std::vector<outstanding_offer> take_framework(const framework_id& framework,

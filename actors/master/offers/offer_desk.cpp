@@ -3,9 +3,8 @@
 #include "actors/master/offers/offer_desk.hpp"
 
 #include "actors/master/agents/agent_announcements.hpp"
-#include "actors/master/agents/agent_features.hpp"
+#include "actors/master/offers/launch_terms.hpp"
 #include "actors/master/tasks/task_statuses.hpp"
-#include "runtime/resources/resources_codec.hpp"
 #include "storage/cluster/record_links.hpp"
 
 #include <algorithm>
@@ -15,52 +14,13 @@ namespace agora {
 
 namespace {
 
-constexpr int offers_per_event = 32;
-
 /// As in the field: a year.
 constexpr double refuse_seconds_limit = 365.0 * 24 * 3600;
-
-/// What Mesos' offers have besides.
-void add_mesos_fields(const master_context& context, const agent_record& agent,
-                      v1::Offer& offer) {
-  if (const auto* machine = context.state.schedule().find(agent.hostname))
-    *offer.mutable_unavailability() = machine->unavailability();
-  if (auto port = context.agents.http_port_of(agent.id); port != 0) {
-    auto& url = *offer.mutable_url();
-    url.set_scheme("http");
-    url.set_path("/slave(1)");
-    url.mutable_address()->set_hostname(agent.hostname);
-    url.mutable_address()->set_ip(agent.hostname);
-    url.mutable_address()->set_port(static_cast<int32_t>(port));
-  }
-}
 
 /// Mesos filters by default, and takes infinity for its longest refusal.
 void use_mesos_filters(v1::Filters& filters) {
   filters.set_refuse_seconds(
     std::min(filters.refuse_seconds(), refuse_seconds_limit));
-}
-
-v1::Offer to_wire(const outstanding_offer& offer, const agent_record& agent,
-                  const framework_record& framework) {
-  auto refines = is_capable(
-    framework.info, v1::FrameworkInfo::Capability::RESERVATION_REFINEMENT);
-  v1::Offer wire;
-  wire.mutable_id()->set_value(offer.id.text());
-  wire.mutable_framework_id()->set_value(offer.framework.text());
-  wire.mutable_agent_id()->set_value(offer.agent.text());
-  auto info = agent.info();
-  wire.set_hostname(agent.hostname);
-  wire.mutable_attributes()->Swap(info.mutable_attributes());
-  *wire.mutable_resources() = resources_to_wire(
-    offer.amount, {.allocation_role = offer.role, .with_star_role = !refines});
-  wire.mutable_allocation_info()->set_role(offer.role);
-  if (info.has_domain())
-    *wire.mutable_domain() = info.domain();
-  for (auto& [key, executor] : agent.executors)
-    if (key.framework == offer.framework)
-      wire.add_executor_ids()->set_value(key.executor.text());
-  return wire;
 }
 
 size_t task_count(const v1::scheduler::Call::Accept& call) {
@@ -100,68 +60,6 @@ offer_desk::offer_desk(master_context& context) : context_(context) {
   // nop
 }
 
-void offer_desk::send_offers(planned_offers planned) {
-  auto& settings = context_.settings;
-  auto deadline = settings.offer_timeout > std::chrono::nanoseconds{0}
-                    ? context_.now + settings.offer_timeout
-                    : offer_book::time_point::max();
-  for (auto& plan : planned.offers) {
-    // Who went away while the plan was under way was withdrawn from the
-    // allocator, and with the agent all that was on offer of it.
-    // The same holds for who came back since.
-    if (!context_.agents.attached(plan.agent)
-        || context_.agents.attachment_of(plan.agent) != plan.attachment)
-      continue;
-    auto session = context_.frameworks.session_of(plan.framework);
-    auto* agent = context_.state.find_agent(plan.agent);
-    auto is_full = session && context_.is_full(*session);
-    if (is_full && paused_.insert(plan.framework).second)
-      context_.out.allocate(framework_paused{plan.framework});
-    if (!session || is_full || agent == nullptr || is_withheld(context_, *agent)
-        || plan.barrier != context_.barrier) {
-      context_.out.allocate(offered_returned{
-        plan.framework, plan.role, plan.agent, plan.amount, std::nullopt});
-      continue;
-    }
-    const auto& framework = *context_.state.find_framework(plan.framework);
-    auto gets_history
-      = is_capable(framework.info, v1::FrameworkInfo::Capability::PORT_HISTORY);
-    // The filter ends as soon as more of the agent is free.
-    if (gets_history
-        && context_.freed_ports.defers(*agent, plan.amount, context_.now)) {
-      context_.out.allocate(offered_returned{plan.framework, plan.role,
-                                             plan.agent, plan.amount,
-                                             freed_port_table::deferral_limit});
-      continue;
-    }
-    auto& offer = context_.offers.add(
-      {offer_id{}, std::move(plan.framework), std::move(plan.role),
-       std::move(plan.agent), std::move(plan.amount), context_.now, deadline});
-    auto is_mesos = is_mesos_compatible(framework.info);
-    // Mesos' schedulers choose among the offers of one event, and so do those
-    // that spread tasks over fault domains.
-    auto compares = is_mesos
-                    || is_capable(framework.info,
-                                  v1::FrameworkInfo::Capability::REGION_AWARE);
-    auto& events = context_.out.schedulers[*session];
-    if (!compares || events.empty() || !events.back().has_offers()
-        || events.back().offers().offers_size() >= offers_per_event)
-      context_.out.to_scheduler(*session, v1::scheduler::Event::OFFERS);
-    auto& wire = *events.back().mutable_offers()->add_offers()
-      = to_wire(offer, *agent, framework);
-    if (compares)
-      add_mesos_fields(context_, *agent, wire);
-    if (is_capable(framework.info,
-                   v1::FrameworkInfo::Capability::AGENT_FEATURES))
-      *wire.mutable_features()
-        = features_of(context_, offer.agent, framework.info, offer.role);
-    if (gets_history)
-      context_.freed_ports.describe(offer.agent, offer.amount, wire);
-    context_.sending[*session].add(wire.ByteSizeLong());
-    ++context_.frameworks.tallies[offer.framework].offers_sent;
-  }
-}
-
 void offer_desk::resume(const framework_id& framework) {
   if (paused_.erase(framework) != 0)
     context_.out.allocate(framework_paused{framework, false});
@@ -169,7 +67,7 @@ void offer_desk::resume(const framework_id& framework) {
 
 offer_desk::taken_offers
 offer_desk::take(const framework_id& framework,
-                 const google::protobuf::RepeatedPtrField<v1::OfferID>& ids) {
+                 const google::protobuf::RepeatedPtrField<v1::OfferID>& ids, bool is_gang) {
   taken_offers taken;
   if (ids.empty())
     taken.bad = fail(errc::invalid_argument, "offer_ids is empty");
@@ -192,7 +90,7 @@ offer_desk::take(const framework_id& framework,
     return taken;
   auto& first = taken.offers.front();
   for (auto& offer : taken.offers) {
-    if (offer.agent != first.agent)
+    if (offer.agent != first.agent && !is_gang)
       taken.bad = fail(errc::invalid_argument,
                        "offer_ids has offers of several agents");
     else if (offer.role != first.role)
@@ -221,10 +119,47 @@ void offer_desk::decline(const framework_id& framework,
     give_back(offer, refuse);
 }
 
+accept_request offer_desk::request_for(const call_origin& from, const std::vector<outstanding_offer>& offers) {
+  const auto& settings = context_.settings;
+  const auto& first = offers.front();
+  const auto& framework = first.framework;
+  accept_request request;
+  request.framework = framework;
+  request.incarnation = context_.frameworks.incarnation_of(framework);
+  request.agent = first.agent;
+  request.role = first.role;
+  request.is_mesos = is_mesos_compatible(context_.state.find_framework(framework)->info);
+  request.authority = settings.authority.get();
+  request.principal = context_.principal_of(from.session);
+  request.agent_runs_checks = context_.agents.runs_checks(first.agent);
+  request.agent_keeps_volumes = context_.agents.keeps_volumes(first.agent);
+  const auto* isolation = context_.agents.isolation_of(first.agent);
+  request.agent_isolates = isolation != nullptr;
+  request.agent_has_user_namespaces
+    = isolation != nullptr
+      && std::ranges::count(isolation->features(), "userns") > 0;
+  request.agent_confines = context_.agents.confines(first.agent);
+  request.check_volumes = [this](const auto& wanted) {
+    return context_.disk_quota.check_volumes(context_.state, wanted);
+  };
+  request.pending_operations = &context_.overlay.operations_of(framework);
+  if (std::ranges::any_of(offers, &outstanding_offer::borrowed))
+    request.unborrowed.emplace();
+  for (auto& offer : offers) {
+    request.offered += offer.amount;
+    if (request.unborrowed && !offer.borrowed)
+      *request.unborrowed += offer.amount;
+  }
+  auto infos = context_.state.task_info_bytes();
+  request.task_infos_room
+    = settings.task_infos_bytes - std::min(infos, settings.task_infos_bytes);
+  return request;
+}
+
 void offer_desk::accept(const framework_id& framework, const call_origin& from,
                         v1::scheduler::Call::Accept& call) {
   auto& settings = context_.settings;
-  auto taken = take(framework, call.offer_ids());
+  auto taken = take(framework, call.offer_ids(), call.gang());
   if (!taken.bad && task_count(call) > settings.tasks_per_accept)
     taken.bad = fail(errc::limit_reached,
                      "one accept may launch "
@@ -249,35 +184,14 @@ void offer_desk::accept(const framework_id& framework, const call_origin& from,
     return;
   }
   context_.frameworks.tallies[framework].offers_accepted += taken.offers.size();
+  translate_revocable(call);
+  if (call.gang())
+    return accept_gang(from, call, taken.offers);
   auto& first = taken.offers.front();
-  accept_request request;
-  request.framework = framework;
-  request.incarnation = context_.frameworks.incarnation_of(framework);
-  request.agent = first.agent;
-  request.role = first.role;
-  request.is_mesos = is_mesos;
-  request.authority = settings.authority.get();
-  request.principal = context_.principal_of(from.session);
-  request.agent_runs_checks = context_.agents.runs_checks(first.agent);
-  request.agent_keeps_volumes = context_.agents.keeps_volumes(first.agent);
-  const auto* isolation = context_.agents.isolation_of(first.agent);
-  request.agent_isolates = isolation != nullptr;
-  request.agent_has_user_namespaces
-    = isolation != nullptr
-      && std::ranges::count(isolation->features(), "userns") > 0;
-  request.agent_confines = context_.agents.confines(first.agent);
-  request.check_volumes = [this](const auto& wanted) {
-    return context_.disk_quota.check_volumes(context_.state, wanted);
-  };
-  request.pending_operations = &context_.overlay.operations_of(framework);
-  for (auto& offer : taken.offers)
-    request.offered += offer.amount;
+  auto request = request_for(from, taken.offers);
   request.operations.assign(
     std::make_move_iterator(call.mutable_operations()->begin()),
     std::make_move_iterator(call.mutable_operations()->end()));
-  auto infos = context_.state.task_info_bytes();
-  request.task_infos_room
-    = settings.task_infos_bytes - std::min(infos, settings.task_infos_bytes);
   auto plan = plan_accept(context_.state,
                           context_.overlay.pending(framework, first.agent),
                           std::move(request));
@@ -331,6 +245,8 @@ void offer_desk::refuse_all(const framework_id& framework,
   auto* record = context_.state.find_framework(framework);
   auto aware = record != nullptr && record->partition_aware;
   master_verdict verdict{dropped_or_lost(aware), reason, text_of(why)};
+  if (reason == v1::TaskStatus::REASON_TASK_GROUP_INVALID)
+    verdict.state = v1::TASK_ERROR;
   for_each_task(call, [&](const v1::TaskInfo& task) {
     if (task.task_id().value().empty())
       return; // Nobody could tell which one is meant.
@@ -388,6 +304,13 @@ void offer_desk::void_agent(const agent_id& agent) {
 
 void offer_desk::rescind_agent(const agent_id& agent) {
   for (auto& offer : context_.offers.take_agent(agent)) {
+    tell_rescinded(offer);
+    give_back(offer, std::nullopt);
+  }
+}
+
+void offer_desk::rescind(const agent_id& agent, const framework_id& framework, const std::string& role) {
+  for (auto& offer : context_.offers.take_agent(agent, framework, role)) {
     tell_rescinded(offer);
     give_back(offer, std::nullopt);
   }

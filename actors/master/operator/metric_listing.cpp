@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/access/credential_listing.hpp"
+#include "actors/master/demands/demand_listings.hpp"
 #include "actors/master/operator/tool_listings.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/resources/resource_metrics.hpp"
@@ -119,6 +120,8 @@ void tool_listings::metrics(session::MetricList& out) const {
   for (const auto& [name, value] : leading_ != nullptr
                                      ? leading_->counters.values()
                                      : master_counters{}.values())
+    add(name, value);
+  for (const auto& [name, value] : demand_metrics(state_, leading_))
     add(name, value);
   add_allocator_totals(all, out);
 }

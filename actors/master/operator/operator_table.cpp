@@ -96,6 +96,8 @@ std::span<const operator_row> operator_table() {
     {"get_offers", kind::read, action::view_cluster, &tool_desk::list_offers},
     {"get_orphans", kind::read, action::view, &tool_desk::list_orphans},
     {"explain_framework", kind::read, action::view, &tool_desk::ask_allocator},
+    {"get_demands", kind::read, action::view_cluster, &tool_desk::get_demands},
+    {"preview_demand", kind::read, action::view, &tool_desk::preview},
     {"kill_task", kind::change, action::operate, &tool_desk::kill},
     {"teardown_framework", kind::change, action::operate, &tool_desk::teardown},
     {"resolve_orphan", kind::change, action::administer,

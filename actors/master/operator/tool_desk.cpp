@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/operator/tool_desk.hpp"
 
+#include "actors/master/demands/demand_listings.hpp"
 #include "actors/master/access/confinement_planner.hpp"
 #include "actors/master/operator/list_page.hpp"
 #include "actors/master/operator/operator_table.hpp"
@@ -100,6 +101,8 @@ void tool_desk::list_offers(session_number session,
       wire.set_hostname(agent->hostname);
     wire.mutable_allocation_info()->set_role(offer.role);
     *wire.mutable_resources() = resources_to_wire(offer.amount);
+    if (offer.borrowed)
+      wire.set_borrowed(true);
     page.added(id.text(), one);
   }
 }
@@ -166,6 +169,9 @@ void tool_desk::explained(session_number session, uint64_t request_id,
                           session::FrameworkExplanation explanation) {
   explain_confinement(context_.state, context_.settings.authority != nullptr,
                       explanation);
+  session::GetDemands own;
+  *own.mutable_framework_id() = explanation.framework_id();
+  *explanation.mutable_demands() = list_demands(context_, own).demands();
   *context_.out.to_tool(session, request_id).mutable_explanation()
     = std::move(explanation);
 }

@@ -28,6 +28,9 @@ public:
   void shares_known(session_number session, const session::ToolRequest& request,
                     const share_report& shares);
 
+  /// The allocator's answer to a dry run of a demand.
+  void previewed(session_number session, const session::ToolRequest& request, const demand_decisions& decisions);
+
   void failed(session_number session, uint64_t request_id,
               const status& reason);
 
@@ -46,6 +49,8 @@ public:
                     const session::ToolRequest& request);
   void ask_allocator(session_number session,
                      const session::ToolRequest& request);
+  void get_demands(session_number session, const session::ToolRequest& request);
+  void preview(session_number session, const session::ToolRequest& request);
   void kill(session_number session, const session::ToolRequest& request);
   void teardown(session_number session, const session::ToolRequest& request);
   void confirm_restore(session_number session,

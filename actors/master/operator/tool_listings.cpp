@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/operator/tool_listings.hpp"
 
+#include "storage/cluster/format/record_codec.hpp"
 #include "actors/master/framework_state/state_listing.hpp"
 #include "actors/master/nesting/framework_reports.hpp"
 #include "actors/master/offers/task_validator.hpp"
@@ -46,6 +47,7 @@ void describe_ended(const cluster::TaskRecord& task, bool with_info,
   out.set_kill_requested(task.kill_requested());
   if (task.has_kill_cause())
     *out.mutable_kill_cause() = task.kill_cause();
+  copy_terms(task, out);
   out.set_acknowledged(true);
   if (with_info)
     out.mutable_info()->ParseFromString(task.task_info());
@@ -92,6 +94,7 @@ void describe_task(const task_record& task, bool with_info,
   out.set_kill_requested(task.kill_requested);
   if (task.kill_cause)
     *out.mutable_kill_cause() = *task.kill_cause;
+  write_terms(task, out);
   out.set_acknowledged(false);
   if (with_info)
     out.mutable_info()->ParseFromString(task.task_info);

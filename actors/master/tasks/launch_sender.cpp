@@ -177,7 +177,7 @@ void launch_sender::send_waiting(session_number session,
              begin_run(session, *tasks.front()->framework));
   // The agent has ignored kills of tasks that it did not know yet.
   for (const auto* task : tasks)
-    if (task->kill_requested)
+    if (task->is_kill_due())
       send_kill(context_.out, session, task->key(), task->kill_policy.get());
 }
 

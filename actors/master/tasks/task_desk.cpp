@@ -302,7 +302,13 @@ bool task_desk::try_answer(const framework_record& framework,
   auto update = state_of(framework, task, agent);
   if (!update)
     return false;
-  forward(framework.id, as_reconciliation(std::move(*update)));
+  auto reason = update->reason();
+  auto answer = as_reconciliation(std::move(*update));
+  // Without these, a scheduler would count the end as the task's own failure.
+  if (!is_mesos_compatible(framework.info)
+      && (reason == v1::TaskStatus::REASON_CONTAINER_PREEMPTED || reason == v1::TaskStatus::REASON_GANG_BROKEN))
+    answer.set_reason(reason);
+  forward(framework.id, answer);
   return true;
 }
 
@@ -471,10 +477,12 @@ void task_desk::acknowledgement_applied(const task_acknowledged& done) {
 }
 
 void task_desk::kill_applied(const kill_requested& kill) {
-  const auto& cause = context_.state.find_task(kill.key)->kill_cause;
+  const auto& task = *context_.state.find_task(kill.key);
+  const auto& cause = task.kill_cause;
   if (kill.is_first)
     ++context_.kills.at(cause ? cause->kind() : session::KillCause::UNKNOWN);
-  kill_on_agent(kill.agent, kill.key, kill.policy ? &*kill.policy : nullptr);
+  if (task.is_kill_due())
+    kill_on_agent(kill.agent, kill.key, kill.policy ? &*kill.policy : nullptr);
 }
 
 } // namespace agora

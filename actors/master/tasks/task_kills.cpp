@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/tasks/task_kills.hpp"
 
+#include "runtime/validation/demand_limits.hpp"
 #include "storage/cluster/format/record_codec.hpp"
 
 #include <utility>
@@ -13,7 +14,9 @@ namespace {
 /// What agents give a task without a kill policy, unless configured otherwise.
 constexpr int64_t usual_grace_ns = 5'000'000'000;
 
-int64_t grace_of(const task_record& task) {
+int64_t grace_ns_with(const task_record& task, const v1::KillPolicy& policy) {
+  if (policy.has_grace_period())
+    return policy.grace_period().nanoseconds();
   if (task.kill_policy && task.kill_policy->has_grace_period())
     return task.kill_policy->grace_period().nanoseconds();
   v1::TaskInfo info;
@@ -23,14 +26,29 @@ int64_t grace_of(const task_record& task) {
            : usual_grace_ns;
 }
 
-session::KillCause::Kind cause_of(const task_record& task) {
+session::KillCause cause_of(const task_record& task) {
   if (task.kill_cause)
-    return task.kill_cause->kind();
+    return *task.kill_cause;
+  session::KillCause cause;
+  // Its own kill may not be logged yet.
+  if (task.gang)
+    return task.framework->gangs.at(task.gang->id()).broken.value_or(cause);
   // Before cluster version 12 the log has no cause, and Mesos frameworks still
   // expect the reason of a drain.
-  return task.kill_requested && task.agent->has_drain()
-           ? session::KillCause::DRAIN
-           : session::KillCause::UNKNOWN;
+  if (task.kill_requested && task.agent->has_drain())
+    cause.set_kind(session::KillCause::DRAIN);
+  return cause;
+}
+
+/// Whether the task has failed because its peers or its executor were ended.
+bool is_effect_of(const session::KillCause& cause, const task_record& task,
+                  const v1::TaskStatus& end) {
+  return (cause.kind() == session::KillCause::PREEMPTION
+          || cause.kind() == session::KillCause::GANG)
+         && end.state() == v1::TASK_FAILED
+         && end.reason()
+              == (task.gang ? v1::TaskStatus::REASON_COMMAND_EXECUTOR_FAILED
+                            : v1::TaskStatus::REASON_EXECUTOR_TERMINATED);
 }
 
 std::string killed_by_operator(const session::KillCause& cause) {
@@ -40,15 +58,18 @@ std::string killed_by_operator(const session::KillCause& cause) {
 
 } // namespace
 
+std::chrono::nanoseconds grace_of(const task_record& task) {
+  return std::chrono::nanoseconds{grace_ns_with(task, {})};
+}
+
 bool drain_shortens_grace(const task_record& task,
                           const v1::KillPolicy& policy) {
   if (!task.agent->has_drain())
     return false;
   const auto& drain = task.agent->maintenance->drain();
-  auto grace = policy.has_grace_period() ? policy.grace_period().nanoseconds()
-                                         : grace_of(task);
   return drain.has_max_grace_period()
-         && drain.max_grace_period().nanoseconds() < grace;
+         && drain.max_grace_period().nanoseconds()
+              < grace_ns_with(task, policy);
 }
 
 void propose_kill(master_context& context, const kill_order& order,
@@ -65,6 +86,19 @@ void propose_kill(master_context& context, const kill_order& order,
       && drain_shortens_grace(*task, kill.kill_policy()))
     *kill.mutable_kill_policy()->mutable_grace_period()
       = task->agent->maintenance->drain().max_grace_period();
+  if (task != nullptr && task->preemptible
+      && grace_ns_with(*task, kill.kill_policy())
+           > preemption_wait_limit.count())
+    kill.mutable_kill_policy()->mutable_grace_period()->set_nanoseconds(
+      preemption_wait_limit.count());
+  if (!order.launch.empty())
+    set_wire(kill.mutable_launch_id(), order.launch);
+  if (!order.message.empty())
+    kill.mutable_cause()->set_message(
+      std::string{cut_text(order.message, kill_message_bytes)});
+  if (order.drain.count() > 0)
+    kill.mutable_cause()->set_drain_until_ns(to_nanoseconds(context.wall)
+                                             + order.drain.count());
   if (context.state.version() >= kill_cause_since_version) {
     kill.mutable_cause()->set_kind(order.cause);
     if (!order.requester.empty())
@@ -84,26 +118,37 @@ void send_kill(master_outbox& out, session_number agent, const task_key& task,
 }
 
 void explain_kill(const task_record& task, v1::TaskStatus& update) {
+  if (!is_terminal(update.state()))
+    return;
+  // A repeated update must say what was logged.
+  if ((task.gang || task.preemptible) && task.terminal()
+      && task.status_uuid() == update.uuid()) {
+    update = task.latest_status();
+    return;
+  }
+  auto cause = cause_of(task);
+  if (is_effect_of(cause, task, update))
+    update.set_state(v1::TASK_KILLED);
   if (update.state() != v1::TASK_KILLED)
     return;
   std::string text;
-  switch (cause_of(task)) {
+  switch (cause.kind()) {
     case session::KillCause::UNKNOWN:
     case session::KillCause::FRAMEWORK:
       return;
     case session::KillCause::OPERATOR:
-      text = killed_by_operator(*task.kill_cause);
+      text = killed_by_operator(cause);
       break;
     case session::KillCause::ORPHAN:
-      text = killed_by_operator(*task.kill_cause) + " as an orphan";
+      text = killed_by_operator(cause) + " as an orphan";
       break;
     case session::KillCause::PREEMPTION:
       update.set_reason(v1::TaskStatus::REASON_CONTAINER_PREEMPTED);
-      text = task.kill_cause->message();
+      text = cause.message();
       break;
     case session::KillCause::GANG:
       update.set_reason(v1::TaskStatus::REASON_GANG_BROKEN);
-      text = task.kill_cause->message();
+      text = cause.message();
       break;
     case session::KillCause::DRAIN:
       update.set_reason(v1::TaskStatus::REASON_AGENT_DRAINING);

@@ -17,9 +17,19 @@ struct kill_order {
   std::string requester = {};
   /// Replaces the task's own policy.
   std::optional<v1::KillPolicy> policy = {};
+  /// These three need cluster version 15.
+  std::string message = {};
+  /// If set, no other launch of the task is killed.
+  launch_id launch = {};
+  /// If positive, the agent is told only by a later kill.
+  std::chrono::nanoseconds drain = {};
 };
 
+/// The grace period of its latest kill, or else its own.
+std::chrono::nanoseconds grace_of(const task_record& task);
+
 /// Logs a kill, with no more grace than a drain of the task's agent allows.
+/// A preemptible task gets at most preemption_wait_limit.
 void propose_kill(master_context& context, const kill_order& order,
                   proposal_context why = {});
 
@@ -29,7 +39,8 @@ void send_kill(master_outbox& out, session_number agent, const task_key& task,
                const v1::KillPolicy* policy);
 
 /// Adds the logged cause to an agent's TASK_KILLED. A scheduler's own kill
-/// keeps the agent's words, as does any other state.
+/// keeps the agent's words, as does any other state. But a command that fails
+/// after its gang broke counts as killed: it has lost its peers.
 void explain_kill(const task_record& task, v1::TaskStatus& update);
 
 /// Whether a drain of its agent allows the task less grace than it would get

@@ -8,6 +8,7 @@
 #include "runtime/resources/role_name.hpp"
 #include "runtime/security/crypto.hpp"
 #include "storage/cluster/access/task_policies.hpp"
+#include "storage/cluster/format/record_codec.hpp"
 #include "storage/cluster/rules/orphan_rules.hpp"
 
 #include <algorithm>
@@ -229,6 +230,8 @@ result<cluster::Entry> make_adoption(const master_context& context,
   task.set_name(info.name());
   task.set_task_info(info.SerializeAsString());
   *task.mutable_resources() = info.resources();
+  if (context.state.version() >= preemption_since_version)
+    copy_terms(info, task);
   if (const auto& executor
       = info.has_executor() ? info.executor() : facts.group_executor();
       executor.has_executor_id()) {

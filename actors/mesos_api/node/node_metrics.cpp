@@ -30,6 +30,8 @@ constexpr const char* ended_help
 
 /// The first that matches counts.
 constexpr auto metric_rules = std::to_array<metric_rule>({
+  {"master/", "_revocable_used", "agora_master_preemptible_resources",
+   "resource", "What preemptible tasks use."},
   {"", "_revocable_total", nullptr},
   {"", "_revocable_used", nullptr},
   {"master/elected", "", "agora_master_elected", nullptr,
@@ -57,6 +59,14 @@ constexpr auto metric_rules = std::to_array<metric_rule>({
    "Frameworks with and without a scheduler."},
   {"master/outstanding_offers", "", "agora_master_offers", nullptr,
    "Offers that are not answered yet."},
+  {"master/demands_", "", "agora_master_demands", "state", "Demands by state."},
+  {"master/demanded_tasks", "", "agora_master_demanded_tasks", nullptr,
+   "Tasks that demands wait for."},
+  {"master/oldest_demand_secs", "", "agora_master_oldest_demand_seconds",
+   nullptr, "The age of the oldest demand, under this leader."},
+  {"master/preemptible_tasks", "", "agora_master_preemptible_tasks", nullptr,
+   "Preemptible tasks that have not ended."},
+  {"master/gangs", "", "agora_master_gangs", nullptr, "Gangs that have tasks."},
   {"master/ca_expiry_secs", "", "agora_master_ca_expiry_timestamp_seconds",
    nullptr, "When the built-in CA expires."},
   {"master/key_since_secs", "", "agora_master_key_timestamp_seconds", nullptr,
@@ -163,7 +173,7 @@ void add_system_metrics(metric_values& values) {
 void add_revocable_metrics(const std::string& node, metric_values& values) {
   for (const auto* resource : {"cpus", "mem", "disk", "gpus"})
     for (const auto* part : {"total", "used", "percent"})
-      values[node + resource + "_revocable_" + part] = 0;
+      values.try_emplace(node + resource + "_revocable_" + part, 0);
 }
 
 void erase_activity_metrics(metric_values& values) {

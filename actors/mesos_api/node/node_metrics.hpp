@@ -16,7 +16,7 @@ using metric_values = std::map<std::string, double>;
 /// Adds those of the machine and of this process.
 void add_system_metrics(metric_values& values);
 
-/// Adds zeros: Agora has no revocable resources.
+/// Adds zeros where there is no value: only masters know what is revocable.
 /// @param node "master/" or "slave/".
 void add_revocable_metrics(const std::string& node, metric_values& values);
 

@@ -3,6 +3,7 @@
 #include "storage/cluster/access/task_policies.hpp"
 
 #include "runtime/resources/role_name.hpp"
+#include "runtime/validation/demand_limits.hpp"
 
 #include <algorithm>
 
@@ -68,10 +69,31 @@ session::TaskPolicy effective_policy(const cluster_state& state,
 
 bool allows_network(const cluster_state& state, std::string_view role,
                     const std::string& name) {
-  auto policy = inherited_policy(state.access(), role);
+  return allows_network(inherited_policy(state.access(), role),
+                        !tenant_of(state, role).empty(), name);
+}
+
+bool allows_network(const session::TaskPolicy& policy, bool is_in_tenant,
+                    const std::string& name) {
   return policy.networks().empty()
-           ? tenant_of(state, role).empty()
+           ? !is_in_tenant
            : std::ranges::count(policy.networks(), name) > 0;
+}
+
+status check_priority(const cluster_state& state, std::string_view role,
+                      int32_t priority) {
+  if (priority < -priority_limit || priority > priority_limit)
+    return fail(errc::invalid_argument, "priority must be from -1000 to 1000");
+  if (priority <= 0)
+    return {};
+  auto policy = inherited_policy(state.access(), role);
+  if (!policy.has_max_priority() || priority <= policy.max_priority())
+    return {};
+  return fail(errc::permission_denied,
+              "the task policy of role " + std::string{role}
+                + " allows priorities up to "
+                + std::to_string(policy.max_priority())
+                + "; see `agora policy set --max-priority`");
 }
 
 cluster::AccessChanged resolve_change(const access_table& access,

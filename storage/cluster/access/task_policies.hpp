@@ -24,6 +24,14 @@ session::TaskPolicy effective_policy(const cluster_state& state,
 bool allows_network(const cluster_state& state, std::string_view role,
                     const std::string& name);
 
+/// The same, by the role's effective policy.
+bool allows_network(const session::TaskPolicy& policy, bool is_in_tenant,
+                    const std::string& name);
+
+/// Whether the role's tasks and demands may have this priority.
+status check_priority(const cluster_state& state, std::string_view role,
+                      int32_t priority);
+
 /// The change as a put, or as an erasure if nothing is left of the policy.
 cluster::AccessChanged resolve_change(const access_table& access,
                                       const session::ChangePolicy& change);

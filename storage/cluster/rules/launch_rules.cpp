@@ -51,6 +51,8 @@ public:
     for (auto& task : launch.tasks())
       if (auto err = take_task(task, launch.has_group_executor()))
         return about(task.task_id().value(), err);
+    if (auto err = check_executor_peers(launch.tasks(0)))
+      return about(launch.tasks(0).task_id().value(), err);
     if (auto err = check_room())
       return about(launch.tasks(0).task_id().value(), err);
     return {};
@@ -114,6 +116,18 @@ private:
     if (auto err = need(*amount))
       return err;
     demand.executors.emplace_back(key.executor, std::move(*amount));
+    return {};
+  }
+
+  /// A preemption may shut the executor down.
+  status check_executor_peers(const cluster::AcceptedTask& task) const {
+    const auto& executor = task.executor_id().value();
+    if (executor.empty() || (!task.has_preemptible() && agent_.preemptible_tasks == 0))
+      return {};
+    for (const auto* peer : agent_.tasks)
+      if (peer->framework == &framework_ && !peer->terminal() && peer->executor.text() == executor
+          && (peer->preemptible != nullptr) != task.has_preemptible())
+        return fail(errc::invalid_argument, "all tasks of an executor must be preemptible, or none");
     return {};
   }
 

@@ -51,7 +51,8 @@ request_names allowed_to(Principal::Level level, const std::string& role = {}) {
 request_names listings_and(request_names more) {
   more.insert({"check_token", "get_agents", "get_frameworks", "get_machines",
                "get_masters", "get_offers", "get_reservations", "get_roles",
-               "get_status", "get_tasks", "get_volumes", "end_login"});
+               "get_status", "get_tasks", "get_volumes", "end_login",
+               "get_demands", "preview_demand"});
   return more;
 }
 

@@ -1,0 +1,18 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/allocator/demands/demand_messages.hpp"
+#include "actors/master/core/master_context.hpp"
+
+namespace agora {
+
+/// Validates a demand for the allocator, and fills in its role and label. It
+/// does not check that the framework has the role.
+result<demand_spec> read_demand(const master_context& context,
+                                const v1::FrameworkInfo& framework,
+                                v1::Demand& demand);
+
+v1::DemandStatus status_to_wire(const demand_status& from);
+
+} // namespace agora

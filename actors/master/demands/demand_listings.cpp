@@ -1,0 +1,170 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/master/demands/demand_listings.hpp"
+
+#include "actors/master/demands/demand_codec.hpp"
+#include "actors/master/demands/preemptible_tasks.hpp"
+#include "actors/master/operator/tool_desk.hpp"
+#include "runtime/base/text_file.hpp"
+#include "runtime/resources/role_name.hpp"
+#include "runtime/validation/framework_roles.hpp"
+#include "storage/cluster/format/record_codec.hpp"
+
+namespace agora {
+
+namespace {
+
+session::DemandSummary summarize_demand(const framework_record& owner,
+                                        const demand_book::entry& entry) {
+  session::DemandSummary one;
+  one.mutable_framework_id()->set_value(owner.id.text());
+  one.set_framework_name(
+    std::string{cut_text(owner.info.name(), object_id_bytes)});
+  auto& demand = *one.mutable_demand() = entry.demand;
+  demand.clear_only_agents();
+  demand.clear_excluded_agents();
+  for (auto& constraint : *demand.mutable_constraints())
+    constraint.clear_peers();
+  *one.mutable_status() = entry.status;
+  one.set_since_ns(entry.since_ns);
+  return one;
+}
+
+void add_preemptible_metrics(const cluster_state& state,
+                             const master_context* leading,
+                             std::map<std::string, double>& values) {
+  quantities used;
+  auto& tasks = values["preemptible_tasks"];
+  state.for_each_agent([&](const agent_record& agent) {
+    if (agent.preemptible_tasks > 0 && agent.counted())
+      for (const auto* task : agent.tasks)
+        if (task->preemptible && !task->terminal()) {
+          used += quantities{task->amount};
+          ++tasks;
+        }
+    return true;
+  });
+  auto total = used;
+  if (leading != nullptr)
+    for (const auto& [id, offer] : leading->offers.offers())
+      if (offer.borrowed)
+        total += quantities{offer.amount};
+  for (const std::string name : {"cpus", "mem", "disk", "gpus"}) {
+    auto part = values[name + "_revocable_used"]
+      = static_cast<double>(used.milli(name)) / 1000;
+    auto all = values[name + "_revocable_total"]
+      = static_cast<double>(total.milli(name)) / 1000;
+    values[name + "_revocable_percent"] = all > 0 ? part / all : 0;
+  }
+}
+
+} // namespace
+
+session::DemandList list_demands(const master_context& context,
+                                 const session::GetDemands& query) {
+  auto matches = [&](const std::string& framework, const std::string& scope) {
+    return (!query.has_framework_id()
+            || query.framework_id().value() == framework)
+           && is_within_role(scope, query.within_role());
+  };
+  session::DemandList out;
+  for (const auto& [summary, scope, claimant] : context.demands.preemptions) {
+    if (!matches(summary.framework_id().value(), scope))
+      continue;
+    auto& message = *(*out.add_preemptions() = summary).mutable_message();
+    if (query.within_role().empty()
+        && message.find("for " + claimant) == std::string::npos)
+      message += " (" + claimant + ")";
+  }
+  size_t bytes = 0;
+  for (const auto& [id, account] : context.demands.frameworks) {
+    const auto& owner = *context.state.find_framework(id);
+    if (!matches(id.text(), scope_of(owner.info)))
+      continue;
+    for (const auto& [name, entry] : account.by_name) {
+      if (bytes >= context.settings.query_bytes_limit) {
+        out.set_truncated(true);
+        return out;
+      }
+      bytes
+        += (*out.add_demands() = summarize_demand(owner, entry)).ByteSizeLong();
+    }
+  }
+  return out;
+}
+
+std::map<std::string, double> demand_metrics(const cluster_state& state,
+                                             const master_context* leading) {
+  using wire = v1::DemandStatus;
+  auto name_of = [](wire::State which) {
+    return "demands_" + ascii_lower(wire::State_Name(which));
+  };
+  std::map<std::string, double> values{
+    {"gangs", 0}, {"demanded_tasks", 0}, {"oldest_demand_secs", 0}};
+  for (auto which : {wire::WAITING, wire::NEVER_FITS, wire::HOLDING,
+                     wire::PREEMPTING, wire::OFFERED})
+    values[name_of(which)] = 0;
+  add_preemptible_metrics(state, leading, values);
+  state.for_each_framework([&](const framework_record& framework) {
+    values["gangs"] += static_cast<double>(framework.gangs.size());
+    return true;
+  });
+  if (leading == nullptr)
+    return values;
+  auto& oldest = values["oldest_demand_secs"];
+  for (const auto& [id, account] : leading->demands.frameworks)
+    for (const auto& [name, entry] : account.by_name) {
+      ++values[name_of(entry.status.state())];
+      values["demanded_tasks"] += entry.demand.count();
+      oldest
+        = std::max(oldest, static_cast<double>(to_nanoseconds(leading->wall)
+                                               - entry.since_ns)
+                             / 1e9);
+    }
+  return values;
+}
+
+void tool_desk::get_demands(session_number session,
+                            const session::ToolRequest& request) {
+  *context_.out.to_tool(session, request.id()).mutable_demands()
+    = list_demands(context_, request.get_demands());
+}
+
+void tool_desk::preview(session_number session,
+                        const session::ToolRequest& request) {
+  auto completed = request;
+  auto& asked = *completed.mutable_preview_demand();
+  const auto* owner
+    = context_.state.find_framework(id_of<framework_id>(asked.framework_id()));
+  if (owner == nullptr && asked.has_framework_id())
+    return failed(session, request.id(),
+                  fail(errc::not_found, "the demand's framework is not known"));
+  auto spec = read_demand(
+    context_,
+    owner != nullptr ? owner->info : v1::FrameworkInfo::default_instance(),
+    *asked.mutable_demand());
+  if (!spec)
+    return failed(session, request.id(), spec.error());
+  context_.out.queries.push_back(
+    {session, std::move(completed),
+     std::make_shared<demand_spec>(std::move(*spec))});
+}
+
+void tool_desk::previewed(session_number session,
+                          const session::ToolRequest& request,
+                          const demand_decisions& decisions) {
+  constexpr int victims_limit = 1'000;
+  auto& out
+    = *context_.out.to_tool(session, request.id()).mutable_demand_preview();
+  if (!decisions.statuses.empty())
+    *out.mutable_status() = status_to_wire(decisions.statuses.front());
+  for (const auto& victim : decisions.preemptions)
+    if (const auto* task
+        = context_.state.find_task({victim.framework, victim.task});
+        task != nullptr && out.victims_size() < victims_limit)
+      *out.add_victims() = summarize_victim(
+        *task, preemption_message(request.preview_demand().demand().label(),
+                                  victim.reason));
+}
+
+} // namespace agora
