@@ -19,7 +19,7 @@ agora_library(actors/agent_decisions ACTORS
           machine/attachment.cpp machine/host_shutdown.cpp
           machine/recovery.cpp operator/agent_access.cpp
           operator/agent_view.cpp tasks/kill_tasks.cpp tasks/task_statuses.cpp
-          health/check_addresses.cpp
+          health/check_addresses.cpp core/gpu_assignment.cpp
   DEPENDS agora::actors_agent_checkpoint agora::actors_agent_containerizer
           agora::runtime_validation)
 

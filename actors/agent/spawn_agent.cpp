@@ -148,6 +148,9 @@ result<agent_actor> spawn_agent(caf::actor_system& system,
   };
   if (auto err = check_tasks_fit(*stored, options.info, is_over))
     return err;
+  if (auto err = check_gpus_fit(
+        *stored, {options.gpus.begin(), options.gpus.end()}, is_over))
+    return err;
   // Tasks of other users must get through to their own sandboxes. If the host
   // is checked, the agent starts without them and reports the problem.
   if (auto err = make_directory(sandbox_root(options.work_dir),

@@ -166,17 +166,17 @@ bool isolates_all(const v1::FrameworkInfo& framework) {
          || is_capable(framework, v1::FrameworkInfo::Capability::ISOLATED);
 }
 
-container_start configure_task(const v1::FrameworkInfo& framework,
-                               const v1::ExecutorInfo& executor,
-                               const v1::TaskInfo& task,
-                               const std::string& agent,
-                               const container_id& container,
-                               const std::filesystem::path& sandbox) {
+container_start
+configure_task(const v1::FrameworkInfo& framework,
+               const v1::ExecutorInfo& executor, const v1::TaskInfo& task,
+               const std::string& agent, const container_id& container,
+               const std::filesystem::path& sandbox, const gpu_set& gpus) {
   const auto& id = task.task_id().value();
   const auto& group = executor.executor_id().value();
   container_config config;
   config.framework = executor.framework_id().value();
   config.task = id;
+  config.gpus = gpus;
   config.options = options_of(task.container());
   config.resources
     = resources_of(v1::ExecutorInfo::default_instance(), {&task});

@@ -56,16 +56,18 @@ struct container_config {
   std::set<transport_port> exclusive_ports;
   /// Its owner is told what a slow start waits for.
   bool reports_waits = false;
+  gpu_set gpus;
+  /// Later tasks may bring it any other GPU, so it needs the files of all.
+  bool takes_gpus = false;
 };
 
 /// The container of a command, with the variables that all containers get.
 /// @param executor The built-in one that runs it.
-container_start configure_task(const v1::FrameworkInfo& framework,
-                               const v1::ExecutorInfo& executor,
-                               const v1::TaskInfo& task,
-                               const std::string& agent,
-                               const container_id& container,
-                               const std::filesystem::path& sandbox);
+container_start
+configure_task(const v1::FrameworkInfo& framework,
+               const v1::ExecutorInfo& executor, const v1::TaskInfo& task,
+               const std::string& agent, const container_id& container,
+               const std::filesystem::path& sandbox, const gpu_set& gpus = {});
 
 /// The same for a custom executor, whose limits cover those of its `tasks`.
 container_start configure_executor(

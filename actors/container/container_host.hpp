@@ -28,6 +28,9 @@ struct provisioned_container {
   std::vector<uint64_t> seccomp_profile = {};
 };
 
+/// A container, and its sandbox or one of its volumes.
+using used_directory = std::pair<container_id, std::filesystem::path>;
+
 /// What the containerizer does to its machine, as a seam. From any thread.
 class container_host {
 public:
@@ -61,9 +64,13 @@ public:
                       const container_config& config)
     = 0;
 
-  /// Lets a confined container that runs bind the ports that it has now.
-  virtual status update_ports(const container_id& container,
-                              const container_config& config)
+  /// What tells a container its GPUs; empty only if the agent assigns none.
+  virtual std::map<std::string, std::string>
+  device_variables(const container_config& config) const = 0;
+
+  /// Lets a container that runs use the ports and GPUs that it has now.
+  virtual status update_filters(const container_id& container,
+                                const container_config& config)
     = 0;
 
   /// See posix_launcher_options.
@@ -98,6 +105,16 @@ public:
                             const std::filesystem::path& sandbox,
                             deleted_files& into)
     = 0;
+
+  /// Then adds those that /proc does not show, such as a file in a socket's
+  /// message. A sandbox stands for its container's other files too.
+  virtual void find_unlinked(const std::vector<used_directory>& scanned,
+                             deleted_files& into)
+    = 0;
+
+  /// By the host's user ids, the descriptors that wait on its Unix sockets.
+  virtual std::map<uint32_t, uint64_t>
+  queued_descriptors(const container_id& container) = 0;
 
   /// The bytes in `directory`, and in the root of `container` if one is named.
   virtual uint64_t disk_usage(const std::filesystem::path& directory,

@@ -69,7 +69,7 @@ void command_task_machine::launch(const task_launch& where,
                   && where.ran_for >= *fresh.completion_time;
   by_container_[where.container] = id;
   auto start = configure_task(framework_, executor_, info, agent_,
-                              where.container, where.sandbox);
+                              where.container, where.sandbox, where.gpus);
   if (where.reattach) {
     outputs_.push_back(container_reattach{
       where.container, where.sandbox, where.reported == v1::TASK_RUNNING,

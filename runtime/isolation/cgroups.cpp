@@ -6,6 +6,7 @@
 #include "runtime/base/words.hpp"
 #include "runtime/isolation/cgroup_root.hpp"
 #include "runtime/process/cgroup_files.hpp"
+#include "runtime/process/device_filter.hpp"
 #include "runtime/process/port_filter.hpp"
 
 #include <sys/stat.h>
@@ -36,6 +37,13 @@ std::string or_else(uint64_t limit, const char* unlimited) {
   return limit == 0 ? unlimited : std::to_string(limit);
 }
 
+/// For devices.allow and devices.deny, as "c 195:0 rw".
+std::string device_line(const device_rule& rule) {
+  return (rule.is_block ? "b " : "c ") + std::to_string(rule.major) + ":"
+         + std::to_string(rule.minor) + (rule.reads ? " r" : " ")
+         + (rule.writes ? "w" : "");
+}
+
 } // namespace
 
 cgroups::cgroups(const std::string& mounts, const std::string& root) {
@@ -52,6 +60,8 @@ cgroups::cgroups(const std::string& mounts, const std::string& root) {
            || option == "pids")
           && !has(option) && make_cgroup_root(path))
         roots_[option] = path;
+      else if (option == "devices" && devices_root_.empty())
+        devices_root_ = path;
   }
   if (!has("cpu"))
     return;
@@ -170,18 +180,67 @@ bool cgroups::deny_ports(const std::string& key,
          && agora::deny_ports(roots_.at("unified") + "/" + key, denied);
 }
 
+int cgroups::probe(bool (*attach)(const std::string&)) const {
+  // The agents of one host may share the root, and start together.
+  auto path
+    = roots_.at("unified") + "/probe-" + std::to_string(std::random_device{}());
+  auto error = ::mkdir(path.c_str(), 0755) == 0 && attach(path) ? 0 : errno;
+  ::rmdir(path.c_str());
+  return error;
+}
+
 std::string cgroups::missing_for_port_filters() const {
   if (!has("unified"))
     return "it cannot write to a cgroup v2 hierarchy";
-  // The agents of one host may share the root, and start together.
-  auto key = "probe-" + std::to_string(std::random_device{}());
-  auto path = roots_.at("unified") + "/" + key;
-  auto error
-    = ::mkdir(path.c_str(), 0755) == 0 && deny_ports(key, {{1, 1}}) ? 0 : errno;
-  ::rmdir(path.c_str());
+  auto error = probe([](const std::string& path) {
+    return agora::deny_ports(path, {{1, 1}});
+  });
   return error == 0 ? ""
                     : "the host refuses eBPF programs for cgroups: "
                         + std::generic_category().message(error);
+}
+
+bool cgroups::enable_device_filters() {
+  auto attach = [](const std::string& path) {
+    return deny_devices(path, {device_rule{}});
+  };
+  if (has("unified") && probe(attach) == 0)
+    device_filter_ = device_filter::program;
+  else if (!devices_root_.empty() && make_cgroup_root(devices_root_))
+    device_filter_ = device_filter::controller;
+  return device_filter_ != device_filter::none;
+}
+
+void cgroups::plan_devices(const std::string& key,
+                           const std::vector<device_rule>& denied,
+                           isolation_spec& spec) const {
+  if (device_filter_ == device_filter::program)
+    spec.devices.denied = denied;
+  if (device_filter_ != device_filter::controller)
+    return;
+  auto path = devices_root_ + "/" + key;
+  auto group = std::ranges::find(spec.cgroups, path, &cgroup_spec::path);
+  if (group == spec.cgroups.end())
+    group = spec.cgroups.insert(group, {path});
+  for (const auto& rule : denied)
+    group->settings.push_back({"devices.deny", device_line(rule)});
+}
+
+bool cgroups::update_devices(const std::string& key,
+                             const std::vector<device_rule>& allowed,
+                             const std::vector<device_rule>& denied) const {
+  if (device_filter_ == device_filter::program)
+    return deny_devices(roots_.at("unified") + "/" + key, denied);
+  auto write_all
+    = [&](const char* file, const std::vector<device_rule>& rules) {
+        return std::ranges::all_of(rules, [&](const device_rule& rule) {
+          return write_small_file(devices_root_ + "/" + key + file,
+                                  device_line(rule));
+        });
+      };
+  return device_filter_ == device_filter::none
+         || (write_all("/devices.deny", denied)
+             && write_all("/devices.allow", allowed));
 }
 
 std::string cgroups::read(const std::string& controller, const std::string& key,
@@ -240,14 +299,17 @@ bool cgroups::destroy(const std::string& key) const {
   auto is_gone = true;
   for (const auto& group : plan(key, cgroup_limits{}))
     is_gone = destroy_cgroup(group.path) && is_gone;
-  return is_gone;
+  return (devices_root_.empty() || destroy_cgroup(devices_root_ + "/" + key))
+         && is_gone;
 }
 
 void cgroups::remove_abandoned() const {
   // Another agent's new container is empty for a moment.
   constexpr time_t age_seconds = 600;
   std::error_code ignored;
-  for (const auto& [controller, root] : roots_)
+  auto roots = roots_;
+  roots["devices"] = devices_root_;
+  for (const auto& [controller, root] : roots)
     for (std::filesystem::directory_iterator at{root, ignored};
          at != std::filesystem::directory_iterator{}; at.increment(ignored))
       if (struct stat info{};

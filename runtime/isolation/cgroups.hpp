@@ -58,6 +58,20 @@ public:
   /// Why `deny_ports` does not work here; empty if it does.
   std::string missing_for_port_filters() const;
 
+  /// Chooses how devices are denied: by eBPF, or else by the v1 controller.
+  /// False if neither works; then the next two do nothing.
+  bool enable_device_filters();
+
+  /// Adds the denial to the plan of a new container.
+  void plan_devices(const std::string& key,
+                    const std::vector<device_rule>& denied,
+                    isolation_spec& spec) const;
+
+  /// Changes it for a container that runs. False with errno.
+  bool update_devices(const std::string& key,
+                      const std::vector<device_rule>& allowed,
+                      const std::vector<device_rule>& denied) const;
+
   /// Sets the fields that the host can tell.
   void read_usage(const std::string& key, v1::ResourceStatistics& out) const;
 
@@ -71,6 +85,10 @@ public:
   void remove_abandoned() const;
 
 private:
+  enum class device_filter : uint8_t { none, program, controller };
+
+  /// Tries `attach` on the path of an empty v2 cgroup. Returns errno, or 0.
+  int probe(bool (*attach)(const std::string&)) const;
   void add_unified(const std::string& mount, const std::string& root);
   bool is_unified(const std::string& controller) const;
   std::string read(const std::string& controller, const std::string& key,
@@ -81,6 +99,9 @@ private:
 
   /// By controller. "unified" is the v2 hierarchy, with or without controllers.
   std::map<std::string, std::string> roots_;
+  /// In the v1 devices hierarchy. It is created only if it is needed.
+  std::string devices_root_;
+  device_filter device_filter_ = device_filter::none;
 };
 
 } // namespace agora

@@ -7,4 +7,5 @@ agora_library(runtime/process
           posix_launcher.cpp process_identity.cpp shim_record.cpp shim_spawn.cpp
           shim_watcher.cpp shim_watcher_outcome.cpp user_lookup.cpp
           tree_usage.cpp
+          device_filter.cpp
   DEPENDS agora::runtime_base Threads::Threads)

@@ -27,6 +27,14 @@ void visit_fields(Archive& field, Record& x) {
     field(x.first, x.last);
   else if constexpr (std::is_same_v<type, sysctl_setting>)
     field(x.name, x.value);
+  else if constexpr (std::is_same_v<type, device_rule>)
+    field(x.is_block, x.major, x.minor, x.reads, x.writes);
+  else if constexpr (std::is_same_v<type, device_file>)
+    field(x.path, x.device, x.mode, x.uid, x.gid);
+  else if constexpr (std::is_same_v<type, hook_spec>)
+    field(x.when, x.path, x.arguments, x.environment, x.timeout_seconds);
+  else if constexpr (std::is_same_v<type, device_spec>)
+    field(x.denied, x.groups, x.files, x.hooks, x.hook_state);
   else
     field(x.cgroups, x.namespaces, x.shared_namespaces, x.hostname, x.overlay,
           x.read_only_root, x.mounts, x.working_directory, x.drops_privileges,
@@ -95,12 +103,15 @@ struct field_parser {
 std::string encode_isolation(const isolation_spec& spec) {
   field_writer writer;
   writer.put(spec);
-  auto has_third_part = !spec.seccomp_profile.empty() || !spec.sysctls.empty();
+  auto has_third_part = !spec.seccomp_profile.empty() || !spec.sysctls.empty()
+                        || !spec.devices.empty();
   if (has_third_part || !spec.denied_ports.empty() || spec.root_id != 0
       || spec.is_tenants)
     writer(spec.denied_ports, spec.root_id, spec.is_tenants);
   if (has_third_part)
     writer(spec.seccomp_profile, spec.sysctls);
+  if (!spec.devices.empty())
+    writer(spec.devices);
   return std::move(writer.text);
 }
 
@@ -111,6 +122,8 @@ bool decode_isolation(std::string_view text, isolation_spec& spec) {
     parser(spec.denied_ports, spec.root_id, spec.is_tenants);
   if (!parser.rest.empty())
     parser(spec.seccomp_profile, spec.sysctls);
+  if (!parser.rest.empty())
+    parser(spec.devices);
   return parser.is_sound && parser.rest.empty();
 }
 

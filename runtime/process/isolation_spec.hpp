@@ -103,6 +103,61 @@ struct sysctl_setting {
   std::string value;
 };
 
+/// An access to a device.
+struct device_rule {
+  bool is_block = false;
+  uint32_t major = 0;
+  uint32_t minor = 0;
+  bool reads = true;
+  bool writes = true;
+};
+
+/// A file in an image's /dev. Its owners are ids of the container.
+struct device_file {
+  static constexpr uint32_t tasks_user = UINT32_MAX;
+
+  std::string path;
+  device_rule device = {};
+  uint32_t mode = 0666;
+  uint32_t uid = tasks_user;
+  uint32_t gid = 0;
+};
+
+/// A hook of the OCI runtime specification.
+struct hook_spec {
+  enum class stage : uint8_t {
+    create_runtime,
+    create_container,
+    start_container,
+    poststart,
+    poststop,
+  };
+
+  stage when = stage::create_container;
+  std::string path;
+  std::vector<std::string> arguments;
+  std::vector<std::string> environment;
+  uint32_t timeout_seconds = 60;
+
+  bool operator==(const hook_spec&) const = default;
+};
+
+struct device_spec {
+  /// For the processes of its v2 cgroup.
+  std::vector<device_rule> denied;
+  /// Supplementary groups.
+  std::vector<uint32_t> groups;
+  // The rest is only for an image.
+  std::vector<device_file> files;
+  std::vector<hook_spec> hooks;
+  /// The hooks' input, as a JSON object without `status` and `pid`.
+  std::string hook_state;
+
+  bool empty() const {
+    return denied.empty() && groups.empty() && files.empty() && hooks.empty();
+  }
+};
+
 struct isolation_spec {
   /// The first one is used to kill.
   std::vector<cgroup_spec> cgroups;
@@ -141,7 +196,7 @@ struct isolation_spec {
   uint64_t rows = 0;
   uint64_t columns = 0;
 
-  // These five are encoded only if one is set, so that a shim without them
+  // These six are encoded only if one is set, so that a shim without them
   // reads all other specifications, and refuses those that it cannot enforce.
 
   /// Ports that the processes of its v2 cgroup cannot bind.
@@ -153,6 +208,7 @@ struct isolation_spec {
   /// A second seccomp filter. A call must pass both.
   std::vector<uint64_t> seccomp_profile;
   std::vector<sysctl_setting> sysctls;
+  device_spec devices;
 
   /// The task's own host ports, such as "31000/tcp". They are not encoded but
   /// passed as arguments, since shims of other versions read the encoding.

@@ -2,15 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/process/port_filter.hpp"
 
-#include "runtime/process/unique_fd.hpp"
-
-#include <linux/bpf.h>
-#include <sys/syscall.h>
+#include "runtime/process/cgroup_program.hpp"
 
 #include <cstddef>
-#include <cstring>
-#include <fcntl.h>
-#include <unistd.h>
 
 namespace agora {
 
@@ -38,35 +32,15 @@ std::vector<bpf_insn> bind_program(const std::vector<port_span>& denied) {
   return program;
 }
 
-bool attach_program(int cgroup, bpf_attach_type hook,
-                    const std::vector<bpf_insn>& program) {
-  // The kernel requires every unused byte of the union to be zero.
-  bpf_attr call;
-  std::memset(&call, 0, sizeof(call));
-  call.prog_type = BPF_PROG_TYPE_CGROUP_SOCK_ADDR;
-  call.expected_attach_type = hook;
-  call.insns = reinterpret_cast<uintptr_t>(program.data());
-  call.insn_cnt = static_cast<uint32_t>(program.size());
-  call.license = reinterpret_cast<uintptr_t>("Apache-2.0");
-  const unique_fd loaded{
-    static_cast<int>(::syscall(SYS_bpf, BPF_PROG_LOAD, &call, sizeof(call)))};
-  if (!loaded)
-    return false;
-  std::memset(&call, 0, sizeof(call));
-  call.target_fd = static_cast<uint32_t>(cgroup);
-  call.attach_bpf_fd = static_cast<uint32_t>(loaded.get());
-  call.attach_type = hook;
-  return ::syscall(SYS_bpf, BPF_PROG_ATTACH, &call, sizeof(call)) == 0;
-}
-
 } // namespace
 
 bool deny_ports(const std::string& cgroup,
                 const std::vector<port_span>& denied) {
   auto program = bind_program(denied);
-  const unique_fd group{::open(cgroup.c_str(), O_RDONLY | O_CLOEXEC)};
-  return group && attach_program(group.get(), BPF_CGROUP_INET4_BIND, program)
-         && attach_program(group.get(), BPF_CGROUP_INET6_BIND, program);
+  return attach_cgroup_program(cgroup, BPF_PROG_TYPE_CGROUP_SOCK_ADDR,
+                               BPF_CGROUP_INET4_BIND, program)
+         && attach_cgroup_program(cgroup, BPF_PROG_TYPE_CGROUP_SOCK_ADDR,
+                                  BPF_CGROUP_INET6_BIND, program);
 }
 
 } // namespace agora

@@ -87,6 +87,7 @@ enum class start_step : uint8_t {
   open_streams,
   enter_directory,
   drop_privileges,
+  run_hook,
 };
 
 /// Names of the steps in the record, in the order above.
@@ -109,6 +110,7 @@ inline constexpr std::string_view step_names[] = {
   "open-streams",
   "enter-directory",
   "drop-privileges",
+  "run-hook",
 };
 
 /// The specification begins with this; behind it stand `limits` limits,
@@ -139,6 +141,10 @@ struct spec_limit {
 inline constexpr uint64_t max_spec_bytes = 8 * 1024 * 1024;
 inline constexpr uint32_t max_spec_limits = 64;
 inline constexpr uint32_t max_spec_groups = 65536;
+
+/// A task's RLIMIT_NOFILE, unless it names one or the shim cannot raise its
+/// own.
+inline constexpr uint64_t default_open_files = 524'288;
 
 /// A specification where it stands in memory; nothing is copied.
 struct spec_view {

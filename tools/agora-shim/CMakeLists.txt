@@ -7,7 +7,8 @@ agora_program(agora-shim
           descendants.cpp launch_plan.cpp log_file.cpp main.cpp
           process_defaults.cpp program_search.cpp task_start.cpp
           task_streams.cpp task_watch.cpp user_files.cpp port_holder.cpp
-          tenant_separation.cpp disk_covers.cpp
+          tenant_separation.cpp disk_covers.cpp container_hooks.cpp
+          ${PROJECT_SOURCE_DIR}/runtime/process/device_filter.cpp
           ${PROJECT_SOURCE_DIR}/runtime/process/cgroup_files.cpp
           ${PROJECT_SOURCE_DIR}/runtime/process/isolation_spec.cpp
           ${PROJECT_SOURCE_DIR}/runtime/process/port_filter.cpp

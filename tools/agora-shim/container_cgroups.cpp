@@ -3,6 +3,7 @@
 #include "tools/agora-shim/container_cgroups.hpp"
 
 #include "runtime/process/cgroup_files.hpp"
+#include "runtime/process/device_filter.hpp"
 #include "runtime/process/port_filter.hpp"
 
 #include <linux/sched.h>
@@ -32,6 +33,9 @@ bool container_cgroups::create(const isolation_spec& wanted,
     if (group.unified && !wanted.denied_ports.empty()
         && !deny_ports(group.path, wanted.denied_ports))
       return failure.set(start_step::create_cgroup, "port filter");
+    if (group.unified && !wanted.devices.denied.empty()
+        && !deny_devices(group.path, wanted.devices.denied))
+      return failure.set(start_step::create_cgroup, "device filter");
   }
   return true;
 }

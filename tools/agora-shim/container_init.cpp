@@ -4,11 +4,13 @@
 
 #include "runtime/process/cgroup_files.hpp"
 #include "runtime/process/user_namespace.hpp"
+#include "tools/agora-shim/container_hooks.hpp"
 #include "tools/agora-shim/container_mounts.hpp"
 #include "tools/agora-shim/tenant_separation.hpp"
 
 #include <sys/capability.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
@@ -21,7 +23,27 @@ namespace agora::shim {
 
 namespace {
 
-bool set_up_namespaces(const launch_plan& plan, int users, pid_t shim,
+/// Init's part. It waits for the shim's hooks, which come first.
+bool run_container_hooks(launch_plan& plan, int to_shim,
+                         start_failure& failure) {
+  return plan.isolation.devices.hooks.empty()
+         || (write(to_shim, "", 1) == 1
+             && read(to_shim, &plan.init_pid, sizeof(pid_t)) > 0
+             && run_hooks(plan, hook_spec::stage::create_container, failure));
+}
+
+/// The shim's part. It waits for init's mounts.
+bool run_runtime_hooks(const launch_plan& plan, int to_init,
+                       start_failure& failure) {
+  char mark = 0;
+  return plan.isolation.devices.hooks.empty()
+         || (write_hook_bundle(plan.isolation, failure)
+             && read(to_init, &mark, 1) == 1
+             && run_hooks(plan, hook_spec::stage::create_runtime, failure)
+             && write(to_init, &plan.init_pid, sizeof(pid_t)) > 0);
+}
+
+bool set_up_namespaces(launch_plan& plan, int users, pid_t shim, int to_shim,
                        start_failure& failure) {
   const auto& spec = plan.isolation;
   for (const auto& path : spec.shared_namespaces) {
@@ -38,7 +60,9 @@ bool set_up_namespaces(const launch_plan& plan, int users, pid_t shim,
     if (!write_small_file(path, setting.value))
       return failure.set(start_step::create_namespaces, setting.name);
   }
-  if (!set_up_mounts(plan, users, failure))
+  if (!set_up_mounts(plan, users, failure)
+      || !run_container_hooks(plan, to_shim, failure)
+      || !seal_root(spec, failure))
     return false;
   // It is entered last and owns none of the other namespaces, so its root
   // cannot change the mounts or the network.
@@ -81,7 +105,8 @@ pid_t start_init(launch_plan& plan, start_failure& failure) {
   auto root_id = plan.isolation.root_id;
   auto users = root_id == 0 ? unique_fd{} : make_user_namespace(root_id);
   auto shim = getpid();
-  if ((root_id == 0 || users) && pipe2(ready.data(), O_CLOEXEC) == 0)
+  if ((root_id == 0 || users)
+      && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ready.data()) == 0)
     pid = syscall(SYS_clone, plan.isolation.namespaces | CLONE_PIDFD | SIGCHLD,
                   nullptr, &init, nullptr, nullptr);
   if (pid < 0) {
@@ -92,14 +117,16 @@ pid_t start_init(launch_plan& plan, start_failure& failure) {
   if (pid == 0) {
     close(ready[0]);
     // The write fails if the shim has died before it could take init along.
-    if (!set_up_namespaces(plan, users.get(), shim, failure)
+    if (!set_up_namespaces(plan, users.get(), shim, ready[1], failure)
         || write(ready[1], &mark, 1) != 1)
       _exit(1);
     close_range(0, ~0U, 0);
     reap_orphans();
   }
   close(ready[1]);
-  auto is_ready = read(ready[0], &mark, 1) == 1;
+  plan.init_pid = static_cast<pid_t>(pid);
+  auto is_ready = run_runtime_hooks(plan, ready[0], failure)
+                  && read(ready[0], &mark, 1) == 1;
   close(ready[0]);
   plan.init.reset(init);
   if (is_ready && has_own_user_limits(plan.isolation))

@@ -28,6 +28,21 @@ bool set_read_only(const isolation_spec& spec, int at, const char* path,
   return mount_setattr(at, path, flags, &wanted, sizeof(wanted)) == 0;
 }
 
+bool restrict_bind(int tree, const std::string& options) {
+  mount_attr wanted{};
+  for (auto [name, flag] :
+       {std::pair<const char*, uint64_t>{"nosuid", MOUNT_ATTR_NOSUID},
+        {"nodev", MOUNT_ATTR_NODEV},
+        {"noexec", MOUNT_ATTR_NOEXEC}})
+    if (options.find(name) != std::string::npos)
+      wanted.attr_set |= flag;
+  if (options.find("private") != std::string::npos)
+    wanted.propagation = MS_PRIVATE;
+  return mount_setattr(tree, "", AT_EMPTY_PATH | AT_RECURSIVE, &wanted,
+                       sizeof(wanted))
+         == 0;
+}
+
 /// A copy of the source's mounts that is attached nowhere, so it outlasts the
 /// host's root.
 unique_fd detach_source(const launch_plan& plan, const mount_spec& wanted,
@@ -53,6 +68,9 @@ unique_fd detach_source(const launch_plan& plan, const mount_spec& wanted,
   if (tree && wanted.read_only
       && !set_read_only(plan.isolation, tree.get(), "", all_of_it))
     return {};
+  if (tree && !wanted.options.empty()
+      && !restrict_bind(tree.get(), wanted.options))
+    return {};
   if (tree && is_mapped && !map_owners(tree.get(), users))
     return {};
   return tree;
@@ -71,6 +89,11 @@ bool make_upper_directory(uint32_t root_id) {
          && chmod("upper", (root.st_mode & ALLPERMS) | least_mode) == 0;
 }
 
+bool pivot_here() {
+  return syscall(SYS_pivot_root, ".", ".") == 0 && umount2(".", MNT_DETACH) == 0
+         && chdir("/") == 0;
+}
+
 bool enter_overlay(const isolation_spec& spec, int users) {
   // Relative paths: the work directory's may have commas or colons.
   const std::string layers
@@ -84,8 +107,8 @@ bool enter_overlay(const isolation_spec& spec, int users) {
              || mount_mapped("image/rootfs", "image/rootfs", users))
          && mkdir("work", 0700) == 0 && mkdir("root", 0700) == 0
          && (mount_with(layers + ",volatile") || mount_with(layers))
-         && chdir("root") == 0 && syscall(SYS_pivot_root, ".", ".") == 0
-         && umount2(".", MNT_DETACH) == 0 && chdir("/") == 0;
+         && chdir("root") == 0
+         && (spec.devices.hooks.empty() ? pivot_here() : chroot(".") == 0);
 }
 
 bool create_target(int root, const std::string& target, int tree) {
@@ -124,6 +147,20 @@ bool mount_devices() {
          && symlink("/proc/self/fd/1", "/dev/stdout") == 0
          && symlink("/proc/self/fd/2", "/dev/stderr") == 0
          && symlink("pts/ptmx", "/dev/ptmx") == 0;
+}
+
+bool make_device_file(const launch_plan& plan, int root,
+                      const device_file& file) {
+  const auto* path = file.path.c_str();
+  auto root_id = plan.isolation.root_id;
+  auto owner = file.uid == device_file::tasks_user ? plan.user.header->uid
+                                                   : root_id + file.uid;
+  unlink(path);
+  return make_within(root, file.path.substr(0, file.path.rfind('/')))
+         && mknod(path, (file.device.is_block ? S_IFBLK : S_IFCHR) | file.mode,
+                  makedev(file.device.major, file.device.minor))
+              == 0
+         && chown(path, owner, root_id + file.gid) == 0;
 }
 
 bool mount_file_system(const mount_spec& wanted) {
@@ -199,6 +236,9 @@ bool set_up_mounts(const launch_plan& plan, int users, start_failure& failure) {
   }
   // Other mounts could hide the links in the disks' paths.
   cover_disks(spec);
+  // Hooks are programs of the host that see the container's mounts.
+  const unique_fd host_root{
+    spec.devices.hooks.empty() ? -1 : open("/", O_PATH | O_CLOEXEC)};
   // From here on, the links of an image resolve within it.
   if (!spec.overlay.empty() && !enter_overlay(spec, users))
     return failure.set(start_step::mount, "overlay");
@@ -225,7 +265,21 @@ bool set_up_mounts(const launch_plan& plan, int users, start_failure& failure) {
     }
     if (!attach(spec, wanted, trees[i].get()))
       return failure.set(start_step::mount, wanted.target);
+    // At once, while no volume or link can lead out of the new /dev.
+    if (wanted.what == mount_kind::devices)
+      for (const auto& file : spec.devices.files)
+        if (!make_device_file(plan, root.get(), file))
+          return failure.set(start_step::mount, file.path);
   }
+  return spec.devices.hooks.empty()
+         || (fchdir(host_root.get()) == 0 && chroot(".") == 0)
+         || failure.set(start_step::mount, "/");
+}
+
+bool seal_root(const isolation_spec& spec, start_failure& failure) {
+  if (!spec.devices.hooks.empty()
+      && (chdir((spec.overlay + "/root").c_str()) != 0 || !pivot_here()))
+    return failure.set(start_step::mount, "overlay");
   return !spec.read_only_root || set_read_only(spec, AT_FDCWD, "/", 0)
          || failure.set(start_step::mount, "/");
 }

@@ -10,4 +10,8 @@ namespace agora::shim {
 /// @param users The container's user namespace, or -1.
 bool set_up_mounts(const launch_plan& plan, int users, start_failure& failure);
 
+/// A container with hooks still has the host's root after `set_up_mounts`. This
+/// leaves it, and makes any container's root read-only if that is wanted.
+bool seal_root(const isolation_spec& spec, start_failure& failure);
+
 } // namespace agora::shim

@@ -117,6 +117,7 @@ bool inherit_from_parent(launch_plan& plan) {
   own.user_capabilities = theirs.user_capabilities;
   own.seccomp = std::move(theirs.seccomp);
   own.seccomp_profile = std::move(theirs.seccomp_profile);
+  own.devices.groups = std::move(theirs.devices.groups);
   plan.parent = parent.spec;
   if (own.takes_parents_user)
     plan.user = parent.spec;

@@ -50,6 +50,8 @@ struct launch_plan {
   std::vector<char*> environment;
   /// The init process of the namespaces to enter, if there are any.
   unique_fd init;
+  /// Its pid on the host, for hooks; 0 in a nested container.
+  pid_t init_pid = 0;
 
   bool is_nested() const {
     return isolation.parent_shim != 0;

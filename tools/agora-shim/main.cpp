@@ -9,6 +9,7 @@
 #include "runtime/process/proc_stat.hpp"
 #include "runtime/process/shim_protocol.hpp"
 #include "tools/agora-shim/container_cgroups.hpp"
+#include "tools/agora-shim/container_hooks.hpp"
 #include "tools/agora-shim/container_init.hpp"
 #include "tools/agora-shim/port_holder.hpp"
 #include "tools/agora-shim/task_start.hpp"
@@ -121,6 +122,8 @@ task_end run_task(launch_plan& plan, container_cgroups& cgroups, record& to,
   auto is_ready = failure.step == start_step::none && streams.open(failure);
   auto task = is_ready ? start_task(plan, streams, failure) : 0;
   streams.task_ends = {};
+  if (task != 0 && !run_hooks(plan, hook_spec::stage::poststart, failure))
+    task = 0;
   if (task != 0) {
     record_text second;
     second.add("task ")
@@ -164,6 +167,9 @@ int run(char** arguments) {
     hold_ports(arguments + 2, plan.spec.record_path, end.stopped_by);
   auto out_of_memory = cgroups.was_out_of_memory();
   cgroups.destroy();
+  // As in OCI, the task's result stands whatever these do.
+  if (start_failure ignored; plan.init_pid != 0)
+    run_hooks(plan, hook_spec::stage::poststop, ignored);
   if (failure.step != start_step::none)
     return give_up(record, failure);
   if (out_of_memory)

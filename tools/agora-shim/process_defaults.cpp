@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora-shim/process_defaults.hpp"
 
+#include "runtime/process/shim_protocol.hpp"
+
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -33,7 +35,7 @@ constexpr default_limit default_limits[] = {
   {RLIMIT_MEMLOCK, RLIM_INFINITY, false},
   {RLIMIT_MSGQUEUE, 819'200},
   {RLIMIT_NICE, 0},
-  {RLIMIT_NOFILE, 524'288},
+  {RLIMIT_NOFILE, default_open_files},
   {RLIMIT_NPROC, RLIM_INFINITY, false},
   {RLIMIT_RTPRIO, 0},
   {RLIMIT_RTTIME, RLIM_INFINITY},

@@ -4,6 +4,7 @@
 
 #include "tools/agora-shim/tenant_separation.hpp"
 #include "tools/agora-shim/container_cgroups.hpp"
+#include "tools/agora-shim/container_hooks.hpp"
 #include "tools/agora-shim/process_defaults.hpp"
 #include "tools/agora-shim/program_search.hpp"
 
@@ -38,26 +39,31 @@ bool set_limits(const spec_view& spec) {
   return true;
 }
 
-bool switch_user(const spec_view& spec) {
-  auto& header = *spec.header;
+/// Those of the user, and those that its devices need.
+bool set_groups(const launch_plan& plan) {
+  auto groups = plan.isolation.devices.groups;
+  for (uint32_t i = 0; i < plan.user.header->groups; ++i)
+    groups.push_back(plan.user.groups[i] - plan.isolation.root_id);
+  return setgroups(groups.size(), groups.data()) == 0;
+}
+
+bool switch_user(const launch_plan& plan) {
+  auto& header = *plan.user.header;
   if (header.switch_user == 0)
     return true;
-  auto switched = setgroups(header.groups, spec.groups) == 0
+  auto switched = set_groups(plan)
                   && setresgid(header.gid, header.gid, header.gid) == 0
                   && setresuid(header.uid, header.uid, header.uid) == 0;
   // Root only gives up its agent's groups, which a user namespace may forbid.
   return switched || header.uid == 0;
 }
 
-/// The same within a user namespace; `spec` has the host's ids. It fails for
+/// The same within a user namespace; `plan` has the host's ids. It fails for
 /// ids outside of the namespace, so the host's root never passes.
-bool switch_mapped_user(const spec_view& spec, uint32_t root_id) {
-  std::vector<gid_t> groups{spec.groups, spec.groups + spec.header->groups};
-  for (auto& group : groups)
-    group -= root_id;
-  return setgroups(groups.size(), groups.data()) == 0
-         && setgid(spec.header->gid - root_id) == 0
-         && setuid(spec.header->uid - root_id) == 0;
+bool switch_mapped_user(const launch_plan& plan) {
+  auto root_id = plan.isolation.root_id;
+  return set_groups(plan) && setgid(plan.user.header->gid - root_id) == 0
+         && setuid(plan.user.header->uid - root_id) == 0;
 }
 
 /// Unblocks all signals, and undoes what posix_spawn did to the shim: it sets
@@ -159,8 +165,7 @@ bool take_rights(const launch_plan& plan, start_failure& failure) {
     return failure.set(start_step::drop_privileges, "Landlock");
   if (sets_capabilities && !limit_capabilities(spec))
     return failure.set(start_step::drop_privileges);
-  if (spec.root_id != 0 ? !switch_mapped_user(plan.user, spec.root_id)
-                        : !switch_user(plan.user))
+  if (spec.root_id != 0 ? !switch_mapped_user(plan) : !switch_user(plan))
     return failure.set(start_step::switch_user);
   return ((!sets_capabilities || set_capabilities(spec))
           && (!spec.drops_privileges
@@ -216,6 +221,8 @@ bool become_task(const launch_plan& plan, const task_streams& streams, int shim,
     return failure.set(start_step::open_stdout);
   if (!streams.task_ends[2] && open("stderr", flags, 0644) != 2)
     return failure.set(start_step::open_stderr);
+  if (!run_hooks(plan, hook_spec::stage::start_container, failure))
+    return false;
   reset_signals();
   auto arguments = plan.arguments;
   auto environment = plan.environment;
@@ -252,6 +259,10 @@ pid_t start_task(const launch_plan& plan, const task_streams& streams,
   if (pid < 0)
     failure.set(start_step::create_process);
   prctl(PR_SET_DUMPABLE, 1);
+  // The remaining hooks belong in the host's pid namespace.
+  if (!plan.isolation.devices.hooks.empty()
+      && setns(shim.get(), CLONE_NEWPID) != 0)
+    failure.set(start_step::run_hook);
   return failure.step == start_step::none ? pid : 0;
 }
 

@@ -20,7 +20,7 @@ agora_program(agorad ACTORS
           security/secure_start.cpp security/security_flags.cpp
           services_node.cpp supervised_proxy.cpp machine_check.cpp
           host_directory.cpp protected_ports.cpp
-  DEPENDS agora::actors_agent agora::actors_agent_isolation
+  DEPENDS agora::actors_agent agora::actors_agent_isolation agora::runtime_devices
           agora::actors_client agora::actors_discovery
           agora::actors_frameworks_job agora::actors_frameworks_service
           agora::actors_gateway agora::actors_master agora::actors_mesos_api

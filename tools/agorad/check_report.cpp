@@ -21,6 +21,7 @@ std::string purpose_of(const std::string& feature) {
   static const std::map<std::string, std::string> purposes{
     {"bridge", "the bridge network, with port mappings"},
     {"cpu", "CPU shares and limits"},
+    {"devices", "keeping tasks to their own GPUs"},
     {"disk", "disk limits"},
     {"images", "container images"},
     {"mem", "memory limits"},

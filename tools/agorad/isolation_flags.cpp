@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/isolation_flags.hpp"
 
+#include "actors/agent/core/gpu_assignment.hpp"
 #include "actors/agent/isolation/isolation_planner.hpp"
 #include "actors/agent/isolation/linux_host.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
@@ -24,6 +25,37 @@
 #include <unistd.h>
 
 namespace agora {
+
+namespace {
+
+/// Reads the CDI files, and adds their GPUs to the agent's resources.
+result<gpu_inventory> offer_gpus(const isolation_flags& flags,
+                                 agent_options& options) {
+  auto wanted = split_words(join_words(flags.gpu_devices), " ,");
+  if (wanted.empty())
+    return gpu_inventory{};
+  auto found = load_gpus(split_words(flags.cdi_dirs, ":"), wanted);
+  if (!found)
+    return found;
+  auto count = static_cast<double>(found->offered.size());
+  if (auto stated = gpus_requested(options.info); stated == 0) {
+    auto& added = *options.info.add_resources();
+    added.set_name("gpus");
+    added.set_type(v1::Value::SCALAR);
+    added.mutable_scalar()->set_value(count);
+  } else if (stated != count) {
+    return fail(errc::invalid_config,
+                "it names " + std::to_string(found->offered.size())
+                  + " GPUs, but --resources has another number");
+  }
+  for (const auto& [id, device] : found->offered) {
+    logfmt::info("agent offers a GPU name={} files={}", device.name, id);
+    options.gpus.emplace_back(id, device.name);
+  }
+  return found;
+}
+
+} // namespace
 
 void add_isolation_options(command& cmd, isolation_flags& flags) {
   auto& settings = flags.settings;
@@ -49,6 +81,10 @@ void add_isolation_options(command& cmd, isolation_flags& flags) {
   cmd.option("--protected-ports", flags.protected_ports,
              "ports that tenants' tasks cannot bind, as 8080,10000-29999; by "
              "default those of Agora's nodes");
+  cmd.list("--gpu-devices", flags.gpu_devices, "KIND[=NAME]",
+           "CDI devices to offer as gpus, such as nvidia.com/gpu");
+  cmd.option("--cdi-dirs", flags.cdi_dirs,
+             "directories of CDI files, separated by ':'; later ones win");
   cmd.option("--image-cache-size", flags.image_cache,
              "disk space for unpacked images");
   cmd.option("--image-pull-timeout", settings.pull_timeout,
@@ -128,10 +164,20 @@ make_container_host(const isolation_flags& flags, agent_options& options) {
     for (const auto& disk : sources_of(*offered))
       settings.disk_directories.emplace_back(disk_directory(disk.root));
   }
+  auto gpus = offer_gpus(flags, options);
+  if (!gpus)
+    return fail(errc::invalid_config, "gpu-devices: " + text_of(gpus.error()));
+  settings.gpus = std::move(*gpus);
   auto host = make_linux_host(settings, options.work_dir, options.fetcher);
   if (!host)
     return host;
   const auto& support = options.isolation = (*host)->support();
+  if (options.guard && support.missing().contains("devices")
+      && !support.missing().contains("tenants"))
+    return fail(
+      errc::invalid_config,
+      "gpu-devices: this agent could not keep tenants from each other's GPUs: "
+        + support.missing().at("devices"));
   if (options.guard && support.missing().contains("tenants"))
     logfmt::warn("agent cannot confine tenants, and runs only those whose "
                  "policy has --any-agent reason={}",

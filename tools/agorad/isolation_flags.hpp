@@ -20,6 +20,8 @@ struct isolation_flags {
   std::string mode;
   /// Empty: those of the nodes; see protected_ports().
   std::string protected_ports;
+  std::vector<std::string> gpu_devices;
+  std::string cdi_dirs = "/etc/cdi:/var/run/cdi";
   byte_size image_cache{settings.image_cache_bytes};
   byte_size log_file{output_settings{}.file_bytes};
   uint32_t log_files = output_settings{}.files;

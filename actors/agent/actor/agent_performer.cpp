@@ -119,8 +119,8 @@ struct performer {
     // This cannot wait for the containerizer: the executor gets its task next,
     // and may bind at once.
     if (const auto& host = state.seams.containers)
-      if (auto err = host->update_ports(what.container, *what.config))
-        logfmt::warn("port filter not updated container={} reason={}",
+      if (auto err = host->update_filters(what.container, *what.config))
+        logfmt::warn("port or device filter not updated container={} reason={}",
                      what.container.text(), describe(err));
     self->send(state.containers, std::move(what));
   }

@@ -10,4 +10,5 @@ agora_library(actors/agent/containerizer ACTORS
           host_cleanup.cpp launch_progress.cpp
           closed_volumes.cpp
           port_scan.cpp disk_jobs.cpp hidden_disks.cpp sandbox_preparation.cpp
+          descriptor_limits.cpp descriptor_shares.cpp
   DEPENDS agora::actors_agent_sandbox agora::actors_container)

@@ -223,8 +223,10 @@ struct phase_performer {
                      && !parent->what.config->options.image.empty();
     // The check of a plain process is a plain process. That of an image never
     // is, whatever --isolation says by now: its root would be the host's.
+    // Nor is it on an agent with GPUs, where it would have them all.
     if (host && parent != nullptr && parent->process.can_be_joined
-        && (which.what.config || has_image || is_isolated(self, *parent))) {
+        && (which.what.config || has_image || is_isolated(self, *parent)
+            || !host->device_variables({}).empty())) {
       context.parent_shim = parent->process.shim.pid;
       context.parent_has_image = has_image;
     }
@@ -232,6 +234,9 @@ struct phase_performer {
       context.isolation = which.what.config && parent == nullptr
                             ? host->plan(which.what, context.provisioned)
                             : isolation_spec{};
+    if (host && which.what.config && parent == nullptr)
+      std::ranges::copy(host->device_variables(*which.what.config),
+                        std::back_inserter(which.what.environment));
     if (context.isolation) {
       avoid_busy_disks(self, *context.isolation);
       for (auto& mount : context.isolation->mounts)

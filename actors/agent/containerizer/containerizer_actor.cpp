@@ -6,6 +6,7 @@
 #include "actors/agent/containerizer/container_files.hpp"
 #include "actors/agent/containerizer/container_phases.hpp"
 #include "actors/agent/containerizer/container_requests.hpp"
+#include "actors/agent/containerizer/descriptor_limits.hpp"
 #include "actors/agent/containerizer/disk_cleanup.hpp"
 #include "actors/agent/containerizer/disk_limits.hpp"
 #include "actors/agent/containerizer/exclusive_ports.hpp"
@@ -120,6 +121,7 @@ for (const auto& link : state.options.disks->links())
 state.disks.try_emplace(link);
 keep_disks_hidden(self);
   watch_disks(self);
+  watch_descriptors(self);
   return {
     [self](container_start& what, const container_owner_actor& owner) {
       if (auto err = add_container(self, std::move(what), owner.address()))

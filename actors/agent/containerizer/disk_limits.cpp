@@ -103,6 +103,21 @@ containers_under_quota(containerizer_ptr self,
   return all;
 }
 
+deleted_files
+find_deleted_files(const std::vector<disk_scan>& disks,
+                   const std::map<container_id, std::filesystem::path>& limited,
+                   container_host& host) {
+  deleted_files deleted;
+  for (const auto& [container, sandbox] : limited)
+    host.find_deleted(container, sandbox, deleted);
+  std::vector<used_directory> scanned;
+  for (const auto& scan : disks)
+    if (limited.contains(scan.container))
+      scanned.emplace_back(scan.container, scan.directory);
+  host.find_unlinked(scanned, deleted);
+  return deleted;
+}
+
 /// Under a quota, a pod's shared files count once: they fill what its
 /// containers leave of their requests, and one container takes the rest, if
 /// possible one without `disk`.
@@ -257,9 +272,7 @@ void scan_disk(containerizer_ptr self, const std::filesystem::path& link) {
       scan_results found{wanted,
                          leftover_table::measure(known, work_dir, host)};
       // First, so that a file deleted meanwhile does not count twice.
-      deleted_files deleted;
-      for (const auto& [container, sandbox] : limited)
-        host.find_deleted(container, sandbox, deleted);
+      auto deleted = find_deleted_files(wanted, limited, host);
       measure_disks(found.disks, deleted, work_dir, host);
       return found;
     },

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/core/agent_books.hpp"
 
+#include "actors/agent/core/gpu_assignment.hpp"
 #include "actors/agent/core/executor_contract.hpp"
 #include "actors/agent/core/task_checks.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
@@ -71,13 +72,13 @@ void use_mesos_form(const held_task& task, const std::string& ip,
     news.clear_reason();
 }
 
-/// Takes the share of an ended task from a custom executor under a quota, and
-/// its ports from a confined one.
-void shrink_executor(const agent_books& books, const executor_key& key,
+/// Takes the share of an ended task from a custom executor under a quota, its
+/// ports from a confined one, and its GPUs from any.
+void shrink_executor(const agent_books& books, const held_task& task,
                      agent_effects& out) {
-  const auto* executor = books.executors.find(key);
-  if (executor != nullptr && executor->asked
-      && (executor->confinement.caps_memory()
+  const auto* executor = books.executors.find(task.executor);
+  if (executor != nullptr && executor->asked && !executor->built_in()
+      && (!task.gpus.empty() || executor->confinement.caps_memory()
           || executor->confinement.has_tenant()
           || executor->confinement.has_disk_role()))
     out.now.emplace_back(container_resize{
@@ -153,6 +154,8 @@ void agent_books::complete(const held_task& task, v1::TaskStatus& news,
   if (news.uuid().empty())
     news.set_uuid(next_uuid());
   const auto* runner = executors.find(task.executor);
+  if (auto gpus = gpus_of(task, runner); !gpus.empty())
+    set_gpu_label(gpus, *news.mutable_labels());
   if (runner != nullptr && !runner->built_in())
     set_executors_networks(task, *runner, news);
   if (capable(task.key.framework,
@@ -182,7 +185,7 @@ void agent_books::record(held_task& task, v1::TaskStatus news,
       ++counters.launch_errors;
     freed_ports.add(ports_of_task(task.info));
     ports.end(task);
-    shrink_executor(*this, task.executor, out);
+    shrink_executor(*this, task, out);
   }
   out.now.push_back(record_status{task.key.framework, std::move(news)});
 }

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/core/executor_contract.hpp"
 
+#include "actors/agent/core/gpu_assignment.hpp"
 #include "actors/container/container_config.hpp"
 #include "runtime/security/access_guard.hpp"
 #include "runtime/security/client_credentials.hpp"
@@ -99,7 +100,10 @@ container_start executor_process(const agent_books& books,
                                   books.tasks.unended_of(executor.key),
                                   books.identity.agent_id(), executor.container,
                                   executor.sandbox, executor.confinement);
-  start.config = with_earlier_limits(*start.config, executor);
+  auto config = *start.config;
+  config.gpus = gpus_of(books, executor);
+  config.takes_gpus = executor.takes_gpus;
+  start.config = with_earlier_limits(std::move(config), executor);
   auto& timeouts = books.options.timeouts;
   auto agent = to_string(books.options.own_address);
   start.environment.insert(

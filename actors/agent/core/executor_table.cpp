@@ -36,6 +36,9 @@ checkpoint::ExecutorCheckpoint held_executor::to_checkpoint() const {
     record.set_memory_limit(*memory_limit);
     record.set_disk_limit(disk_limit);
   }
+  record.mutable_gpus()->insert(gpus.begin(), gpus.end());
+  if (takes_gpus)
+    record.set_takes_gpus(true);
   return record;
 }
 

@@ -80,6 +80,8 @@ struct held_executor {
   bool has_token = false;
   bool is_token_revoked = false;
   v1::Confinement confinement;
+  gpu_set gpus;
+  bool takes_gpus = false;
   /// In memory only.
   std::shared_ptr<const session::LaunchSecrets> secrets;
   /// Why its tasks fail when its process is over.

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/agent/checkpoint/agent_checkpoint.hpp"
+#include "actors/agent_messages.hpp"
 #include "runtime/base/result.hpp"
 
 #include "agora/v1/agents.pb.h"
@@ -19,5 +20,10 @@ namespace agora {
 status check_tasks_fit(const agent_checkpoint& stored,
                        const v1::AgentInfo& info,
                        const std::function<bool(const std::string&)>& is_over);
+
+/// Fails with errc::invalid_config if a running task may use one of `offered`
+/// that would count as free.
+status check_gpus_fit(const agent_checkpoint& stored, const gpu_set& offered,
+                      const std::function<bool(const std::string&)>& is_over);
 
 } // namespace agora

@@ -45,6 +45,7 @@ checkpoint::TaskCheckpoint held_task::to_checkpoint() const {
     record.set_group(group);
   if (!launch.empty())
     set_wire(record.mutable_launch_id(), launch);
+  record.mutable_gpus()->insert(gpus.begin(), gpus.end());
   return record;
 }
 
@@ -58,6 +59,7 @@ held_task held_task::from_checkpoint(checkpoint::TaskCheckpoint record) {
   task.group = record.group();
   task.launch = launch_id_of(record.launch_id());
   task.stored = true;
+  task.gpus = {record.gpus().begin(), record.gpus().end()};
   task.kill_requested_ns = record.kill_requested_ns();
   task.kill_grace_ns = record.kill_grace_ns();
   task.info = std::move(*record.mutable_info());

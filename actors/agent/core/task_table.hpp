@@ -92,6 +92,7 @@ struct held_task {
   /// How long it ran under the earlier agent process. Set from recovery until a
   /// built-in executor has the task, which then reattaches its container.
   std::optional<std::chrono::nanoseconds> ran_before;
+  gpu_set gpus;
 
   bool refused() const {
     return refusal.has_state();

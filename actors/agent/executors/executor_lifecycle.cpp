@@ -40,7 +40,7 @@ int32_t wait_status_of(const exit_status& how) {
 /// Gives a custom executor's container room for its tasks.
 void resize_executor(agent_books& books, held_executor& executor,
                      agent_effects& out) {
-  if (!executor.wants_isolation.value_or(true)
+  if (!executor.wants_isolation.value_or(true) && books.options.gpus.empty()
       && books.options.isolation.mode() != "strict")
     return;
   auto config = executor_process(books, executor).config;

@@ -2,18 +2,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/isolation/deleted_files.hpp"
 
+#include "actors/agent/isolation/thread_descriptors.hpp"
 #include "actors/agent/sandbox/mount_table.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/process/cgroup_files.hpp"
 #include "runtime/process/unique_fd.hpp"
 
-#include <linux/kcmp.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/sysmacros.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -38,20 +36,10 @@ bool is_deleted_file(const struct statx& info) {
   return S_ISREG(info.stx_mode) && info.stx_nlink == 0 && info.stx_blocks > 0;
 }
 
-/// Whether two threads have the same descriptors, or the same mappings.
-bool threads_share(kcmp_type what, const std::string& one,
-                   const std::string& other) {
-  auto order = ::syscall(SYS_kcmp, std::strtol(one.c_str(), nullptr, 10),
-                         std::strtol(other.c_str(), nullptr, 10), what, 0, 0);
-  // Without kcmp, assume it for the threads of one process.
-  return order >= 0
-           ? order == 0
-           : ::access(("/proc/" + one + "/task/" + other).c_str(), F_OK) == 0;
-}
-
 struct deleted_file_scan {
   file_identity sandbox;
-  bool has_image = false;
+  /// All zero without an image.
+  file_identity upper;
   deleted_files* found = nullptr;
   /// The directory that the files of each mount count for, by the mount's id.
   std::map<std::string, file_identity> directories = {};
@@ -66,10 +54,11 @@ struct deleted_file_scan {
       = mount_table{read_small_file(thread / "mountinfo")}.target_of(mount);
     if (target.empty())
       return {};
+    if (target == "/" && upper != file_identity{})
+      return known->second = upper;
     auto top = cached_status(thread / "root" / target.relative_path());
     // No scan would come by a directory that was deleted too.
-    auto is_unseen = (has_image && target == "/")
-                     || (S_ISDIR(top.stx_mode) && top.stx_nlink == 0);
+    auto is_unseen = S_ISDIR(top.stx_mode) && top.stx_nlink == 0;
     return known->second = is_unseen ? sandbox : identity_from(top);
   }
 
@@ -100,10 +89,10 @@ struct deleted_file_scan {
 } // namespace
 
 void add_deleted_files(const std::vector<std::string>& threads,
-                       const fs::path& sandbox, bool has_image,
+                       const fs::path& sandbox, const fs::path& upper,
                        deleted_files& into) {
-  deleted_file_scan scan{identity_from(cached_status(sandbox)), has_image,
-                         &into};
+  deleted_file_scan scan{identity_from(cached_status(sandbox)),
+                         identity_from(cached_status(upper)), &into};
   for (size_t i = 0; i < threads.size(); ++i) {
     if (i == 0 || !threads_share(KCMP_FILES, threads[i - 1], threads[i]))
       scan.add_links(threads[i], "fd");

@@ -102,6 +102,11 @@ host_facts probe_host(const isolation_settings& settings,
        no_namespaces.empty() ? missing_for_tenants(facts) : no_namespaces);
   note("ports",
        barred.empty() ? facts.cgroups.missing_for_port_filters() : barred);
+  if (!settings.gpus.offered.empty())
+    note("devices",
+         barred.empty() && !facts.cgroups.enable_device_filters()
+           ? "it has neither eBPF for cgroups nor the devices controller"
+           : barred);
   note("sockets", no_namespaces.empty() && !socket_scope()
                     ? "it needs Linux 6.12 with Landlock"
                     : no_namespaces);

@@ -3,6 +3,7 @@
 #include "actors/agent/isolation/isolation_planner.hpp"
 
 #include "actors/agent/isolation/confinement.hpp"
+#include "actors/agent/isolation/device_planner.hpp"
 #include "actors/agent/isolation/image_conventions.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
@@ -24,7 +25,7 @@ namespace {
 namespace fs = std::filesystem;
 using mount_kind = mount_spec::kind;
 
-/// Docker's, without MKNOD and NET_RAW: no cgroup guards devices, and the
+/// Docker's, without MKNOD and NET_RAW: no cgroup guards disks, and the
 /// network is the host's or shared with neighbours.
 constexpr capability_set default_capabilities = [] {
   capability_set set = 0;
@@ -437,9 +438,9 @@ isolation_planner::plan(const container_start& what,
   if (isolates(config))
     plan_privileges(config, spec);
   spec.seccomp_profile = provisioned.seccomp_profile;
-  if (!has_namespaces(config))
-    return spec;
-  if (!options.image.empty()) {
+  facts_.cgroups.plan_devices(
+    what.container.text(), access_of(settings_.gpus, config.gpus).denied, spec);
+  if (has_namespaces(config) && !options.image.empty()) {
     spec.overlay = container_directory(facts_.work_dir, what.container.text());
     spec.read_only_root = options.read_only_root;
     spec.stop_signal = options.stop_signal != 0 ? options.stop_signal
@@ -451,6 +452,10 @@ isolation_planner::plan(const container_start& what,
         spec.working_directory = fs::path{"/"} / *directory;
     add_image_mounts(options, spec);
   }
+  // Before the volumes, so that no link of an image leads a target into them.
+  add_gpu_edits(settings_.gpus, what, spec);
+  if (!has_namespaces(config))
+    return spec;
   if (has_host_view(config))
     spec.mounts = facts_.view.mounts(
       container_directory(facts_.work_dir, what.container.text()),

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "runtime/devices/gpu_inventory.hpp"
 #include "runtime/isolation/cni_config.hpp"
 #include "runtime/resources/ranges.hpp"
 
@@ -36,6 +37,7 @@ struct isolation_settings {
   std::string seccomp_profile_dir;
   /// All that the agent offers or protects.
   ranges ports;
+  gpu_inventory gpus;
 
   uint64_t image_cache_bytes = uint64_t{20} << 30;
   std::chrono::milliseconds pull_timeout{600'000};

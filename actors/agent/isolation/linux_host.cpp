@@ -5,10 +5,13 @@
 #include "actors/agent/isolation/confinement.hpp"
 #include "actors/agent/isolation/container_groups.hpp"
 #include "actors/agent/isolation/deleted_files.hpp"
+#include "actors/agent/isolation/device_planner.hpp"
 #include "actors/agent/isolation/host_probe.hpp"
 #include "actors/agent/isolation/image_conventions.hpp"
 #include "actors/agent/isolation/isolation_planner.hpp"
 #include "actors/agent/isolation/name_files.hpp"
+#include "actors/agent/isolation/thread_descriptors.hpp"
+#include "actors/agent/isolation/watched_directories.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/sandbox/tree_removal.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
@@ -98,7 +101,8 @@ public:
       work_dir_(work_dir),
       fetcher_(std::move(fetcher)),
       images_(work_dir),
-      groups_(work_dir, settings.cni, networks) {
+      groups_(work_dir, settings.cni, networks),
+      watched_(work_dir) {
     planner_.facts().cgroups.remove_abandoned();
   }
 
@@ -158,14 +162,24 @@ public:
                                     planner_.limits_of(config));
   }
 
-  status update_ports(const container_id& container,
-                      const container_config& config) override {
-    if (!has_port_filter(config) || support().missing().contains("ports")
-        || planner_.facts().cgroups.deny_ports(
-          container.text(), denied_ports(config, planner_.settings().ports))
-        || errno == ENOENT)
+  status update_filters(const container_id& container,
+                        const container_config& config) override {
+    const auto& groups = planner_.facts().cgroups;
+    auto devices = access_of(planner_.settings().gpus, config.gpus);
+    if ((groups.update_devices(container.text(), devices.allowed,
+                               devices.denied)
+         || errno == ENOENT)
+        && (!has_port_filter(config) || support().missing().contains("ports")
+            || groups.deny_ports(
+              container.text(), denied_ports(config, planner_.settings().ports))
+            || errno == ENOENT))
       return {};
     return fail(errc::io_failed, std::generic_category().message(errno));
+  }
+
+  std::map<std::string, std::string>
+  device_variables(const container_config& config) const override {
+    return gpu_variables(planner_.settings().gpus, config);
   }
 
   bool destroy_cgroups(const std::string& key) override {
@@ -246,6 +260,8 @@ public:
     if (auto err
         = config.group.empty() ? status{} : groups_.set_up(key, config))
       return err;
+    if (disk_interval().count() > 0)
+      watched_.watch(what);
     if (!has_name_files(config.options))
       return network_list{};
     auto networks = groups_.attachments_of(key);
@@ -301,10 +317,19 @@ public:
 
   void find_deleted(const container_id& container, const fs::path& sandbox,
                     deleted_files& into) override {
-    std::error_code ignored;
-    add_deleted_files(
-      planner_.facts().cgroups.threads_of(container.text()), sandbox,
-      fs::exists(directory_of(container) / "upper", ignored), into);
+    add_deleted_files(planner_.facts().cgroups.threads_of(container.text()),
+                      sandbox, directory_of(container) / "upper", into);
+  }
+
+  void find_unlinked(const std::vector<used_directory>& scanned,
+                     deleted_files& into) override {
+    watched_.find(scanned, into);
+  }
+
+  std::map<uint32_t, uint64_t>
+  queued_descriptors(const container_id& container) override {
+    return count_queued_descriptors(
+      planner_.facts().cgroups.threads_of(container.text()));
   }
 
   uint64_t disk_usage(const fs::path& directory, const container_id& container,
@@ -316,7 +341,7 @@ public:
       bytes += agora::disk_usage(directory_of(container) / temporary_name(i),
                                  deleted);
     for (const auto* part : {"upper", "hostname", "hosts", "resolv.conf"})
-      bytes += agora::disk_usage(directory_of(container) / part);
+      bytes += agora::disk_usage(directory_of(container) / part, deleted);
     return bytes;
   }
 
@@ -436,6 +461,7 @@ private:
   fetcher_settings fetcher_;
   image_cache images_;
   container_groups groups_;
+  watched_directories watched_;
 };
 
 } // namespace

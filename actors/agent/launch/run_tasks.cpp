@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/launch/run_tasks.hpp"
 
+#include "actors/agent/core/gpu_assignment.hpp"
 #include "actors/agent/core/executor_contract.hpp"
 #include "actors/agent/executors/executor_lifecycle.hpp"
 #include "actors/agent/launch/launch_validator.hpp"
@@ -172,6 +173,19 @@ void place(agent_books& books, held_task& task, const held_executor* executor,
   }
 }
 
+void give_gpus(agent_books& books, held_executor& fresh,
+               const launch_gpus& chosen, agent_effects& out) {
+  if (books.options.gpus.empty() || fresh.kind == executor_kind::command)
+    return;
+  fresh.gpus = chosen.executor;
+  fresh.takes_gpus
+    = !chosen.executor.empty() || !chosen.tasks.empty()
+      || (!fresh.info.dedicated()
+          && books.capable(fresh.key.framework,
+                           v1::FrameworkInfo::Capability::GPU_RESOURCES));
+  books.store(fresh, out);
+}
+
 /// Takes one launch, none of whose tasks is held.
 /// @returns false if there is no room for it; then it is answered.
 bool take_launch(agent_books& books, const v1::FrameworkInfo& framework,
@@ -180,6 +194,18 @@ bool take_launch(agent_books& books, const v1::FrameworkInfo& framework,
   auto id = id_of<framework_id>(framework.id());
   auto judged = judge_launch(launch);
   check_executor(books, id, judged);
+  auto gpus
+    = judged.refused
+        ? launch_gpus{}
+        : choose_gpus(books, launch, executor_of(id, judged), judged.executor);
+  if (!gpus && code_of(gpus.error()) == errc::limit_reached) {
+    turn_away(books, framework, launch, text_of(gpus.error()), now, out);
+    return false;
+  }
+  if (!gpus) {
+    judged.refused = true;
+    judged.text = text_of(gpus.error());
+  }
   auto key = executor_of(id, judged);
   auto tasks = tasks_of(launch, key);
   if (auto text = no_room(books, tasks, key); !text.empty()) {
@@ -202,6 +228,8 @@ bool take_launch(agent_books& books, const v1::FrameworkInfo& framework,
     executor->confinement = launch.tasks(0).confinement();
     books.store(*executor, out);
   }
+  if (executor != nullptr && is_first)
+    give_gpus(books, *executor, *gpus, out);
   auto group = launch.has_group_executor() ? books.next_group() : 0;
   for (auto& task : tasks) {
     task.group = group;
@@ -210,6 +238,8 @@ bool take_launch(agent_books& books, const v1::FrameworkInfo& framework,
       refuse(books, task, v1::TASK_ERROR, judged.reason, judged.text, now);
     else
       place(books, task, executor, now);
+    if (!task.refused() && !gpus->tasks.empty())
+      task.gpus = gpus->tasks[task.key.task.text()];
     out.batch.put(books.keys.task(task.key),
                   task.to_checkpoint().SerializeAsString());
     taken.push_back(task.key);

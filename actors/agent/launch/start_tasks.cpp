@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/launch/start_tasks.hpp"
 
+#include "actors/agent/core/gpu_assignment.hpp"
 #include "actors/agent/executors/executor_lifecycle.hpp"
 #include "actors/agent/tasks/kill_tasks.hpp"
 #include "runtime/validation/mesos_rules.hpp"
@@ -20,10 +21,11 @@ namespace {
 /// What one executor is to launch, by group; group 0 is a list of loners.
 using launch_list = std::map<uint64_t, std::vector<held_task*>>;
 
-task_launch launch_of(held_task& task) {
+task_launch launch_of(held_task& task, const held_executor& executor) {
   task_launch launch{task.info, task.container, task.sandbox};
   launch.group = task.group;
   launch.secrets = task.secrets;
+  launch.gpus = gpus_of(task, &executor);
   if (auto ran_for = std::exchange(task.ran_before, std::nullopt)) {
     launch.reattach = true;
     launch.reported = task.latest.state();
@@ -33,7 +35,10 @@ task_launch launch_of(held_task& task) {
 }
 
 /// Mesos' executors may refuse a field that they do not know.
-v1::TaskInfo for_executor(v1::TaskInfo info) {
+v1::TaskInfo for_executor(const held_task& task) {
+  auto info = task.info;
+  if (!task.gpus.empty())
+    set_gpu_label(task.gpus, *info.mutable_labels());
   info.clear_confinement();
   // It describes the tenants above its own.
   info.clear_origin();
@@ -48,19 +53,18 @@ agent_effect launch_message(const held_executor& executor,
   if (executor.built_in()) {
     hand_tasks order{executor.key, {}};
     for (auto task : tasks)
-      order.launch.tasks.push_back(launch_of(*task));
+      order.launch.tasks.push_back(launch_of(*task, executor));
     return order;
   }
   v1::executor::Event event;
   if (tasks.front()->group == 0) {
     event.set_type(v1::executor::Event::LAUNCH);
-    *event.mutable_launch()->mutable_task()
-      = for_executor(tasks.front()->info);
+    *event.mutable_launch()->mutable_task() = for_executor(*tasks.front());
   } else {
     event.set_type(v1::executor::Event::LAUNCH_GROUP);
     auto group = event.mutable_launch_group()->mutable_task_group();
     for (auto task : tasks)
-      *group->add_tasks() = for_executor(task->info);
+      *group->add_tasks() = for_executor(*task);
   }
   return tell_executor{executor.key, std::move(event)};
 }

@@ -41,6 +41,8 @@ void recover_executors(agent_books& books,
       = relocated_sandbox(books.options.work_dir, record.sandbox());
     executor.kind = executor.container.empty() ? executor_kind::group
                                                : executor_kind::custom;
+    executor.gpus = {record.gpus().begin(), record.gpus().end()};
+    executor.takes_gpus = record.takes_gpus();
     if (record.is_token_revoked() && books.options.guard)
       books.options.guard->revoke_executor(executor.container.text());
     if (executor.kind == executor_kind::group) {

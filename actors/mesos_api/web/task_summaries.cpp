@@ -3,6 +3,7 @@
 #include "actors/mesos_api/protocol/legacy_json.hpp"
 #include "actors/mesos_api/web/summaries.hpp"
 #include "runtime/base/text_file.hpp"
+#include "runtime/devices/gpu_label.hpp"
 #include "runtime/validation/task_states.hpp"
 
 namespace agora::mesos {
@@ -120,6 +121,9 @@ void write_task_row(json_stream& out, const session::TaskSummary& task,
   out.key("launched").number(to_seconds(launched_ns));
   out.key("updated").number(task.status().timestamp());
   out.key("message").text(task.status().message());
+  for (const auto& label : task.status().labels().labels())
+    if (label.key() == gpu_label)
+      out.key("gpus").text(label.value());
   if (task.status().has_healthy())
     out.key("healthy").boolean(task.status().healthy());
   if (task.has_kill_cause()) {

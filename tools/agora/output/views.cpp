@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/output/views.hpp"
 
+#include "runtime/devices/gpu_label.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "tools/agora/output/container_views.hpp"
@@ -461,6 +462,9 @@ std::string detail_of(const session::TaskSummary& task,
   if (latest.has_source())
     details.add("source", v1::TaskStatus::Source_Name(latest.source()));
   details.add("resources", human_resources(task.resources()));
+  for (const auto& label : latest.labels().labels())
+    if (label.key() == gpu_label)
+      details.add("gpus", label.value());
   details.add("launched", human_time(task.launched_ns()));
   if (task.has_ended_ns())
     details.add("ended", human_time(task.ended_ns()));

@@ -8,3 +8,10 @@ agora_test(actors_agent_test
           caches_test.cpp agent_history_test.cpp disks_test.cpp
   DEPENDS agora::actors_agent agora::actors_agent_isolation
           agora::actors_scheduler)
+
+agora_test(actors_agent_devices_test
+  SOURCES cdi_test.cpp gpu_assignment_test.cpp descriptor_shares_test.cpp
+  DEPENDS agora::actors_agent_decisions agora::actors_agent_isolation
+          agora::runtime_devices)
+target_compile_definitions(actors_agent_devices_test PRIVATE
+  AGENT_FIXTURES="${PROJECT_SOURCE_DIR}/tests/compatibility/agent/")

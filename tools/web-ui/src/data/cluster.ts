@@ -94,6 +94,7 @@ export interface Task {
   updated: number;
   message: string;
   healthy?: boolean;
+  gpus?: string;
   kill_cause?: string;
   kill_requester?: string;
   resources: Amounts;

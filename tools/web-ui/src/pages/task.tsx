@@ -72,6 +72,7 @@ function Details({task}: {task: Task}) {
         {agent?.hostname ?? task.agent_id}
       </a>,
       "Resources": amounts(task.resources),
+      "GPUs": task.gpus,
       "Launched": dateTime(task.launched),
       [task.ended ? "Ended" : "Last update"]:
         task.updated && dateTime(task.updated),

@@ -1,0 +1,46 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/container/container_host.hpp"
+#include "runtime/isolation/deletion_watch.hpp"
+
+namespace agora {
+
+/// Counts the deleted files of containers under a disk quota by where they
+/// were. A file system is watched only while it has such a container. From any
+/// thread; a disk that hangs blocks only the calls that name it.
+class watched_directories {
+public:
+  explicit watched_directories(std::filesystem::path work_dir)
+    : work_dir_(std::move(work_dir)) {
+    // nop
+  }
+
+  /// Watches a new container's directories, if it has a quota.
+  void watch(const container_start& what);
+
+  /// See container_host::find_unlinked.
+  void find(const std::vector<used_directory>& scanned, deleted_files& into);
+
+private:
+  struct place {
+    /// Canonical.
+    std::filesystem::path path;
+    std::filesystem::path counts_for;
+    std::shared_ptr<deletion_watch> watch = {};
+  };
+
+  /// Begins to watch them, if need be.
+  std::vector<place> places_of(const used_directory& used);
+  std::shared_ptr<deletion_watch> watch_of(const std::filesystem::path& mount);
+  void forget_ended();
+
+  std::filesystem::path work_dir_;
+  std::mutex mutex_;
+  std::map<used_directory, std::vector<place>> places_;
+  /// By mount point.
+  std::map<std::filesystem::path, std::weak_ptr<deletion_watch>> watches_;
+};
+
+} // namespace agora
