@@ -4,6 +4,12 @@ agora_library(actors/allocator
   SOURCES agent_account.cpp allocation_explainer.cpp allocation_planner.cpp
           allocation_state.cpp decline_filters.cpp offer_planner.cpp
           offer_preferences.cpp quota_tracker.cpp share_sorter.cpp
+          allocation_reports.cpp demands/agent_fit.cpp demands/agent_ranking.cpp
+          demands/answer_handler.cpp demands/demand_context.cpp
+          demands/demand_handler.cpp demands/demand_planner.cpp
+          demands/demand_report.cpp demands/earmark_planner.cpp
+          demands/hold_planner.cpp demands/loan_planner.cpp
+          demands/quota_views.cpp demands/room_search.cpp
   DEPENDS agora::proto agora::runtime_base agora::runtime_pattern
           agora::runtime_resources)
 

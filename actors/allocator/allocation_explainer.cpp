@@ -241,14 +241,20 @@ private:
                   + holders(agent)};
       return too_little(agent);
     }
-    auto granted = state_.quota.cut(client.quota, usable, agent.disk_turn);
+    auto unclaimed = allocation_state::unclaimed_part(agent, client, usable);
+    auto held = to_string(usable.minus_saturated(unclaimed))
+                + " is held for a waiting demand";
+    if (!client.wants->is_enough(unclaimed))
+      return {verdict::held, held};
+    auto granted = state_.quota.cut(client.quota, unclaimed, agent.disk_turn);
     auto cause
       = granted.limited_by != nullptr
           ? judgement{verdict::quota_limit, limit_text(*granted.limited_by)}
         : granted.cut_for_headroom
           ? judgement{verdict::quota_headroom,
                       with_detail_ ? headroom_text() : ""}
-          : judgement{};
+        : unclaimed != usable ? judgement{verdict::held, held}
+                              : judgement{};
     if (!client.wants->is_enough(granted.amount))
       return cause;
     const auto* filter
@@ -399,6 +405,7 @@ private:
       add(verdict::quota_headroom, "kept for the guarantees of other roles");
       add(verdict::cannot_confine,
           "unable to confine a tenant whose policy has no --any-agent");
+      add(verdict::held, "held for waiting demands");
       add(verdict::reserved, "reserved for other roles");
       add(verdict::constrained, "ruled out by its constraints or capabilities");
     }

@@ -53,6 +53,9 @@ inline constexpr auto quota_limit = "quota_limit";
 /// What is free is kept for the guarantees of other roles.
 inline constexpr auto quota_headroom = "quota_headroom";
 
+/// What is free is held for a demand.
+inline constexpr auto held = "held";
+
 } // namespace verdict
 
 /// Says what stands between a framework and an offer, from what the allocator

@@ -3,6 +3,8 @@
 #include "actors/allocator/allocation_planner.hpp"
 
 #include "actors/allocator/allocation_limits.hpp"
+#include "actors/allocator/demands/demand_handler.hpp"
+#include "actors/allocator/demands/demand_planner.hpp"
 #include "actors/allocator/offer_planner.hpp"
 #include "runtime/base/check.hpp"
 
@@ -21,11 +23,14 @@ bool contains(const std::vector<std::string>& list, const std::string& item) {
 
 void allocation_planner::apply(const allocation_change& change,
                                time_point now) {
+  demands::context at{state_, demands_, now};
+  demands::before_change(at, change);
   std::visit(
     [&](auto& what) {
       on(what, now);
     },
     change);
+  demands::after_change(at, change);
 }
 
 // -- plan ---------------------------------------------------------------------
@@ -35,14 +40,17 @@ std::vector<planned_offer> allocation_planner::plan(time_point now) {
     check(where);
   for (auto client : state_.paced.take_due(now))
     revive(client, now);
-  return plan_offers(state_);
+  return demands_.in_use ? demands::plan_with_demands({state_, demands_, now})
+                         : plan_offers(state_);
 }
 
 std::optional<allocation_planner::time_point>
 allocation_planner::next_deadline() const {
-  auto filter = state_.filters.next_end();
-  auto paced = state_.paced.next();
-  return filter && paced ? std::min(filter, paced) : filter ? filter : paced;
+  auto first = state_.filters.next_end();
+  for (auto other : {state_.paced.next(), demands_.next_plan})
+    if (other && (!first || other < first))
+      first = other;
+  return first;
 }
 
 // -- roles --------------------------------------------------------------------
@@ -132,6 +140,7 @@ void allocation_planner::on(const agent_removed& change, time_point) {
   release_all(*agent);
   state_.filters.clear_agent(number);
   state_.changed_agents.erase(number);
+  state_.touched_agents.erase(number);
   state_.agents.erase(number);
   state_.agent_numbers.erase(change.agent);
 }
@@ -461,38 +470,13 @@ void allocation_planner::note_pass(allocator_agent& agent,
 
 void allocation_planner::note_use(allocator_agent& agent,
                                   client_number number) {
+  state_.touch(agent);
   if (++agent.uses > allocation_limits::uses_per_round
                        + allocation_limits::uses_per_round_and_client
                            * state_.sorter.competing().size())
     note_pass(agent, number);
   else
     agent.passed.clear();
-}
-
-// -- reports ------------------------------------------------------------------
-
-share_report allocation_planner::shares() const {
-  auto entry = [&](std::string name, const share_sorter::standing& standing) {
-    // What is used on agents that are away is not in the total.
-    return share_report::share{std::move(name),
-                               std::min(standing.share.to_double(), 1.0),
-                               standing.allocated.to_resources()};
-  };
-  share_report report;
-  for (auto& role : state_.sorter.roles())
-    report.roles.push_back(entry(role, state_.sorter.of_role(role)));
-  for (auto& [id, framework] : state_.frameworks) {
-    std::vector<client_number> clients;
-    for (auto& [role, client] : framework.clients)
-      clients.push_back(client);
-    report.frameworks.push_back(
-      entry(id.text(), state_.sorter.of_framework(clients)));
-  }
-  std::sort(report.frameworks.begin(), report.frameworks.end(),
-            [](auto& lhs, auto& rhs) {
-              return lhs.name < rhs.name;
-            });
-  return report;
 }
 
 } // namespace agora

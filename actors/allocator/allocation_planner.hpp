@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/allocator/allocation_state.hpp"
-#include "actors/allocator/demands/demand_messages.hpp"
+#include "actors/allocator/demands/demand_state.hpp"
 #include "actors/local_messages.hpp"
 
 #include "agora/session/tool.pb.h"
@@ -33,11 +33,13 @@ public:
 
   /// What the plans since the last call decided besides offers; null if
   /// nothing.
-  std::shared_ptr<const demand_decisions> take_decisions() {
-    return nullptr;
-  }
+  std::shared_ptr<const demand_decisions> take_decisions();
 
-  /// When to plan again though nothing was applied: a filter ends.
+  /// The status and the victims that a new demand would have.
+  demand_decisions preview(const framework_id& framework,
+                           const demand_spec& spec, time_point now);
+
+  /// When to plan again though nothing was applied: a filter or hold ends.
   std::optional<time_point> next_deadline() const;
 
   /// What stands between a framework and an offer. Fails with not_found.
@@ -72,6 +74,7 @@ private:
   void on(const roles_configured& change, time_point now);
   void on(const quota_barrier& change, time_point now);
   void on(const demand_change_ptr&, time_point) {
+    // It changes no account: see demands::after_change.
   }
 
   /// An agent and a client that were told of; null if they are not known.
@@ -137,6 +140,7 @@ private:
   void check(decline_filters::pair where);
 
   allocation_state state_;
+  demands::demand_state demands_;
   agent_number last_agent_ = 0;
 };
 

@@ -45,7 +45,19 @@ void allocation_state::unhold(client_number client, const resources& amount) {
     quota.count_held(clients.at(client).quota, amount, -1, sorter);
 }
 
+planned_offer allocation_state::offer(allocator_agent& agent,
+                                      client_number number, resources amount) {
+  auto& client = clients.at(number);
+  agent.account.offer(number, amount);
+  client.agents.insert(agent.number);
+  hold(number, amount, true);
+  refresh(agent);
+  return {client.framework,  client.role,      agent.id,
+          std::move(amount), agent.attachment, barrier};
+}
+
 void allocation_state::refresh(allocator_agent& agent) {
+  touch(agent);
   if (is_offerable(agent))
     offerable.emplace(agent.number, &agent);
   else
@@ -93,6 +105,18 @@ resources allocation_state::usable_part(const allocator_agent& agent,
   });
 }
 
+resources allocation_state::unclaimed_part(const allocator_agent& agent,
+                                           const allocator_client& client,
+                                           const resources& usable) {
+  auto rest = usable.minus_saturated(agent.held);
+  // An unmet guarantee comes before an earmark.
+  for (const auto* role = client.quota;
+       role != nullptr && !client.states_demands; role = role->parent)
+    if (role->state.entitled)
+      return rest;
+  return rest.minus_saturated(agent.earmarked);
+}
+
 std::optional<allocation_state::choice>
 allocation_state::offer_for(const allocator_agent& agent,
                             client_number number) const {
@@ -105,13 +129,16 @@ allocation_state::offer_for(const allocator_agent& agent,
       || filters.find({agent.number, number}, agent.account.free()) != nullptr)
     return std::nullopt;
   choice made{number, usable_part(agent, client)};
+  auto is_claimed = agent.is_claimed();
+  if (is_claimed)
+    made.amount = unclaimed_part(agent, client, made.amount);
   if (quota.enabled()) {
     auto granted = quota.cut(client.quota, made.amount, agent.disk_turn);
     made.amount = std::move(granted.amount);
     made.cut = granted.limited_by != nullptr || granted.cut_for_headroom;
     made.guaranteed = granted.guaranteed;
   }
-  auto is_part = made.cut || agent.account.free().has_tags();
+  auto is_part = made.cut || is_claimed || agent.account.free().has_tags();
   if (!client.wants->is_enough(made.amount)
       || (is_part
           && filters.find({agent.number, number}, made.amount) != nullptr))

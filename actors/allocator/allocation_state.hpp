@@ -7,6 +7,7 @@
 #include "actors/allocator/offer_preferences.hpp"
 #include "actors/allocator/quota_tracker.hpp"
 #include "actors/allocator/share_sorter.hpp"
+#include "actors/local_messages.hpp"
 #include "runtime/base/deadline_queue.hpp"
 #include "runtime/base/ids.hpp"
 
@@ -16,6 +17,7 @@
 #include <set>
 #include <string>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 namespace agora {
@@ -53,6 +55,17 @@ struct allocator_agent {
   /// or these.
   bool check_all = false;
   std::vector<client_number> check;
+
+  /// It is in allocation_state::touched_agents.
+  bool touched = false;
+
+  /// What demands have claimed, whether it is free yet or not.
+  resources held;
+  resources earmarked;
+
+  bool is_claimed() const {
+    return !held.empty() || !earmarked.empty();
+  }
 };
 
 /// One framework in one role.
@@ -63,6 +76,8 @@ struct allocator_client {
   /// Whether the framework is subscribed in the role.
   bool subscribed = false;
   bool suppressed = false;
+  /// It has stated a demand, so it can take a lent guarantee back that way.
+  bool states_demands = false;
 
   /// Points into the framework's preferences.
   const role_preferences* wants = nullptr;
@@ -115,6 +130,9 @@ struct allocation_state {
   std::set<client_number> changed_clients;
   bool changed_quota = false;
 
+  /// Agents whose accounts have changed since demands last read them.
+  std::set<agent_number> touched_agents;
+
   /// See plan_offers.
   agent_number ring_start = 0;
 
@@ -134,6 +152,15 @@ struct allocation_state {
   /// Keeps what follows from an agent's account. To be called after a change.
   void refresh(allocator_agent& agent);
 
+  void touch(allocator_agent& agent) {
+    if (!std::exchange(agent.touched, true))
+      touched_agents.insert(agent.number);
+  }
+
+  /// Puts a free part of the agent on offer.
+  planned_offer offer(allocator_agent& agent, client_number number,
+                      resources amount);
+
   /// Ends the refusals that are over, and returns where they were.
   std::vector<decline_filters::pair>
   expire_filters(decline_filters::time_point now);
@@ -145,6 +172,11 @@ struct allocation_state {
   /// that the client's framework can handle.
   static resources usable_part(const allocator_agent& agent,
                                const allocator_client& client);
+
+  /// `usable` without what demands have claimed.
+  static resources unclaimed_part(const allocator_agent& agent,
+                                  const allocator_client& client,
+                                  const resources& usable);
 
   struct choice {
     client_number client = 0;

@@ -34,17 +34,24 @@ constexpr size_t offers_at_once = 256;
 
 void send_plan(self_ptr self, std::vector<planned_offer> offers) {
   auto master = caf::actor_cast<caf::strong_actor_ptr>(self->state.master);
-  if (offers.empty() || !master)
+  auto decisions = self->state.planner.take_decisions();
+  if ((offers.empty() && !decisions) || !master)
     return;
   logfmt::debug("offers planned count={}", offers.size());
   auto to = caf::actor_cast<offer_sender_actor>(std::move(master));
   for (auto at = offers.begin(); at != offers.end();) {
     auto left = static_cast<size_t>(offers.end() - at);
     auto end = at + static_cast<std::ptrdiff_t>(std::min(left, offers_at_once));
+    // A gang's offers must arrive together.
+    while (end != offers.end() && !end->demand.empty()
+           && end->demand == std::prev(end)->demand)
+      ++end;
     self->send(to, planned_offers{{std::make_move_iterator(at),
                                    std::make_move_iterator(end)}});
     at = end;
   }
+  if (decisions)
+    self->send(to, planned_offers{{}, std::move(decisions)});
 }
 
 void plan(self_ptr self) {
@@ -73,8 +80,10 @@ allocator_actor::behavior_type allocator(self_ptr self,
     [self](const get_shares&) {
       return self->state.planner.shares();
     },
-    [](const preview_demand&) {
-      return demand_preview{std::make_shared<demand_decisions>()};
+    [self](const preview_demand& request) {
+      return demand_preview{std::make_shared<demand_decisions>(
+        self->state.planner.preview(request.framework, *request.spec,
+                                    self->clock().now()))};
     },
     [self](caf::tick_atom) {
       auto& state = self->state;

@@ -94,14 +94,7 @@ private:
     }
     if (what.cut)
       state_.ring_start = agent.number;
-    auto& client = state_.clients.at(what.client);
-    agent.account.offer(what.client, what.amount);
-    client.agents.insert(agent.number);
-    state_.hold(what.client, what.amount, true);
-    state_.refresh(agent);
-    offers_.push_back({client.framework, client.role, agent.id,
-                       std::move(what.amount), agent.attachment,
-                       state_.barrier});
+    offers_.push_back(state_.offer(agent, what.client, std::move(what.amount)));
     if (state_.quota.enabled())
       find_candidates();
   }

@@ -138,6 +138,17 @@ std::shared_ptr<const agent_traits> traits_of(const v1::AgentInfo& agent,
   return traits;
 }
 
+std::string attribute_text(const wire_constraint::Selector& selector,
+                           const std::string& hostname,
+                           const agent_traits* traits) {
+  auto selected = select_attribute(selector, hostname, traits);
+  if (selected && !*selected && traits != nullptr)
+    if (auto found = traits->rendered.find(selector.attribute_name());
+        found != traits->rendered.end())
+      return found->second;
+  return std::string{selected ? selected->value_or("") : ""};
+}
+
 std::string_view role_preferences::mismatch(const std::string& hostname,
                                             const agent_traits* traits,
                                             bool has_gpus) const {

@@ -41,6 +41,11 @@ struct agent_traits {
 std::shared_ptr<const agent_traits> traits_of(const v1::AgentInfo& agent,
                                               const v1::DomainInfo& master);
 
+/// The agent's value of an attribute; empty if it has none.
+std::string
+attribute_text(const v1::scheduler::AttributeConstraint::Selector& selector,
+               const std::string& hostname, const agent_traits* traits);
+
 /// Which agents and resources a framework can use in one role.
 struct role_preferences {
   struct condition {

@@ -193,8 +193,39 @@ void quota_tracker::count_free(const quantities& before,
   free_ += after;
 }
 
+void quota_tracker::count_claim(node* role, const resources& claim, int sign,
+                                share_sorter& sorter) {
+  count_held(role, claim, sign, sorter);
+  if (sign > 0)
+    claimed_ += quantities{claim.unreserved()};
+  else
+    claimed_ -= quantities{claim.unreserved()};
+}
+
+quantities quota_tracker::available() const {
+  auto sum = free_;
+  sum += lent_;
+  return sum.minus_saturated(claimed_);
+}
+
+quantities quota_tracker::above_limit(const node* client, const node& role,
+                                      const resources& claim) {
+  const quantities counted{claim.filtered([&](const resource_tag& tag) {
+    return tag.role().size() < role.name.size();
+  })};
+  quantities excess;
+  counted.for_each([&](std::string_view name, int64_t amount) {
+    if (auto room = room_for(client, role, name); room < amount)
+      excess.add(name, amount - room);
+  });
+  return excess;
+}
+
 int64_t quota_tracker::surplus(std::string_view name) const {
-  return std::max<int64_t>(free_.milli(name) - headroom_.milli(name), 0);
+  auto left = free_.milli(name) - headroom_.milli(name);
+  if (!lent_.empty() || !claimed_.empty())
+    left += lent_.milli(name) - claimed_.milli(name);
+  return std::max<int64_t>(left, 0);
 }
 
 int64_t quota_tracker::planned_surplus(std::string_view name) const {
@@ -343,7 +374,8 @@ void quota_tracker::mark_planned() {
     role->planned.reset();
   changed_.clear();
   planned_headroom_ = headroom_;
-  planned_free_ = free_;
+  if (enabled())
+    planned_free_ = available();
 }
 
 } // namespace agora

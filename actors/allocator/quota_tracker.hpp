@@ -66,6 +66,26 @@ public:
   /// What is free and unreserved of an active agent has changed.
   void count_free(const quantities& before, const quantities& after);
 
+  /// A demand of `role` holds more (`sign` 1) or less (-1). That counts as
+  /// consumed and as not free, even before it is offered.
+  void count_claim(node* role, const resources& claim, int sign,
+                   share_sorter& sorter);
+
+  /// So much of the headroom can be had back from preemptible tasks.
+  void set_lent(quantities lent) {
+    lent_ = std::move(lent);
+  }
+
+  /// What is free or lent, and not claimed.
+  quantities available() const;
+
+  /// What the limit of `role` forbids of `claim` to a client in `client`.
+  static quantities above_limit(const node* client, const node& role,
+                                const resources& claim);
+
+  /// How much of an unreserved resource the headroom leaves to a client.
+  int64_t beside_headroom(const node* role, std::string_view name) const;
+
   /// What a client may be offered of what it could use.
   struct grant {
     resources amount;
@@ -113,14 +133,13 @@ private:
   int64_t surplus(std::string_view name) const;
   int64_t planned_surplus(std::string_view name) const;
 
-  /// How much of an unreserved resource the headroom leaves to a client.
-  int64_t beside_headroom(const node* role, std::string_view name) const;
-
   bool is_exhausted(const node* role) const;
 
   std::map<std::string, node, std::less<>> nodes_;
   quantities headroom_;
   quantities free_;
+  quantities claimed_;
+  quantities lent_;
   /// No agent has more, so room beyond this changes no offer.
   quantities largest_;
   quantities planned_headroom_;

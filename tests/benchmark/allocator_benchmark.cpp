@@ -178,5 +178,45 @@ BENCHMARK(decline)
   ->Args({10'000, 1'000, 0})
   ->Args({10'000, 1'000, 1});
 
+// Every agent is full with ten preemptible tasks of scattered ages. A new
+// demand needs three of them to end.
+void preempt(benchmark::State& state) {
+  const auto task = resources::of_milli(3'200, 6'400'000);
+  const framework_id batch{"batch"};
+  const framework_id services{"services"};
+  allocation_planner planner;
+  if (state.range(1) != 0)
+    planner.apply(roles_configured{{{"web", {1000, quantities{task}}}}}, start);
+  planner.apply(framework_active{services, {"web"}, {"web"}}, start);
+  for (int64_t i = 0; i < state.range(0); ++i) {
+    auto one = agent(i);
+    planner.apply(one, start);
+    for (auto n = 10 * i; n < 10 * i + 10; ++n) {
+      planner.apply(used_added{batch, "batch", one.agent, task}, start);
+      planner.apply(to_allocation_change(preemptible_set{
+                      batch, "batch", one.agent, task_id{std::to_string(n)},
+                      task, 0, n * 7'919 % 100'003}),
+                    start);
+    }
+  }
+  planner.plan(start);
+  size_t victims = 0;
+  for (auto _ : state) {
+    demand_spec spec{std::to_string(victims), "web",
+                     resources::of_milli(9'600, 1'000'000)};
+    planner.apply(to_allocation_change(demand_set{services, spec}), start);
+    planner.plan(start);
+    victims += planner.take_decisions()->preemptions.size();
+  }
+  state.counters["victims"] = benchmark::Counter(
+    static_cast<double>(victims), benchmark::Counter::kAvgIterations);
+}
+BENCHMARK(preempt)
+  ->ArgNames({"agents", "quota"})
+  ->Args({10'000, 0})
+  ->Args({10'000, 1})
+  ->Iterations(50)
+  ->Unit(benchmark::kMillisecond);
+
 } // namespace
 } // namespace agora

@@ -90,7 +90,7 @@ struct preemptible_set {
   std::chrono::nanoseconds grace{};
   /// The framework's tasks of one gang or task group end together.
   std::string group = {};
-  /// It is being killed already.
+  /// It is being killed already. False for a victim that the master spares.
   bool ending = false;
 };
 

@@ -1,0 +1,214 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/resources/resources_text.hpp"
+#include "tests/support/demand_bench.hpp"
+
+namespace agora::test {
+namespace {
+
+using namespace std::chrono_literals;
+
+class DemandTest : public testing::Test, public demand_bench {
+protected:
+  using agent_names = std::multiset<std::string>;
+
+  /// An endless stream of small tasks that are not preemptible.
+  workload& add_stream(const std::string& name, const std::string& role,
+                       duration run_time) {
+    auto& made = add(name, role, 1, 1'000'000);
+    made.spec.packed = true;
+    made.run_time = run_time;
+    return made;
+  }
+};
+
+TEST_F(DemandTest, SaysAtOnceWhatNeverFits) {
+  configure({{"small", limit(1)}, {"web", guarantee(5)}});
+  add_agents(2, cpus(4));
+  add_batch("batch", "*", 1, 8);
+  run();
+  add("no agent", "web", 5, 1);
+  add_gang("cannot run 3 tasks", "web", 3, 3);
+  add("limit", "small", 2, 1);
+  add("guarantees", "other", 4, 1);
+  run();
+  for (const auto* why :
+       {"no agent", "cannot run 3 tasks", "limit", "guarantees"}) {
+    EXPECT_EQ(workloads[why].status.phase, demand_phase::never_fits) << why;
+    EXPECT_NE(workloads[why].status.message.find(why), std::string::npos);
+  }
+  run(1h);
+  EXPECT_TRUE(victims.empty());
+  EXPECT_FALSE(planner.next_deadline());
+  add_agents(1, cpus(50));
+  run();
+  EXPECT_EQ(running("no agent"), 1U);
+}
+
+TEST_F(DemandTest, PacksBatchesAndSpreadsServices) {
+  add_agents(3, cpus(4));
+  add_batch("batch", "*", 1, 3);
+  run();
+  add("web", "*", 1, 3);
+  run();
+  EXPECT_EQ(places("batch"), (agent_names{"a0", "a0", "a0"}));
+  EXPECT_EQ(places("web"), (agent_names{"a0", "a1", "a2"}));
+}
+
+TEST_F(DemandTest, PackingSparesAgentsWithGpus) {
+  add_agents(1, *parse_resources("cpus:2;gpus:2"));
+  add_agents(1, cpus(8));
+  add_batch("batch", "*", 2, 1);
+  run();
+  EXPECT_EQ(places("batch"), agent_names{"a1"});
+}
+
+TEST_F(DemandTest, ObeysConstraintsAndSpreadLimits) {
+  add_agents(4, cpus(4));
+  auto& spec = add_gang("gang", "*", 1, 2).spec;
+  spec.allows = [](const agent_id& agent, const auto&, const auto*) {
+    return agent.text() != "a0";
+  };
+  auto& unique = spec.spread_limits.emplace_back();
+  unique.selector.set_pseudoattribute_type(
+    v1::scheduler::AttributeConstraint::Selector::HOSTNAME);
+  unique.running["a1"] = 1;
+  run();
+  EXPECT_EQ(places("gang"), (agent_names{"a2", "a3"}));
+}
+
+TEST_F(DemandTest, PreemptsTheHolderOfAFixedPort) {
+  add_agents(1, *parse_resources("cpus:4;ports:[80-81]"));
+  auto with_port = *parse_resources("cpus:1;ports:[80-80]");
+  add_batch("holder", "*", 1, 1).spec.shape = with_port;
+  run();
+  add_batch("young", "*", 1, 1);
+  add("greedy", "*", 1, 1).spec.any_ports = 3;
+  run();
+  add("web", "*", 1, 1).spec.shape = with_port;
+  run(1s);
+  EXPECT_EQ(running("web"), 1U);
+  EXPECT_EQ(victims.size(), 1U);
+  EXPECT_EQ(workloads["greedy"].status.phase, demand_phase::never_fits);
+}
+
+TEST_F(DemandTest, UsesOnlyItsOwnStaticReservations) {
+  configure({{"db", limit(2)}});
+  add_agents(1, cpus(1));
+  add_agents(1, *parse_resources("cpus(db):2;cpus(web):2"));
+  add("db", "db", 1, 5);
+  run();
+  EXPECT_EQ(places("db"), (agent_names{"a1", "a1"}));
+}
+
+TEST_F(DemandTest, SharesByWeightAlsoWithFrameworksWithoutDemands) {
+  configure({{"heavy", {.weight_milli = 2'000}}});
+  add_agents(16, cpus(1));
+  add_stream("light", "light", 1min);
+  run();
+  add_stream("heavy", "heavy", 1min);
+  add_stream("mesos", "mesos", 1min).states_demand = false;
+  run(10min);
+  EXPECT_NEAR(static_cast<double>(running("heavy")), 8, 1);
+  EXPECT_NEAR(static_cast<double>(running("mesos")), 4, 1);
+}
+
+// volcano-sh/volcano#3373
+TEST_F(DemandTest, TwoGangsDoNotDeadlock) {
+  add_agents(4, cpus(1));
+  add("first", "*", 1, 4).run_time = 20s;
+  run();
+  add_gang("one", "one", 1, 3).run_time = 5s;
+  add_gang("two", "two", 1, 3).run_time = 5s;
+  run(40s);
+  EXPECT_EQ(workloads["one"].launched + workloads["two"].launched, 6U);
+}
+
+// volcano-sh/volcano#13 and #748
+TEST_F(DemandTest, TasksThatOutlastAnEarmarkDoNotStarveAGang) {
+  add_agents(4, cpus(2));
+  add_stream("small", "*", 10min);
+  run();
+  add_gang("gang", "*", 2, 4);
+  run(3h);
+  EXPECT_EQ(running("gang"), 4U);
+}
+
+// volcano-sh/volcano#2045
+TEST_F(DemandTest, OrdinaryOffersRespectAnEarmark) {
+  add_agents(4, cpus(2));
+  add_stream("small", "*", 10s).states_demand = false;
+  run();
+  add_gang("gang", "*", 2, 4);
+  run(30s);
+  EXPECT_EQ(running("gang"), 4U);
+}
+
+// volcano-sh/volcano#5805
+TEST_F(DemandTest, AGangIsServedThoughItsRoleHasTheHighestShare) {
+  add_agents(8, cpus(1));
+  add("old", "ml", 1, 5);
+  run();
+  add_stream("small", "other", 20s);
+  run();
+  add_gang("gang", "ml", 1, 3);
+  run(6min);
+  EXPECT_EQ(running("gang"), 3U);
+}
+
+TEST_F(DemandTest, AnEarmarkAtALimitTakesNothingFromOtherRoles) {
+  configure({{"team", limit(4)}});
+  add_agents(1, cpus(8));
+  add_stream("small", "team", 20s);
+  run();
+  add("large", "team", 4, 1);
+  run(15s);
+  add_gang("other", "other", 4, 1);
+  run();
+  EXPECT_EQ(running("other"), 1U);
+  run(30s);
+  EXPECT_EQ(running("large"), 1U);
+}
+
+TEST_F(DemandTest, PreemptibleWorkFillsAnEarmark) {
+  add_agents(4, cpus(1));
+  add("long", "*", 1, 1).run_time = 30s;
+  run();
+  auto& gang = add_gang("gang", "*", 1, 4);
+  run(15s);
+  EXPECT_EQ(gang.status.phase, demand_phase::holding);
+  add_stream("firm", "*", 1h);
+  add_batch("batch", "*", 1, 9);
+  run(5s);
+  EXPECT_EQ(running("batch"), 3U);
+  run(30s);
+  EXPECT_EQ(running("gang"), 4U);
+}
+
+TEST_F(DemandTest, ServicesPassAnEarmarkAndOthersOutwaitIt) {
+  add_agents(4, cpus(1));
+  add("db", "*", 1, 1);
+  run();
+  for (const auto* name : {"x", "y", "z"})
+    add_gang(name, std::string{"flood/"} + name, 1, 4);
+  run(15s);
+  add("web", "*", 1, 1);
+  add_stream("job", "*", 1h);
+  run();
+  EXPECT_EQ(running("web"), 1U);
+  EXPECT_EQ(running("job"), 0U);
+  run(1min);
+  EXPECT_EQ(running("job"), 2U);
+}
+
+TEST_F(DemandTest, FindsTheOneAllowedAgentOfALargeCluster) {
+  add_agents(1'100, cpus(1));
+  add("web", "*", 1, 1).spec.allows = [](const auto&, const auto& host, auto*) {
+    return host == "a1099";
+  };
+  run();
+  EXPECT_EQ(running("web"), 1U);
+}
+
+} // namespace
+} // namespace agora::test
