@@ -161,8 +161,12 @@ void pump(reader_self self) {
       return ask_for_agents(self);
     auto next = std::move(state.queue.front());
     state.queue.pop_front();
-    auto follower = self->spawn<caf::monitored>(
-      file_follower, caf::actor_cast<caf::strong_actor_ptr>(self), session,
+    auto spawn = [&](auto... arguments) {
+      return state.limits.detached
+        ? self->spawn<caf::monitored + caf::detached>(file_follower, std::move(arguments)...)
+        : self->spawn<caf::monitored>(file_follower, std::move(arguments)...);
+    };
+    auto follower = spawn(caf::actor_cast<caf::strong_actor_ptr>(self), session,
       std::move(next.what.file), std::move(next.what.sink));
     state.active.emplace(
       follower.address(),

@@ -48,6 +48,9 @@ struct sandbox_reader_limits {
   /// hears of that at once; a framework whose task has run knows that they were
   /// there.
   std::chrono::seconds masters_away{0};
+  /// Gives each reader a thread. Many sinks that block would otherwise take all
+  /// workers, and the process would lose its sessions.
+  bool detached = false;
 };
 
 /// Of a framework that reads what its tasks have written.

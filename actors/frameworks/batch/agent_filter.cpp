@@ -3,6 +3,7 @@
 #include "actors/frameworks/batch/agent_filter.hpp"
 
 #include "actors/scheduler/scheduler_calls.hpp"
+#include "runtime/placement/demand_needs.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -23,6 +24,11 @@ bool agent_filter::admits(const v1::Offer& offer) {
   has_refused_ = true;
   note_ = "; " + offer.hostname() + " " + unmet.front();
   return false;
+}
+
+void agent_filter::restrict(v1::Demand& demand) const {
+  if (!has_given_up_)
+    add_agent_needs(needs_, *demand.mutable_needs());
 }
 
 bool agent_filter::learn_from(const v1::TaskStatus& update) {

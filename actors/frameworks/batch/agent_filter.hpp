@@ -33,6 +33,9 @@ public:
   std::optional<v1::scheduler::Call>
   take_page(const v1::scheduler::Event::Agents& page);
 
+  /// Keeps a demand from making room on agents that admits() refuses.
+  void restrict(v1::Demand& demand) const;
+
   bool has_given_up() const {
     return has_given_up_;
   }

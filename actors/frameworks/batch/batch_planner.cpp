@@ -5,7 +5,6 @@
 #include "actors/scheduler/offer_pool.hpp"
 
 #include <cmath>
-#include <limits>
 #include <set>
 
 namespace agora {
@@ -19,25 +18,33 @@ size_t bytes_of(const job& what) {
   return bytes;
 }
 
-bool avoids(const job_table::entry& waiting, const v1::Offer& offer,
-            std::optional<job_table::time_point> now) {
-  return now && waiting.attempts > 0
-         && waiting.agent.value() == offer.agent_id().value()
-         && *now - waiting.ended_at < retry_elsewhere_for;
+bool suits(const task_request& request, const v1::Offer& offer, const demand_book& stated) {
+  if ((!request.avoided_agent.empty() && request.avoided_agent == offer.agent_id().value())
+      || (offer.borrowed() && !request.precedence.preemptible))
+    return false;
+  // Small jobs must not take the room that was collected for a large one.
+  if (offer.has_demand())
+    return offer.demand() == request.demand_name();
+  if (!request.needs_demand())
+    return true;
+  auto state = stated.state_of(request.demand_name());
+  return !state || state == v1::DemandStatus::REFUSED;
 }
 
 } // namespace
 
 job_size room_of(const v1::Offer& offer) {
   const offer_pool pool{offer};
-  return {pool.left().cpus().milli(), pool.left().mem().milli()};
+  return {pool.left().cpus().milli(), pool.left().mem().milli(), static_cast<uint32_t>(pool.left().scalar("gpus").milli() / 1000)};
 }
 
-void describe_job_framework(const std::string& role, v1::FrameworkInfo& info) {
+void describe_job_framework(const std::string& role, v1::FrameworkInfo& info, bool uses_gpus) {
   using capability = v1::FrameworkInfo::Capability;
   // A drain lets jobs finish, until its deadline.
   info.add_capabilities()->set_type(capability::DRAIN_AWARE);
   info.add_capabilities()->set_type(capability::AGENT_FEATURES);
+  if (uses_gpus)
+    info.add_capabilities()->set_type(capability::GPU_RESOURCES);
   if (role.empty())
     return;
   info.add_roles(role);
@@ -47,10 +54,8 @@ void describe_job_framework(const std::string& role, v1::FrameworkInfo& info) {
 
 std::vector<batch_plan> plan_batch(const std::vector<v1::Offer>& offers,
                                    const job_table& table, size_t parallelism,
-                                   std::optional<job_table::time_point> now) {
-  auto slots
-    = parallelism == 0 ? std::numeric_limits<size_t>::max() : parallelism;
-  slots -= std::min(slots, table.totals().active);
+                                   std::optional<job_table::time_point> now, const demand_book& stated) {
+  auto slots = free_slots(table, parallelism);
   auto waiting = table.waiting();
   std::vector<batch_plan> plans;
   for (auto& offer : offers) {
@@ -64,7 +69,7 @@ std::vector<batch_plan> plan_batch(const std::vector<v1::Offer>& offers,
          && room.cpus_milli > 0 && room.mem_mib_milli > 0;) {
       auto& what = table.at(*at).what;
       auto& size = what.size;
-      if (!size.fits_into(room) || avoids(table.at(*at), offer, now)) {
+      if (!size.fits_into(room) || !suits(request_of(table.at(*at), now), offer, stated)) {
         ++skipped;
         ++at;
         continue;
@@ -76,6 +81,7 @@ std::vector<batch_plan> plan_batch(const std::vector<v1::Offer>& offers,
         break;
       room.cpus_milli -= size.cpus_milli;
       room.mem_mib_milli -= size.mem_mib_milli;
+      room.gpus -= size.gpus;
       plan.jobs.push_back(*at);
       at = waiting.erase(at);
       --slots;

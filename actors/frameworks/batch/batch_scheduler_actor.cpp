@@ -90,6 +90,7 @@ v1::TaskInfo task_for(batch_self self, size_t index, const v1::Offer& offer) {
   auto mem = static_cast<double>(what.size.mem_mib_milli) / 1000;
   auto task = calls::shell_task(offer, id.text(), what.command, cpus, mem);
   task.set_name(what.name);
+  task_request{what.size, what.precedence}.apply_to(task);
   if (what.isolated)
     (*task.mutable_limits())["mem"].set_value(mem);
   if (!self->state.options.output_folder.empty())
@@ -101,6 +102,24 @@ v1::TaskInfo task_for(batch_self self, size_t index, const v1::Offer& offer) {
     variable.set_value(value);
   }
   return task;
+}
+
+/// Nothing while a retry has no other agent to go to.
+std::optional<job_table::time_point> retry_clock(batch_self self) {
+  return self->state.agents_seen.size() > 1 ? std::optional{self->clock().now()} : std::nullopt;
+}
+
+/// @param is_stalled Ordinary offers have not served the waiting jobs.
+void state_demands(batch_self self, bool is_stalled = false) {
+  auto& state = self->state;
+  if (!state.table || !state.demands.is_enabled())
+    return;
+  std::vector<v1::Demand> wanted;
+  for (const auto& [request, count] : count_requests(*state.table, state.options.parallelism, planner_lookahead, state.demands, retry_clock(self)))
+    if (is_stalled || request.needs_demand() || state.demands.state_of(request.demand_name()))
+      state.agents.restrict(wanted.emplace_back(request.to_demand(batch_framework_name, count)));
+  if (auto call = state.demands.replace(std::move(wanted)))
+    send(self, std::move(*call));
 }
 
 /// There are no jobs yet.
@@ -128,9 +147,7 @@ void on_offers(batch_self self, const Event::Offers& event) {
     if (state.agents_seen.size() < 2)
       state.agents_seen.insert(offer.agent_id().value());
   auto plans = plan_batch(offers, *state.table, state.options.parallelism,
-                          state.agents_seen.size() > 1
-                            ? std::optional{self->clock().now()}
-                            : std::nullopt);
+                          retry_clock(self), state.demands);
   for (size_t i = 0; i < plans.size(); ++i) {
     if (plans[i].jobs.empty()) {
       unused.push_back(offers[i].id());
@@ -144,15 +161,19 @@ void on_offers(batch_self self, const Event::Offers& event) {
     if (plans[i].is_full)
       refuse_rest_for = 0ms;
     send(self, calls::accept(offers[i], std::move(tasks), refuse_rest_for));
+    state.demands.note_launch(offers[i].demand());
     state.last_launch = self->clock().now();
   }
+  state_demands(self);
   if (!unused.empty()) {
     send(self, calls::decline(unused));
     state.declined = true;
   }
   if (auto question = state.agents.take_question(self->clock().now()))
     send(self, std::move(*question));
-  if (state.table->waiting().empty() && !std::exchange(state.suppressed, true))
+  // Its role's guarantee is not lent while it wants offers without a demand.
+  auto is_saturated = state.demands.is_enabled() && free_slots(*state.table, state.options.parallelism) == 0;
+  if ((state.table->waiting().empty() || is_saturated) && !std::exchange(state.suppressed, true))
     send(self, calls::suppress());
 }
 
@@ -264,6 +285,7 @@ void on_subscribed(batch_self self, const Event::Subscribed& event) {
   state.framework = event.framework_id();
   auto line = "framework " + state.framework.value();
   state.last_launch = self->clock().now();
+  state_demands(self);
   if (!state.options.lasts())
     return state.reporter->line(line);
   if (state.memory.begun)
@@ -276,6 +298,8 @@ void on_subscribed(batch_self self, const Event::Subscribed& event) {
 
 void on_event(batch_self self, const Event& event) {
   auto& state = self->state;
+  for (const auto& problem : state.demands.observe(event))
+    state.reporter->line(problem, true);
   switch (event.type()) {
     case Event::SUBSCRIBED:
       return on_subscribed(self, event.subscribed());
@@ -304,6 +328,7 @@ void on_tick(batch_self self) {
   durable_batch::tick(self);
   if (!state.table)
     return;
+  state_demands(self, self->clock().now() - state.last_launch >= ordinary_offers_for);
   state.reporter->progress(state.table->totals(), elapsed(self));
   auto idle = !state.framework.value().empty()
               && !state.table->waiting().empty()
@@ -327,6 +352,7 @@ void on_interrupt(batch_self self) {
                          + " jobs; once more to leave at once",
                        true);
   state.table->give_up("the batch was interrupted", self->clock().now());
+  state_demands(self);
   for (auto& task : state.table->active_tasks()) {
     v1::TaskID id;
     id.set_value(task.text());
@@ -343,6 +369,7 @@ void batch_steps::send(batch_self self, v1::scheduler::Call call) {
 
 void batch_steps::want_offers(batch_self self) {
   auto& state = self->state;
+  state_demands(self);
   if (state.table->waiting().empty() || (!state.declined && !state.suppressed))
     return;
   state.declined = state.suppressed = false;

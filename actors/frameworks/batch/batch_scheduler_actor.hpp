@@ -6,6 +6,7 @@
 #include "actors/frameworks/batch/batch_journal.hpp"
 #include "actors/frameworks/batch/batch_records.hpp"
 #include "actors/frameworks/batch/batch_reporter.hpp"
+#include "actors/frameworks/batch/demand_book.hpp"
 #include "actors/frameworks/batch/job_table.hpp"
 #include "actors/frameworks/batch/run_batch.hpp"
 #include "actors/interfaces.hpp"
@@ -94,6 +95,7 @@ struct batch_state {
   /// Up to two agents that were offered: is there another one for a retry?
   std::set<std::string> agents_seen;
   agent_filter agents;
+  demand_book demands;
   /// Offers were declined since the last REVIVE.
   bool declined = false;
   bool suppressed = false;

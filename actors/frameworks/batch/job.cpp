@@ -7,6 +7,7 @@
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/node/setting_values.hpp"
+#include "runtime/validation/demand_limits.hpp"
 
 #include <google/protobuf/struct.pb.h>
 #include <google/protobuf/util/json_util.h>
@@ -67,20 +68,23 @@ result<std::map<std::string, std::string>> read_env(const Value& value) {
   return env;
 }
 
-result<unsigned> read_retries(const Value& value, unsigned limit) {
-  auto number = number_in(value).value_or(-1);
-  if (!(number >= 0) || number != std::floor(number) || number > limit)
+template <class Integer>
+status read_whole(const std::string& name, const Value& value, int64_t least,
+                  int64_t most, Integer& to) {
+  auto number = number_in(value);
+  if (!number || *number != std::floor(*number) || *number < static_cast<double>(least) || *number > static_cast<double>(most))
     return fail(errc::invalid_argument,
-                "\"retries\" must be a whole number from 0 to "
-                  + std::to_string(limit));
-  return static_cast<unsigned>(number);
+                "\"" + name + "\" must be a whole number from " + std::to_string(least) + " to "
+                  + std::to_string(most));
+  to = static_cast<Integer>(*number);
+  return {};
 }
 
 /// Sets one field of `to`.
 status read_field(const std::string& name, const Value& value,
                   const job_list_limits& limits, job& to) {
   static const std::set<std::string> optional{"name", "cpus",    "mem",
-                                              "env",  "retries", "isolated"};
+                                              "env",  "retries", "isolated", "gpus", "preemptible", "priority"};
   if (value.has_null_value() && optional.contains(name))
     return {};
   auto is_text = value.kind_case() == Value::kStringValue;
@@ -110,21 +114,20 @@ status read_field(const std::string& name, const Value& value,
       to.env.insert_or_assign(key, text);
     return {};
   }
-  if (name == "isolated") {
-    to.isolated = value.bool_value();
+  if (name == "isolated" || name == "preemptible") {
+    (name == "isolated" ? to.isolated : to.precedence.preemptible) = value.bool_value();
     return value.has_bool_value() ? status{} : bad_field(name, "true or false");
   }
-  if (name == "retries") {
-    auto retries = read_retries(value, limits.retries);
-    if (!retries)
-      return std::move(retries.error());
-    to.retries = *retries;
-    return {};
-  }
+  if (name == "retries")
+    return read_whole(name, value, 0, limits.retries, to.retries);
+  if (name == "gpus")
+    return read_whole(name, value, 0, job_gpus_limit, to.size.gpus);
+  if (name == "priority")
+    return read_whole(name, value, -priority_limit, priority_limit, to.precedence.priority);
   return fail(errc::invalid_argument,
               "\"" + name
                 + "\" is unknown; a job has name, command, cpus, "
-                  "mem, env, retries and isolated");
+                  "mem, gpus, env, retries, isolated, preemptible and priority");
 }
 
 result<job> read_object(std::string_view json, job defaults,
@@ -236,6 +239,13 @@ std::string job_line(const job& what) {
   fields["retries"].set_number_value(what.retries);
   if (what.isolated)
     fields["isolated"].set_bool_value(true);
+  // Left out by default: an older tool refuses a list with these keys.
+  if (what.size.gpus > 0)
+    fields["gpus"].set_number_value(what.size.gpus);
+  if (what.precedence.preemptible)
+    fields["preemptible"].set_bool_value(true);
+  if (what.precedence.priority != 0)
+    fields["priority"].set_number_value(what.precedence.priority);
   auto& env = *fields["env"].mutable_struct_value()->mutable_fields();
   for (auto& [name, value] : what.env)
     env[name].set_string_value(value);

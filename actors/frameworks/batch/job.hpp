@@ -4,6 +4,7 @@
 
 #include "runtime/base/result.hpp"
 
+#include <compare>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -17,12 +18,23 @@ namespace agora {
 struct job_size {
   int64_t cpus_milli = 100;
   int64_t mem_mib_milli = 32'000;
+  uint32_t gpus = 0;
 
-  friend bool operator==(const job_size&, const job_size&) = default;
+  friend auto operator<=>(const job_size&, const job_size&) = default;
 
   bool fits_into(const job_size& room) const {
-    return cpus_milli <= room.cpus_milli && mem_mib_milli <= room.mem_mib_milli;
+    return cpus_milli <= room.cpus_milli && mem_mib_milli <= room.mem_mib_milli && gpus <= room.gpus;
   }
+};
+
+inline constexpr uint32_t job_gpus_limit = 1'024;
+
+/// How a job competes for room; see docs/preemption.md.
+struct job_precedence {
+  bool preemptible = false;
+  int32_t priority = 0;
+
+  friend auto operator<=>(const job_precedence&, const job_precedence&) = default;
 };
 
 /// One shell command that is to be run once with success.
@@ -37,6 +49,7 @@ struct job {
   unsigned retries = 0;
   /// Its size is enforced, and it gets namespaces.
   bool isolated = false;
+  job_precedence precedence = {};
 
   friend bool operator==(const job&, const job&) = default;
 };
@@ -58,8 +71,8 @@ result<int64_t> to_milli(double amount, std::string_view what);
 bool is_job_name(std::string_view name);
 
 /// Reads a list of jobs, one a line: either a shell command, or an object
-/// {"name", "command", "cpus", "mem", "env", "retries", "isolated"} in JSON of
-/// which only the command is needed. Empty lines and those that begin with '#'
+/// {"name", "command", "cpus", "mem", "env", "retries", "isolated", "gpus",
+/// "preemptible", "priority"} in JSON of which only the command is needed. Empty lines and those that begin with '#'
 /// count for nothing; job_entries.hpp has the other layouts. A job without a
 /// name is called after its line: "job-17".
 /// @param defaults What a line does not say; its name and command are ignored.

@@ -113,14 +113,16 @@ job_table::change job_table::end(size_t index, const v1::TaskStatus& news,
           && news.source() == v1::TaskStatus::SOURCE_MASTER
           && (news.reason() == v1::TaskStatus::REASON_INVALID_OFFERS
               || news.reason() == v1::TaskStatus::REASON_MASTER_DISCONNECTED));
+  // Neither is the job's fault, so neither has a limit.
+  auto is_free = unknown || news.reason() == v1::TaskStatus::REASON_CONTAINER_PREEMPTED;
   // What is wrong with a TASK_ERROR will be wrong with it next time, too.
-  auto again = never_ran ? unknown || what.seen_drops < drops_limit
+  auto again = never_ran || is_free ? is_free || what.seen_drops < drops_limit
                          : what.attempts <= what.what.retries
                              && news.state() != v1::TASK_ERROR;
-  if (never_ran) {
+  if (never_ran || is_free) {
     --what.attempts;
     ++what.drops;
-    what.seen_drops += unknown ? 0 : 1;
+    what.seen_drops += is_free ? 0 : 1;
   }
   if (!again || given_up_) {
     what.state = phase::failed;

@@ -11,6 +11,7 @@
 
 #include <caf/actor_system.hpp>
 
+#include <algorithm>
 #include <atomic>
 #include <cerrno>
 #include <cstdio>
@@ -72,7 +73,8 @@ int run_batch(batch_options options) {
     last(options, program);
   else
     program.driver.info.set_failover_timeout(batch_failover_seconds);
-  describe_job_framework(options.role, program.driver.info);
+  auto uses_gpus = options.resumes_gpus || std::ranges::any_of(options.jobs, [](const job& one) { return one.size.gpus > 0; });
+  describe_job_framework(options.role, program.driver.info, uses_gpus);
   if (!options.user.empty())
     program.driver.info.set_user(options.user);
   program.driver.give_up_after = options.master_timeout;

@@ -58,6 +58,8 @@ struct batch_options {
   std::string role;
   /// Of the tasks; empty: the default.
   std::string user = {};
+  /// The batch to resume has jobs with GPUs.
+  bool resumes_gpus = false;
 };
 
 /// Reads a whole file, or stdin for "-".

@@ -17,6 +17,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <memory>
+#include <mutex>
 #include <poll.h>
 #include <unistd.h>
 #include <utility>
@@ -27,7 +28,9 @@ namespace {
 
 /// Copies to a descriptor of this process; blocks while its reader does.
 file_sink copy_to(int fd) {
-  return [fd](std::string_view data) -> status {
+  // The ranks of a gang share it, and a long write is not atomic.
+  return [fd, turn = std::make_shared<std::mutex>()](std::string_view data) -> status {
+    const std::lock_guard lock{*turn};
     while (!data.empty()) {
       auto written = write(fd, data.data(), data.size());
       if (written < 0 && errno == EINTR)
@@ -59,7 +62,7 @@ int run_command(run_options options) {
   program.masters = options.masters;
   program.driver.info.set_name("run " + options.name);
   program.driver.info.set_failover_timeout(0);
-  describe_job_framework(options.role, program.driver.info);
+  describe_job_framework(options.role, program.driver.info, options.size.gpus > 0);
   if (!options.user.empty())
     program.driver.info.set_user(options.user);
   program.driver.give_up_after = options.master_timeout;
@@ -68,9 +71,13 @@ int run_command(run_options options) {
                    caf::close_atom::value);
   };
   auto outcome = std::make_shared<run_outcome>();
-  auto reader = [masters = options.masters](caf::actor_system& system,
+  // Both streams of every rank are followed at once.
+  auto limits = framework_reader_limits;
+  limits.readers += size_t{2} * options.gang;
+  limits.detached = options.gang > 0;
+  auto reader = [masters = options.masters, limits](caf::actor_system& system,
                                             const caf::strong_actor_ptr& user) {
-    return spawn_sandbox_reader(system, user, masters, framework_reader_limits);
+    return spawn_sandbox_reader(system, user, masters, limits);
   };
   auto code = run_framework(
     std::move(program),

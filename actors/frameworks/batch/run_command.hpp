@@ -48,6 +48,9 @@ struct run_options {
   std::function<void(const v1::TaskStatus&)> attach_input;
   /// Of the tasks; empty: the default.
   std::string user = {};
+  job_precedence precedence = {};
+  /// Runs so many copies as a gang, each with a port. 0: one ordinary task.
+  uint32_t gang = 0;
 };
 
 /// Runs the command as a framework of its own in this process, with no

@@ -2,12 +2,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/batch/run_scheduler_actor.hpp"
 
-#include "actors/frameworks/batch/batch_planner.hpp"
-#include "actors/scheduler/offer_pool.hpp"
+#include "actors/frameworks/batch/rank_prefixer.hpp"
+#include "actors/frameworks/batch/run_planner.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 #include "runtime/base/utf8.hpp"
-#include "runtime/validation/container_options.hpp"
 
+#include <algorithm>
 #include <cstdio>
 #include <memory>
 #include <utility>
@@ -48,76 +48,54 @@ std::string next_task_id(run_self self) {
   auto& framework = state.framework.value();
   auto number = framework.substr(framework.rfind('-') + 1);
   return state.options.name + "-" + number + "."
-         + std::to_string(++state.attempts);
+         + std::to_string(state.attempts + 1);
 }
 
-void confine(v1::TaskInfo& task, const run_options& options, double mem) {
-  task.mutable_streams()->set_overflow(v1::TaskStreams::WAIT_FOR_READER);
-  if (options.attach_input)
-    task.mutable_streams()->set_open_input(true);
-  if (options.container.has_type())
-    *task.mutable_container() = options.container;
-  if (options.isolated)
-    (*task.mutable_limits())["mem"].set_value(mem);
-  if (options.cpus_limit > 0)
-    (*task.mutable_limits())["cpus"].set_value(options.cpus_limit);
-  if (options.disk > 0)
-    *task.add_resources() = calls::scalar("disk", options.disk);
-}
-
-bool fits(const run_options& options, const v1::Offer& offer) {
-  double disk = 0;
-  for (const auto& resource : offer.resources())
-    if (resource.name() == "disk" && !resource.has_disk())
-      disk += resource.scalar().value();
-  return options.size.fits_into(room_of(offer)) && options.disk <= disk;
-}
-
-v1::TaskInfo task_for(run_self self, const v1::Offer& offer) {
+void state_demand(run_self self) {
   auto& state = self->state;
-  auto& options = state.options;
-  auto mem = static_cast<double>(options.size.mem_mib_milli) / 1000;
-  auto task = calls::shell_task(
-    offer, next_task_id(self),
-    options.command.empty() ? "" : options.command.front(),
-    static_cast<double>(options.size.cpus_milli) / 1000, mem);
-  task.set_name(options.name);
-  confine(task, options, mem);
-  offer_pool{offer}.assign(task);
-  auto& command = *task.mutable_command();
-  command.set_shell(false);
-  // The words are arguments of an image's entrypoint.
-  if (has_image(options.container))
-    command.clear_value();
-  command.mutable_arguments()->Assign(options.command.begin(),
-                                      options.command.end());
-  for (auto& [name, value] : options.env) {
-    auto& variable = *command.mutable_environment()->add_variables();
-    variable.set_name(name);
-    variable.set_value(value);
+  std::vector<v1::Demand> wanted;
+  if (!state.launched && (state.is_stalled || needs_demand(state.options)))
+    state.agents.restrict(wanted.emplace_back(run_demand(state.options)));
+  if (auto call = state.demands.replace(std::move(wanted)))
+    send(self, std::move(*call));
+}
+
+void launch(run_self self, const std::vector<placed_rank>& ranks) {
+  auto& state = self->state;
+  ++state.attempts;
+  state.launched = true;
+  state.mismatch.reset();
+  state.members.clear();
+  std::vector<v1::OfferID> offers;
+  std::vector<v1::TaskInfo> tasks;
+  for (const auto& [offer, task] : ranks) {
+    say(self, "task " + task.task_id().value() + " of framework "
+                + state.framework.value() + " on " + offer->hostname());
+    state.members.push_back({task.task_id(), task.agent_id()});
+    if (offers.empty() || offers.back().value() != offer->id().value())
+      offers.push_back(offer->id());
+    tasks.push_back(task);
   }
-  return task;
+  send(self, state.options.gang > 0 ? calls::launch_gang(offers, std::move(tasks))
+     : calls::accept(*ranks.front().offer, std::move(tasks)));
+  state_demand(self);
+  send(self, calls::suppress());
 }
 
 void on_offers(run_self self, const Event::Offers& event) {
   auto& state = self->state;
+  auto takes_any = !state.demands.is_enabled() || !needs_demand(state.options);
+  std::vector<const v1::Offer*> usable;
+  for (const auto& offer : event.offers())
+    if (!state.launched && state.agents.admits(offer) && (takes_any || offer.has_demand()))
+      usable.push_back(&offer);
+  auto ranks = plan_run(state.options, usable, next_task_id(self));
+  if (!ranks.empty())
+    launch(self, ranks);
   std::vector<v1::OfferID> unused;
-  for (auto& offer : event.offers()) {
-    if (state.launched || !state.agents.admits(offer)
-        || !fits(state.options, offer)) {
+  for (const auto& offer : event.offers())
+    if (std::ranges::count(ranks, &offer, &placed_rank::offer) == 0)
       unused.push_back(offer.id());
-      continue;
-    }
-    auto task = task_for(self, offer);
-    state.launched = true;
-    state.mismatch.reset();
-    state.task = task.task_id();
-    state.agent = offer.agent_id();
-    say(self, "task " + state.task.value() + " of framework "
-                + state.framework.value() + " on " + offer.hostname());
-    send(self, calls::accept(offer, {std::move(task)}));
-    send(self, calls::suppress());
-  }
   if (!unused.empty())
     send(self, calls::decline(unused));
   if (auto question = state.agents.take_question(self->clock().now()))
@@ -129,9 +107,9 @@ void end(run_self self) {
   self->quit();
 }
 
-void end_if_done(run_self self) {
-  if (self->state.ended && self->state.copying == 0)
-    end(self);
+void end_unlaunched(run_self self, v1::TaskState how) {
+  self->state.outcome->status.set_state(how);
+  end(self);
 }
 
 /// Whether nobody can be asked for the rest of the output: waiting for an agent
@@ -142,9 +120,18 @@ bool output_is_lost(v1::TaskState state) {
          || state == v1::TASK_UNKNOWN;
 }
 
-void kill_task(run_self self) {
+void end_if_done(run_self self) {
+  if (std::ranges::all_of(self->state.members, [](const run_member& one) {
+        return one.end && (one.copying == 0 || output_is_lost(*one.end));
+      }))
+    end(self);
+}
+
+void kill_tasks(run_self self) {
   self->state.interrupted = true;
-  send(self, calls::kill(self->state.task));
+  for (const auto& member : self->state.members)
+    if (!member.end)
+      send(self, calls::kill(member.task));
 }
 
 void report_cut(run_outcome& outcome, const char* stream,
@@ -154,23 +141,29 @@ void report_cut(run_outcome& outcome, const char* stream,
   outcome.output_is_cut = true;
 }
 
-void copy_failed(run_self self, const char* stream, const caf::error& why) {
+void copy_ended(run_self self, size_t rank, const char* stream, const caf::error& why) {
   auto& state = self->state;
-  report_cut(*state.outcome, stream, why);
+  auto& member = state.members.at(rank);
+  // A broken gang's task may be killed before it has a sandbox.
+  auto has_no_sandbox = state.options.gang > 0 && member.end == v1::TASK_KILLED && code_of(why) == errc::not_found;
+  if (why && !has_no_sandbox)
+    report_cut(*state.outcome, stream, why);
   // As a program that writes to a closed pipe ends. It would wait for ever.
-  if (!state.ended)
-    kill_task(self);
-  --state.copying;
+  if (why && !member.end)
+    kill_tasks(self);
+  --member.copying;
   end_if_done(self);
 }
 
-void copy(run_self self, const char* stream, file_sink sink) {
+void copy(run_self self, size_t rank, const char* stream, const file_sink& sink) {
   auto& state = self->state;
-  ++state.copying;
+  auto& member = state.members.at(rank);
+  ++member.copying;
+  auto lines = state.options.gang > 0 ? std::make_shared<rank_prefixer>(rank) : nullptr;
   read_sandbox what;
-  what.agent = state.agent;
+  what.agent = member.agent;
   what.file.framework = state.framework;
-  what.file.task = state.task;
+  what.file.task = member.task;
   what.file.path = stream;
   what.file.follow = true;
   what.file.consume = what.file.whole = true;
@@ -179,9 +172,9 @@ void copy(run_self self, const char* stream, file_sink sink) {
     what.file.poll_first = what.file.poll_last = 20ms;
   what.file.away_limit = away_limit;
   // If a file cannot take the output, the task goes on and the rest is dropped.
-  what.sink = [outcome = state.outcome, stream, sink = std::move(sink),
+  what.sink = [outcome = state.outcome, stream, sink, lines,
                is_dropped = false](std::string_view data) mutable {
-    auto failed = is_dropped ? status{} : sink(data);
+    auto failed = is_dropped ? status{} : lines ? sink(lines->add(data)) : sink(data);
     if (!failed || code_of(failed) == errc::session_lost)
       return failed;
     is_dropped = true;
@@ -190,21 +183,20 @@ void copy(run_self self, const char* stream, file_sink sink) {
   };
   self->request(state.reader, copy_timeout, std::move(what))
     .then(
-      [self] {
-        --self->state.copying;
-        end_if_done(self);
+      [=] {
+        copy_ended(self, rank, stream, lines ? sink(lines->finish()) : status{});
       },
-      [self, stream](const caf::error& reason) {
-        copy_failed(self, stream, reason);
+      [=](const caf::error& reason) {
+        copy_ended(self, rank, stream, reason);
       });
 }
 
-void copy_output(run_self self) {
+void copy_output(run_self self, size_t rank) {
   auto& state = self->state;
-  if (std::exchange(state.copy_begun, true) || !state.reader)
+  if (std::exchange(state.members.at(rank).copy_begun, true) || !state.reader)
     return;
-  copy(self, "stdout", state.sinks.out);
-  copy(self, "stderr", state.sinks.err);
+  copy(self, rank, "stdout", state.sinks.out);
+  copy(self, rank, "stderr", state.sinks.err);
 }
 
 /// Its launch did not get to the log: the offer was gone, or the leader was.
@@ -215,37 +207,57 @@ bool never_ran(const v1::TaskStatus& status) {
              && status.reason() == v1::TaskStatus::REASON_TASK_UNKNOWN);
 }
 
-void on_update(run_self self, const v1::TaskStatus& status) {
+bool has_ended(const v1::TaskStatus& status) {
+  return calls::is_terminal(status.state()) || status.state() == v1::TASK_UNKNOWN;
+}
+
+/// A gang ends as the task that broke it, whose status may arrive after those
+/// of the tasks that were killed for it.
+int blame_of(const v1::TaskStatus& status) {
+  if (!has_ended(status) || status.state() == v1::TASK_FINISHED)
+    return 0;
+  return status.reason() == v1::TaskStatus::REASON_GANG_BROKEN ? 1 : 2;
+}
+
+/// @returns whether `status` shows that the launch does not count.
+bool void_launch(run_self self, const v1::TaskStatus& status) {
   auto& state = self->state;
-  if (status.task_id().value() != state.task.value() || state.ended
-      || state.mismatch)
-    return;
-  if (!state.interrupted && state.agents.learn_from(status)) {
-    state.mismatch = status;
-    state.launched = false;
-    return send(self, calls::revive());
-  }
+  if (std::ranges::any_of(state.members, &run_member::copy_begun))
+    return false;
   auto is_void = calls::is_terminal(status.state()) && status.has_reason()
                  && never_ran(status);
-  if (is_void && state.attempts < attempts_limit && !state.interrupted) {
-    state.launched = false;
-    send(self, calls::revive());
-    return;
-  }
-  if (is_void && state.interrupted) {
+  if (state.interrupted) {
     // As if the interrupt had come before the launch.
-    state.ended = true;
-    state.outcome->status.set_state(v1::TASK_KILLED);
-    return end_if_done(self);
+    if (is_void)
+      end_unlaunched(self, v1::TASK_KILLED);
+    return is_void;
   }
-  state.outcome->status = status;
-  auto terminal
-    = calls::is_terminal(status.state()) || status.state() == v1::TASK_UNKNOWN;
+  if (state.agents.learn_from(status))
+    state.mismatch = status;
+  else if (!is_void || state.attempts >= attempts_limit)
+    return false;
+  state.launched = false;
+  state.outcome->status.Clear();
+  send(self, calls::revive());
+  return true;
+}
+
+void on_update(run_self self, const v1::TaskStatus& status) {
+  auto& state = self->state;
+  auto member = std::ranges::find_if(state.members, [&](const run_member& one) {
+    return one.task.value() == status.task_id().value();
+  });
+  if (!state.launched || member == state.members.end() || member->end || void_launch(self, status))
+    return;
+  // A gang has not succeeded before its last task has.
+  auto is_partial = status.state() == v1::TASK_FINISHED && std::ranges::count_if(state.members, [](const run_member& one) { return !one.end; }) > 1;
+  if (auto blame = blame_of(state.outcome->status); !is_partial && (blame == 0 || blame_of(status) > blame))
+    state.outcome->status = status;
   auto ran
     = status.state() == v1::TASK_RUNNING || status.state() == v1::TASK_FINISHED
       || status.state() == v1::TASK_FAILED || status.state() == v1::TASK_KILLED;
   if (status.state() == v1::TASK_RUNNING && state.options.attach_input
-      && !state.copy_begun)
+      && !member->copy_begun)
     state.options.attach_input(status);
   // A container that has not started may have no sandbox. The message says why.
   auto has_no_output
@@ -254,18 +266,15 @@ void on_update(run_self self, const v1::TaskStatus& status) {
           || status.reason()
                == v1::TaskStatus::REASON_TASK_KILLED_DURING_LAUNCH);
   if (ran && !has_no_output)
-    copy_output(self);
-  if (!terminal)
+    copy_output(self, static_cast<size_t>(member - state.members.begin()));
+  if (!has_ended(status))
     return;
-  state.ended = true;
+  member->end = status.state();
   if (status.state() != v1::TASK_FINISHED)
-    say(self, "task " + state.task.value() + ": "
+    say(self, "task " + member->task.value() + ": "
                 + v1::TaskState_Name(status.state())
                 + (status.message().empty() ? "" : ": " + status.message()));
-  if (output_is_lost(status.state()))
-    end(self);
-  else
-    end_if_done(self);
+  end_if_done(self);
 }
 
 void on_agents(run_self self, const Event::Agents& page) {
@@ -275,16 +284,21 @@ void on_agents(run_self self, const Event::Agents& page) {
   auto next = state.agents.take_page(page);
   if (state.mismatch && state.agents.has_given_up()) {
     state.launched = true;
+    // The master has ended the rest of a gang meanwhile.
+    for (auto& member : state.members)
+      if (member.task.value() != state.mismatch->task_id().value())
+        member.end = v1::TASK_KILLED;
     on_update(self, *std::exchange(state.mismatch, std::nullopt));
   } else if (next) {
     send(self, std::move(*next));
   }
 }
 
-void on_event(run_self self, const Event& event) {
+void handle_event(run_self self, const Event& event) {
   switch (event.type()) {
     case Event::SUBSCRIBED:
       self->state.framework = event.subscribed().framework_id();
+      self->delayed_send(self, ordinary_offers_for, caf::timeout_atom::value);
       return;
     case Event::OFFERS:
       return on_offers(self, event.offers());
@@ -297,9 +311,27 @@ void on_event(run_self self, const Event& event) {
   }
 }
 
+void on_event(run_self self, const Event& event) {
+  auto& state = self->state;
+  for (const auto& problem : state.demands.observe(event)) {
+    // A gang, a priority or borrowed room cannot be had without the demand.
+    if (needs_demand(state.options) && state.demands.state_of(run_demand(state.options).name()) == v1::DemandStatus::REFUSED) {
+      std::fprintf(stderr, "error: %s\n", printable(problem).c_str());
+      return end_unlaunched(self, v1::TASK_ERROR);
+    }
+    say(self, problem);
+  }
+  handle_event(self, event);
+  state_demand(self);
+}
+
 void on_impatience(run_self self) {
   auto& state = self->state;
-  if (!state.launched && !state.framework.value().empty())
+  if (state.launched || state.framework.value().empty())
+    return;
+  if (state.options.gang > 0 && !state.demands.is_enabled())
+    say(self, "a gang waits until every master is upgraded");
+  else
     say(self, "no offer fits so far; `agora explain framework "
                 + state.framework.value() + "` says why" + state.agents.note());
 }
@@ -309,11 +341,9 @@ void on_interrupt(run_self self) {
   state.interrupted = true;
   if (state.launched) {
     say(self, "killing the task; interrupt again not to wait for it");
-    return kill_task(self);
+    return kill_tasks(self);
   }
-  state.ended = true;
-  state.outcome->status.set_state(v1::TASK_KILLED);
-  end_if_done(self);
+  end_unlaunched(self, v1::TASK_KILLED);
 }
 
 } // namespace
@@ -340,6 +370,10 @@ run_scheduler(run_self self, framework_driver_actor driver, run_options options,
     },
     [self](caf::tick_atom) {
       on_impatience(self);
+    },
+    [self](caf::timeout_atom) {
+      self->state.is_stalled = true;
+      state_demand(self);
     },
     [self](caf::close_atom) {
       on_interrupt(self);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/frameworks/batch/agent_filter.hpp"
+#include "actors/frameworks/batch/demand_book.hpp"
 #include "actors/frameworks/batch/run_command.hpp"
 #include "actors/interfaces.hpp"
 #include "actors/sandbox_reader/sandbox_reader_actor.hpp"
@@ -17,16 +18,18 @@
 
 namespace agora {
 
-/// RUN: the scheduler that runs one command, once.
+/// RUN: the scheduler that runs one command once, alone or as a gang.
 using run_actor = scheduler_actor::extend<
   // INTERNAL: tell a user who waits why nothing happens.
   caf::reacts_to<caf::tick_atom>,
+  // INTERNAL: ordinary offers have not served it, so state a demand.
+  caf::reacts_to<caf::timeout_atom>,
   // From the program: an interrupt. Kills the task.
   caf::reacts_to<caf::close_atom>>;
 
 /// What the program learns when its scheduler has ended.
 struct run_outcome {
-  /// The newest status; has no state if the task was never launched.
+  /// The newest status; has no state if the task was never launched. Of a gang: that of the task that failed first.
   v1::TaskStatus status;
   /// Some of what the task wrote could not be read, or not be written here.
   std::atomic<bool> output_is_cut = false;
@@ -38,6 +41,16 @@ struct run_sinks {
   file_sink err;
 };
 
+/// The task of a run, or one of its gang.
+struct run_member {
+  v1::TaskID task;
+  v1::AgentID agent;
+  /// Streams that are being copied.
+  size_t copying = 0;
+  bool copy_begun = false;
+  std::optional<v1::TaskState> end = {};
+};
+
 struct run_state {
   static inline const char* name = "run";
 
@@ -47,17 +60,15 @@ struct run_state {
   sandbox_reader_actor reader;
   std::shared_ptr<run_outcome> outcome;
   v1::FrameworkID framework;
-  v1::TaskID task;
-  v1::AgentID agent;
+  /// Of the last launch, by rank.
+  std::vector<run_member> members;
   agent_filter agents;
+  demand_book demands;
+  bool is_stalled = false;
   /// The last task, if its image was for another architecture.
   std::optional<v1::TaskStatus> mismatch;
   unsigned attempts = 0;
   bool launched = false;
-  /// Streams that are being copied.
-  size_t copying = 0;
-  bool copy_begun = false;
-  bool ended = false;
   bool interrupted = false;
 };
 

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/kit/placement/demand_codec.hpp"
 
+#include "runtime/placement/demand_needs.hpp"
 #include "runtime/resources/resources_codec.hpp"
 
 #include <algorithm>
@@ -13,16 +14,6 @@ namespace {
 /// Further tasks and agents are named as these are served.
 constexpr size_t demanded_tasks_limit = 10'000;
 constexpr int demand_agents_limit = 1'000;
-
-void add_agent_needs(const agent_needs& from, v1::Demand::Needs& to) {
-  for (auto [names, list] :
-       {std::pair{&from.features, to.mutable_features()},
-        {&from.users, to.mutable_users()},
-        {&from.wrong_architectures, to.mutable_wrong_architectures()},
-        {&from.networks, to.mutable_networks()},
-        {&from.seccomp_profiles, to.mutable_seccomp_profiles()}})
-    list->Assign(names->begin(), names->end());
-}
 
 void list_agents(const std::set<std::string>& agents,
                  google::protobuf::RepeatedPtrField<v1::AgentID>& list) {

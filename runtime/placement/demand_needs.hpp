@@ -1,0 +1,21 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/validation/agent_needs.hpp"
+
+#include "agora/v1/demands.pb.h"
+
+namespace agora {
+
+inline void add_agent_needs(const agent_needs& from, v1::Demand::Needs& to) {
+  for (auto [names, list] :
+       {std::pair{&from.features, to.mutable_features()},
+        {&from.users, to.mutable_users()},
+        {&from.wrong_architectures, to.mutable_wrong_architectures()},
+        {&from.networks, to.mutable_networks()},
+        {&from.seccomp_profiles, to.mutable_seccomp_profiles()}})
+    list->Assign(names->begin(), names->end());
+}
+
+} // namespace agora
