@@ -12,6 +12,7 @@ agora_library(tools/agora_views
           output/short_id.cpp output/table.cpp output/views.cpp
           output/job_views.cpp
           output/release_views.cpp
+          output/demand_views.cpp
   DEPENDS agora::proto agora::runtime_base agora::runtime_json
           agora::runtime_messaging agora::runtime_resources
           agora::runtime_calendar agora::runtime_validation agora::runtime_yaml
@@ -66,6 +67,7 @@ agora_library(tools/agora_commands
           commands/job/job_inspect_commands.cpp
           commands/job/job_run_commands.cpp commands/project_command.cpp
           commands/app_release_commands.cpp
+          commands/demand_commands.cpp
   DEPENDS agora::actors_frameworks_batch agora::operator_proto
           agora::actors_frameworks_service_names agora::runtime_http_client
           agora::runtime_json agora::runtime_yaml

@@ -62,6 +62,7 @@ agora_library(actors/frameworks/service_api ACTORS
           api/definition_routes.cpp api/tenant_route.cpp
           api/route_table.cpp api/service_metrics.cpp api/task_routes.cpp
           api/site_change.cpp api/site_codec.cpp api/site_routes.cpp
+          api/change_demands.cpp
           api/canary_routes.cpp
           api/traffic_routes.cpp
           api/usage_routes.cpp

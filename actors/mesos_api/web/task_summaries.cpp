@@ -131,6 +131,18 @@ void write_task_row(json_stream& out, const session::TaskSummary& task,
     out.key("kill_cause")
       .text(ascii_lower(session::KillCause::Kind_Name(cause.kind())));
     out.key("kill_requester").text(cause.requester());
+    out.key("kill_message").text(cause.message());
+  }
+  if (task.has_preemptible())
+    out.key("preemptible")
+      .object()
+      .key("priority")
+      .integer(task.preemptible().priority())
+      .end();
+  if (task.has_gang()) {
+    out.key("gang").object().key("id").text(task.gang().id());
+    out.key("rank").integer(task.gang().rank());
+    out.key("size").integer(task.gang().size()).end();
   }
   write_scalars(out, "resources", task.resources());
   out.end();

@@ -8,6 +8,7 @@
 #include "runtime/resources/role_name.hpp"
 #include "tools/agora/client/services_client.hpp"
 #include "tools/agora/commands/app_commands.hpp"
+#include "tools/agora/commands/demand_commands.hpp"
 #include "tools/agora/output/change_views.hpp"
 #include "tools/agora/output/history_views.hpp"
 #include "tools/agora/output/progress_printer.hpp"
@@ -218,6 +219,10 @@ tool_exit send_change(services_client& api, const tool_settings& tool,
   auto answer = api.ask(method, path, body);
   if (!answer)
     return report(answer.error());
+  // A scheduler that is named by its URL may be of another cluster.
+  auto victims = app.dry_run && app.services.find("://") == std::string::npos
+                   ? add_previews(tool, answer->body)
+                   : "";
   if (app.dry_run && tool.json())
     return print_json(answer->body);
   if (app.dry_run) {
@@ -226,7 +231,7 @@ tool_exit send_change(services_client& api, const tool_settings& tool,
     if (const auto& changes = answer->body["changes"].items();
         !app.file.empty() && !changes.empty())
       text += "\n" + changes_view(changes, style_of(tool));
-    return print_text(text);
+    return print_text(text + victims);
   }
   if (!app.wait)
     return tool.json()

@@ -2,18 +2,24 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/run_commands.hpp"
 
+#include "actors/frameworks/batch/agent_filter.hpp"
+#include "actors/frameworks/batch/batch_demands.hpp"
 #include "actors/frameworks/batch/batch_records.hpp"
 #include "actors/frameworks/batch/job.hpp"
 #include "actors/frameworks/batch/run_batch.hpp"
 #include "actors/frameworks/batch/run_command.hpp"
+#include "actors/frameworks/batch/run_planner.hpp"
 #include "actors/scheduler/managed_scheduler.hpp"
 #include "runtime/node/command_line.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "runtime/security/client_credentials.hpp"
+#include "runtime/validation/demand_limits.hpp"
 #include "runtime/validation/docker_parameters.hpp"
+#include "runtime/validation/framework_roles.hpp"
 #include "tools/agora/client/cluster_client.hpp"
 #include "tools/agora/client/container_client.hpp"
 #include "tools/agora/client/lookup.hpp"
+#include "tools/agora/commands/demand_commands.hpp"
 
 #include <algorithm>
 #include <csignal>
@@ -39,7 +45,7 @@ result<job_size> size_of(const work_settings& work) {
   auto mem = to_milli(mib, "--mem");
   if (!mem)
     return mem.error();
-  return job_size{*cpus, *mem};
+  return job_size{*cpus, *mem, work.gpus};
 }
 
 result<std::map<std::string, std::string>>
@@ -80,6 +86,7 @@ result<std::vector<job>> jobs_of(const batch_settings& batch) {
   defaults.env = std::move(*variables);
   defaults.retries = batch.retries;
   defaults.isolated = batch.each.mem.has_value();
+  defaults.precedence = {batch.each.preemptible, batch.each.priority};
   auto jobs = parse_jobs(*text, defaults);
   if (!jobs)
     return fail(code_of(jobs.error()),
@@ -130,7 +137,25 @@ result<v1::FrameworkInfo> batch_to_resume(const tool_settings& settings,
   return framework->info();
 }
 
-status check_role_flag(const work_settings& work) {
+status check_gang_flags(const work_settings& work) {
+  if (!work.gang)
+    return {};
+  if (*work.gang == 0 || *work.gang > gang_size_limit)
+    return fail(errc::invalid_config, "--gang: must be from 1 to " + std::to_string(gang_size_limit));
+  if (work.interactive || work.terminal)
+    return fail(errc::invalid_config, "--gang: its tasks have no standard input and no terminal");
+  if (work.network != "host")
+    return fail(errc::invalid_config, "--gang: its tasks reach each other on the host network; leave out --network");
+  return {};
+}
+
+status check_work_flags(const work_settings& work) {
+  if (auto bad = check_gang_flags(work))
+    return bad;
+  if (work.gpus > job_gpus_limit)
+    return fail(errc::invalid_config, "--gpus: must be at most " + std::to_string(job_gpus_limit));
+  if (work.priority < -priority_limit || work.priority > priority_limit)
+    return fail(errc::invalid_config, "--priority: must be from " + std::to_string(-priority_limit) + " to " + std::to_string(priority_limit));
   auto bad = work.role.empty() ? status{} : check_role_path(work.role);
   return bad ? fail(errc::invalid_config, "--role: " + text_of(bad)) : bad;
 }
@@ -216,6 +241,29 @@ int refuse(const status& why) {
   return static_cast<int>(tool_exit::usage);
 }
 
+int preview_run(const tool_settings& settings, const run_options& options) {
+  auto demand = run_demand(options);
+  agent_filter{options.container}.restrict(demand);
+  return static_cast<int>(show_previews(settings, {demand}, options.role));
+}
+
+int preview_batch(const tool_settings& settings, const batch_options& options) {
+  std::vector<v1::Demand> demands;
+  for (const auto& [request, count] : count_requests(job_table{options.jobs}, options.parallelism, options.jobs.size()))
+    demands.push_back(request.to_demand(batch_framework_name, count));
+  return static_cast<int>(show_previews(settings, std::move(demands), options.role));
+}
+
+/// Refuses what --resume would ignore.
+status check_resume_flags(const batch_settings& batch) {
+  const auto& each = batch.each;
+  if (each.dry_run)
+    return fail(errc::invalid_config, "--dry-run: is for a new batch, not for --resume");
+  if (batch.file.empty() && (each.preemptible || each.priority != 0 || each.gpus > 0))
+    return fail(errc::invalid_config, "--resume: --preemptible, --priority and --gpus are part of the stored list, and cannot be changed");
+  return {};
+}
+
 } // namespace
 
 int run_in_cluster(const tool_settings& settings, const work_settings& work,
@@ -234,7 +282,7 @@ int run_in_cluster(const tool_settings& settings, const work_settings& work,
   auto variables = environment_of(work.env);
   if (!variables)
     return refuse(variables.error());
-  if (auto bad = check_role_flag(work))
+  if (auto bad = check_work_flags(work))
     return refuse(bad);
   auto role = role_of(settings, work);
   if (!role)
@@ -257,6 +305,10 @@ int run_in_cluster(const tool_settings& settings, const work_settings& work,
   options.disk = static_cast<double>(work.disk.bytes) / bytes_per_mib;
   options.cpus_limit = work.cpus_limit;
   options.isolated = work.mem || options.disk > 0;
+  options.precedence = {work.preemptible, work.priority};
+  options.gang = work.gang.value_or(0);
+  if (work.dry_run)
+    return preview_run(settings, options);
   std::optional<raw_terminal> raw;
   if (work.interactive)
     options.attach_input = [&](const v1::TaskStatus& running) {
@@ -275,7 +327,7 @@ int run_batch_in_cluster(const tool_settings& settings,
                        "batch: which jobs? Name a FILE with one a line, or - "
                        "for standard input, or a batch to go on with: --resume "
                        "FRAMEWORK"));
-  if (auto bad = check_role_flag(batch.each))
+  if (auto bad = check_work_flags(batch.each))
     return refuse(bad);
   auto role = role_of(settings, batch.each);
   if (!role)
@@ -293,10 +345,13 @@ int run_batch_in_cluster(const tool_settings& settings,
   options.master_timeout = settings.timeout;
   options.durable = batch.durable;
   if (!batch.resume.empty()) {
+    if (auto bad = check_resume_flags(batch))
+      return refuse(bad);
     auto resumed = batch_to_resume(settings, batch);
     if (!resumed)
       return static_cast<int>(report(resumed.error()));
     options.resume = resumed->id().value();
+    options.resumes_gpus = is_capable(*resumed, v1::FrameworkInfo::Capability::GPU_RESOURCES);
     if (options.role.empty() && !resumed->roles().empty())
       options.role = resumed->roles(0);
   }
@@ -304,7 +359,7 @@ int run_batch_in_cluster(const tool_settings& settings,
   options.output_folder = batch.output_folder;
   options.json = settings.json();
   options.quiet = batch.quiet;
-  return run_batch(std::move(options));
+  return batch.each.dry_run ? preview_batch(settings, options) : run_batch(std::move(options));
 }
 
 } // namespace agora

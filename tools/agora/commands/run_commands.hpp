@@ -25,8 +25,13 @@ struct work_settings {
   std::string user;
   /// NAME=VALUE, or NAME to hand on the tool's own.
   std::vector<std::string> env;
+  uint32_t gpus = 0;
+  bool preemptible = false;
+  int32_t priority = 0;
+  bool dry_run = false;
 
   // Only `agora run` has these.
+  std::optional<uint32_t> gang;
   std::string image;
   memory_size disk{};
   double cpus_limit = 0;

@@ -5,6 +5,7 @@
 #include "tools/agora/client/login_file.hpp"
 #include "tools/agora/commands/access/rotation_commands.hpp"
 #include "tools/agora/commands/change_commands.hpp"
+#include "tools/agora/commands/demand_commands.hpp"
 #include "tools/agora/commands/import_command.hpp"
 #include "tools/agora/commands/master_commands.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
@@ -95,6 +96,13 @@ void tool_commands::add_inspection() {
       [this] {
         return show_offers(settings);
       });
+
+  auto& demands = line.subcommand("demands", "Lists what waits for room, and the latest preemptions.");
+  demands.flags_only();
+  demands.option("--framework", id, "only of this framework");
+  act(demands, [this] {
+    return show_demands(settings, id);
+  });
 
   auto& list = line.subcommand("tasks", "Lists the tasks.");
   list.flags_only();
@@ -289,6 +297,10 @@ void tool_commands::add_work_options(command& cmd, work_settings& into) {
     "--mem", into.mem,
     "memory limit of each task, MiB without a unit; if unset, 32 MiB are "
     "requested, and enforced only in a tenant or on a strict agent");
+  cmd.option("--gpus", into.gpus, "whole GPUs of each task");
+  cmd.flag("--preemptible", into.preemptible, "use idle guarantees too, and yield when other work needs the room");
+  cmd.option("--priority", into.priority, "from -1000 to 1000; within a role, higher ones start first and displace lower preemptible ones");
+  cmd.flag("--dry-run", into.dry_run, "show whether it fits and what it would preempt, and run nothing");
   cmd.option("--role", into.role,
              "the role whose share, quota and reservations the tasks use");
   cmd.option("--user", into.user,
@@ -304,6 +316,7 @@ void tool_commands::add_work() {
            "it does.");
   add_work_options(run, work);
   run.option("--name", work.name, "name of the task");
+  run.option("--gang", work.gang, "run this many copies, all or none, each with its rank and its peers' addresses");
   run.option("--image", work.image,
              "as Docker names it, or oci:PATH[:TAG] or docker-archive:PATH; "
              "--mem defaults to 128MiB");

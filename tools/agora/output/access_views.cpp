@@ -33,6 +33,8 @@ std::string policy_switches(const session::TaskPolicy& policy) {
       policy.agent_registry_login());
   add("any-agent", policy.has_any_agent(), policy.any_agent());
   add("user-namespace", policy.has_user_namespace(), policy.user_namespace());
+  if (policy.has_max_priority())
+    set.push_back("max-priority=" + std::to_string(policy.max_priority()));
   return text_or_dash(join_words(set, ","));
 }
 

@@ -7,6 +7,8 @@
 #include "runtime/base/utf8.hpp"
 #include "tools/agora/output/container_views.hpp"
 #include "tools/agora/output/framework_views.hpp"
+#include "tools/agora/output/demand_views.hpp"
+#include "tools/agora/output/detail_list.hpp"
 #include "tools/agora/output/divergence_view.hpp"
 #include "tools/agora/output/human.hpp"
 #include "tools/agora/output/security_view.hpp"
@@ -98,33 +100,6 @@ std::string used_mib_of(const resource_list& used, const resource_list& total,
   return human_mib(scalar_of(used, name)) + "/"
          + human_mib(scalar_of(total, name));
 }
-
-// "name  value" lines with the values in one column.
-class detail_list {
-public:
-  explicit detail_list(bool colour) : colour_(colour) {
-    // nop
-  }
-
-  void add(const std::string& name, table_cell value) {
-    width_ = std::max(width_, name.size());
-    lines_.emplace_back(name, std::move(value));
-  }
-
-  std::string render() const {
-    std::string text;
-    for (const auto& [name, value] : lines_)
-      text += painted(name, tone::heading, colour_)
-              + std::string(width_ - name.size() + 2, ' ')
-              + painted(printable(value.text), value.what, colour_) + "\n";
-    return text;
-  }
-
-private:
-  bool colour_;
-  size_t width_ = 0;
-  std::vector<std::pair<std::string, table_cell>> lines_;
-};
 
 table_cell count_cell(uint32_t count, tone if_any) {
   return {std::to_string(count), count > 0 ? if_any : tone::plain};
@@ -422,6 +397,8 @@ std::string view_of(const session::FrameworkExplanation& explanation,
     text += "- " + printable(reason) + "\n";
   for (const auto& cap : explanation.caps())
     text += "- " + printable(cap) + "\n";
+  if (!explanation.demands().empty())
+    text += "\n" + demands_table(explanation.demands(), style);
   if (explanation.agents().empty())
     return text;
   table rows{{{"AGENT"}, {"HOST"}, {"VERDICT"}, {"FREE"}, {"WHY"}}};
@@ -471,12 +448,16 @@ std::string detail_of(const session::TaskSummary& task,
   details.add("ran for",
               human_age(task.launched_ns(),
                         task.has_ended_ns() ? task.ended_ns() : style.now_ns));
+  if (task.has_preemptible())
+    details.add("preemptible", "at priority " + std::to_string(task.preemptible().priority()));
+  if (task.has_gang())
+    details.add("gang", task.gang().id() + ", rank " + std::to_string(task.gang().rank()) + " of " + std::to_string(task.gang().size()));
   if (task.kill_requested())
     details.add("kill", "requested");
   const auto& cause = task.kill_cause();
   if (cause.has_kind())
     details.add("cause",
-                ascii_lower(session::KillCause::Kind_Name(cause.kind())));
+                cause.has_message() ? cause.message() : ascii_lower(session::KillCause::Kind_Name(cause.kind())));
   if (cause.has_requester())
     details.add("requester", cause.requester());
   if (task.info().has_command()) {

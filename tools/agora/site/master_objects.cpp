@@ -206,10 +206,17 @@ private:
     policy.set_role(edit.object.id);
     if (!policy.privileged())
       policy.clear_privileged();
+    // Older masters refuse the name of this field.
+    auto has_caps
+      = policy.has_max_priority()
+        || std::ranges::any_of(facts_.policies, [](const auto& one) {
+             return one.has_max_priority();
+           });
     const auto& type = *session::TaskPolicy::descriptor();
     for (int i = 0; i < type.field_count(); ++i)
       if (const auto& name = type.field(i)->name();
-          name != "role" && name != "from_upgrade")
+          name != "role" && name != "from_upgrade"
+          && (name != "max_priority" || has_caps))
         change.add_fields(name);
     note(edit.object, check_policy(policy));
     note(edit.object, check_changed_fields(change));

@@ -8,9 +8,9 @@ import {link} from "./route";
 /** The page, its name, and the key that opens it after "g". */
 export const sections = [
   ["overview", "Overview", "o"], ["apps", "Apps", "a"], ["jobs", "Jobs", "j"],
-  ["tasks", "Tasks", "t"], ["agents", "Agents", "n"],
-  ["frameworks", "Frameworks", "f"], ["reservations", "Reservations", "r"],
-  ["endpoints", "Endpoints", "e"],
+  ["tasks", "Tasks", "t"], ["demands", "Demands", "d"],
+  ["agents", "Agents", "n"], ["frameworks", "Frameworks", "f"],
+  ["reservations", "Reservations", "r"], ["endpoints", "Endpoints", "e"],
 ] as const;
 
 function focusRow(step: number) {

@@ -13,6 +13,7 @@ import {AgentPage, Agents} from "./pages/agents";
 import {AppPage} from "./pages/app";
 import {Apps} from "./pages/apps";
 import {Credentials} from "./pages/credentials";
+import {Demands} from "./pages/demands";
 import {Editor} from "./pages/editor";
 import {Endpoints} from "./pages/endpoints";
 import {FrameworkPage, Frameworks} from "./pages/frameworks";
@@ -33,7 +34,7 @@ const pages = new Map<string, FunctionComponent<{status: Live<Status>}>>(
     task: TaskPage, agents: Agents, agent: AgentPage, frameworks: Frameworks,
     framework: FrameworkPage, reservations: Reservations, endpoints: Endpoints,
     credentials: Credentials, search: Search, jobs: Jobs, job: JobPage,
-    run: RunPage}));
+    run: RunPage, demands: Demands}));
 
 /** The pages whose names do not say which section they are in. */
 const owners = new Map([["edit", "app"], ["run", "job"]]);

@@ -3,6 +3,7 @@
 #include "actors/frameworks/service/api/api_call.hpp"
 
 #include "actors/frameworks/definition/definition_api.hpp"
+#include "actors/frameworks/service/api/change_demands.hpp"
 #include "actors/frameworks/service/api/route_handlers.hpp"
 #include "actors/frameworks/service/api/site_codec.hpp"
 
@@ -45,8 +46,11 @@ http_response api_call::deploy(service_change change,
     return invalid();
   findings repeated;
   prepare_change(change, table(), outcome.version, repeated);
-  return json_response(dry_run_plan(*this, outcome)
-                         .set("changes", describe_change(change, table())));
+  return json_response(
+    dry_run_plan(*this, outcome)
+      .set("changes", describe_change(change, table()))
+      .set("frameworkId", view.context.framework_id)
+      .set("demands", demands_of_change(change, view.context)));
 }
 
 std::optional<http_response> api_call::read_options(service_change& change) {

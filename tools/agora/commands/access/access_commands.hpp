@@ -31,6 +31,7 @@ struct access_settings {
   std::vector<std::string> hosts;
   std::vector<std::string> certificates;
   std::vector<std::string> networks;
+  std::optional<int32_t> max_priority;
   /// By their flags, without the dashes.
   std::map<std::string, std::optional<bool>> switches;
   std::vector<std::string> reset;

@@ -42,6 +42,10 @@ result<session::ChangePolicy> policy_change_of(const access_settings& with) {
   take("hosts", with.hosts, policy.mutable_hosts());
   take("certificates", with.certificates, policy.mutable_certificates());
   take("networks", with.networks, policy.mutable_networks());
+  if (with.max_priority) {
+    policy.set_max_priority(*with.max_priority);
+    fields.insert("max_priority");
+  }
   for (const auto& [flag, value] : with.switches) {
     if (!value)
       continue;
@@ -80,6 +84,8 @@ void add_policy_flags(command& set, access_settings& with) {
                "discovery's certificates that belong to the role");
   set.repeated("--networks", with.networks, "NAME[,NAME...]",
                "the named networks that tasks may join, or none");
+  set.option("--max-priority", with.max_priority,
+             "the highest priority that the role's work may have");
   auto add = [&](const std::string& name, const char* help) {
     set.flag("--" + name, with.switches[name], help);
   };

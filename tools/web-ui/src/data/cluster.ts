@@ -97,6 +97,9 @@ export interface Task {
   gpus?: string;
   kill_cause?: string;
   kill_requester?: string;
+  kill_message?: string;
+  preemptible?: {priority: number};
+  gang?: {id: string, rank: number, size: number};
   resources: Amounts;
 }
 

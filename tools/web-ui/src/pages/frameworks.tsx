@@ -9,6 +9,7 @@ import {type Column, Indented, Table} from "../parts/table";
 import {Badge, Card, Facts, Heading, Lines, Loaded, Meter, Warnings}
   from "../parts/widgets";
 import {link, parameter} from "../route";
+import {FrameworkDemands} from "./demands";
 import {TaskList} from "./tasks";
 
 interface Role {
@@ -142,6 +143,7 @@ export function FrameworkPage() {
           {summary}<Lines of={reasons.filter((it) => !summary.includes(it))}/>
         </div>
       }</Loaded></Card>
+      <FrameworkDemands id={id}/>
       {!found.serves_apps && <SchedulerExplanation id={id}/>}
       {!!why.data?.caps?.length && <Card title="Task policy">
         <div class="padded"><Lines of={why.data.caps}/></div>

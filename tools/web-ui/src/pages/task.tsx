@@ -77,7 +77,11 @@ function Details({task}: {task: Task}) {
       [task.ended ? "Ended" : "Last update"]:
         task.updated && dateTime(task.updated),
       "Message": task.message,
-      "Kill cause": task.kill_cause,
+      "Preemptible": task.preemptible
+        && `at priority ${task.preemptible.priority}`,
+      "Gang": task.gang
+        && `${task.gang.id}, rank ${task.gang.rank} of ${task.gang.size}`,
+      "Kill cause": task.kill_message || task.kill_cause,
       "Kill requester": task.kill_requester,
     }}/></Card>
     <Tabs names={tabs}/>

@@ -38,11 +38,11 @@ export function Card({title, tools, children}: {
 const tones: [string, RegExp][] = [
   ["good", /^(healthy|running|active|connected|leader|ready|succeeded)$/],
   ["busy", /^(deploying|staging|starting|killing|draining|stopping|learner)$/],
-  ["busy", /^in progress$/],
+  ["busy", /^(in progress|holding|preempting|offered)$/],
   ["warn", /^(waiting|degraded|detached|awaited|deactivated|drained)$/],
   ["warn", /^unknown$/],
   ["bad", /^(unhealthy|failed|error|lost|dropped|gone|unreachable|disconn)/],
-  ["bad", /^diverged$/],
+  ["bad", /^(diverged|never fits)$/],
 ];
 
 export function toneOf(state: string): string {
