@@ -57,6 +57,16 @@ class TenantJobsTest(TwoTenantsTest):
             self.assertEqual([one.status for one in answers], statuses)
         self.assertIn(b"\nagora_jobs_defined ", answers[0].data)
 
+    def test_a_job_preempts_a_gang_within_the_tenants_limit(self):
+        api = self.jobs("alpha")
+        api.deploy(job("/gang", "test $AGORA_JOB_ATTEMPT = 2 || sleep 600",
+                       gang=2, cpus=0.4, preemptible=True))
+        run = api.start("/gang")
+        api.await_start(run)
+        self.assertEqual(self.outcome(api, job("/first", cpus=0.5))["state"],
+                         "SUCCEEDED")
+        self.assertEqual(api.await_workflow(run), {"/gang": "SUCCEEDED"})
+
     def test_old_clients_log_in_and_a_confined_scheduler_finds_zones(self):
         api, base = self.jobs("v1"), f"{self.root}/tenants/v1"
         api.call("POST", "/v1/jobs", metronome_job("old"), 201)

@@ -102,6 +102,14 @@ void validate_gang(const Job& job, const std::string& path, findings& found) {
                   "times the size of the definition must be at most 1 MiB");
   found.require(!job.has_array() && !job.task().has_executor(), path,
                 "cannot be combined with array or executor");
+  // The allocator would preempt for room that these then reject.
+  for (const auto& one : job.task().constraints())
+    found.require(one.operator_()
+                    != (one.value().empty() ? service::Constraint::CLUSTER
+                                            : service::Constraint::GROUP_BY),
+                  path,
+                  "takes CLUSTER only with a value, and GROUP_BY only without; "
+                  "use MAX_PER to spread it");
 }
 
 } // namespace

@@ -22,7 +22,10 @@ kit::placement_request own_request(const Job& job, const active_run& run,
                                    const std::string& home_region) {
   auto request = placement_request_of(job, home_region);
   request.features.wrong_architectures = run.wrong_architectures;
-  request.is_packed = true;
+  request.is_packed = std::ranges::count(job.task().constraints(),
+                                         service::Constraint::GROUP_BY,
+                                         &service::Constraint::operator_)
+                      == 0;
   for (const auto& [at, index] : run.retries) {
     const auto& attempt = run.attempts.at(index);
     // If this agent is offered it has returned, and an update is on the way.

@@ -53,6 +53,17 @@ TEST_F(JobMachineTest, ADemandFollowsThePeersOfOtherRuns) {
   EXPECT_EQ(demand("/a").constraints(0).peers().size(), 0U);
 }
 
+TEST_F(JobMachineTest, PacksUnlessGroupedOrRetriedAfterAFailure) {
+  deploy("/a", "preemptible: true, retries: 1, backoffSeconds: 0");
+  deploy("/b", "preemptible: true, constraints: [[hostname, GROUP_BY]]");
+  start("/a");
+  start("/b");
+  EXPECT_TRUE(demand("/a").packed());
+  EXPECT_FALSE(demand("/b").packed());
+  report(grant("/a", {1}).at(0), v1::TASK_FAILED);
+  EXPECT_FALSE(demand("/a").packed());
+}
+
 TEST_F(JobMachineTest, HighPriorityAlsoOrdersDemands) {
   deploy("/a");
   deploy("/b", "highPriority: true");

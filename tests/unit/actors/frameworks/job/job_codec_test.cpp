@@ -60,6 +60,7 @@ TEST(JobCodecTest, ReportsEachMistakeOnceWithItsPlace) {
     {"gang: 0", "/gang: must be from 1"},
     {"gang: 257", "/gang: must be from 1"},
     {"gang: 2, array: 2", "/gang: cannot be combined"},
+    {"gang: 2, constraints: [[rack, CLUSTER]]", "/gang: takes CLUSTER only"},
     {"priority: 1", "/priority: needs preemptible"},
     {"array: 0", "/array/count: must be from 1"},
     {"array: 10000001", "/array/count: must be from 1"},

@@ -61,6 +61,30 @@ TEST_F(JobStateTest, ARestoreAdoptsWhatRunsAndRepeatsNothing) {
   EXPECT_THAT(take_kills(), IsEmpty());
 }
 
+TEST_F(JobStateTest, ARestoreRetriesNoPartOfAGang) {
+  deploy("/a", "gang: 2, retries: 3");
+  start("/a");
+  auto backup = stored;
+  auto task = grant("/a", {2}).at(1);
+  restore(backup);
+  list_orphans({task});
+  report(task, v1::TASK_FAILED);
+  EXPECT_EQ(history("/a"), "RESTORED");
+}
+
+TEST_F(JobStateTest, ResumesAStoredGangOfWhichOneRankHasFailed) {
+  read_fixture("state-2.records");
+  fail_over();
+  const auto& run = view().runs.active_at(1);
+  report(std::string{run.attempts.at(1).task_id()}, v1::TASK_KILLED,
+         TaskStatus::REASON_GANG_BROKEN);
+  EXPECT_EQ(run.attempts.at(1).failures(), 1U);
+  wait(1'000);
+  EXPECT_EQ(demand("/g").priority(), -3);
+  EXPECT_THAT(values(grant("/g", {2}), "AGORA_JOB_ATTEMPT"),
+              ElementsAre("2", "2"));
+}
+
 TEST_F(JobStateTest, TheOrphanOfALateAgentReopensItsArray) {
   deploy("/a", "array: 3");
   auto run = start("/a");
