@@ -35,7 +35,7 @@ void send_usage(agent_ptr self, const session::ContainerList& measured) {
 }
 
 void measure_waiting_tasks(agent_ptr self) {
-  constexpr std::chrono::seconds read_timeout{30};
+  constexpr std::chrono::seconds usage_timeout{30};
   auto& state = self->state;
   session::ContainerRequest request;
   request.set_list(true);
@@ -45,7 +45,7 @@ void measure_waiting_tasks(agent_ptr self) {
   state.is_measuring = !request.only().empty();
   if (!state.is_measuring)
     return;
-  self->request(state.containers, read_timeout, std::move(request))
+  self->request(state.containers, usage_timeout, std::move(request))
     .then(
       [self](const session::ContainerList& measured) {
         if (!self->state.outbox.is_full())
