@@ -33,12 +33,13 @@ scaling_plan scaling_planner::plan(const Autoscale& rule, uint32_t count,
   samples_.push_back({load.at_least, load.at_most});
   if (samples_.size() > kept_samples)
     samples_.pop_front();
-  auto lasting = lasting_load();
+  auto threshold = count * (1 + load_tolerance);
+  auto lasting = lasting_load(threshold);
   auto upper = recent_upper_bound();
   auto wanted = count;
   if (load.missing.empty() && upper < count * (1 - load_tolerance))
     wanted = bounded(upper);
-  else if (lasting > count * (1 + load_tolerance))
+  else if (lasting > threshold)
     wanted = bounded(lasting);
   add_peak(wanted, now);
   auto window = milliseconds_of(std::min(rule.scale_down_seconds(), 1e9));
@@ -54,18 +55,21 @@ scaling_plan scaling_planner::plan(const Autoscale& rule, uint32_t count,
   return made;
 }
 
-double scaling_planner::lasting_load() const {
+double scaling_planner::lasting_load(double threshold) const {
   if (samples_.size() < recent_samples)
     return 0;
-  auto lowest = std::ranges::min_element(samples_.end() - recent_samples,
-                                         samples_.end(), {}, &sample::at_least)
-                  ->at_least;
+  std::vector<sample> recent{samples_.end() - recent_samples, samples_.end()};
+  std::ranges::sort(recent, {}, &sample::at_least);
+  // The lowest has seen only a part of the rise.
+  auto median = recent.front().at_least > threshold
+                  ? recent[recent_samples / 2].at_least
+                  : 0;
   // Bursts with pauses between them show only in the mean.
   double sum = 0;
   for (const auto& one : samples_)
     sum += one.at_least;
   auto highest = std::ranges::max(samples_, {}, &sample::at_least).at_least;
-  return std::max(lowest, (sum - highest) / (kept_samples - 1));
+  return std::max(median, (sum - highest) / (kept_samples - 1));
 }
 
 double scaling_planner::recent_upper_bound() const {

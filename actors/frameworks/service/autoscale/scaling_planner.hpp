@@ -37,8 +37,9 @@ private:
     uint32_t count;
   };
 
-  /// The load that was no mere spike.
-  double lasting_load() const;
+  /// The load that was no mere spike. Recent samples count only if all of them
+  /// are above `threshold`.
+  double lasting_load(double threshold) const;
   double recent_upper_bound() const;
   void add_peak(uint32_t count, timestamp now);
 

@@ -180,10 +180,10 @@ TEST_F(AutoscaleTest, ItStopsAtMaxAndSaysSo) {
 TEST_F(AutoscaleTest, ADeploymentKeepsTheCount) {
   auto first = format_time(target().version());
   grow_to(7);
-  EXPECT_EQ(field_value(deploy("v2").raw.headers, "Warning"), "");
+  EXPECT_EQ(field_value(deploy("v2").raw.headers, "Agora-Warning"), "");
   run(10);
   EXPECT_THAT(std::string{field_value(
-                deploy("v3", ",'instances':2").raw.headers, "Warning")},
+                deploy("v3", ",'instances':2").raw.headers, "Agora-Warning")},
               HasSubstr("gets 7 instances instead of 2"));
   EXPECT_EQ(count(), 7);
   put("/web", "'version':'" + first + "'");
@@ -311,7 +311,7 @@ TEST_F(AutoscaleTest, ItScalesACanaryAndItsRollbackKeepsTheCount) {
 }
 
 TEST_F(AutoscaleTest, InstancesWithoutRoomDoNotHoldUpADeployment) {
-  agents = {{"a", 4}};
+  agents = {{"a", 2}, {"b", 1}, {"c", 1}};
   grow_to(10);
   EXPECT_THAT(explanation_of("/web"), HasSubstr("no room or quota for 6"));
   fail_over();
