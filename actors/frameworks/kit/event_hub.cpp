@@ -8,11 +8,15 @@ namespace agora::kit {
 
 namespace {
 
+constexpr auto any_event_type = "*";
+
 std::set<std::string> event_types_of(const api_call& call) {
   std::set<std::string> types;
   for (const auto& [name, value] : call.query)
     if (name == "event_type")
       types.insert(value);
+  if (types.empty() && call.parameter("embed") == "agora")
+    types.insert(any_event_type);
   return types;
 }
 
@@ -22,8 +26,9 @@ std::shared_ptr<const std::string>
 event_hub::newest(size_t count, const std::set<std::string>& types) const {
   std::string text;
   for (auto i = kept_.size() - count; i < kept_.size(); ++i)
-    if (types.empty() ? !is_opt_in_event(kept_[i].type)
-                      : types.contains(kept_[i].type))
+    if (types.empty()
+          ? !is_opt_in_event(kept_[i].type)
+          : types.contains(kept_[i].type) || types.contains(any_event_type))
       text += kept_[i].text;
   return std::make_shared<const std::string>(std::move(text));
 }

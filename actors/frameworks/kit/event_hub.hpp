@@ -10,7 +10,7 @@
 namespace agora::kit {
 
 /// Marathon's clients reject types that they do not know, so these go only to
-/// streams that name them.
+/// streams that name them, or have `embed=agora`.
 inline bool is_opt_in_event(std::string_view type) {
   return type.starts_with("agora_");
 }

@@ -58,7 +58,7 @@ std::optional<std::string> event_query(const app_settings& app, bool of_jobs) {
                + percent_encode(type);
   if (query.empty() && !app.event_types.empty())
     return std::nullopt;
-  return query;
+  return query.empty() && !of_jobs ? "?embed=agora" : query;
 }
 
 /// An older scheduler has no job events, which matters only if they are named.
