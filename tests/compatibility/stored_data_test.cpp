@@ -47,6 +47,8 @@ protected:
                   HasSubstr(R"("type":"DEFAULT")"));
       EXPECT_THAT(agora({"agents"}).out, HasSubstr("drained"));
     }
+    if (has_cluster_version(15))
+      expect_preempted_gang();
     start_agent("agent");
     EXPECT_THAT(contents(file("agent.log")), HasSubstr("-S0 "));
     if (has_volumes())
@@ -67,6 +69,16 @@ protected:
     EXPECT_THAT(batch.err, HasSubstr("2 of 2 jobs finished"));
     if (GetParam() != "cluster-4.tar.xz")
       expect_services();
+  }
+
+  void expect_preempted_gang() {
+    auto shown = agora({"task", "gang.1"}).out;
+    for (const auto* part : {"rank 1 of 2", "at priority 3", "preempted for"})
+      EXPECT_THAT(shown, HasSubstr(part));
+    EXPECT_THAT(agora({"run", "--role", "eng", "--priority", "8", "--dry-run",
+                       "--", "true"})
+                  .err,
+                HasSubstr("up to 7"));
   }
 
   bool has_volumes() const {

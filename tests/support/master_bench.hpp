@@ -406,6 +406,9 @@ private:
           planner_.explain(id_of<framework_id>(
                              query.request.explain_framework().framework_id()),
                            now_));
+      else if (query.demand)
+        machine_->previewed(query.session, query.request,
+          demand_preview{std::make_shared<demand_decisions>(planner_.preview({}, *query.demand, now_))});
       else
         machine_->shares_known(query.session, query.request, planner_.shares());
     }
@@ -429,8 +432,8 @@ private:
     auto changes = std::exchange(unheard_, {});
     for (auto& change : changes)
       planner_.apply(change, now_);
-    planned_offers plan{planner_.plan(now_)};
-    if (!plan.offers.empty())
+    planned_offers plan{planner_.plan(now_), planner_.take_decisions()};
+    if (!plan.offers.empty() || plan.decisions)
       plans_.push_back(std::move(plan));
   }
 
