@@ -49,6 +49,7 @@ public:
   void pass(std::chrono::milliseconds time) {
     machine->set_time(now += time.count());
     machine->settle();
+    machine->take_calls();
     while (auto commit = machine->commits().take()) {
       for (const auto& [key, value] : commit->writes)
         if (value)
