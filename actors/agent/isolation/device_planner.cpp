@@ -94,11 +94,11 @@ void add_gpu_edits(const gpu_inventory& inventory, const container_start& what,
     append_new(edits->hooks, spec.devices.hooks);
     for (const auto& mount : edits->mounts)
       mounts[mount.target] = mount;
-    for (const auto& [host_path, file] : edits->nodes)
+    for (const auto& [source, file] : edits->nodes)
       if (file.path.starts_with("/dev/"))
         spec.devices.files.push_back(file);
       else // The overlay allows no device files.
-        mounts[file.path] = {mount_spec::kind::bind, file.path, {}, host_path};
+        mounts[file.path] = {mount_spec::kind::bind, file.path, {}, source};
   }
   for (auto& [target, mount] : mounts)
     spec.mounts.push_back(std::move(mount));
