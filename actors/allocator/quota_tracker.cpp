@@ -28,6 +28,12 @@ int64_t room_below_limit(const quota_tracker::node& role,
 int64_t room_for(const quota_tracker::node* client,
                  const quota_tracker::node& role, std::string_view name) {
   auto room = room_below_limit(role, name);
+  // An earmark does not take the guarantee of another role below the limit.
+  if (room != INT64_MAX && !role.earmarked.empty())
+    room = std::max(room - role.earmarked.milli(name),
+                    client->earmarked.empty()
+                      ? std::min(room, client->slack.milli(name))
+                      : 0);
   if (room == INT64_MAX || role.held_back.empty())
     return room;
   auto own = client != &role && client->config.is_for_scheduler
@@ -112,6 +118,7 @@ void quota_tracker::configure(const role_configs& roles, share_sorter& sorter) {
       continue;
     auto& role = make_node(name);
     role.config = config;
+    guaranteed_ += config.guarantees.minus_saturated(guaranteed_);
     consume(&role, 0, {}, 1, sorter);
   }
 }
@@ -196,10 +203,22 @@ void quota_tracker::count_free(const quantities& before,
 void quota_tracker::count_claim(node* role, const resources& claim, int sign,
                                 share_sorter& sorter) {
   count_held(role, claim, sign, sorter);
-  if (sign > 0)
-    claimed_ += quantities{claim.unreserved()};
-  else
-    claimed_ -= quantities{claim.unreserved()};
+  quantities{claim.unreserved()}.for_each([&](auto name, int64_t amount) {
+    if (guaranteed_.milli(name) > 0)
+      claimed_.add(name, sign * amount);
+  });
+}
+
+void quota_tracker::count_earmarked(std::string_view role,
+                                    const quantities& amount, int sign) {
+  for (auto* at = find(role); at != nullptr; at = at->parent)
+    amount.for_each([&](std::string_view name, int64_t milli) {
+      at->earmarked.add(name, sign * milli);
+    });
+}
+
+int64_t quota_tracker::kept(std::string_view name) const {
+  return headroom_.milli(name) + (claimed_.empty() ? 0 : claimed_.milli(name));
 }
 
 quantities quota_tracker::available() const {
@@ -222,10 +241,8 @@ quantities quota_tracker::above_limit(const node* client, const node& role,
 }
 
 int64_t quota_tracker::surplus(std::string_view name) const {
-  auto left = free_.milli(name) - headroom_.milli(name);
-  if (!lent_.empty() || !claimed_.empty())
-    left += lent_.milli(name) - claimed_.milli(name);
-  return std::max<int64_t>(left, 0);
+  auto lent = lent_.empty() ? 0 : lent_.milli(name);
+  return std::max<int64_t>(free_.milli(name) + lent - kept(name), 0);
 }
 
 int64_t quota_tracker::planned_surplus(std::string_view name) const {
@@ -235,8 +252,8 @@ int64_t quota_tracker::planned_surplus(std::string_view name) const {
 
 int64_t quota_tracker::beside_headroom(const node* role,
                                        std::string_view name) const {
-  return headroom_.milli(name) == 0 ? INT64_MAX
-                                    : surplus(name) + slack_of_path(role, name);
+  return kept(name) == 0 ? INT64_MAX
+                         : surplus(name) + slack_of_path(role, name);
 }
 
 bool quota_tracker::has_no_surplus() const {
@@ -335,7 +352,7 @@ bool quota_tracker::has_surplus_grown() const {
     auto before = planned_surplus(name);
     grown = grown
             || (before <= largest_.milli(name)
-                && (surplus(name) > before || headroom_.milli(name) == 0));
+                && (surplus(name) > before || kept(name) == 0));
   });
   return grown;
 }
@@ -348,7 +365,8 @@ bool quota_tracker::has_grown(const node& role) const {
     auto room
       = std::max<int64_t>(limit.second - before.consumed.milli(limit.first), 0);
     auto held = before.held_back.milli(limit.first);
-    return room - held <= largest_.milli(limit.first)
+    return room - held - role.earmarked.milli(limit.first)
+             <= largest_.milli(limit.first)
            && (room_below_limit(role, limit.first) > room
                || role.held_back.milli(limit.first) != held);
   });
@@ -374,8 +392,11 @@ void quota_tracker::mark_planned() {
     role->planned.reset();
   changed_.clear();
   planned_headroom_ = headroom_;
-  if (enabled())
-    planned_free_ = available();
+  planned_free_ = free_;
+  if (!claimed_.empty() || !lent_.empty()) {
+    planned_headroom_ += claimed_;
+    planned_free_ += lent_;
+  }
 }
 
 } // namespace agora

@@ -35,6 +35,8 @@ public:
     quantities below = {};
     /// The part of that which schedulers' roles have. It counts against limits.
     quantities held_back = {};
+    /// What a starving demand waits for. It counts against limits only.
+    quantities earmarked = {};
     share_sorter::quota_state state = {};
     struct amounts {
       quantities consumed;
@@ -70,6 +72,10 @@ public:
   /// consumed and as not free, even before it is offered.
   void count_claim(node* role, const resources& claim, int sign,
                    share_sorter& sorter);
+
+  /// Changes node::earmarked of `role` and of the roles above it.
+  void count_earmarked(std::string_view role, const quantities& amount,
+                       int sign);
 
   /// So much of the headroom can be had back from preemptible tasks.
   void set_lent(quantities lent) {
@@ -133,11 +139,16 @@ private:
   int64_t surplus(std::string_view name) const;
   int64_t planned_surplus(std::string_view name) const;
 
+  /// The headroom, and what is claimed.
+  int64_t kept(std::string_view name) const;
+
   bool is_exhausted(const node* role) const;
 
   std::map<std::string, node, std::less<>> nodes_;
   quantities headroom_;
   quantities free_;
+  /// The largest guarantees, and what is claimed of these resources.
+  quantities guaranteed_;
   quantities claimed_;
   quantities lent_;
   /// No agent has more, so room beyond this changes no offer.

@@ -135,6 +135,7 @@ public:
                             planner.next_deadline().value_or(until)});
       ASSERT_GT(next, now);
       now = next;
+      ++wakeups;
     }
   }
 
@@ -159,6 +160,7 @@ public:
   std::map<task_id, task> tasks;
   std::vector<planned_offer> hoarded;
   std::vector<planned_preemption> victims;
+  size_t wakeups = 0;
   std::function<void()> after_launches = [] {};
 
 private:

@@ -70,19 +70,20 @@ void note_answer(context& at, agent_room& room, const offer_answer& answer) {
 void note_refused(context& at, demand_offer& offer,
                   std::chrono::nanoseconds avoid_for) {
   auto& what = *offer.owner;
-  note_waste(at, what, offer.room->number);
+  if (pause_after_waste(at, what, offer.room->number))
+    what.spared.insert(offer.room->number);
   what.avoided.set(offer.room->number, at.now + avoid_for);
   at.forget_offer(offer);
 }
 
-void note_waste(context& at, demand& what, agent_number agent) {
+bool pause_after_waste(context& at, demand& what, agent_number agent) {
   if (what.victims.erase(agent) == 0)
-    return;
-  what.spared.insert(agent);
+    return false;
   if (what.no_victims_until <= at.now)
     what.no_victims_until
       = at.now
         + hold_limits::doubled(hold_limits::waste_pause, what.wasted_rounds++);
+  return true;
 }
 
 void note_withdrawal(context& at, const framework_id& framework) {

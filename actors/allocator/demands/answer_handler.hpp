@@ -26,8 +26,9 @@ void note_answer(context& at, agent_room& room, const offer_answer& answer);
 void note_refused(context& at, demand_offer& offer,
                   std::chrono::nanoseconds avoid_for);
 
-/// The demand's victims for this agent, if any, died for nothing.
-void note_waste(context& at, demand& what, agent_number agent);
+/// The demand's victims for this agent, if any, died for nothing. Returns
+/// whether there were any.
+bool pause_after_waste(context& at, demand& what, agent_number agent);
 
 /// The framework has withdrawn a demand whose victims died for nothing.
 void note_withdrawal(context& at, const framework_id& framework);

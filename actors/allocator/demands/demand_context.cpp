@@ -131,14 +131,19 @@ bool context::is_before(time_point deadline) {
   return true;
 }
 
-bool context::precedes(const demand& lhs, const demand& rhs) {
+bool context::precedes(const demand& lhs, const demand& rhs, bool by_size) {
   if (lhs.spec.preemptible != rhs.spec.preemptible)
     return rhs.spec.preemptible;
   if (lhs.spec.priority != rhs.spec.priority && lhs.spec.role == rhs.spec.role)
     return lhs.spec.priority > rhs.spec.priority;
-  return lhs.client == rhs.client
-           ? lhs.serial < rhs.serial
-           : cluster.sorter.precedes(lhs.client, rhs.client);
+  if (lhs.client != rhs.client)
+    return cluster.sorter.precedes(lhs.client, rhs.client);
+  if (lhs.has_earmark != rhs.has_earmark)
+    return lhs.has_earmark;
+  // Small tasks can fill the gaps between large gangs, but not the reverse.
+  if (by_size && lhs.step() != rhs.step())
+    return lhs.step() > rhs.step();
+  return lhs.serial < rhs.serial;
 }
 
 time_point context::pause_of(const demand& what) const {
@@ -166,6 +171,7 @@ void context::sync() {
 }
 
 void context::uncount(agent_room& room) {
+  state.total -= room.sums.total;
   state.soon -= room.sums.soon;
   state.obtainable -= room.sums.obtainable;
   if (state.quota.enabled())
@@ -184,6 +190,7 @@ void context::refresh(agent_room& room) {
     state.on_loan.erase(room.number);
   if (account.active())
     summarize_room(room);
+  state.total += room.sums.total;
   state.soon += room.sums.soon;
   state.obtainable += room.sums.obtainable;
   if (!room.holds.empty())
@@ -271,8 +278,10 @@ void context::count_for_demands(const demand& owner, const resources& claim,
 void context::count_for_offers(const earmark& mark, int sign) {
   if (!mark.claims.empty())
     return count_for_offers(*mark.owner, mark.total, sign);
-  cluster.quota.count_held(cluster.quota.find(mark.owner->spec.role),
-                           mark.total, sign, cluster.sorter);
+  cluster.quota.count_earmarked(mark.owner->spec.role, quantities{mark.total},
+                                sign);
+  if (sign < 0 && !mark.total.empty())
+    cluster.changed_quota = true;
 }
 
 void context::count_for_demands(const earmark& mark, int sign) {

@@ -17,8 +17,9 @@ struct context {
   bool is_before(time_point deadline);
 
   /// The one order of demands: those that are not preemptible first, then by
-  /// the role's share, by priority, by the framework's share, and by serial.
-  bool precedes(const demand& lhs, const demand& rhs);
+  /// the role's share, by priority, by the framework's share, by the size of a
+  /// gang, and by serial.
+  bool precedes(const demand& lhs, const demand& rhs, bool by_size = true);
 
   /// Until when the demand names no victims, because earlier ones were wasted.
   time_point pause_of(const demand& what) const;

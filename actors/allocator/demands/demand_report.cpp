@@ -2,20 +2,19 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/allocator/demands/demand_report.hpp"
 
-#include "actors/allocator/demands/earmark_planner.hpp"
 #include "runtime/resources/resources_text.hpp"
 
 namespace agora::demands {
 
 namespace {
 
-demand_phase phase_of(const demand_state& state, const demand& what) {
+demand_phase phase_of(const demand& what) {
   if (std::ranges::any_of(what.holds, &hold::awaits_victims))
     return demand_phase::preempting;
   // A preview makes no offers.
   if (!what.offers.empty() || (what.client == 0 && !what.holds.empty()))
     return demand_phase::offered;
-  if (!what.holds.empty() || has_earmark(state, what))
+  if (!what.holds.empty() || what.has_earmark)
     return demand_phase::holding;
   return what.never_fits() ? demand_phase::never_fits : demand_phase::waiting;
 }
@@ -71,7 +70,7 @@ std::string status_text(const demand& what, demand_phase phase) {
 } // namespace
 
 void report_status(context& at, demand& what, std::vector<demand_status>& to) {
-  auto phase = phase_of(at.state, what);
+  auto phase = phase_of(what);
   uint32_t victims = 0;
   for (const auto& one : what.holds)
     victims += one.victims;

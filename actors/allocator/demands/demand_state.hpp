@@ -81,6 +81,9 @@ struct earmark {
   /// The sum of the claims, and the part of it that is free soon.
   resources total = {};
   quantities collected = {};
+  /// The share of the cluster that it keeps idle, and since when.
+  double idle_share = 0;
+  time_point idle_since = {};
 };
 
 /// What stands between a demand and its next hold.
@@ -134,6 +137,7 @@ struct demand {
   time_point count_stale_until;
 
   time_point waits_since;
+  bool has_earmark = false;
   uint32_t earmark_timeouts = 0;
   time_point no_earmark_until;
 
@@ -216,6 +220,7 @@ struct demand_state {
   /// Agents that may have more room than at the last plan.
   std::set<agent_number> changed;
   /// Sums over all rooms.
+  quantities total;
   quantities soon;
   quantities obtainable;
   /// The roles that agents have had static reservations for.
@@ -235,7 +240,9 @@ struct demand_state {
   std::list<earmark> earmarks;
   /// Kept until the next plan, because searches point to them.
   std::list<earmark> ended_earmarks;
-  /// Top-level roles whose earmark has timed out.
+  /// By top-level role: until when its idle room is paid for, and until when
+  /// it gets no earmark.
+  std::map<std::string, time_point> earmark_debts;
   deadline_queue<std::string> earmark_pauses;
 
   /// The next two are out of date.

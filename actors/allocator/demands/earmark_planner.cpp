@@ -2,16 +2,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/allocator/demands/earmark_planner.hpp"
 
-#include "actors/allocator/demands/agent_fit.hpp"
+#include "actors/allocator/demands/earmark_placement.hpp"
 #include "actors/allocator/demands/hold_limits.hpp"
-
-#include <queue>
 
 namespace agora::demands {
 
 namespace {
-
-using claim_map = std::map<agent_number, resources>;
 
 std::string top_role_of(const demand& what) {
   return what.spec.role.substr(0, what.spec.role.find('/'));
@@ -38,7 +34,24 @@ bool may_pass(context& at, const demand& what, const earmark& mark) {
              && at.state.quota.is_guaranteed(own.role, what.step_size));
 }
 
+/// Charges the role for the room that has been idle since the last call.
+void charge_idle_room(context& at, earmark& mark) {
+  auto since = std::exchange(mark.idle_since, at.now);
+  auto& paid_until = at.state.earmark_debts[top_role_of(*mark.owner)];
+  paid_until
+    = std::max(paid_until, since)
+      + std::chrono::duration_cast<time_point::duration>(
+        (at.now - since) * mark.idle_share * hold_limits::earmark_idle_divisor);
+}
+
+/// When the role is within its budget again.
+time_point solvent_at(context& at, const std::string& role) {
+  return at.state.earmark_debts[role]
+         - hold_limits::earmark_idle_burst * hold_limits::earmark_idle_divisor;
+}
+
 void set_claims(context& at, earmark& mark, claim_map claims) {
+  charge_idle_room(at, mark);
   at.count_for_offers(mark, -1);
   for (const auto& [number, claim] : mark.claims) {
     auto& room = at.state.rooms.at(number);
@@ -56,90 +69,10 @@ void set_claims(context& at, earmark& mark, claim_map claims) {
     mark.total += claim;
     mark.collected += quantities{claim.intersected(room.soon)};
   }
+  mark.idle_share
+    = mark.collected.dominant_share_of(at.state.total).to_double();
   at.count_for_offers(mark, 1);
 }
-
-/// Chooses the agents of one earmark.
-class earmark_placement {
-public:
-  earmark_placement(const demand_state& state, const earmark& mark)
-    : state_(state), mark_(mark), what_(*mark.owner), spread_(what_) {
-  }
-
-  void consider(const agent_room& room) {
-    if (!room.sums.total.contains(what_.size)
-        || what_.avoided.contains(room.number)
-        || !is_allowed(what_, *room.agent))
-      return;
-    auto near = room.soon;
-    for (const auto* task : room.running)
-      if (what_.may_preempt(task->info.role, task->info.priority))
-        add_if_disjoint(near, task->info.amount);
-    // It does not wait for ports: a service may keep one for ever.
-    auto pool = near.minus_saturated(near.scalars());
-    pool += room.agent->account.total().scalars();
-    near = near.minus_saturated(room.agent->held);
-    for (auto older = state_.earmarks.begin(); &*older != &mark_; ++older) {
-      if (auto claim = older->claims.find(room.number);
-          claim != older->claims.end()) {
-        pool = pool.minus_saturated(claim->second);
-        near = near.minus_saturated(claim->second);
-      }
-    }
-    candidates_.push_back({&room, std::move(pool), std::move(near)});
-    rank(candidates_.size() - 1);
-  }
-
-  /// Empty unless all tasks fit.
-  claim_map place() {
-    claim_map claims;
-    auto left = what_.step();
-    while (left > 0 && !queue_.empty()) {
-      auto index = std::get<size_t>(queue_.top());
-      queue_.pop();
-      auto& best = candidates_[index];
-      if (!spread_.admits(*best.room->agent))
-        continue;
-      spread_.add(*best.room->agent);
-      claims[best.room->number] += best.claim.scalars();
-      best.pool -= best.claim;
-      best.near = best.near.minus_saturated(best.claim);
-      rank(index);
-      --left;
-    }
-    return left == 0 ? claims : claim_map{};
-  }
-
-private:
-  struct candidate {
-    const agent_room* room;
-    resources pool;
-    /// The part of the pool that the demand need not wait for.
-    resources near;
-    resources claim = {};
-  };
-
-  /// The missing share of a task; whether the agent is new; the candidate.
-  using entry = std::tuple<resource_share, bool, size_t>;
-
-  void rank(size_t index) {
-    auto& one = candidates_[index];
-    auto claim = claim_from(what_, one.pool);
-    if (!claim)
-      return;
-    one.claim = std::move(*claim);
-    const quantities missing{one.claim.minus_saturated(one.near)};
-    queue_.emplace(missing.dominant_share_of(what_.size),
-                   !mark_.claims.contains(one.room->number), index);
-  }
-
-  const demand_state& state_;
-  const earmark& mark_;
-  const demand& what_;
-  spread_tally spread_;
-  std::vector<candidate> candidates_;
-  std::priority_queue<entry, std::vector<entry>, std::greater<>> queue_;
-};
 
 /// Ends the earmark if its tasks do not fit.
 void place_earmark(context& at, earmark& mark) {
@@ -149,22 +82,13 @@ void place_earmark(context& at, earmark& mark) {
   if (auto lack = at.state.quota.shortage_of(spec.role, spec.preemptible,
                                              wanted, horizon::soon);
       !lack.limited_role.empty() && (spec.preemptible || !lack.victims_help)) {
+    if (mark.claims.empty() && !mark.total.empty())
+      return;
     set_claims(at, mark, {});
     mark.total = std::move(wanted);
     return at.count_for_offers(mark, 1);
   }
-  earmark_placement placement{at.state, mark};
-  if (mark.claims.empty()) {
-    for (const auto& [number, room] : at.state.rooms)
-      placement.consider(room);
-  } else {
-    for (const auto& [number, claim] : mark.claims)
-      placement.consider(at.state.rooms.at(number));
-    for (auto number : at.state.changed)
-      if (!mark.claims.contains(number))
-        placement.consider(at.state.rooms.at(number));
-  }
-  set_claims(at, mark, placement.place());
+  set_claims(at, mark, choose_claims(at.state, mark));
   if (!mark.claims.empty())
     return;
   mark.owner->no_earmark_until = at.now + hold_limits::starving_after;
@@ -197,10 +121,6 @@ client_number neediest_client(context& at, const std::vector<demand*>& all,
 
 } // namespace
 
-bool has_earmark(const demand_state& state, const demand& what) {
-  return std::ranges::count(state.earmarks, &what, &earmark::owner) > 0;
-}
-
 std::vector<const earmark*> barriers_of(context& at, const demand& what) {
   std::vector<const earmark*> barriers;
   for (const auto& mark : at.state.earmarks) {
@@ -226,6 +146,10 @@ void end_earmark(context& at, const demand& what) {
   if (mark == at.state.earmarks.end())
     return;
   set_claims(at, *mark, {});
+  mark->owner->has_earmark = false;
+  auto role = top_role_of(what);
+  if (auto until = solvent_at(at, role); until > at.now)
+    at.state.earmark_pauses.set(role, until);
   at.is_before(at.now + hold_limits::search_spacing);
   at.state.ended_earmarks.splice(at.state.ended_earmarks.end(),
                                  at.state.earmarks, mark);
@@ -235,6 +159,10 @@ void update_earmarks(context& at) {
   auto& state = at.state;
   state.ended_earmarks.clear();
   state.earmark_pauses.take_due(at.now);
+  if (state.earmarks.empty())
+    std::erase_if(state.earmark_debts, [&](const auto& debt) {
+      return debt.second <= at.now;
+    });
   for (auto next = state.earmarks.begin(); next != state.earmarks.end();) {
     auto& mark = *next++;
     auto& owner = *mark.owner;
@@ -245,11 +173,12 @@ void update_earmarks(context& at) {
     }
     // The role's pause lets all others run. The demand's longer one gives the
     // role's next demand a turn.
-    auto length = earmark_length(owner);
-    state.earmark_pauses.set(top_role_of(owner), at.now + length);
-    owner.no_earmark_until = at.now + length + hold_limits::starving_after;
-    ++owner.earmark_timeouts;
     end_earmark(at, owner);
+    auto role = top_role_of(owner);
+    auto until = std::max(at.now + earmark_length(owner), solvent_at(at, role));
+    state.earmark_pauses.set(role, until);
+    owner.no_earmark_until = until + hold_limits::starving_after;
+    ++owner.earmark_timeouts;
   }
 }
 
@@ -267,7 +196,8 @@ void grant_earmarks(context& at) {
     auto role = top_role_of(*one);
     auto best = first.find(role);
     if ((best != first.end()
-         && (best->second == nullptr || !at.precedes(*one, *best->second)))
+         && (best->second == nullptr
+             || !at.precedes(*one, *best->second, false)))
         || state.earmark_pauses.contains(role) || one->layout != state.layout
         || at.is_before(
           std::max(one->no_earmark_until,
@@ -286,6 +216,7 @@ void grant_earmarks(context& at) {
     if (one == nullptr || state.earmarks.size() == hold_limits::earmarks)
       continue;
     state.earmarks.push_back({one, at.now + earmark_length(*one)});
+    one->has_earmark = true;
     place_earmark(at, state.earmarks.back());
     // It may now rescind offers, or the next demand may get the earmark.
     at.is_before(at.now + hold_limits::search_spacing);

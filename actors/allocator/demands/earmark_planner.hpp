@@ -9,8 +9,6 @@
 
 namespace agora::demands {
 
-bool has_earmark(const demand_state& state, const demand& what);
-
 /// The earmarks whose room the demand may not take.
 std::vector<const earmark*> barriers_of(context& at, const demand& what);
 

@@ -49,6 +49,11 @@ inline constexpr std::chrono::minutes starving_above_share_after{5};
 inline constexpr std::chrono::minutes earmark_shortest{1};
 inline constexpr std::chrono::hours earmark_longest{48};
 
+/// A role's earmarks may keep one part in so many of the cluster idle, and the
+/// whole cluster for so long ahead of that.
+inline constexpr int earmark_idle_divisor = 50;
+inline constexpr std::chrono::minutes earmark_idle_burst{30};
+
 /// Earmarks at a time; one for each top-level role.
 inline constexpr size_t earmarks = 8;
 

@@ -141,7 +141,7 @@ void expire_holds(context& at, demand& what) {
   for (auto one = what.holds.begin(); one != what.holds.end();) {
     auto timed_out = one->deadline <= at.now;
     if (timed_out) {
-      note_waste(at, what, one->room->number);
+      pause_after_waste(at, what, one->room->number);
       what.no_search_until = at.now + hold_limits::waste_pause;
     }
     one = timed_out || one->state == hold::stage::lost ? give_up(at, one)
@@ -168,6 +168,7 @@ void offer_holds(context& at, demand& what,
                         : quota_views::shortage{};
     if ((lack && shortage_of_hold(at, *one, horizon::soon))
         || (is_free && has_rival(at, *one))) {
+      pause_after_waste(at, what, one->room->number);
       one = give_up(at, one);
       all_ready = false;
       continue;

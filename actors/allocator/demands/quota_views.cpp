@@ -56,7 +56,7 @@ void quota_views::count_claim(std::string_view role, bool preemptible,
     if (on_agents)
       tracker.count_claim(tracker.find(role), claim, sign, sorter_);
     else
-      tracker.count_held(tracker.find(role), claim, sign, sorter_);
+      tracker.count_earmarked(role, quantities{claim}, sign);
   }
 }
 

@@ -57,7 +57,7 @@ public:
   /// `sign` is 1 or -1.
   void count_agent(const agent_use& use, int sign);
 
-  /// A claim that is not `on_agents` takes nothing from other roles.
+  /// A claim that is not `on_agents` counts against limits only.
   void count_claim(std::string_view role, bool preemptible,
                    const resources& claim, int sign, bool on_agents = true);
 

@@ -11,7 +11,7 @@ namespace agora::demands {
 room_search::room_search(context& at, demand& what)
   : at_(at),
     what_(what),
-    is_starving_(has_earmark(at.state, what)),
+    is_starving_(what.has_earmark),
     farthest_(find_reach()),
     barriers_(barriers_of(at, what)),
     ranking_(at.state, what, farthest_, barriers_) {
@@ -153,6 +153,11 @@ std::optional<agent_ranking::option> room_search::next_option() {
 bool room_search::hold_one(std::vector<preemptible_task*>& victims) {
   while (auto best = next_option()) {
     auto& room = *best->room;
+    if (what_.spared.contains(room.number)
+        && shortage_of(best->claim, horizon::soon)) {
+      what_.blocked_by = obstacle::limit;
+      continue;
+    }
     std::vector<preemptible_task*> own;
     for (auto* task : best->victims)
       at_.condemn(*task, own);

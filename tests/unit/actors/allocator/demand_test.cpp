@@ -201,6 +201,33 @@ TEST_F(DemandTest, ServicesPassAnEarmarkAndOthersOutwaitIt) {
   EXPECT_EQ(running("job"), 2U);
 }
 
+TEST_F(DemandTest, AGangThatNeverCompletesKeepsLittleIdle) {
+  add_agents(4, cpus(1));
+  add("db", "*", 1, 1);
+  run();
+  auto& gang = add_gang("gang", "*", 1, 4);
+  run(1min);
+  int holding = 0;
+  for (int hour = 0; hour < 1'000; ++hour) {
+    run(1h);
+    holding += gang.status.phase == demand_phase::holding ? 1 : 0;
+  }
+  EXPECT_GT(holding, 0);
+  EXPECT_LT(holding, 60);
+}
+
+TEST_F(DemandTest, AnEarmarkAtALimitDoesNotGiveAwayTheGuarantee) {
+  auto team = limit(4);
+  team.guarantees = quantities{cpus(4)};
+  configure({{"team", team}});
+  add_agents(1, cpus(8));
+  add("team", "team", 3, 2);
+  run(15s);
+  add("mesos", "other", 1, 9).states_demand = false;
+  run();
+  EXPECT_EQ(running("mesos"), 4U);
+}
+
 TEST_F(DemandTest, FindsTheOneAllowedAgentOfALargeCluster) {
   add_agents(1'100, cpus(1));
   add("web", "*", 1, 1).spec.allows = [](const auto&, const auto& host, auto*) {
