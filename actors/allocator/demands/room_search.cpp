@@ -45,10 +45,17 @@ preemption_reason room_search::reason() {
 
 quota_views::shortage room_search::shortage_of(const resources& claim,
                                                horizon when) {
+  auto ask = [&] {
+    return at_.state.quota.shortage_of(what_.spec.role, what_.spec.preemptible,
+                                       claim, when);
+  };
+  // First without earmarks, which could make a guarantee look met.
+  auto found = ask();
+  if (found || barriers_.empty())
+    return found;
   for (const auto* barrier : barriers_)
     at_.count_for_demands(*barrier, 1);
-  auto found = at_.state.quota.shortage_of(what_.spec.role,
-                                           what_.spec.preemptible, claim, when);
+  found = ask();
   for (const auto* barrier : barriers_)
     at_.count_for_demands(*barrier, -1);
   return found;
