@@ -16,6 +16,12 @@ agora_library(tools/agora_load_emulation ACTORS
   DEPENDS agora::actors_agent agora::actors_scheduler agora::runtime_node
           agora::runtime_resources agora::tools_agora_load_model)
 
+# Traces, played through the allocator on virtual time.
+agora_library(tools/agora_load_replay
+  SOURCES replay/job_replay.cpp replay/packing_replay.cpp replay/replay_run.cpp
+          replay/trace.cpp
+  DEPENDS agora::actors_allocator agora::runtime_json)
+
 add_subdirectory(log)
 
 agora_program(agora-load ACTORS
@@ -33,7 +39,7 @@ agora_program(agora-load ACTORS
           agora::actors_frameworks_service_names agora::runtime_http_server
           agora::runtime_json agora::runtime_node agora::runtime_process
           agora::tools_agora_client agora::tools_agora_load_emulation
-          agora::tools_agora_load_log
+          agora::tools_agora_load_log agora::tools_agora_load_replay
           agora::tools_agorad_supervisor agora_allocator)
 # It starts a master and, for real agents, the shim below them.
 add_dependencies(agora-load agora-shim agorad)

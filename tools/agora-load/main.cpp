@@ -4,12 +4,15 @@
 #include "tools/agora-load/emulation/emulate.hpp"
 #include "tools/agora-load/log/log_member.hpp"
 #include "tools/agora-load/log/log_run.hpp"
+#include "tools/agora-load/replay/replay_run.hpp"
 #include "tools/agora-load/runs/discovery_run.hpp"
 #include "tools/agora-load/runs/jobs_run.hpp"
 #include "tools/agora-load/runs/runs.hpp"
 #include "tools/agora-load/runs/services_run.hpp"
 #include "tools/agora-load/runs/tenants_run.hpp"
 #include "tools/version/version.hpp"
+
+#include <cstdio>
 
 namespace {
 
@@ -50,6 +53,28 @@ void add_address(command& cmd, load_settings& settings) {
   cmd.option("--master", settings.masters,
              "masters of the cluster, HOST:PORT[,HOST:PORT...]; without it, a "
              "cluster is started in a temporary directory");
+}
+
+void add_replay(command_line& line, replay_settings& settings) {
+  auto& cmd = line.subcommand(
+    "replay", "Plays a trace through the allocator on virtual time, and "
+              "compares it with EASY backfill or best fit.");
+  cmd.flags_only();
+  cmd.argument("TRACE", settings.trace,
+               "in the Standard Workload Format, or Alibaba's list of pods");
+  cmd.option("--processors", settings.processors,
+             "of the cluster; 0: as the trace's header says");
+  cmd.option("--preemptible-up-to", settings.preemptible_up_to,
+             "jobs of at most so many processors are preemptible");
+  cmd.option("--nodes", settings.nodes, "Alibaba's list of nodes");
+  cmd.option("--seed", settings.seed, "shuffles Alibaba's pods unless it is 0");
+  cmd.on_run([&] {
+    auto figures = measure_replay(settings);
+    if (!figures)
+      return report_failure(figures.error());
+    std::puts(to_json(*figures).c_str());
+    return 0;
+  });
 }
 
 } // namespace
@@ -184,6 +209,9 @@ int main(int argc, char** argv) {
   discovery_command.on_run([&] {
     return run_discovery(discovery);
   });
+
+  replay_settings replay;
+  add_replay(line, replay);
 
   log_load_settings log;
   auto& log_command = line.subcommand(

@@ -1,0 +1,48 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/resources/resources.hpp"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+// Public workload traces. The readers fail with invalid_argument, naming the
+// line.
+
+namespace agora::load {
+
+/// A parallel job. Times are in seconds.
+struct trace_job {
+  int64_t submitted = 0;
+  int64_t run_time = 0;
+  /// What backfill plans with: the requested time, at least the run time.
+  int64_t estimate = 0;
+  uint32_t processors = 0;
+};
+
+struct job_trace {
+  uint32_t processors = 0;
+  /// By submit time.
+  std::vector<trace_job> jobs = {};
+  /// Jobs whose size or times are unknown.
+  size_t skipped = 0;
+};
+
+/// Reads the Standard Workload Format. If `processors` is 0, the cluster's size
+/// is the header's MaxProcs or MaxNodes.
+result<job_trace> read_swf(std::string_view text, uint32_t processors = 0);
+
+/// A node or a task of Alibaba's GPU trace of 2023.
+struct gpu_record {
+  /// A fraction of a GPU counts as a whole one.
+  resources amount;
+  /// A node's GPU model, or those that a task accepts; empty for any.
+  std::vector<std::string> models = {};
+};
+
+result<std::vector<gpu_record>> read_alibaba_nodes(std::string_view text);
+result<std::vector<gpu_record>> read_alibaba_tasks(std::string_view text);
+
+} // namespace agora::load
