@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/master/demands/demand_book.hpp"
+#include "actors/master/demands/demand_registry.hpp"
 #include "actors/master/agents/agent_book.hpp"
 #include "actors/master/core/master_counters.hpp"
 #include "actors/master/core/master_outbox.hpp"
@@ -90,7 +90,7 @@ struct master_context {
 
   master_counters counters = {};
 
-  demand_book demands = {};
+  demand_registry demands = {};
 
   bool is_full(session_number session) const {
     auto found = sending.find(session);

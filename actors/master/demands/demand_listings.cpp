@@ -15,7 +15,7 @@ namespace agora {
 namespace {
 
 session::DemandSummary summarize_demand(const framework_record& owner,
-                                        const demand_book::entry& entry) {
+                                        const demand_registry::entry& entry) {
   session::DemandSummary one;
   one.mutable_framework_id()->set_value(owner.id.text());
   one.set_framework_name(

@@ -14,7 +14,7 @@ namespace agora {
 
 /// What connected frameworks wait for, and whom this leader has preempted. It
 /// is not replicated: drivers repeat their demands for the next leader.
-struct demand_book {
+struct demand_registry {
   struct entry {
     /// With its role and label.
     v1::Demand demand;
