@@ -205,6 +205,32 @@ def mistyped_deployment(cluster):
 
 
 @case
+def canary(cluster):
+    """A tenant's good canary outlasts its scheduler; a bad one is stopped."""
+    app = App("shop", TENANT, {"constraints": [], "canary": {
+        "steps": [{"percent": 25}, {"percent": 50, "seconds": 5}],
+        "minRequests": 20}})
+
+    def state():
+        return cluster.get("/agora/canary/shop", TENANT)
+
+    with cluster.allowing(KILLED, service=app.name):
+        cluster.deploy(app, "env VERSION=2 python3")
+        until("the canary gets requests", lambda: state()["canary"]["requests"])
+        cluster.agora("framework", "restart", TENANT)
+        until("all balancers report again", lambda: cluster.get(
+            "/agora/traffic/shop", TENANT)["coverage"] == "complete")
+        assert state()["canary"]["percent"] == 25, state()
+        cluster.insist("app", "promote", "/shop", tenant=TENANT)
+    assert state()["last"]["outcome"] == "promoted", state()
+    before = cluster.clients.instances(app.name)
+    with cluster.allowing(FAILED, KILLED, service=app.name):
+        cluster.deploy(app, "env STATUS=500 python3")
+    assert "requests failed" in state()["last"]["reason"], state()
+    assert cluster.clients.instances(app.name) == before, "others were killed"
+
+
+@case
 def delete_and_restore(cluster):
     """A resident app is deleted and restored. Only its requests may fail."""
     name = RESIDENT.name

@@ -155,6 +155,15 @@ class SharingTest(Balancers):
             self.over_tls(self.https, "x.alpha.example", "bravo.example"),
             "bravo")
 
+    def test_each_tenant_gets_only_its_own_traffic(self):
+        def read(reader):
+            return request(self.root, "/tenants/bravo/agora/traffic/web",
+                           None, bearer(self.tokens[reader]))
+
+        eventually(lambda: self.served_by("bravo.example") and json.loads(
+            read("bravo").data)["versions"][-1]["requests"])
+        self.assertIn(read("alpha").status, (403, 404))
+
     def test_a_rule_gets_only_hosts_without_an_owner(self):
         rule = {"id": "/web", "acl": "path_beg /other"}
         marathon(self.api, "POST", "/api/services?framework=bravo", rule,
