@@ -10,6 +10,12 @@ namespace {
 
 constexpr auto silent_balancers_text = "the balancers report no figures";
 
+bool is_common_outage(const error_tally& tally) {
+  return 2 * tally.canary.errors > tally.canary.requests
+         && 2 * tally.expected_errors
+              > static_cast<double>(tally.canary.requests);
+}
+
 /// What keeps the figures from passing a step; empty for nothing.
 std::string traffic_obstacle(const Canary& policy,
                              const canary_evidence& seen) {
@@ -22,9 +28,9 @@ std::string traffic_obstacle(const Canary& policy,
   if (seen.whole.excess_rate() > policy.max_error_percent() / 100)
     return "it fails more requests than maxErrorPercent allows";
   // An outage of both versions is not the canary's fault, but proves nothing.
-  if (2 * seen.recent.expected_errors
-        > static_cast<double>(seen.recent.canary.requests)
-      && 2 * seen.recent.canary.errors > seen.recent.canary.requests)
+  if (is_common_outage(seen.recent)
+      || (is_common_outage(seen.whole)
+          && counts.requests - counts.errors < policy.min_requests()))
     return "both versions fail most requests";
   return {};
 }

@@ -51,10 +51,9 @@ TEST_F(CanaryTest, ADrainedCanaryMovesAndCanBePromoted) {
   auto host = host_of(tasks.at(tasks_of("v2").at(0)));
   agents = {{"d"}};
   v1::scheduler::Event drain;
-  drain.mutable_inverse_offers()
-    ->add_inverse_offers()
-    ->mutable_agent_id()
-    ->set_value(host);
+  auto& notice = *drain.mutable_inverse_offers()->add_inverse_offers();
+  notice.mutable_id()->set_value("drain");
+  notice.mutable_agent_id()->set_value(host);
   handle(drain);
   EXPECT_THAT(killed, testing::IsEmpty());
   EXPECT_EQ(settled(), "4 v1, 1 v2");

@@ -64,6 +64,8 @@ TEST_F(CanaryTest, AnOutageOfBothVersionsHoldsTheStep) {
   release(timed);
   serve(30, {50, 50}, {950, 950});
   EXPECT_THAT(explanation_of("/web"), HasSubstr("both versions fail"));
+  serve(15);
+  EXPECT_EQ(progress(), "observing at 5");
   serve(10, {50, 0}, {950, 0});
   EXPECT_EQ(progress(), "starting at 5");
 }
