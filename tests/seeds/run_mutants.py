@@ -5,7 +5,8 @@
 
 The simulation must be built. The units with patched files are compiled in a
 temporary directory and linked ahead of the build's libraries, so neither the
-tree nor the build changes. A line "Seeds: A-B" in a patch gives it more seeds.
+tree nor the build changes. A line "Seeds: A-B" in a patch gives it more seeds,
+and "Profile: NAME" another profile.
 """
 import argparse
 import json
@@ -91,9 +92,8 @@ def main():
                         help="do not check that the product passes the seed")
     parser.add_argument("names", nargs="*", help="of patches; default: all")
     options = parser.parse_args()
-    folder, flags = SIMULATIONS[options.simulation]
-    if options.jobs:
-        flags = [*flags, "--jobs", options.jobs]
+    folder, usual = SIMULATIONS[options.simulation]
+    jobs = ["--jobs", options.jobs] if options.jobs else []
     mutants = ROOT / folder / "mutants"
     program = f"bin/{options.simulation}_simulation"
     patches = ([mutants / f"{name}.patch" for name in options.names]
@@ -102,6 +102,8 @@ def main():
     for patch in patches:
         own_seeds = re.search(r"^Seeds: (.*)", patch.read_text(), re.M)
         seeds = own_seeds[1] if own_seeds else options.seeds
+        profile = re.search(r"^Profile: (.*)", patch.read_text(), re.M)
+        flags = (["--profile", profile[1]] if profile else usual) + jobs
         failure = None
         with tempfile.TemporaryDirectory() as overlay:
             try:

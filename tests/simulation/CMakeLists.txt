@@ -26,6 +26,7 @@ agora_program(service_simulation ACTORS
           services/serving/serving_faults.cpp
           services/serving/serving_run.cpp
           services/serving/simulated_discovery.cpp
+          services/serving/load_checker.cpp
   DEPENDS agora::actors_discovery_decisions agora::actors_frameworks_service
           agora::tests_simulation)
 foreach(cold agora_tests_simulation cluster_simulation service_simulation)
@@ -50,6 +51,8 @@ add_test(NAME service_simulation.serving
   COMMAND service_simulation --profile serving --seeds ${tenant_seeds})
 add_test(NAME service_simulation.networks
   COMMAND service_simulation --profile networks --seeds 1-10)
+add_test(NAME service_simulation.releases
+  COMMAND service_simulation --profile releases --seeds 1-15)
 # Seeds that once failed.
 foreach(case frozen_agent_on_trial:243 daemon_without_agents:299
              resident_port_names:446 crash_before_bad_version:1286
@@ -62,7 +65,7 @@ foreach(case frozen_agent_on_trial:243 daemon_without_agents:299
     TIMEOUT 900 LABELS simulation)
 endforeach()
 set_tests_properties(cluster_simulation service_simulation
-  service_simulation.networks
+  service_simulation.networks service_simulation.releases
   service_simulation.serving service_simulation.tenants PROPERTIES
   TIMEOUT 900 LABELS simulation)
 

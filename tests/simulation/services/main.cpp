@@ -112,7 +112,8 @@ void limit_last_agent(tested_cluster& cluster, std::string& name) {
 seeds::seed_result run_services(const seeds::seed_order& order) {
   if (order.profile == "tenants")
     return run_tenants(order);
-  if (order.profile == "serving" || order.profile == "networks")
+  if (order.profile == "serving" || order.profile == "networks"
+      || order.profile == "releases")
     return run_serving(order);
   random_source random{order.seed};
   auto how = make_plan(random, parse_profile(order.profile));
@@ -182,7 +183,7 @@ int main(int argc, char** argv) {
   return agora::seeds::seed_program{
     "service_simulation",
     "Runs the service framework on virtual time, with faults, and checks it.",
-    {"calm", "faults", "chaos", "tenants", "serving", "networks"},
+    {"calm", "faults", "chaos", "tenants", "serving", "networks", "releases"},
     agora::simulation::run_services}
     .execute(argc, argv);
 }

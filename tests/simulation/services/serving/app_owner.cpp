@@ -39,12 +39,16 @@ void app_owner::break_app(app_promise& promise) {
   bad.quality = bad.has_health_check() && random_.chance(0.5)
                   ? version_quality::sick
                   : version_quality::crashes;
+  if (bad.has_canary() && random_.chance(0.7))
+    bad.quality = version_quality::flaky;
   processes_.add_version(bad);
   promise.minimum = bad.upgrade_minimum();
   if (promise.minimum < bad.instances)
     promise.kept.clear();
   queues_[bad.kind].waiting.push_back(bad.deployment());
-  broken_.insert(bad.kind);
+  // A canary must be rolled back without help.
+  if (!bad.has_canary())
+    broken_.insert(bad.kind);
   ++bad_versions_;
 }
 
@@ -55,7 +59,8 @@ void app_owner::scale(app_promise& promise) {
     if (instances < std::exchange(app.instances, instances))
       promise.kept.clear();
     promise.minimum = std::min(promise.minimum, instances);
-    waiting.push_back(app.deployment());
+    if (app.kind != app_kind::elastic)
+      waiting.push_back(app.deployment());
   };
   if (app.kind != app_kind::single)
     return scale_to(2 + random_.below(3));
@@ -69,12 +74,14 @@ void app_owner::scale(app_promise& promise) {
 void app_owner::change_some(world::duration period) {
   for (auto& [kind, promise] : clients_.promises) {
     queues_[kind].due = sim_.now() + random_.between(0s, period);
-    auto drawn = random_.fraction();
+    auto drawn = random_.fraction() * (promise.app.has_canary() ? 0.6 : 1);
     if (drawn < 0.2)
       upgrade(promise);
     else if (drawn < 0.45)
       break_app(promise);
     else if (drawn < 0.6 && kind != app_kind::daemon)
+      scale(promise);
+    if (kind == app_kind::elastic && random_.chance(0.5))
       scale(promise);
   }
 }
@@ -120,9 +127,14 @@ std::string app_owner::unsettled() {
     if (!queues_[kind].waiting.empty())
       return "a change of " + app.id() + " is not acknowledged";
     auto running = processes_.running(kind);
-    for (const auto* one : running)
+    for (const auto* one : running) {
+      // A crash rolls a good canary back too.
+      if (app.has_canary() && !promise.harmed.empty()
+          && one->version.revision < app.revision)
+        queues_[kind].waiting.assign(1, app.deployment());
       if (one->version.revision != app.revision)
         return one->task + " is outdated";
+    }
     if (auto answering = clients_.count_answering(app);
         answering != app.instances || running.size() != app.instances)
       return app.id() + " has " + std::to_string(running.size())

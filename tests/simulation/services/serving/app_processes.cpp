@@ -35,7 +35,7 @@ task_behavior app_processes::behavior_of(const launch_spec& process,
   if (process.command.ends_with("\ncheck")) {
     auto checked = std::ranges::find(all_, run.task, &app_process::task);
     auto passes = checked != all_.end() && listens(*checked)
-                  && checked->version.quality == version_quality::good;
+                  && checked->version.quality != version_quality::sick;
     run = task_behavior::ends_after(5ms, passes ? 0 : 1);
     run.task = process.task_key;
     return run;

@@ -27,6 +27,10 @@ size_t client_checker::count_answering(const served_app& app) {
       = processes_.connect(server.address, server.port).process;
     if (process == nullptr)
       continue;
+    // The load_checker limits its share.
+    if (process->version.kind == app.kind
+        && process->version.quality == version_quality::flaky)
+      continue;
     // A resident instance keeps its ports, so a stale route leads to its
     // successor.
     auto may_be_bad

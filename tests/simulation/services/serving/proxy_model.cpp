@@ -7,6 +7,8 @@
 namespace agora::simulation {
 
 void proxy_model::apply(const discovery::output_batch& batch) {
+  if (meter)
+    meter->take_changes(batch.pools);
   for (const auto& [name, pool] : batch.pools)
     if (pool)
       pools_[name] = pool;
@@ -14,17 +16,34 @@ void proxy_model::apply(const discovery::output_batch& batch) {
       pools_.erase(name);
 }
 
-std::vector<discovery::server>
-proxy_model::servers_for(const std::string& host) const {
-  std::vector<discovery::server> found;
+std::vector<std::pair<std::string, const discovery::backend*>>
+proxy_model::backends_for(const std::string& host) const {
+  std::vector<std::pair<std::string, const discovery::backend*>> found;
   for (const auto& entry : pools_)
     for (const auto& [name, backend] : entry.second->backends)
       if (std::ranges::count(backend.routing.matches, host,
                              &service::request_match::host)
           > 0)
-        for (const auto& server : backend.servers)
-          found.push_back(server.second);
+        found.emplace_back(name, &backend);
   return found;
+}
+
+std::vector<discovery::server>
+proxy_model::servers_for(const std::string& host) const {
+  std::vector<discovery::server> found;
+  for (const auto& [name, backend] : backends_for(host))
+    for (const auto& server : backend->servers)
+      found.push_back(server.second);
+  return found;
+}
+
+void proxy_model::count(const std::string& host,
+                        const discovery::server& server,
+                        const discovery::traffic_counts& counts) {
+  for (const auto& [name, backend] : backends_for(host))
+    for (const auto& [id, one] : backend->servers)
+      if (one.endpoint() == server.endpoint())
+        meter->add(name, id, counts);
 }
 
 request_outcome proxy_model::forward(const std::string& host) {

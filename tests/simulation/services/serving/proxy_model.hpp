@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/discovery/output.hpp"
+#include "actors/discovery/traffic_meter.hpp"
 #include "tests/simulation/services/serving/app_processes.hpp"
 
 namespace agora::simulation {
@@ -25,7 +25,18 @@ public:
 
   request_outcome forward(const std::string& host);
 
+  /// Counts requests that were sent to a server for this host name.
+  void count(const std::string& host, const discovery::server& server,
+             const discovery::traffic_counts& counts);
+
+  /// Set if discovery reads its counters.
+  std::optional<discovery::traffic_meter> meter;
+
 private:
+  /// Each has the name and the settings of a backend.
+  std::vector<std::pair<std::string, const discovery::backend*>>
+  backends_for(const std::string& host) const;
+
   static constexpr size_t retries = 3;
   static constexpr size_t failures_limit = 2;
 

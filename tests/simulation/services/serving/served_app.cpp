@@ -78,14 +78,29 @@ json_value app_definition(const served_app& app, const json_array& ports) {
   if (app.kind == app_kind::single)
     made.set("upgradeStrategy", upgrade_strategy(0))
       .set("unreachableStrategy", "disabled");
+  if (app.has_canary()) {
+    json_array steps;
+    for (auto percent : {0U, served_app::trial_percent, 100U})
+      steps.emplace_back(json_object{{"percent", percent}, {"seconds", 4}});
+    made.set("canary", json_object{{"steps", steps}});
+  }
+  if (app.kind == app_kind::elastic)
+    made.set("instances", 2)
+      .set("autoscale",
+           json_object{{"min", 2},
+                       {"max", 8},
+                       {"requestsPerSecond", served_app::requests_per_second},
+                       {"warmUpSeconds", 5},
+                       {"scaleDownSeconds", 15}});
   return made;
 }
 
 } // namespace
 
 std::string served_app::id() const {
-  constexpr std::array ids{"/plain",    "/grouped", "/pod",   "/numbered",
-                           "/resident", "/daemon",  "/single"};
+  constexpr std::array ids{"/plain",    "/grouped",  "/pod",
+                           "/numbered", "/resident", "/daemon",
+                           "/single",   "/released", "/elastic"};
   return ids.at(static_cast<size_t>(kind));
 }
 

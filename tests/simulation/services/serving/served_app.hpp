@@ -20,6 +20,10 @@ enum class app_kind : uint8_t {
   daemon,
   /// Asks for at most one process.
   single,
+  /// Its upgrades go through a canary.
+  released,
+  /// The same, and it follows its load: `instances` is what that needs.
+  elastic,
 };
 
 enum class version_quality : uint8_t {
@@ -28,10 +32,17 @@ enum class version_quality : uint8_t {
   crashes,
   /// Answers every request with an error, and fails its health check.
   sick,
+  /// Passes its health check, and fails 30 % of the requests.
+  flaky,
 };
 
 /// One version of an app or pod that clients use.
 struct served_app {
+  /// The first share of a canary, which no bad version gets beyond.
+  static constexpr unsigned trial_percent = 20;
+  /// What one instance of an elastic app should serve.
+  static constexpr unsigned requests_per_second = 100;
+
   app_kind kind = app_kind::plain;
   /// Of a daemon app: the number of agents.
   size_t instances = 0;
@@ -52,10 +63,14 @@ struct served_app {
     return kind != app_kind::plain && kind != app_kind::single;
   }
 
+  bool has_canary() const {
+    return kind == app_kind::released || kind == app_kind::elastic;
+  }
+
   /// Whether the instances of an unreachable agent are replaced elsewhere.
   bool is_movable() const {
     return kind == app_kind::plain || kind == app_kind::grouped
-           || kind == app_kind::pod;
+           || kind == app_kind::pod || has_canary();
   }
 
   /// How many instances its definition keeps serving in an upgrade.

@@ -7,6 +7,7 @@
 #include "runtime/validation/network_options.hpp"
 #include "tests/simulation/services/await.hpp"
 #include "tests/simulation/services/serving/app_owner.hpp"
+#include "tests/simulation/services/serving/load_checker.hpp"
 #include "tests/simulation/services/serving/serving_faults.hpp"
 
 #include <algorithm>
@@ -76,7 +77,7 @@ public:
               const seeds::seed_order& order)
     : profile_(order.profile),
       random_(random),
-      tenant_(profile_ == "serving" && random_.chance(0.3) ? "team" : ""),
+      tenant_(profile_ != "networks" && random_.chance(0.3) ? "team" : ""),
       sim_(random_.next(), how.stall_chance),
       cluster_(sim_, with_processes(how), order.work_dir) {
     sim_.verbose(order.verbose);
@@ -84,6 +85,8 @@ public:
       = profile_ == "networks" ? &processes_.leases.emplace(cluster_) : nullptr;
     for (auto& agent : cluster_.agents())
       equip(*agent, leases);
+    if (profile_ == "releases")
+      load_.emplace(sim_, processes_, proxy_, clients_);
   }
 
   seeds::seed_result run() {
@@ -97,6 +100,8 @@ public:
                 + " hash=" + std::to_string(sim_.hash());
     made.sums.emplace_back("bad-versions", owner_.bad_versions());
     made.sums.emplace_back("requests", clients_.requests());
+    if (load_)
+      made.sums.emplace_back("flaky-requests", load_->flaky_requests());
     if (processes_.leases)
       made.sums.emplace_back("reused-addresses", processes_.leases->reused());
     return made;
@@ -136,6 +141,11 @@ private:
   }
 
   void create_apps() {
+    if (load_) {
+      for (auto kind : {app_kind::released, app_kind::elastic})
+        owner_.create(kind, 2 + random_.below(3));
+      return settle();
+    }
     // Alone, because spreading by default waits for no agent's offer.
     owner_.create(app_kind::plain, 2 + random_.below(3));
     settle();
@@ -203,6 +213,7 @@ private:
   proxy_model proxy_{processes_};
   simulated_discovery discovery_{sim_, schedulers_, processes_, proxy_};
   client_checker clients_{sim_, processes_, proxy_};
+  std::optional<load_checker> load_;
   app_owner owner_{sim_, schedulers_.service_of(tenant_), processes_, clients_};
   serving_faults faults_{sim_,
                          {cluster_, schedulers_.service_of(""),

@@ -60,7 +60,10 @@ void simulated_discovery::tick() {
   run_probes();
   if (auto batch = machine_.take_batch(0, sim_.now())) {
     proxy_.apply(*batch);
-    machine_.take_report(0, {}, sim_.now());
+    discovery::output_report report;
+    if (proxy_.meter && proxy_.meter->is_due(sim_.now()))
+      report.traffic = proxy_.meter->finish(sim_.now());
+    machine_.take_report(0, std::move(report), sim_.now());
   }
 }
 
