@@ -2,9 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """A test with a cluster and a service framework of its own."""
 import json
+import subprocess
 import unittest
 
-from cluster import Cluster, eventually, request
+from cluster import BIN, Cluster, eventually, request
 
 SLEEP = "exec sleep 600"
 
@@ -13,6 +14,15 @@ class ServicesTest(unittest.TestCase):
     def start(self, **options):
         self.cluster = self.enterContext(Cluster(**options))
         self.services = self.cluster.start_services()
+
+    def start_from_backup(self, backup):
+        cluster = Cluster(master_flags=["--restore-wait", "0s"])
+        subprocess.run(
+            [BIN / "agorad", "restore", backup, "--advertise",
+             cluster.master_list, "--data",
+             cluster.directory / "master1/data"], check=True)
+        self.cluster = self.enterContext(cluster)
+        self.services = cluster.start_services()
 
     def deploy(self, app, wait=True, **fields):
         file = self.cluster.directory / "app.json"

@@ -6,10 +6,9 @@
 """
 import os
 import pathlib
-import subprocess
 import sys
 
-from cluster import BIN, Cluster, eventually, request
+from cluster import eventually, request
 from fixture import ServicesTest
 
 BACKUPS = pathlib.Path(__file__).parents[1] / "compatibility" / "stateful"
@@ -39,13 +38,7 @@ class Stored(ServicesTest):
         backups = sorted(BACKUPS.iterdir())
         self.assertTrue(backups)
         for backup in backups:
-            cluster = Cluster(master_flags=["--restore-wait", "0s"])
-            subprocess.run(
-                [BIN / "agorad", "restore", backup, "--advertise",
-                 cluster.master_list, "--data",
-                 cluster.directory / "master1/data"], check=True)
-            self.cluster = self.enterContext(cluster)
-            self.services = cluster.start_services()
+            self.start_from_backup(backup)
             if backup.name != "apps-1.backup":
                 self.tasks("/custom")
                 self.assertRegex(
@@ -53,7 +46,7 @@ class Stored(ServicesTest):
                     b'"executor":"/bin/executor".*"mem":48')
             old = self.tasks("/db")
             self.assertEqual([task["number"] for task in old], [0, 1])
-            cluster.agora("gone", "--force", old[0]["slaveId"])
+            self.cluster.agora("gone", "--force", old[0]["slaveId"])
             new = eventually(lambda: len(tasks := self.tasks("/db")) == 2
                              and tasks[0]["id"] != old[0]["id"]
                              and tasks[1]["id"] != old[1]["id"] and tasks)
