@@ -68,6 +68,7 @@ usage_survey survey_usage(const App& app, const instance_map& instances,
     auto use = usage.use_of(id, one, now);
     auto warm = is_warm(app, one, now);
     ++all.instances;
+    all.available += one.is_available() ? 1 : 0;
     all.starting += warm ? 0 : 1;
     all.missing += warm && !use ? 1 : 0;
     if (!use)
@@ -114,7 +115,9 @@ load_estimate estimate_load(const App& app, const usage_survey& used,
                        : "a balancer does not report its requests";
   }
   // An app that is down gets no requests and uses nothing.
-  if (used.starting == used.instances && load.missing.empty())
+  if (used.available == 0)
+    load.missing = "no instance is available";
+  else if (used.starting == used.instances && load.missing.empty())
     load.missing = "no instance has warmed up";
   load.at_most = std::max(load.at_most, load.at_least);
   return load;

@@ -10,6 +10,7 @@ namespace agora::service {
 /// What the active instances of a service use together.
 struct usage_survey {
   size_t instances = 0;
+  size_t available = 0;
   size_t measured = 0;
   /// Not available yet, or within `warmUpSeconds`.
   size_t starting = 0;

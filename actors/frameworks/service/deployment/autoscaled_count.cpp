@@ -45,7 +45,8 @@ void keep_autoscaled_count(Spec& spec, const service_change& change,
   }
   auto kept = count_to_keep(spec, table);
   auto count = std::clamp(kept > 0 ? kept : given, rule.min(), rule.max());
-  if (count != given && app.has_instances() && !spec.has_version())
+  // A definition without `instances` has 1.
+  if (count != given && given > 1 && !spec.has_version())
     found.warn(app.id(), "is autoscaled, and gets " + std::to_string(count)
                            + " instances instead of " + std::to_string(given));
   set_instances(spec, count);

@@ -211,6 +211,10 @@ TEST_F(AutoscaleTest, StartingInstancesRaiseNothing) {
   run(70);
   EXPECT_EQ(count_by(command_of), (counts{{"v2", 2}}));
   EXPECT_EQ(std::ranges::count(events, "agora_autoscale_event"), 0);
+  rule += ",'warmUpSeconds':0";
+  deploy("v3");
+  run(15);
+  EXPECT_GT(count(), 2);
 }
 
 // hashicorp/nomad#8143
@@ -235,6 +239,9 @@ TEST_F(AutoscaleTest, OneTargetThatIsMetKeepsTheCount) {
   EXPECT_EQ(count(), 6);
   mem = 25;
   run(70);
+  EXPECT_EQ(count(), 3);
+  load = 1.8;
+  run(100);
   EXPECT_EQ(count(), 3);
 }
 
@@ -267,6 +274,18 @@ TEST_F(AutoscaleTest, ASilentAgentForbidsGoingDown) {
   silent_task.clear();
   run(70);
   EXPECT_EQ(tasks.size(), 2U);
+}
+
+TEST_F(AutoscaleTest, AnOutageIsNoLowLoad) {
+  grow_to(6);
+  deploy("v2", ",'healthChecks':[{'maxConsecutiveFailures':0}]");
+  converge();
+  for (const auto& entry : tasks)
+    report_health(entry.first, false);
+  load = 0;
+  run(120);
+  EXPECT_EQ(count(), 6);
+  EXPECT_THAT(explanation_of("/web"), HasSubstr("no instance is available"));
 }
 
 TEST_F(AutoscaleTest, ACounterThatDipsOrResetsRaisesNothing) {
