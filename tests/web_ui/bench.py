@@ -3,7 +3,8 @@
 """Measures the web UI while agora-load holds 10,000 agents and 100,000 tasks.
 
 AGORA_BIN_DIR=$PWD/build/release/bin NODE_PATH=$PWD/build/web-ui/node_modules \\
-  PYTHONPATH=tests/support:tests/security python3 tests/web_ui/bench.py
+  PYTHONPATH=tests/support:tests/security:tests/services \\
+  python3 tests/web_ui/bench.py
 """
 
 import os

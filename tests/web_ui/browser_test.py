@@ -9,10 +9,11 @@ import subprocess
 import unittest
 
 from client import Scheduler
-from cluster import BIN, Cluster, eventually
+from cluster import BIN, Cluster, eventually, request
 from identity_provider import Provider
 from queue_process import put, scheduler
 from secure import TASK_USER, SecureTest
+from traffic_test import BalancedTest
 
 MARKUP = "<img src=x onerror=alert(1)><b id=injected>bold</b>"
 
@@ -66,6 +67,20 @@ class PitfallsTest(unittest.TestCase):
     def test_pitfalls(self):
         with Cluster() as cluster:
             run_scenario(cluster, "pitfalls", services=cluster.start_services())
+
+
+class CanaryTest(BalancedTest):
+    def test_canary(self):
+        self.release("new", {"percent": 20}, {"percent": 50})
+        rule = {"min": 2, "max": 3, "requestsPerSecond": 1000}
+        request(self.services, "/v2/apps/web?force=true",
+                json.dumps({"autoscale": rule}), method="PATCH")
+        load = self.enterContext(subprocess.Popen(
+            ["wrk", "-t1", "-c2", "-d10m", "-HHost: web",
+             f"http://{self.proxies['haproxy']}/slow"],
+            stdout=subprocess.DEVNULL))
+        self.addCleanup(load.kill)
+        run_scenario(self.cluster, "canary")
 
 
 class TwoTenants(SecureTest):

@@ -162,6 +162,7 @@ int main(int argc, char** argv) {
   services_command.option("--instances", services.instances, "of each app");
   services_command.option("--subscribers", services.subscribers,
                           "of the event stream");
+  services_command.option("--autoscaled", services.autoscaled, "give the apps autoscale, and measure the CPU for so long");
   services_command.on_run([&] {
     return run_services(services);
   });

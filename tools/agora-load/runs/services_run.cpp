@@ -54,6 +54,8 @@ public:
       figures.set("scheduler_rss_bytes", used->resident_bytes);
     if (auto used = cluster_.master_usage())
       figures.set("master_rss_bytes", used->resident_bytes);
+    if (!failed && settings_.autoscaled > 0ms)
+      failed = measure_autoscaling();
     return failed ? failed : take_over();
   }
 
@@ -76,6 +78,11 @@ private:
                       {"cpus", 0.1},
                       {"mem", 8},
                       {"portDefinitions", json_array{}}});
+      if (settings_.autoscaled > 0ms)
+        for (auto& app : apps)
+          app.set("autoscale", json_object{{"min", settings_.instances},
+                                           {"max", settings_.instances + 1},
+                                           {"cpuPercent", 60}});
       if (auto answer = active_.ask("PUT", "/v2/apps", std::move(apps));
           !answer)
         return answer.error();
@@ -160,6 +167,20 @@ private:
       figures.set("event_p50_ms", quantile_of(times, 0.5))
         .set("event_p99_ms", quantile_of(times, 0.99));
     return failed;
+  }
+
+  /// In cores, once the last deployments have ended.
+  status measure_autoscaling() {
+    std::this_thread::sleep_for(10s);
+    auto before = read_usage(active_.program.pid());
+    std::this_thread::sleep_for(settings_.autoscaled);
+    auto after = read_usage(active_.program.pid());
+    if (!before || !after)
+      return before ? after.error() : before.error();
+    figures.set(
+      "autoscaling_scheduler_cpu",
+      rounded(1.0 * (after->cpu - before->cpu) / settings_.autoscaled));
+    return {};
   }
 
   /// From kill -9 until the standby has stored a change.

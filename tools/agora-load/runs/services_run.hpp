@@ -11,6 +11,7 @@ struct services_load_settings {
   uint32_t apps = 10'000;
   uint32_t instances = 5;
   uint32_t subscribers = 100;
+  std::chrono::milliseconds autoscaled{0};
 };
 
 /// Measures the service framework: a change of one app among few and among
