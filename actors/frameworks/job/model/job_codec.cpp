@@ -114,6 +114,10 @@ void read_task(json_value json, service::App& task, const std::string& path,
     task.clear_user();
   if (task.executor().empty())
     task.clear_executor();
+  if (!task.preemptible())
+    task.clear_preemptible();
+  if (task.priority() == 0)
+    task.clear_priority();
 }
 
 std::string read_job_id(const std::string& id, const std::string& base,
