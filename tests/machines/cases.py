@@ -13,6 +13,7 @@ import shutil
 import time
 
 import disks
+import filler_workload
 import routed_network
 from host import until
 from job_workload import JobWorkload
@@ -453,6 +454,20 @@ def own_framework(cluster):
         with cluster.clients.avoiding(host.address):
             lose(cluster, host, off_until_replaced(), 0, RETRIED_AFTER)
     queue.check(may_repeat=ran_there)
+
+
+@case
+def full_cluster(cluster):
+    """A batch fills all room; the leader loses power; then a gang runs."""
+    host = leading_machine(cluster)
+    batch = filler_workload.fill(cluster)
+    power_off(cluster, host)
+    cluster.settle()
+    assert cluster.read("demands")["preemptions"], "the services found room"
+    filler_workload.await_full(cluster)
+    filler_workload.run_ring(cluster)
+    filler_workload.await_full(cluster)
+    assert batch.poll() is None, "the batch has ended"
 
 
 @case

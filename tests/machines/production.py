@@ -104,15 +104,22 @@ class Production:
                    f"--http-listen={host.address}:80",
                    "--work-dir=/srv/discovery", *login("discovery", "balancer"))
 
+    def _call_tool(self, call, words, **options):
+        return call(
+            [self.programs / "agora", "--master", MASTERS, "--ca-file=ca.pem",
+             "--token-file=admin.token", *words], cwd=self.directory,
+            env={"HOME": self.directory}, stdin=subprocess.DEVNULL, text=True,
+            **options)
+
+    def start_tool(self, *arguments):
+        return self._call_tool(subprocess.Popen, arguments)
+
     def tool(self, *arguments, tenant=""):
         """Runs the admin tool, which may fail."""
         words = [*(["--tenant", tenant] if tenant else []),
                  *map(str, arguments)]
-        done = subprocess.run(
-            [self.programs / "agora", "--master", MASTERS, "--ca-file=ca.pem",
-             "--token-file=admin.token", *words], cwd=self.directory,
-            env={"HOME": self.directory}, stdin=subprocess.DEVNULL,
-            capture_output=True, text=True, timeout=300)
+        done = self._call_tool(subprocess.run, words, capture_output=True,
+                               timeout=300)
         logging.info("agora %s: status %d %s", " ".join(words), done.returncode,
                      done.stderr.strip())
         assert done.returncode >= 0, f"agora {arguments} has crashed"

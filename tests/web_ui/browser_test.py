@@ -83,6 +83,21 @@ class CanaryTest(BalancedTest):
         run_scenario(self.cluster, "canary")
 
 
+class DemandsTest(unittest.TestCase):
+    def test_demands(self):
+        with Cluster() as cluster:
+            cluster.start_services()
+            file = cluster.directory / "apps.json"
+            file.write_text(json.dumps([
+                {"id": "/huge", "cmd": "true", "cpus": 99},
+                {"id": "/filler", "cmd": "exec sleep 600", "cpus": 4,
+                 "preemptible": True, "priority": 3}]))
+            cluster.agora("app", "deploy", file)
+            eventually(lambda: cluster.metric("master/tasks_running"))
+            cluster.agora("run", "--name", "urgent", "--", "true")
+            run_scenario(cluster, "demands")
+
+
 class TwoTenants(SecureTest):
     def setUp(self):
         start_root(self.cluster, "mine", "other")

@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/batch/run_scheduler_actor.hpp"
+#include "runtime/resources/resources_codec.hpp"
 #include "tests/support/scheduler_fixture.hpp"
 
 #include <gmock/gmock.h>
@@ -144,6 +145,55 @@ TEST_F(RunScheduler, AnInterruptCountsForMoreThanALaunchThatWasLost) {
   send_void("run-f1.1", v1::TaskStatus::REASON_INVALID_OFFERS);
   ASSERT_TRUE(end_);
   EXPECT_EQ(outcome_->status.state(), v1::TASK_KILLED);
+}
+
+class RunGangTest : public RunScheduler {
+protected:
+  RunGangTest() {
+    options_.gang = 2;
+    start();
+    event_type event;
+    event.set_type(event_type::DEMANDS);
+    send(event);
+    EXPECT_THAT(take_calls(), ElementsAre(Call::SET_DEMANDS));
+  }
+
+  static v1::Offer one_rank(const std::string& id) {
+    auto offer = make_offer(id, 1, 100);
+    offer.set_demand("the gang's");
+    offer.mutable_resources()->MergeFrom(resources_to_wire(*resources::of("ports", *ranges::from_intervals({{80, 80}}))));
+    return offer;
+  }
+};
+
+TEST_F(RunGangTest, LaunchesAllOrNone) {
+  send_offers({one_rank("o1")});
+  EXPECT_THAT(take_calls(), ElementsAre(Call::DECLINE));
+  send_offers({one_rank("o2"), one_rank("o3")});
+  ASSERT_THAT(take_calls(), ElementsAre(Call::ACCEPT, Call::SET_DEMANDS, Call::SUPPRESS));
+  EXPECT_TRUE(taken_[0].accept().gang());
+  EXPECT_EQ(launched().at(1).agent_id().value(), "agent-of-o3");
+  send_void("run-f1.1.rank-0", v1::TaskStatus::REASON_INVALID_OFFERS);
+  send_void("run-f1.1.rank-1", v1::TaskStatus::REASON_INVALID_OFFERS);
+  ASSERT_THAT(take_calls(), ElementsAre(Call::REVIVE, Call::SET_DEMANDS));
+  EXPECT_EQ(taken_[1].set_demands().demands(0).count(), 2U);
+}
+
+TEST_F(RunGangTest, EndsAsTheTaskThatBrokeIt) {
+  send_offers({one_rank("o1"), one_rank("o2")});
+  send_void("run-f1.1.rank-0", v1::TaskStatus::REASON_GANG_BROKEN);
+  EXPECT_FALSE(end_);
+  send_update("run-f1.1.rank-1", v1::TASK_FAILED);
+  EXPECT_TRUE(end_);
+  EXPECT_EQ(outcome_->status.state(), v1::TASK_FAILED);
+}
+
+TEST_F(RunGangTest, SucceedsOnlyWithItsLastTask) {
+  send_offers({one_rank("o1"), one_rank("o2")});
+  send_update("run-f1.1.rank-1", v1::TASK_FINISHED);
+  EXPECT_NE(outcome_->status.state(), v1::TASK_FINISHED);
+  send_update("run-f1.1.rank-0", v1::TASK_FINISHED);
+  EXPECT_EQ(outcome_->status.state(), v1::TASK_FINISHED);
 }
 
 } // namespace

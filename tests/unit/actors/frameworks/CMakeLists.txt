@@ -6,6 +6,7 @@ agora_test(actors_frameworks_test
           batch/job_layouts_test.cpp batch/job_table_test.cpp batch/job_test.cpp
           batch/progress_line_test.cpp word_count/chunk_table_test.cpp
           word_count/file_chunks_test.cpp word_count/word_counts_test.cpp
+          batch/batch_demands_test.cpp
   DEPENDS agora::actors_frameworks_batch agora::actors_frameworks_word_count)
 
 agora_test(actors_job_model_test

@@ -1,0 +1,90 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+"""`tools/test-long preemption`: MPI, failovers, and the measured goals.
+
+It needs a network namespace of its own, because MPICH listens on all addresses.
+"""
+import pathlib
+import statistics
+import time
+
+from cluster import Cluster, eventually
+from work import FOREVER, WorkTest, app
+
+EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "docs/examples"
+
+
+class LongTest(WorkTest):
+    def test_an_all_reduce_displaces_a_batch_on_two_agents(self):
+        self.cluster = self.enterContext(
+            Cluster(resources="cpus:4;mem:4096;ports:[21000-21999]"))
+        self.cluster.add_agent("agent2")
+        self.fill(8)
+        said = self.do("run --gang 4 --cpus 2",
+                       f"exec python3 {EXAMPLES}/mpi_gang.py "
+                       f"python3 {EXAMPLES}/allreduce.py")
+        self.assertCountEqual(said.splitlines(), [
+            f"[0] rank {rank} has the sum 6" for rank in range(4)])
+
+    def test_a_failover_during_the_grace_period_adds_no_victim(self):
+        self.cluster = self.enterContext(
+            Cluster(masters=3, agents=3, resources="cpus:2;mem:1024"))
+        eventually(lambda: not any(
+            one.get("learner")
+            for one in self.cluster.get("/masters")["masters"]))
+        wait, release = self.gate()
+        batch = self.fill(6, command=f"trap '' TERM; {wait}")
+        gang = self.start("run --gang 3 --cpus 1", "echo")
+        eventually(lambda: len(self.preemptions()) == 3)
+        self.cluster.kill(self.cluster.leader())
+        self.assertEqual(len(self.finish(gang).splitlines()), 3)
+        release()
+        self.finish(batch)
+        self.assertEqual(len(self.read("tasks --state killed")["tasks"]), 3)
+
+    def test_a_lost_agent_ends_a_gang(self):
+        self.cluster = self.enterContext(Cluster(agents=2))
+        gang = self.start("run --gang 2 --cpus 4", FOREVER)
+        self.await_running(2)
+        self.do(f"gone --force {self.running()[0]['agent_id']}")
+        self.assertIn("TASK_KILLED", self.finish(gang, 124))
+
+    def test_a_long_preemptible_batch_ends(self):
+        self.cluster = self.enterContext(Cluster(agents=2))
+        summary = self.read("batch - -q --preemptible --cpus 0.5",
+                            stdin="true\n" * 1500)
+        self.assertEqual(summary["finished"], 1500)
+
+
+class GoalsTest(WorkTest):
+    """Half of 40 cpus is guaranteed to an idle role."""
+
+    def setUp(self):
+        self.cluster = self.enterContext(
+            Cluster(agents=4, resources="cpus:10;mem:4096"))
+        self.do("quota set web --guarantee cpus:20;mem:8192")
+
+    def test_use_of_idle_guarantees(self):
+        self.start("batch - -q --preemptible --cpus 1", stdin="".join(
+            f"sleep {5 + job % 50 / 10}\n" for job in range(2000)))
+        self.await_running(40)
+        samples = []
+        for _ in range(200):
+            time.sleep(0.1)
+            samples.append(len(self.running()) / 40)
+        print(f"running jobs have {statistics.mean(samples):.1%} of the cpus")
+        self.assertGreater(statistics.mean(samples), 0.95)
+
+    def test_time_to_an_instance_in_a_full_cluster(self):
+        self.cluster.start_services()
+        self.do("app deploy - --wait", stdin=app("/web", 0, role="web"))
+        self.fill(40)
+        seconds = []
+        for count in range(1, 21):
+            began = time.time()
+            self.do(f"app scale /web {count} --wait")
+            seconds.append(
+                max(one["updated"] for one in self.running("web")) - began)
+        print(f"from `app scale` to running: median "
+              f"{statistics.median(seconds):.2f} s, max {max(seconds):.2f} s")
+        self.assertEqual(len(self.preemptions()), 20)
