@@ -168,6 +168,7 @@ TEST_F(RecoveryTest, OrphanWithoutADefinitionIsRoutedAndAdoptedByTheSameOne) {
   restore();
   before.mutable_definition()->set_is_inferred(true);
   before.mutable_instances(0)->set_version(routed().instances(0).version());
+  before.mutable_instances(0)->set_config(before.instances(0).version());
   EXPECT_EQ(routed().DebugString(), before.DebugString());
   EXPECT_THAT(explanation_of("/app"), HasSubstr("until you deploy it"));
   EXPECT_EQ(outcome_of(put("/app", web + ", 'cmd': 'a'")), "SUCCEEDED");
