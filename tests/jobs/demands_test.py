@@ -16,6 +16,8 @@ class DemandsTest(JobsTest):
         eventually(lambda: self.api.get("/v2/apps/web")["app"]["tasksRunning"])
         eventually(lambda: "preempted for /web"
                    in self.cluster.agora("explain", "job", "/fill"))
+        self.assertNotIn("suppressed",
+                         self.cluster.agora("explain", "job", "/fill"))
         self.open_gate()
         self.assertEqual(self.api.await_workflow(run), {"/fill": "SUCCEEDED"})
         self.assertEqual(len(self.api.run(run)["attempts"]), 3)

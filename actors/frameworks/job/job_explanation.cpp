@@ -41,12 +41,13 @@ std::string offer_wait_of(const active_run& run) {
            : with_message(text, run.attempts.at(run.retries.begin()->second));
 }
 
-void explain_offers(const job_parts& parts, const Run& run,
+/// @returns whether the run waits for room.
+bool explain_offers(const job_parts& parts, const Run& run,
                     job_explanation& out) {
   const auto* demand = parts.queue.demand_of(run.id());
-  if (demand == nullptr || out.waits_for_offers || parts.queue.is_at_limit())
-    return;
-  out.waits_for_offers = true;
+  if (demand == nullptr || parts.queue.is_at_limit())
+    return false;
+  out.waits_for_offers = !demand->kind.needs_demand();
   out.role = demand->role;
   if (auto state = parts.queue.explain(run.id()); !state.empty())
     out.reasons.push_back("Room: " + state + ".");
@@ -58,6 +59,7 @@ void explain_offers(const job_parts& parts, const Run& run,
     out.agents.push_back({unused.agent_id, unused.host, unused.at,
                           kit::explain_unused(unused, constraints, "job",
                                               job.task().require_ports())});
+  return true;
 }
 
 void find_suspect(const Run& run, job_explanation& out) {
@@ -87,7 +89,8 @@ void explain_active_runs(const job_parts& parts, const job_entry& job,
     find_suspect(*find_run(context, run.id()), out);
   }
   for (auto number : context.runs.of_job(job.id).active)
-    explain_offers(parts, context.runs.active_at(number).record, out);
+    if (explain_offers(parts, context.runs.active_at(number).record, out))
+      break;
 }
 
 void explain_last_run(const job_context& context, const job_entry& job,

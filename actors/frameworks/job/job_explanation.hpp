@@ -23,6 +23,7 @@ struct job_explanation {
   std::vector<std::string> reasons;
   /// Up to 32 whose last offer did not fit.
   std::vector<refused_agent> agents;
+  /// For ordinary ones, of which the master can say why they do not come.
   bool waits_for_offers = false;
   std::string role;
   /// The task that failed last, if the latest run has not succeeded.

@@ -353,6 +353,7 @@ http_response explain_service(api_call& call) {
                                      : "*"},
     {"frameworkId", call.view.context.framework_id},
     {"waitsForOffers", demand != demands.end() && !lacks_addresses
+                         && spec != nullptr && !spec->app().preemptible()
                          && call.view.delayed_until(*service) <= call.now()},
     {"suspectTask", suspect_task(*service, plan)},
     {"reasons", std::move(lines)},

@@ -48,6 +48,7 @@ TEST_F(ServicePreemptionTest, AVictimIsDrainedAndReplacedWithoutABackoff) {
   handle(demands_event());
   put("/a", "'cmd':'x','preemptible':true,'priority':-2");
   EXPECT_TRUE(suppressed);
+  EXPECT_FALSE(get("/agora/explain/a")["waitsForOffers"].is_true());
   handle(room_for(demand(), {1}));
   ASSERT_EQ(tasks.size(), 1U);
   auto [id, task] = *tasks.begin();
