@@ -63,6 +63,17 @@ class PreemptionTest(WorkTest):
                          ["never_fits"] * 3)
         self.assertEqual(self.preemptions(), [])
 
+    def test_a_packed_job_is_retried_on_another_agent_if_there_is_one(self):
+        # Only the demand's offers reach the batch, and they name one agent.
+        self.do("quota set idle --guarantee cpus:4;mem:2048")
+        batch = "batch - --preemptible --retries 1"
+        self.do(batch, stdin="false", code=1)
+        first, second = (one["agent_id"]["value"]
+                         for one in self.read("tasks --all")["tasks"])
+        self.assertNotEqual(first, second)
+        self.cluster = self.enterContext(Cluster(agents=1))
+        self.assertNotIn("waiting", self.do(batch, stdin="false", code=1))
+
     def test_a_resumed_batch_repeats_what_was_preempted_meanwhile(self):
         wait, release = self.gate()
         batch = self.fill(4, "--durable", wait)

@@ -106,7 +106,10 @@ v1::TaskInfo task_for(batch_self self, size_t index, const v1::Offer& offer) {
 
 /// Nothing while a retry has no other agent to go to.
 std::optional<job_table::time_point> retry_clock(batch_self self) {
-  return self->state.agents_seen.size() > 1 ? std::optional{self->clock().now()} : std::nullopt;
+  const auto& state = self->state;
+  if (state.agents_seen.size() < 2 && !state.demands.may_have_other_agents())
+    return std::nullopt;
+  return self->clock().now();
 }
 
 /// @param is_stalled Ordinary offers have not served the waiting jobs.

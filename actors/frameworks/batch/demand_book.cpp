@@ -19,8 +19,10 @@ demand_book::observe(const v1::scheduler::Event& event) {
     if (found == stated_.end()
         || std::exchange(found->second.state, news.state()) == news.state())
       continue;
-    if (news.state() == v1::DemandStatus::NEVER_FITS
-        && !found->second.is_narrowed)
+    auto never_fits = news.state() == v1::DemandStatus::NEVER_FITS;
+    if (never_fits && found->second.is_narrowed)
+      has_no_other_agent_ = true;
+    else if (never_fits)
       problems.push_back("waiting for the cluster to change: "
                          + news.message());
     else if (news.state() == v1::DemandStatus::REFUSED)
@@ -55,8 +57,10 @@ demand_book::replace(std::vector<v1::Demand> wanted) {
 }
 
 void demand_book::note_launch(const std::string& name) {
-  if (auto found = stated_.find(name); found != stated_.end())
+  if (auto found = stated_.find(name); found != stated_.end()) {
     found->second.serialized.clear();
+    has_launched_ = true;
+  }
 }
 
 std::optional<v1::DemandStatus::State>

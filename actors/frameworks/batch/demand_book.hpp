@@ -34,6 +34,12 @@ public:
   /// launch on its offer, the allocator waits for the new count.
   void note_launch(const std::string& name);
 
+  /// Whether a retry should ask for another agent. A packed demand is offered
+  /// the same agent again and again, so only asking shows if there is another.
+  bool may_have_other_agents() const {
+    return has_launched_ && !has_no_other_agent_;
+  }
+
   /// Nothing if the demand is not stated.
   std::optional<v1::DemandStatus::State>
   state_of(const std::string& name) const;
@@ -47,6 +53,8 @@ private:
   };
 
   bool is_enabled_ = false;
+  bool has_launched_ = false;
+  bool has_no_other_agent_ = false;
   std::map<std::string, entry> stated_;
 };
 
