@@ -31,9 +31,10 @@ size_t added_instances(const Spec& spec, const service_entry& service,
 
 json_array demands_of_change(const service_change& change,
                              const service_context& context) {
-  const service_entry absent{};
   json_array demands;
   for (const auto& [id, spec] : change.services) {
+    service_entry absent;
+    absent.id = id;
     auto known = context.table.services.find(id);
     const auto& service
       = known == context.table.services.end() ? absent : known->second;
