@@ -17,17 +17,12 @@ import filler_workload
 import routed_network
 from host import until
 from job_workload import JobWorkload
+from outages import (OUTAGE, RETRIED_AFTER, cut_agent, freeze, isolate, lose,
+                     power_off)
 from queue_workload import QueueWorkload, printed
 from verdict import FAILED, KILLED, SHORT, SLOW
 from workload import RESIDENT, SERVICES, TENANT, App
 
-# What docs/guarantees.md promises after the loss of a machine, in seconds.
-UNROUTED_WITHIN = 5
-REPLACED_WITHIN = 90
-# A machine without power accepts no connection, so later requests are retried.
-RETRIED_AFTER = 1
-# Longer than it takes for an agent to become unreachable.
-OUTAGE = 120
 # How long the clients go on after a case, to see late effects.
 AFTERMATH = 15
 
@@ -37,41 +32,6 @@ CASES = {}
 def case(function):
     CASES[function.__name__.replace("_", "-")] = function
     return function
-
-
-def lose(cluster, host, fault, seconds, failing=UNROUTED_WITHIN):
-    """Takes a machine away by the context manager `fault`."""
-    clients = cluster.clients
-    clients.mark_fault(f"the loss of {host.address}")
-    clients.allow(FAILED, seconds=failing)
-    clients.allow(SLOW, seconds=UNROUTED_WITHIN)
-    clients.allow(SHORT, seconds=REPLACED_WITHIN)
-    clients.lost.add(host.address)
-    with fault:
-        time.sleep(seconds)
-    clients.lost.remove(host.address)
-
-
-def power_off(cluster, host, seconds=OUTAGE):
-    with cluster.clients.avoiding(host.address):
-        lose(cluster, host, host.powered_off(), seconds, RETRIED_AFTER)
-
-
-def freeze(cluster, host, seconds=OUTAGE):
-    with cluster.clients.avoiding(host.address):
-        lose(cluster, host, host.frozen(), seconds)
-
-
-def isolate(cluster, host, seconds=OUTAGE):
-    """Clients keep using its balancer, if that has an instance of all."""
-    with (contextlib.nullcontext() if cluster.clients.serves_all(host.address)
-          else cluster.clients.avoiding(host.address)):
-        lose(cluster, host, host.cut_from(cluster.hosts), seconds)
-
-
-def cut_agent(cluster, host, seconds=OUTAGE):
-    with host.agent_cut_from_masters():
-        time.sleep(seconds)
 
 
 def leading_machine(cluster):
