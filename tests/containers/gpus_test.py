@@ -34,7 +34,9 @@ class GpuAgentTest(ContainerTest):
 
     def scheduler(self):
         scheduler = Scheduler(self.cluster.http["master1"])
-        return self.enterContext(contextlib.closing(scheduler))
+        self.addCleanup(scheduler.close)
+        self.addCleanup(scheduler.call, "TEARDOWN")
+        return scheduler
 
     def change_gpus(self, **how):
         self.addCleanup(self.restart_agent)
@@ -183,4 +185,4 @@ class WithoutIsolationTest(GpuAgentTest):
         self.start(WAIT, *ONE)
         told = self.shell("echo $AGORA_TASK_GPUS $DRIVER", "--gpus", "2")
         self.assertEqual(told, "1,2 7\n")
-        self.assertIn("devices", self.agora("agents"))
+        self.assertIn('"devices"', self.agora("--output", "json", "agents"))

@@ -83,7 +83,7 @@ TEST(Cdi, NamesTheLineOfAMistake) {
         {"    - {path: /dev/x, major: -1}", "whole number"},
         {"    env: [A]", "NAME=VALUE"},
         {"    env: A=1", "must be a list"},
-        {"    env: [A=1", "not closed"},
+        {"    env: *A", "no such anchor"},
         {"    intelRdt: {}", "supported keys"},
         {"    deviceNodes: []", "twice"},
         {"    hooks: [{hookName: soon, path: /x}]", "OCI hook"},
