@@ -9,7 +9,7 @@ from confinement_test import ConfinedTenantsTest, python
 from gpus import KIND, USABLE, write_gpus
 from images import write_layout
 
-FIXTURE = pathlib.Path(__file__).parents[1] / "compatibility/agent/unlinked-1"
+FIXTURES = pathlib.Path(__file__).parents[1] / "compatibility/agent"
 # Each file has 1 MiB. No more than one is open at a time.
 PRELUDE = """
 import ctypes, os, signal, socket
@@ -117,7 +117,8 @@ open("go").read(); ends[1].recv(1)"""
         [record] = self.work_dir.glob("unlinked/*")
         eventually(lambda: len(record.read_text().split()) >= 2)
         self.cluster.kill("agent1")
-        record.write_text(FIXTURE.read_text() + record.read_text())
+        stale = (FIXTURES / "unlinked-1.record").read_text()
+        record.write_text(stale + record.read_text())
         self.cluster.start("agent1")
         await_use(2)
         go.write_text("")
