@@ -5,5 +5,7 @@ add_test(NAME layers.tree_obeys_the_rules
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_layers ${PROJECT_SOURCE_DIR})
 add_test(NAME layers.check_finds_every_violation
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_layers_test)
-set_tests_properties(layers.tree_obeys_the_rules
+add_test(NAME layers.class_names_are_unique
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_names ${PROJECT_SOURCE_DIR})
+set_tests_properties(layers.tree_obeys_the_rules layers.class_names_are_unique
   layers.check_finds_every_violation PROPERTIES TIMEOUT 60 LABELS unit)
