@@ -72,7 +72,7 @@ protected:
   }
 
   void expect_preempted_gang() {
-    auto shown = agora({"task", "gang.rank-1"}).out;
+    auto shown = agora({"task", "gang-0005.1.rank-1"}).out;
     for (const auto* part : {"rank 1 of 2", "at priority 3", "preempted for"})
       EXPECT_THAT(shown, HasSubstr(part));
     EXPECT_THAT(agora({"run", "--role", "eng", "--priority", "8", "--dry-run",
