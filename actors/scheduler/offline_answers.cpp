@@ -42,7 +42,8 @@ Event unsupported(const v1::TaskInfo& task) {
   auto& status = *event.mutable_update()->mutable_status();
   status.set_state(v1::TASK_ERROR);
   status.set_reason(v1::TaskStatus::REASON_TASK_INVALID);
-  status.set_message("gangs and preemptible tasks need every master to be upgraded");
+  status.set_message(
+    "gangs and preemptible tasks need every master to be upgraded");
   return event;
 }
 
@@ -75,8 +76,10 @@ std::vector<Event> refuse_unsupported(v1::scheduler::Call::Accept& accept) {
       std::ranges::transform(group, std::back_inserter(events), unsupported);
     if (std::ranges::any_of(next->launch().task_infos(), needs_support)) {
       auto& tasks = *next->mutable_launch()->mutable_task_infos();
-      auto refused = std::stable_partition(tasks.begin(), tasks.end(), std::not_fn(needs_support));
-      std::transform(refused, tasks.end(), std::back_inserter(events), unsupported);
+      auto refused = std::stable_partition(tasks.begin(), tasks.end(),
+                                           std::not_fn(needs_support));
+      std::transform(refused, tasks.end(), std::back_inserter(events),
+                     unsupported);
       tasks.erase(refused, tasks.end());
       is_emptied = tasks.empty();
     }

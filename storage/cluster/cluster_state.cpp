@@ -267,7 +267,8 @@ status cluster_state::for_each_group_record(const record_visitor& visit) const {
   for (auto& [id, framework] : frameworks_)
     for (auto& [name, gang] : framework.gangs)
       if (gang.broken)
-        if (auto err = visit(state_keys::of_gang(id, name), stable_bytes(to_stored(id, name, *gang.broken))))
+        if (auto err = visit(state_keys::of_gang(id, name),
+                             stable_bytes(to_stored(id, name, *gang.broken))))
           return err;
   for (auto& [id, framework] : frameworks_) {
     std::map<uint64_t, const task_group*> groups;

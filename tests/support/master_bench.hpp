@@ -408,7 +408,8 @@ private:
                            now_));
       else if (query.demand)
         machine_->previewed(query.session, query.request,
-          demand_preview{std::make_shared<demand_decisions>(planner_.preview({}, *query.demand, now_))});
+                            demand_preview{std::make_shared<demand_decisions>(
+                              planner_.preview({}, *query.demand, now_))});
       else
         machine_->shares_known(query.session, query.request, planner_.shares());
     }

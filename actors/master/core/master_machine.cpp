@@ -186,7 +186,9 @@ void master_machine::planned(planned_offers offers) {
   demands_.take_statuses(decisions->statuses);
 }
 
-void master_machine::previewed(session_number session, const session::ToolRequest& request, result<demand_preview> preview) {
+void master_machine::previewed(session_number session,
+                               const session::ToolRequest& request,
+                               result<demand_preview> preview) {
   if (!preview)
     return tools_.failed(session, request.id(), preview.error());
   tools_.previewed(session, request, *preview->decisions);
@@ -296,7 +298,8 @@ void master_machine::spread(const applied_entry& applied,
     return offers_.launches().release_calls(entry.tasks_accepted());
   }
   if (auto* gang = std::get_if<proposed_gang>(&why))
-    return offers_.gang_applied(applied, entry.gang_accepted(), std::move(*gang));
+    return offers_.gang_applied(applied, entry.gang_accepted(),
+                                std::move(*gang));
   for (auto& change : applied.acquired)
     if (!applied.attached) // An attached agent is reported as a whole.
       context_.out.allocate(

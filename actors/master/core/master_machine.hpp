@@ -83,7 +83,8 @@ public:
   void planned(planned_offers offers);
   void explained(session_number session, uint64_t request_id,
                  result<session::FrameworkExplanation> explanation);
-  void previewed(session_number session, const session::ToolRequest& request, result<demand_preview> preview);
+  void previewed(session_number session, const session::ToolRequest& request,
+                 result<demand_preview> preview);
   void shares_known(session_number session, const session::ToolRequest& request,
                     result<share_report> shares);
 

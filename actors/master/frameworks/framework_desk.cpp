@@ -370,7 +370,8 @@ void framework_desk::send_subscribed(session_number session,
   if (!is_mesos_compatible(record.info)) {
     note.set_generation(context_.own_epoch.generation);
     note.set_reads_usage(true);
-    note.set_takes_demands(context_.state.version() >= preemption_since_version);
+    note.set_takes_demands(context_.state.version()
+                           >= preemption_since_version);
   }
   auto& master = *note.mutable_master_info();
   auto& address = context_.settings.address;

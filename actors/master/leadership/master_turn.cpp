@@ -71,7 +71,8 @@ void proposal_refused(master_ptr self, master_leadership& leading,
 template <class Answer, class Question, class Deliver>
 void query_allocator(master_ptr self, Question question, Deliver deliver) {
   auto& leading = *self->state.leading;
-  auto take = [self, deliver = std::move(deliver), since = leading.number](result<Answer> answer) {
+  auto take = [self, deliver = std::move(deliver),
+               since = leading.number](result<Answer> answer) {
     if (same_leadership(self, since) == nullptr)
       return;
     deliver(machine_at_now(self), std::move(answer));
@@ -85,19 +86,29 @@ void query_allocator(master_ptr self, Question question, Deliver deliver) {
 void ask_allocator(master_ptr self, master_outbox::allocator_query query) {
   auto number = query.session;
   auto request = std::move(query.request);
-  if (const auto& asked = request.explain_framework(); request.has_explain_framework())
-    return query_allocator<session::FrameworkExplanation>(self, explain_framework{id_of<framework_id>(asked.framework_id()), asked.role()},
+  if (const auto& asked = request.explain_framework();
+      request.has_explain_framework())
+    return query_allocator<session::FrameworkExplanation>(
+      self,
+      explain_framework{id_of<framework_id>(asked.framework_id()),
+                        asked.role()},
       [number, id = request.id()](master_machine& machine, auto answer) {
         machine.explained(number, id, std::move(answer));
       });
   if (query.demand)
-    return query_allocator<demand_preview>(self, preview_demand{id_of<framework_id>(request.preview_demand().framework_id()), query.demand},
+    return query_allocator<demand_preview>(
+      self,
+      preview_demand{
+        id_of<framework_id>(request.preview_demand().framework_id()),
+        query.demand},
       [number, request](master_machine& machine, auto answer) {
         machine.previewed(number, request, std::move(answer));
       });
-  query_allocator<share_report>(self, get_shares{}, [number, request](master_machine& machine, auto answer) {
-    machine.shares_known(number, request, std::move(answer));
-  });
+  query_allocator<share_report>(
+    self, get_shares{},
+    [number, request](master_machine& machine, auto answer) {
+      machine.shares_known(number, request, std::move(answer));
+    });
 }
 
 void request_drain(master_ptr self, session_number number) {

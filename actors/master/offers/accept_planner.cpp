@@ -368,7 +368,8 @@ private:
   }
 
   /// Takes what the launch needs out of the pool.
-  status take(const cluster::AcceptedLaunch& launch, const v1::ExecutorInfo& executor) {
+  status take(const cluster::AcceptedLaunch& launch,
+              const v1::ExecutorInfo& executor) {
     // More than is described: names and resources stand in it twice.
     if (auto bytes = launch.ByteSizeLong(); bytes > entry_bytes_limit)
       return fail(errc::invalid_argument,
@@ -399,7 +400,8 @@ private:
       return fail(errc::invalid_resources,
                   "resources: the offers lack " + to_string(demand->shared));
     if (request_.unborrowed && pool_.contains(demand->sum))
-      if (auto bad = take_unborrowed(*request_.unborrowed, launch, executor, *demand))
+      if (auto bad
+          = take_unborrowed(*request_.unborrowed, launch, executor, *demand))
         return bad;
     if (pool_.subtract(demand->sum))
       return fail(errc::invalid_resources,

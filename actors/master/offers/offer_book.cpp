@@ -113,11 +113,14 @@ resources offer_book::offered_to(const framework_id& framework) const {
   return sum;
 }
 
-std::vector<outstanding_offer> offer_book::take_agent(const agent_id& agent, const framework_id& framework, const std::string& role) {
+std::vector<outstanding_offer>
+offer_book::take_agent(const agent_id& agent, const framework_id& framework,
+                       const std::string& role) {
   std::vector<offer_id> ids;
   if (auto found = by_agent_.find(agent); found != by_agent_.end())
     for (const auto& id : found->second)
-      if (const auto& offer = offers_.at(id); offer.framework == framework && offer.role == role)
+      if (const auto& offer = offers_.at(id);
+          offer.framework == framework && offer.role == role)
         ids.push_back(id);
   return take_all(ids);
 }

@@ -60,7 +60,9 @@ public:
   std::vector<outstanding_offer> take_agent(const agent_id& agent);
 
   /// Removes the agent's offers to one framework in one role.
-  std::vector<outstanding_offer> take_agent(const agent_id& agent, const framework_id& framework, const std::string& role);
+  std::vector<outstanding_offer> take_agent(const agent_id& agent,
+                                            const framework_id& framework,
+                                            const std::string& role);
 
   /// Removes the framework's offers, up to `most`.
   std::vector<outstanding_offer> take_framework(const framework_id& framework,

@@ -67,7 +67,8 @@ void offer_desk::resume(const framework_id& framework) {
 
 offer_desk::taken_offers
 offer_desk::take(const framework_id& framework,
-                 const google::protobuf::RepeatedPtrField<v1::OfferID>& ids, bool is_gang) {
+                 const google::protobuf::RepeatedPtrField<v1::OfferID>& ids,
+                 bool is_gang) {
   taken_offers taken;
   if (ids.empty())
     taken.bad = fail(errc::invalid_argument, "offer_ids is empty");
@@ -119,7 +120,9 @@ void offer_desk::decline(const framework_id& framework,
     give_back(offer, refuse);
 }
 
-accept_request offer_desk::request_for(const call_origin& from, const std::vector<outstanding_offer>& offers) {
+accept_request
+offer_desk::request_for(const call_origin& from,
+                        const std::vector<outstanding_offer>& offers) {
   const auto& settings = context_.settings;
   const auto& first = offers.front();
   const auto& framework = first.framework;
@@ -128,7 +131,8 @@ accept_request offer_desk::request_for(const call_origin& from, const std::vecto
   request.incarnation = context_.frameworks.incarnation_of(framework);
   request.agent = first.agent;
   request.role = first.role;
-  request.is_mesos = is_mesos_compatible(context_.state.find_framework(framework)->info);
+  request.is_mesos
+    = is_mesos_compatible(context_.state.find_framework(framework)->info);
   request.authority = settings.authority.get();
   request.principal = context_.principal_of(from.session);
   request.agent_runs_checks = context_.agents.runs_checks(first.agent);
@@ -309,7 +313,8 @@ void offer_desk::rescind_agent(const agent_id& agent) {
   }
 }
 
-void offer_desk::rescind(const agent_id& agent, const framework_id& framework, const std::string& role) {
+void offer_desk::rescind(const agent_id& agent, const framework_id& framework,
+                         const std::string& role) {
   for (auto& offer : context_.offers.take_agent(agent, framework, role)) {
     tell_rescinded(offer);
     give_back(offer, std::nullopt);

@@ -49,7 +49,8 @@ public:
   void rescind_agent(const agent_id& agent);
 
   /// The same, from one framework in one role.
-  void rescind(const agent_id& agent, const framework_id& framework, const std::string& role);
+  void rescind(const agent_id& agent, const framework_id& framework,
+               const std::string& role);
 
   /// The framework's scheduler is not there, or another one: its offers go
   /// back to the allocator.
@@ -69,7 +70,8 @@ public:
                       const cluster::TasksAccepted& entry, proposed_accept why);
 
   /// The same for a GangAccepted.
-  void gang_applied(const applied_entry& applied, const cluster::GangAccepted& entry, proposed_gang why);
+  void gang_applied(const applied_entry& applied,
+                    const cluster::GangAccepted& entry, proposed_gang why);
 
   launch_sender& launches() {
     return launches_;
@@ -84,23 +86,30 @@ private:
 
   /// Takes all offers of a call that are still valid.
   taken_offers take(const framework_id& framework,
-                    const google::protobuf::RepeatedPtrField<v1::OfferID>& ids, bool is_gang = false);
+                    const google::protobuf::RepeatedPtrField<v1::OfferID>& ids,
+                    bool is_gang = false);
 
   /// Sends the plans in one event, or none of them. They are of one framework.
   void send_together(std::span<planned_offer> plans);
 
   /// For how long the plan is put off, if it is.
-  std::optional<std::chrono::nanoseconds> deferral_of(const planned_offer& plan);
+  std::optional<std::chrono::nanoseconds>
+  deferral_of(const planned_offer& plan);
 
-  void send_offer(session_number session, planned_offer& plan, bool joins_previous);
+  void send_offer(session_number session, planned_offer& plan,
+                  bool joins_previous);
 
   /// For offers of one agent; without operations.
-  accept_request request_for(const call_origin& from, const std::vector<outstanding_offer>& offers);
+  accept_request request_for(const call_origin& from,
+                             const std::vector<outstanding_offer>& offers);
 
-  void accept_gang(const call_origin& from, v1::scheduler::Call::Accept& call, const std::vector<outstanding_offer>& offers);
+  void accept_gang(const call_origin& from, v1::scheduler::Call::Accept& call,
+                   const std::vector<outstanding_offer>& offers);
 
   /// A plan for each agent, with at most one part; or the first refusal.
-  result<std::map<agent_id, accept_plan>> plan_gang(const call_origin& from, v1::scheduler::Call::Accept& call, const std::vector<outstanding_offer>& offers);
+  result<std::map<agent_id, accept_plan>>
+  plan_gang(const call_origin& from, v1::scheduler::Call::Accept& call,
+            const std::vector<outstanding_offer>& offers);
 
   void tell_rescinded(const outstanding_offer& offer);
 

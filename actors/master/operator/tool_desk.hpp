@@ -29,7 +29,8 @@ public:
                     const share_report& shares);
 
   /// The allocator's answer to a dry run of a demand.
-  void previewed(session_number session, const session::ToolRequest& request, const demand_decisions& decisions);
+  void previewed(session_number session, const session::ToolRequest& request,
+                 const demand_decisions& decisions);
 
   void failed(session_number session, uint64_t request_id,
               const status& reason);

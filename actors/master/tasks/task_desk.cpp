@@ -306,7 +306,8 @@ bool task_desk::try_answer(const framework_record& framework,
   auto answer = as_reconciliation(std::move(*update));
   // Without these, a scheduler would count the end as the task's own failure.
   if (!is_mesos_compatible(framework.info)
-      && (reason == v1::TaskStatus::REASON_CONTAINER_PREEMPTED || reason == v1::TaskStatus::REASON_GANG_BROKEN))
+      && (reason == v1::TaskStatus::REASON_CONTAINER_PREEMPTED
+          || reason == v1::TaskStatus::REASON_GANG_BROKEN))
     answer.set_reason(reason);
   forward(framework.id, answer);
   return true;

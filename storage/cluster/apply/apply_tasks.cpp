@@ -14,14 +14,16 @@ namespace agora {
 namespace {
 
 /// The task may have changed since the leader chose it.
-status check_kill_terms(const task_record& task, const cluster::KillRequested& kill) {
+status check_kill_terms(const task_record& task,
+                        const cluster::KillRequested& kill) {
   if (kill.has_launch_id() && launch_id_of(kill.launch_id()) != task.launch)
     return fail(errc::conflict, "the kill is for another launch of the task");
   if (kill.cause().kind() != session::KillCause::PREEMPTION)
     return {};
   if (!task.preemptible)
     return fail(errc::conflict, "the task is not preemptible");
-  if (task.is_kill_due() || (task.is_draining() && kill.cause().has_drain_until_ns()))
+  if (task.is_kill_due()
+      || (task.is_draining() && kill.cause().has_drain_until_ns()))
     return fail(errc::conflict, "the task is ending already");
   return {};
 }

@@ -152,7 +152,8 @@ private:
   /// Breaks the gang of a task whose new state is a failure or a loss.
   void review_gang(const task_record& task);
   /// A gang keeps its first cause.
-  void break_gang(const task_record& task, session::KillCause::Kind kind, std::string_view message);
+  void break_gang(const task_record& task, session::KillCause::Kind kind,
+                  std::string_view message);
   void leave_gang(const task_record& task);
 
   // -- history ----------------------------------------------------------------

@@ -164,7 +164,9 @@ cluster::TaskRecord ended_to_stored(const task_record& task,
   return to;
 }
 
-cluster::BrokenGangRecord to_stored(const framework_id& framework, const std::string& gang, const session::KillCause& cause) {
+cluster::BrokenGangRecord to_stored(const framework_id& framework,
+                                    const std::string& gang,
+                                    const session::KillCause& cause) {
   cluster::BrokenGangRecord to;
   to.set_framework_id(framework.text());
   to.set_gang(gang);
@@ -178,8 +180,11 @@ status load_broken_gang(std::map<framework_id, framework_record>& frameworks,
   if (!from.ParseFromString(std::string{value}))
     return fail(errc::malformed_message, "it cannot be parsed");
   auto owner = frameworks.find(framework_id{from.framework_id()});
-  if (owner == frameworks.end() || key != state_keys::of_gang(owner->first, from.gang()))
-    return fail(errc::conflict, "its framework has no record, or its content is that of another key");
+  if (owner == frameworks.end()
+      || key != state_keys::of_gang(owner->first, from.gang()))
+    return fail(
+      errc::conflict,
+      "its framework has no record, or its content is that of another key");
   owner->second.gangs[from.gang()].broken = from.cause();
   return {};
 }

@@ -37,7 +37,9 @@ cluster::TaskStateRecord state_to_stored(const task_record& task);
 cluster::TaskRecord ended_to_stored(const task_record& task,
                                     uint64_t end_number, size_t bytes_limit);
 
-cluster::BrokenGangRecord to_stored(const framework_id& framework, const std::string& gang, const session::KillCause& cause);
+cluster::BrokenGangRecord to_stored(const framework_id& framework,
+                                    const std::string& gang,
+                                    const session::KillCause& cause);
 
 cluster::TaskGroupRecord to_stored(const framework_id& framework,
                                    const task_group& group);

@@ -122,12 +122,15 @@ private:
   /// A preemption may shut the executor down.
   status check_executor_peers(const cluster::AcceptedTask& task) const {
     const auto& executor = task.executor_id().value();
-    if (executor.empty() || (!task.has_preemptible() && agent_.preemptible_tasks == 0))
+    if (executor.empty()
+        || (!task.has_preemptible() && agent_.preemptible_tasks == 0))
       return {};
     for (const auto* peer : agent_.tasks)
-      if (peer->framework == &framework_ && !peer->terminal() && peer->executor.text() == executor
+      if (peer->framework == &framework_ && !peer->terminal()
+          && peer->executor.text() == executor
           && (peer->preemptible != nullptr) != task.has_preemptible())
-        return fail(errc::invalid_argument, "all tasks of an executor must be preemptible, or none");
+        return fail(errc::invalid_argument,
+                    "all tasks of an executor must be preemptible, or none");
     return {};
   }
 
