@@ -131,11 +131,12 @@ TEST_F(PreemptionTest, PreemptsWithinALimitThoughAgentsAreFree) {
 }
 
 TEST_F(PreemptionTest, PriorityCountsOnlyWithinARole) {
+  add_batch("own", "other", 1, 1, 50);
   fill(1);
-  add_batch("stranger", "other", 1, 1, 100);
+  add_batch("stranger", "other", 1, 2, 100);
   add_batch("equal", "batch", 1, 1);
   run(1h);
-  EXPECT_EQ(victim_names(), "");
+  EXPECT_EQ(victim_names(), "own.0");
 }
 
 // Grafana Labs' outage of 2019: pods without a priority evicted each other.
