@@ -37,15 +37,18 @@ class TenantTest(TwoTenantsTest):
 class PlainProcessTest(SecureTest):
     shape = {"agent_flags": ["--isolation", "none"]}
 
-    def test_any_app_is_measured_on_request(self):
+    def test_a_pod_is_measured_on_request(self):
         def usage():
             found = json.loads(
                 self.agora("app", "stats", "/busy", "--output=json"))["usage"]
             return found["cpus"] and found
 
         self.cluster.start_services()
-        self.agora("app", "deploy", "-", "--wait",
-                   stdin=json.dumps({**BUSY, "autoscale": {}}))
+        self.agora("app", "deploy", "-", "--wait", stdin=json.dumps({
+            "id": "/busy", "containers": [
+                {"name": name, "resources": {"cpus": 0.1, "mem": 32},
+                 "exec": {"command": {"shell": BUSY["cmd"]}}}
+                for name in "ab"]}))
         used = eventually(usage)
         self.assertLess(used["cpus"], 2)
         self.assertTrue(0 < used["mem"] < 32, used)

@@ -13,7 +13,7 @@ void send_usage(agent_ptr self, const session::ContainerList& measured) {
     = now_of(self).steady.time_since_epoch();
   std::map<std::string, session::AgentMessage> by_framework;
   for (const auto& one : measured.containers()) {
-    if (!one.has_pid())
+    if (!one.has_pid() || !one.has_task_id())
       continue;
     auto& task = *by_framework[one.framework_id()]
                     .mutable_usage()
@@ -64,7 +64,7 @@ void read_task_usage(agent_ptr self, const session::FrameworkUsage& request) {
     const auto* task = self->state.books().tasks.find(
       {id_of<framework_id>(request.framework_id()),
        id_of<task_id>(one.task_id())});
-    if (task != nullptr && task->executor.executor.empty())
+    if (task != nullptr)
       self->state.unmeasured.insert(task->key);
   }
   if (!self->state.is_measuring)
