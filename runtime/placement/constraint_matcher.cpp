@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/placement/constraint_matcher.hpp"
 
+#include "runtime/placement/demand_replicas.hpp"
 #include "runtime/resources/attributes.hpp"
 
 #include <algorithm>
@@ -40,8 +41,9 @@ namespace {
 std::vector<constraint> constraints_in(const v1::Demand& demand) {
   std::vector<constraint> all;
   for (const auto& one : demand.constraints())
-    all.push_back({one.field(), static_cast<constraint::kind>(one.kind() - 1),
-                   one.value()});
+    if (!lists_replicas(one))
+      all.push_back({one.field(), static_cast<constraint::kind>(one.kind() - 1),
+                     one.value()});
   return all;
 }
 
@@ -81,10 +83,15 @@ constraint_matcher::constraint_matcher(std::vector<constraint> constraints,
 
 constraint_matcher::constraint_matcher(const v1::Demand& demand)
   : constraint_matcher(constraints_in(demand), demand.home_region()) {
-  for (int i = 0; i < demand.constraints_size(); ++i)
-    for (const auto& peers : demand.constraints(i).peers())
+  auto next = rules_.begin();
+  for (const auto& one : demand.constraints()) {
+    if (lists_replicas(one))
+      continue;
+    for (const auto& peers : one.peers())
       if (peers.second > 0)
-        rules_[i].counts[peers.first] = peers.second;
+        next->counts[peers.first] = peers.second;
+    ++next;
+  }
 }
 
 void constraint_matcher::describe(v1::Demand& demand) const {

@@ -218,5 +218,39 @@ BENCHMARK(preempt)
   ->Iterations(50)
   ->Unit(benchmark::kMillisecond);
 
+// Demands wait for whole agents, a thousand of each framework. Every 10 ms a
+// small task ends and another starts.
+void waiting_demands(benchmark::State& state) {
+  constexpr int64_t agents = 10'000;
+  const auto task = resources::of_milli(1'000);
+  const framework_id other{"other"};
+  allocation_planner planner;
+  for (int64_t i = 0; i < agents; ++i) {
+    planner.apply(agent(i), start);
+    planner.apply(used_added{other, "*", agent(i).agent, task}, start);
+  }
+  for (int64_t i = 0; i < state.range(0); ++i) {
+    auto owner = framework(i / 1'000);
+    owner.suppressed_roles = owner.roles;
+    if (i % 1'000 == 0)
+      planner.apply(owner, start);
+    demand_spec spec{std::to_string(i), owner.roles[0], whole_agent(), 2};
+    spec.all_or_none = state.range(1) != 0;
+    planner.apply(to_allocation_change(demand_set{owner.framework, spec}), start);
+  }
+  auto now = start;
+  for (auto _ : state) {
+    planner.apply(used_released{other, "*", agent(0).agent, task}, now);
+    planner.apply(used_added{other, "*", agent(0).agent, task}, now);
+    planner.plan(now += 10ms);
+    planner.take_decisions();
+  }
+}
+BENCHMARK(waiting_demands)
+  ->ArgNames({"demands", "gangs"})
+  ->ArgsProduct({{1'000, 5'000}, {0, 1}})
+  ->Iterations(1'500)
+  ->Unit(benchmark::kMillisecond);
+
 } // namespace
 } // namespace agora

@@ -124,15 +124,29 @@ std::vector<preemptible_task*> choose_victims(const demand_state& state,
   return victims;
 }
 
+uint64_t spread_tally::count_at(const spread_limit& limit,
+                                const allocator_agent& agent) const {
+  auto value = spread_value(limit, agent);
+  auto running = limit.running.find(value);
+  auto added = added_.find({&limit, value});
+  return (running == limit.running.end() ? 0 : running->second)
+         + (added == added_.end() ? 0 : added->second);
+}
+
 bool spread_tally::admits(const allocator_agent& agent) const {
   return std::ranges::all_of(limits_, [&](const spread_limit& limit) {
-    auto value = spread_value(limit, agent);
-    auto running = limit.running.find(value);
-    auto added = added_.find({&limit, value});
-    return (running == limit.running.end() ? 0 : running->second)
-             + (added == added_.end() ? 0 : added->second)
-           < limit.tasks_per_value;
+    return count_at(limit, agent) < limit.tasks_per_value;
   });
+}
+
+std::array<uint64_t, 2>
+spread_tally::in_groups(const allocator_agent& agent) const {
+  std::array<uint64_t, 2> counts{};
+  size_t rank = 0;
+  for (const auto& limit : limits_)
+    if (limit.balances)
+      counts.at(std::exchange(rank, 1)) += count_at(limit, agent);
+  return counts;
 }
 
 void spread_tally::add(const allocator_agent& agent, uint32_t tasks) {
@@ -148,7 +162,7 @@ bool may_use_reservations(const demand_state& state, const demand& what) {
   return false;
 }
 
-obstacle obstacle_when_idle(context& at, const demand& what) {
+obstacle obstacle_when_idle(context& at, const demand& what, size_t& visits) {
   if (at.cluster.agents.empty())
     return obstacle::room;
   spread_tally spread{what};
@@ -156,6 +170,7 @@ obstacle obstacle_when_idle(context& at, const demand& what) {
   for (const auto& [number, agent] : at.cluster.agents) {
     if (left == 0)
       break;
+    ++visits;
     auto pool = unconverted(agent.account.total());
     auto claim = claim_from(what, pool);
     if (!claim || !is_allowed(what, agent))

@@ -4,6 +4,8 @@
 
 #include "actors/allocator/demands/demand_context.hpp"
 
+#include <array>
+
 // Whether one task of a demand fits on one agent, and at whose cost.
 
 namespace agora::demands {
@@ -39,7 +41,14 @@ public:
   bool admits(const allocator_agent& agent) const;
   void add(const allocator_agent& agent, uint32_t tasks = 1);
 
+  /// The tasks in the agent's group of the first limit that balances, and in
+  /// those of the others.
+  std::array<uint64_t, 2> in_groups(const allocator_agent& agent) const;
+
 private:
+  uint64_t count_at(const spread_limit& limit,
+                    const allocator_agent& agent) const;
+
   const std::vector<spread_limit>& limits_;
   std::map<std::pair<const spread_limit*, std::string>, uint64_t> added_;
 };
@@ -48,6 +57,7 @@ private:
 bool may_use_reservations(const demand_state& state, const demand& what);
 
 /// What would bar the demand in an idle cluster; obstacle::room if nothing.
-obstacle obstacle_when_idle(context& at, const demand& what);
+/// Adds the agents that it has looked at to `visits`.
+obstacle obstacle_when_idle(context& at, const demand& what, size_t& visits);
 
 } // namespace agora::demands

@@ -39,8 +39,29 @@ agent_ranking::agent_ranking(const demand_state& state, const demand& what,
 
 void agent_ranking::note_placed(const agent_room& room, uint32_t tasks) {
   spread_.add(*room.agent, tasks);
-  if (!what_.spec.packed)
-    placed_[room.number] += tasks;
+  note_replicas(*room.agent, tasks);
+}
+
+void agent_ranking::note_replicas(const allocator_agent& agent,
+                                  uint32_t tasks) {
+  if (what_.spec.packed)
+    return;
+  placed_[agent.number] += tasks;
+  if (agent.traits && agent.traits->zone)
+    by_zone_[*agent.traits->zone] += tasks;
+}
+
+agent_ranking::crowding
+agent_ranking::crowding_at(const agent_room& room) const {
+  auto count_in = [](const auto& counts, const auto& key) {
+    auto found = counts.find(key);
+    return found == counts.end() ? 0 : found->second;
+  };
+  auto [first, others] = spread_.in_groups(*room.agent);
+  const auto& traits = room.agent->traits;
+  auto has_zone = !by_zone_.empty() && traits && traits->zone;
+  return {first, others, count_in(placed_, room.number),
+          has_zone ? count_in(by_zone_, *traits->zone) : 0};
 }
 
 resources agent_ranking::kept_of(const agent_room& room) const {
@@ -57,11 +78,8 @@ agent_ranking::placement_of(const agent_room& room,
                             const quantities& needed) const {
   const auto& total = room.sums.total;
   auto left = room.sums.soon.minus_saturated(needed);
-  if (!what_.spec.packed) {
-    auto placed = placed_.find(room.number);
-    return {placed == placed_.end() ? 0 : placed->second,
-            -vital_share(left, total)};
-  }
+  if (!what_.spec.packed)
+    return {0, -vital_share(left, total)};
   if (total.milli("gpus") == 0)
     return {INT64_MIN, vital_share(left, total)};
   auto before = left;
@@ -89,7 +107,7 @@ agent_ranking::estimate(const agent_room& room) const {
     if (!most.contains(needed))
       return std::nullopt;
   }
-  cost price{.agent = room.number};
+  cost price{.peers = crowding_at(room), .agent = room.number};
   auto lacking = needed.minus_saturated(sums.soon);
   if (lacking.empty()) {
     price.needs = sums.free.contains(needed) ? reach::free : reach::soon;
@@ -105,9 +123,6 @@ agent_ranking::estimate(const agent_room& room) const {
     auto fewest = (amount - 1) / sums.largest_victim.milli(name) + 1;
     price.victims = std::max(price.victims, static_cast<size_t>(fewest));
   });
-  // A service's instances should not all land where the youngest tasks run.
-  if (auto placed = placed_.find(room.number); placed != placed_.end())
-    price.placement.first = placed->second;
   return price;
 }
 
@@ -168,7 +183,7 @@ bool agent_ranking::add(agent_room& room) {
   return price.has_value();
 }
 
-std::optional<agent_ranking::option> agent_ranking::take_best() {
+std::optional<agent_ranking::option> agent_ranking::take_best(size_t& visits) {
   std::optional<option> best;
   std::vector<entry> others;
   while (!queue_.empty()) {
@@ -180,6 +195,13 @@ std::optional<agent_ranking::option> agent_ranking::take_best() {
       break;
     queue_.pop();
     with_free_room_ -= bound.needs == reach::free ? 1 : 0;
+    // A task on another agent has joined its group or zone.
+    if (auto peers = crowding_at(*room); peers != bound.peers) {
+      bound.peers = peers;
+      push(bound, room);
+      ++visits;
+      continue;
+    }
     auto found = evaluate(*room);
     if (found && (!best || found->price < best->price))
       std::swap(found, best);

@@ -13,9 +13,14 @@ namespace agora::demands {
 /// for one plan, during which others may take room.
 class agent_ranking {
 public:
+  /// The demand's tasks in an agent's groups, on it, and in its zone. The kit
+  /// chooses among ordinary offers in the same order.
+  using crowding = std::array<uint64_t, 4>;
+
   /// A lower one is better.
   struct cost {
     reach needs = reach::free;
+    crowding peers = {};
     int32_t highest_priority = 0;
     size_t victims = 0;
     /// For packing or spreading.
@@ -49,15 +54,19 @@ public:
     return with_free_room_;
   }
 
-  /// Removes the best candidate.
-  std::optional<option> take_best();
+  /// Removes the best candidate. Adds those that it ranks anew to `visits`.
+  std::optional<option> take_best(size_t& visits);
 
   /// Counts tasks of the demand, for spreading.
   void note_placed(const agent_room& room, uint32_t tasks);
 
+  /// Likewise, for tasks that the spread limits count already.
+  void note_replicas(const allocator_agent& agent, uint32_t tasks);
+
 private:
   using entry = std::pair<cost, agent_room*>;
 
+  crowding crowding_at(const agent_room& room) const;
   resources kept_of(const agent_room& room) const;
   std::pair<int64_t, int64_t> placement_of(const agent_room& room,
                                            const quantities& needed) const;
@@ -71,7 +80,8 @@ private:
   reach farthest_;
   std::vector<const earmark*> barriers_;
   spread_tally spread_;
-  std::map<agent_number, uint32_t> placed_;
+  std::map<agent_number, uint64_t> placed_;
+  std::map<std::string, uint64_t> by_zone_;
   std::priority_queue<entry, std::vector<entry>, std::greater<>> queue_;
   size_t with_free_room_ = 0;
 };

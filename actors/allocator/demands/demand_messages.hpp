@@ -9,6 +9,7 @@
 #include <compare>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <variant>
@@ -25,6 +26,8 @@ struct spread_limit {
   uint32_t tasks_per_value = 1;
   /// The tasks that run already, by value.
   std::map<std::string, uint32_t> running = {};
+  /// Prefers the value with the fewest tasks, as GROUP_BY does.
+  bool balances = false;
 };
 
 /// What a framework waits for. The master has validated it.
@@ -51,6 +54,8 @@ struct demand_spec {
                      const agent_traits*)>
     allows = {};
   std::vector<spread_limit> spread_limits = {};
+  /// Set for a service: its instances that run already, by agent.
+  std::optional<std::map<agent_id, uint32_t>> replicas = {};
 };
 
 struct demand_key {

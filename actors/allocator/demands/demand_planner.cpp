@@ -24,10 +24,15 @@ public:
 
   void run() {
     for (auto& [key, one] : at_.state.demands) {
-      if (!is_due(one))
+      if (is_due(one)) {
+        if (room_search{at_, one}.is_promising())
+          queues_[one.client].waiting.push_back(&one);
+      } else if (one.exhausted
+                 && (one.never_fits() || one.wanted() == 0
+                     || room_search{at_, one}.is_promising())) {
+        // Its next search will not know which agents have changed now.
         one.exhausted = false;
-      else if (room_search{at_, one}.is_promising())
-        queues_[one.client].waiting.push_back(&one);
+      }
     }
     for (auto& [client, queue] : queues_)
       std::ranges::sort(queue.waiting, [&](auto* lhs, auto* rhs) {
@@ -55,9 +60,9 @@ private:
     std::optional<room_search> search;
   };
 
-  /// One client's flood of demands must not delay the plan for all.
+  /// One framework's flood of demands must not delay the plan for all.
   bool has_budget(const demand& what) {
-    return visits_[what.client] < hold_limits::visits_per_client
+    return visits_[what.key.framework] < hold_limits::visits_per_framework
            || !at_.is_before(at_.now + allocation_limits::tick_spacing);
   }
 
@@ -69,36 +74,46 @@ private:
       if (!has_budget(what))
         return false;
       what.layout = at_.state.layout;
-      what.blocked_by = obstacle_when_idle(at_, what);
-      if (what.never_fits()) {
+      size_t visits = 0;
+      what.blocked_by = obstacle_when_idle(at_, what, visits);
+      charge(what, visits, !what.never_fits());
+      if (what.never_fits())
         end_earmark(at_, what);
-        charge(what, at_.state.rooms.size(), false);
-      }
     }
     return !what.never_fits()
            && !at_.cluster.frameworks.at(what.key.framework).paused;
   }
 
   void charge(demand& what, size_t visits, bool found) {
-    visits_[what.client] += visits;
+    visits_[what.key.framework] += visits;
     // Pauses end together, or two demands would keep waking each other.
     constexpr auto spacing = hold_limits::search_spacing;
     if (!found && visits > hold_limits::agents_compared
         && (!what.exhausted || what.spec.all_or_none))
-      what.no_search_until
-        = at_.now + spacing - at_.now.time_since_epoch() % spacing;
+      what.no_search_until = at_.now + spacing * pause_factor(what, visits)
+                             - at_.now.time_since_epoch() % spacing;
+  }
+
+  /// Many costly demands pause longer, or the first ones would use up each
+  /// plan's budget and keep the allocator busy.
+  int64_t pause_factor(const demand& what, size_t visits) {
+    if (demand_counts_.empty())
+      for (const auto& [key, one] : at_.state.demands)
+        ++demand_counts_[key.framework];
+    return static_cast<int64_t>(1
+                                + demand_counts_[what.key.framework] * visits
+                                    / hold_limits::visits_per_framework);
   }
 
   /// Makes one step for the first demand, and returns whether it wants more.
   bool serve(client_queue& queue) {
     auto& what = *queue.waiting.back();
-    if (!queue.search) {
-      if (!has_budget(what)) {
-        what.exhausted = false;
-        return false;
-      }
-      queue.search.emplace(at_, what);
+    if (!has_budget(what)) {
+      what.exhausted = false;
+      return false;
     }
+    if (!queue.search)
+      queue.search.emplace(at_, what);
     std::vector<preemptible_task*> victims;
     auto reason = queue.search->reason();
     auto found = queue.search->step(victims);
@@ -113,7 +128,8 @@ private:
 
   context& at_;
   std::map<client_number, client_queue> queues_;
-  std::map<client_number, size_t> visits_;
+  std::map<framework_id, size_t> visits_;
+  std::map<framework_id, size_t> demand_counts_;
 };
 
 /// A framework that also gets the rest of an agent sees it as one offer.
@@ -205,7 +221,8 @@ demand_decisions preview(context at, const framework_id& framework,
   what.wants = known != nullptr && known->preferences
                  ? &known->preferences->of(spec.role)
                  : &any;
-  what.blocked_by = obstacle_when_idle(at, what);
+  size_t visits = 0;
+  what.blocked_by = obstacle_when_idle(at, what, visits);
   auto earlier = std::exchange(at.state.decisions, {});
   auto next_plan = at.state.next_plan;
   std::vector<preemptible_task*> all;

@@ -140,6 +140,8 @@ struct demand {
   bool has_earmark = false;
   uint32_t earmark_timeouts = 0;
   time_point no_earmark_until;
+  /// It may never be served, so its earmarks use the role's second account.
+  bool is_overdue = false;
 
   /// What its last status was made of.
   std::optional<std::tuple<demand_phase, obstacle, uint32_t, uint32_t, bool>>
@@ -240,7 +242,7 @@ struct demand_state {
   std::list<earmark> earmarks;
   /// Kept until the next plan, because searches point to them.
   std::list<earmark> ended_earmarks;
-  /// By top-level role: until when its idle room is paid for, and until when
+  /// By account: until when its idle room is paid for, and until when
   /// it gets no earmark.
   std::map<std::string, time_point> earmark_debts;
   deadline_queue<std::string> earmark_pauses;

@@ -13,11 +13,32 @@ std::string top_role_of(const demand& what) {
   return what.spec.role.substr(0, what.spec.role.find('/'));
 }
 
-/// A service must heal while a gang waits. The limit keeps a stream of such
-/// tasks from starving the gang.
+/// An account has one earmark at a time, and a budget of idle room.
+std::string account_of(const demand& what) {
+  return top_role_of(what) + (what.is_overdue ? "/overdue" : "");
+}
+
+/// Nobody knows whether a demand whose earmark timed out will ever be served.
+/// It leaves the role's first account to the others, unless it would then wait
+/// behind a demand of another size, or for that one's debt.
+bool becomes_overdue(const demand_state& state, const demand& what) {
+  auto role = top_role_of(what);
+  auto is_vacant = !state.earmark_pauses.contains(role + "/overdue");
+  for (const auto& [key, one] : state.demands) {
+    if (!one.is_overdue || top_role_of(one) != role)
+      continue;
+    if (one.step_size == what.step_size)
+      return true;
+    is_vacant = false;
+  }
+  return is_vacant || what.earmark_timeouts >= hold_limits::overdue_timeouts;
+}
+
+/// A service must heal while a gang waits. The limit keeps a stream of other
+/// spread tasks from starving the gang.
 bool passes_as_service(const demand& what, const earmark& mark) {
   return !what.spec.packed && !what.spec.all_or_none && !what.spec.preemptible
-         && mark.passes < hold_limits::earmark_passes;
+         && (what.spec.replicas || mark.passes < hold_limits::earmark_passes);
 }
 
 bool may_pass(context& at, const demand& what, const earmark& mark) {
@@ -34,19 +55,19 @@ bool may_pass(context& at, const demand& what, const earmark& mark) {
              && at.state.quota.is_guaranteed(own.role, what.step_size));
 }
 
-/// Charges the role for the room that has been idle since the last call.
+/// Charges the account for the room that has been idle since the last call.
 void charge_idle_room(context& at, earmark& mark) {
   auto since = std::exchange(mark.idle_since, at.now);
-  auto& paid_until = at.state.earmark_debts[top_role_of(*mark.owner)];
+  auto& paid_until = at.state.earmark_debts[account_of(*mark.owner)];
   paid_until
     = std::max(paid_until, since)
       + std::chrono::duration_cast<time_point::duration>(
         (at.now - since) * mark.idle_share * hold_limits::earmark_idle_divisor);
 }
 
-/// When the role is within its budget again.
-time_point solvent_at(context& at, const std::string& role) {
-  return at.state.earmark_debts[role]
+/// When the account is within its budget again.
+time_point solvent_at(context& at, const std::string& account) {
+  return at.state.earmark_debts[account]
          - hold_limits::earmark_idle_burst * hold_limits::earmark_idle_divisor;
 }
 
@@ -135,7 +156,7 @@ std::vector<const earmark*> barriers_of(context& at, const demand& what) {
 
 void note_served(context& at, demand& what) {
   for (auto& mark : at.state.earmarks)
-    if (passes_as_service(what, mark)
+    if (!what.spec.replicas && passes_as_service(what, mark)
         && mark.claims.contains(what.holds.back().room->number))
       ++mark.passes;
   end_earmark(at, what);
@@ -147,9 +168,9 @@ void end_earmark(context& at, const demand& what) {
     return;
   set_claims(at, *mark, {});
   mark->owner->has_earmark = false;
-  auto role = top_role_of(what);
-  if (auto until = solvent_at(at, role); until > at.now)
-    at.state.earmark_pauses.set(role, until);
+  auto account = account_of(what);
+  if (auto until = solvent_at(at, account); until > at.now)
+    at.state.earmark_pauses.set(account, until);
   at.is_before(at.now + hold_limits::search_spacing);
   at.state.ended_earmarks.splice(at.state.ended_earmarks.end(),
                                  at.state.earmarks, mark);
@@ -171,14 +192,16 @@ void update_earmarks(context& at) {
         place_earmark(at, mark);
       continue;
     }
-    // The role's pause lets all others run. The demand's longer one gives the
-    // role's next demand a turn.
+    // The account's pause lets all others run. The demand's longer one gives
+    // the account's next demand a turn.
     end_earmark(at, owner);
-    auto role = top_role_of(owner);
-    auto until = std::max(at.now + earmark_length(owner), solvent_at(at, role));
-    state.earmark_pauses.set(role, until);
+    auto account = account_of(owner);
+    auto until
+      = std::max(at.now + earmark_length(owner), solvent_at(at, account));
+    state.earmark_pauses.set(account, until);
     owner.no_earmark_until = until + hold_limits::starving_after;
     ++owner.earmark_timeouts;
+    owner.is_overdue = becomes_overdue(state, owner);
   }
 }
 
@@ -190,15 +213,15 @@ void grant_earmarks(context& at) {
       waiting.push_back(&one);
   std::map<std::string, demand*> first;
   for (const auto& mark : state.earmarks)
-    first[top_role_of(*mark.owner)] = nullptr;
+    first[account_of(*mark.owner)] = nullptr;
   std::map<bool, client_number> neediest;
   for (auto* one : waiting) {
-    auto role = top_role_of(*one);
-    auto best = first.find(role);
+    auto account = account_of(*one);
+    auto best = first.find(account);
     if ((best != first.end()
          && (best->second == nullptr
              || !at.precedes(*one, *best->second, false)))
-        || state.earmark_pauses.contains(role) || one->layout != state.layout
+        || state.earmark_pauses.contains(account) || one->layout != state.layout
         || at.is_before(
           std::max(one->no_earmark_until,
                    one->waits_since + hold_limits::starving_after)))
@@ -210,9 +233,9 @@ void grant_earmarks(context& at) {
         || !at.cluster.sorter.precedes(rival->second, one->client)
         || !at.is_before(one->waits_since
                          + hold_limits::starving_above_share_after))
-      first[role] = one;
+      first[account] = one;
   }
-  for (const auto& [role, one] : first) {
+  for (const auto& [account, one] : first) {
     if (one == nullptr || state.earmarks.size() == hold_limits::earmarks)
       continue;
     state.earmarks.push_back({one, at.now + earmark_length(*one)});

@@ -49,15 +49,18 @@ inline constexpr std::chrono::minutes starving_above_share_after{5};
 inline constexpr std::chrono::minutes earmark_shortest{1};
 inline constexpr std::chrono::hours earmark_longest{48};
 
-/// A role's earmarks may keep one part in so many of the cluster idle, and the
-/// whole cluster for so long ahead of that.
+/// An account's earmarks may keep one part in so many of the cluster idle, and
+/// the whole cluster for so long ahead of that.
 inline constexpr int earmark_idle_divisor = 50;
 inline constexpr std::chrono::minutes earmark_idle_burst{30};
 
-/// Earmarks at a time; one for each top-level role.
-inline constexpr size_t earmarks = 8;
+/// Earmarks at a time; one for each account. A top-level role has two.
+inline constexpr size_t earmarks = 16;
 
-/// Spread tasks that may pass one earmark.
+/// After so many timeouts a demand is overdue, even if another one is too.
+inline constexpr uint32_t overdue_timeouts = 10;
+
+/// Spread tasks that may pass one earmark, besides those of services.
 inline constexpr uint32_t earmark_passes = 64;
 
 /// A lent guarantee is taken back when it has been missed for this time, which
@@ -73,8 +76,8 @@ inline constexpr std::chrono::milliseconds search_spacing{100};
 inline constexpr size_t agents_compared = 1'024;
 inline constexpr size_t victim_sets_compared = 32;
 
-/// Agents that the demands of one client may visit in one plan.
-inline constexpr size_t visits_per_client = 100'000;
+/// Agents that the demands of one framework may visit in one plan.
+inline constexpr size_t visits_per_framework = 100'000;
 
 /// `first`, doubled `times` times, up to `longest`.
 inline std::chrono::seconds doubled(std::chrono::seconds first, uint32_t times,

@@ -120,6 +120,7 @@ planned_offer make_offer(context& at, const std::vector<hold_position>& holds) {
   what.offered_tasks += tasks;
   what.waits_since = at.now;
   what.earmark_timeouts = 0;
+  what.is_overdue = false;
   // The framework chooses its ports, to avoid those that were just in use.
   if (what.spec.any_ports > 0) {
     auto rest = usable_by(what, agent.account.free())

@@ -124,12 +124,17 @@ bool room_search::is_promising() {
 
 void room_search::start() {
   auto& rooms = at_.state.rooms;
+  if (const auto& replicas = what_.spec.replicas)
+    for (const auto& [id, tasks] : *replicas)
+      if (const auto* agent = at_.cluster.find(id))
+        ranking_.note_replicas(*agent, tasks);
   for (const auto& one : what_.holds)
     ranking_.note_placed(*one.room, 1);
   for (const auto& one : what_.offers)
     ranking_.note_placed(*one.room, one.tasks);
   if (std::exchange(what_.exhausted, false) && !what_.spec.all_or_none) {
     unseen_ = rooms.end();
+    visits_ += at_.state.changed.size();
     for (auto number : at_.state.changed)
       ranking_.add(rooms.at(number));
     return;
@@ -147,14 +152,14 @@ void room_search::scan(size_t enough) {
 }
 
 std::optional<agent_ranking::option> room_search::next_option() {
-  auto best = ranking_.take_best();
+  auto best = ranking_.take_best(visits_);
   if (*unseen_ == at_.state.rooms.end()
       || (best && best->price.needs == reach::free))
     return best;
   if (best)
     ranking_.add(*best->room);
   scan(SIZE_MAX);
-  return ranking_.take_best();
+  return ranking_.take_best(visits_);
 }
 
 bool room_search::hold_one(std::vector<preemptible_task*>& victims) {

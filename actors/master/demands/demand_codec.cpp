@@ -4,6 +4,7 @@
 
 #include "actors/master/agents/agent_features.hpp"
 #include "runtime/placement/constraint_matcher.hpp"
+#include "runtime/placement/demand_replicas.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "runtime/validation/agent_needs.hpp"
@@ -70,7 +71,7 @@ status check_demand_form(const v1::Demand& demand) {
   return check_role_path(demand.role());
 }
 
-/// How many tasks a value of the field may have; 0 for any number.
+/// How many tasks a value of the field may have; 0 if they are not counted.
 uint32_t tasks_per_value(const demand_constraint& one,
                          const v1::Demand& demand) {
   auto number = number_in(one);
@@ -78,8 +79,10 @@ uint32_t tasks_per_value(const demand_constraint& one,
     return 1;
   if (one.kind() == demand_constraint::MAX_PER)
     return number;
-  if (one.kind() != demand_constraint::GROUP_BY || number == 0)
+  if (one.kind() != demand_constraint::GROUP_BY)
     return 0;
+  if (number == 0)
+    return UINT32_MAX;
   // The smallest groups grow first, one task at a time.
   uint32_t least
     = one.peers().size() < number ? 0 : UINT32_MAX - gang_size_limit;
@@ -92,6 +95,12 @@ uint32_t tasks_per_value(const demand_constraint& one,
 void limit_spread(const demand_constraint& one, const v1::Demand& demand,
                   demand_spec& spec) {
   using selector = v1::scheduler::AttributeConstraint::Selector;
+  if (lists_replicas(one)) {
+    auto& replicas = spec.replicas.emplace();
+    for (const auto& peers : one.peers())
+      replicas[agent_id{peers.first}] = peers.second;
+    return;
+  }
   // The first task decides where the others may go.
   if (one.kind() == demand_constraint::CLUSTER && one.value().empty()
       && one.peers().empty() && !demand.all_or_none())
@@ -109,6 +118,7 @@ void limit_spread(const demand_constraint& one, const v1::Demand& demand,
     limit.selector.set_attribute_name(one.field());
   for (const auto& peers : one.peers())
     limit.running[peers.first] = peers.second;
+  limit.balances = one.kind() == demand_constraint::GROUP_BY;
   spec.spread_limits.push_back(std::move(limit));
 }
 

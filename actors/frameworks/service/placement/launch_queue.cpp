@@ -2,7 +2,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/placement/launch_queue.hpp"
 
-#include "actors/frameworks/kit/placement/demand_codec.hpp"
 #include "actors/frameworks/kit/placement/offer_answers.hpp"
 #include "actors/frameworks/service/model/capacity.hpp"
 #include "actors/frameworks/service/model/instance_id.hpp"
@@ -153,7 +152,7 @@ v1::Demand launch_queue::describe(const std::string& key) {
     request.count = std::min(request.count, who.room);
   else if (who.spec.app().numbered())
     request.count = std::min(request.count, who.numbers.size());
-  return kit::demand_of(request, who.service.id);
+  return demand_with_replicas(request, who.service, who.service.id);
 }
 
 std::string launch_queue::explain(const demand_key& key) const {

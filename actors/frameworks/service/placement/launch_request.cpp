@@ -5,6 +5,7 @@
 #include "actors/frameworks/kit/placement/demand_codec.hpp"
 #include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/placement/spec_needs.hpp"
+#include "runtime/placement/demand_replicas.hpp"
 
 namespace agora::service {
 
@@ -41,11 +42,31 @@ kit::placement_request request_for(const Spec& spec,
   return request;
 }
 
+v1::Demand demand_with_replicas(const kit::placement_request& request,
+                                const service_entry& service,
+                                const std::string& label) {
+  constexpr size_t agents_limit = 1'000;
+  auto demand = kit::demand_of(request, label);
+  auto& replicas = *demand.add_constraints();
+  replicas.set_field(replicas_field);
+  replicas.set_kind(v1::Demand::Constraint::GROUP_BY);
+  v1::Offer place;
+  for (const auto& [id, one] : service.instances) {
+    if (request.only_agents || replicas.peers().size() == agents_limit)
+      break;
+    const auto& agent = one.record.agent_id();
+    place.mutable_agent_id()->set_value(agent);
+    if (auto count = request.constraints.crowding_at(place).on_agent; count > 0)
+      (*replicas.mutable_peers())[agent] = static_cast<uint32_t>(count);
+  }
+  return demand;
+}
+
 v1::Demand demand_for(const Spec& spec, const service_context& context,
                       const service_entry& service, size_t count) {
   auto request = request_for(spec, context, service);
   request.count = count;
-  return kit::demand_of(request, spec.app().id());
+  return demand_with_replicas(request, service, spec.app().id());
 }
 
 } // namespace agora::service

@@ -18,4 +18,9 @@ kit::placement_request request_for(const Spec& spec,
 v1::Demand demand_for(const Spec& spec, const service_context& context,
                       const service_entry& service, size_t count);
 
+/// Also says where the instances run, so that the master spreads the new ones.
+v1::Demand demand_with_replicas(const kit::placement_request& request,
+                                const service_entry& service,
+                                const std::string& label);
+
 } // namespace agora::service

@@ -55,6 +55,34 @@ TEST_F(DemandTest, PacksBatchesAndSpreadsServices) {
   EXPECT_EQ(places("web"), (agent_names{"a0", "a1", "a2"}));
 }
 
+TEST_F(DemandTest, SpreadsAServiceBeforeItComparesVictims) {
+  add_agents(3, cpus(4));
+  add_batch("low", "*", 1, 4, -1);
+  run();
+  add_batch("batch", "*", 1, 8);
+  run();
+  add("web", "*", 1, 2).spec.replicas.emplace()[agent_id{"a2"}] = 1;
+  run(1s);
+  EXPECT_EQ(places("web"), (agent_names{"a0", "a1"}));
+}
+
+TEST_F(DemandTest, SpreadsOverZonesOfManyAgents) {
+  for (int i = 0; i < 200; ++i) {
+    auto traits = std::make_shared<agent_traits>();
+    traits->zone = i < 100 ? "x" : "y";
+    agent_offerable agent{
+      agent_id{*traits->zone + std::to_string(i)}, "", cpus(4), {}};
+    agent.traits = traits;
+    tell(agent);
+  }
+  add("web", "*", 1, 6).spec.replicas.emplace()[agent_id{"x0"}] = 2;
+  run();
+  std::string zones;
+  for (const auto& agent : places("web"))
+    zones += agent.front();
+  EXPECT_EQ(zones, "xxyyyy");
+}
+
 TEST_F(DemandTest, PackingSparesAgentsWithGpus) {
   add_agents(1, *parse_resources("cpus:2;gpus:2"));
   add_agents(1, cpus(8));
@@ -214,6 +242,52 @@ TEST_F(DemandTest, AGangThatNeverCompletesKeepsLittleIdle) {
   }
   EXPECT_GT(holding, 0);
   EXPECT_LT(holding, 60);
+}
+
+TEST_F(DemandTest, AGangThatNeverCompletesLeavesEarmarksToOthers) {
+  add_agents(4, cpus(1));
+  add("db", "*", 1, 1);
+  run();
+  add_gang("stuck", "*", 1, 4);
+  run(100h);
+  add_stream("small", "*", 5min);
+  run(1h);
+  add_gang("gang", "*", 1, 3);
+  run(1h);
+  EXPECT_EQ(running("gang"), 3U);
+}
+
+TEST_F(DemandTest, AServiceHealsAfterOthersHaveUsedUpThePasses) {
+  add_agents(4, cpus(1));
+  add("db", "*", 1, 1);
+  run();
+  add_gang("gang", "*", 1, 4);
+  run(15s);
+  add_stream("spread", "*", 100ms).spec.packed = false;
+  run(15s);
+  EXPECT_EQ(running("spread"), 0U);
+  add("web", "*", 1, 2).spec.replicas.emplace();
+  run();
+  EXPECT_EQ(running("web"), 2U);
+}
+
+TEST_F(DemandTest, AFloodOfGangsThatFindNoRoomComesToRest) {
+  add_agents(1'500, cpus(2));
+  for (const auto& [id, total] : agents)
+    tell(used_added{framework_id{"db"}, "*", id, cpus(1)});
+  auto spec = add_gang("flood", "*", 2, 2).spec;
+  run();
+  for (int i = 0; i < 999; ++i) {
+    spec.name = std::to_string(i);
+    tell(to_allocation_change(demand_set{framework_id{"flood"}, spec}));
+  }
+  add("web", "*", 1, 1);
+  run();
+  EXPECT_EQ(running("web"), 1U);
+  run(5s);
+  wakeups = 0;
+  run(4s);
+  EXPECT_EQ(wakeups, 1U);
 }
 
 TEST_F(DemandTest, AnEarmarkAtALimitDoesNotGiveAwayTheGuarantee) {

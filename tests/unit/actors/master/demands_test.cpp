@@ -86,6 +86,23 @@ TEST_F(DemandTest, ConstraintsCountPeersAndItsOwnTasksByNumericAttributes) {
   EXPECT_EQ(by_rack, (std::map<double, uint32_t>{{1, 1}, {2, 1}}));
 }
 
+TEST_F(DemandTest, GroupsAndReplicasOutweighAnEmptierAgent) {
+  auto large = attach("large", "cpus:64;mem:64");
+  auto small = attach("small", "cpus:4;mem:64");
+  auto first = join();
+  demand(first, "cpus:1");
+  auto emptiest = offer_of(first);
+  ASSERT_EQ(emptiest.agent_id().value(), large.id);
+  for (const auto& peer_at :
+       {"field: '@agent' peers { key: '" + large.id,
+        "field: 'hostname' peers { key: '" + emptiest.hostname()}) {
+    auto framework = join();
+    demand(framework, "cpus:1",
+           "constraints { kind: GROUP_BY " + peer_at + "' value: 1 } }");
+    EXPECT_EQ(offer_of(framework).agent_id().value(), small.id) << peer_at;
+  }
+}
+
 TEST_F(DemandTest, AgentsThatLackAFeatureOrAreExcludedAreNotOffered) {
   auto hello = attach_message("plain", 1, "cpus:4;mem:64");
   auto& support = *hello.mutable_attach()->mutable_isolation();

@@ -28,6 +28,8 @@ TEST_F(ServicePreemptionTest, DemandsRoomOnlyWhereItsConstraintsAllow) {
   pass(kit::demand_delay);
   EXPECT_EQ(demand().count(), 2U);
   EXPECT_EQ(demand().constraints(0).peers().size(), 3U);
+  EXPECT_EQ(demand().constraints(1).field(), "@agent");
+  EXPECT_EQ(demand().constraints(1).peers().size(), 3U);
   handle(demands_event(demand().name(), v1::DemandStatus::PREEMPTING));
   EXPECT_THAT(explanation_of("/a"), testing::HasSubstr("being preempted"));
   handle(room_for(demand(), {1, 1}));
