@@ -75,6 +75,8 @@ struct state_operation {
 struct transact_state {
   std::vector<state_operation> operations;
   std::chrono::milliseconds timeout = default_state_timeout;
+  /// Serialized history::FrameworkEvents, recorded if the transaction succeeds.
+  std::string events = {};
 };
 
 /// To the driver: list keys, in their order, a page at a time.

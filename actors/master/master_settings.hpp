@@ -20,6 +20,10 @@ namespace agora {
 class access_guard;
 class cluster_authority;
 
+namespace history {
+class recorder;
+} // namespace history
+
 /// Changes of the stored state that are written at once, but for those of the
 /// last entry: a batch of the store has a limit.
 inline constexpr size_t bytes_per_applied = size_t{4} << 20;
@@ -108,6 +112,13 @@ struct master_settings {
   /// Both are null without security.
   std::shared_ptr<cluster_authority> authority = {};
   std::shared_ptr<access_guard> guard = {};
+
+  /// Is shown every applied entry. Null if this master keeps no history.
+  std::shared_ptr<history::recorder> recorder = {};
+
+  /// This master's serialized report for `agora doctor`. It must not block, and
+  /// may be null.
+  std::function<std::string()> node_report = {};
 };
 
 /// After so long without a word a session is given up: in time for the agent

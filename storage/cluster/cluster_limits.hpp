@@ -99,6 +99,9 @@ inline constexpr uint32_t retained_quota_since_version = 14;
 /// From this version on there are preemptible tasks and gangs.
 inline constexpr uint32_t preemption_since_version = 15;
 
+/// From this version on, a state transaction may carry events for the history.
+inline constexpr uint32_t events_since_version = 15;
+
 /// A longer name of a kill's requester is cut.
 inline constexpr size_t kill_requester_bytes = 64;
 
