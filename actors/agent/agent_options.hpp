@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -149,6 +150,9 @@ struct agent_options {
   /// The device files and the CDI name of each GPU, in the order in which they
   /// are assigned. Empty: `gpus` is only a number.
   std::vector<std::pair<std::string, std::string>> gpus = {};
+  /// Answers the leader's request for `agora doctor`. It must not block, and
+  /// may be null.
+  std::function<std::string(const std::string&)> node_report = {};
 };
 
 } // namespace agora

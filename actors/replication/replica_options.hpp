@@ -43,6 +43,11 @@ struct replica_options {
   std::string software;
   /// HOST:PORT of this node's HTTP API, for the peers' redirects.
   std::string http_address;
+  /// For `agora doctor`; both or neither may be null. The first makes the
+  /// request that peers get each second. The second takes a request or a report
+  /// from the peer with that number, and returns the answer, if there is one.
+  std::function<std::string()> report_request = {};
+  std::function<std::string(uint32_t, const std::string&)> take_report = {};
   /// How this node dials; null if it has no peers.
   link_actor link;
   /// Of the pauses between its attempts to dial; unset: by chance.

@@ -19,6 +19,8 @@ struct security_counters {
   /// Of its certificates, in seconds since the Unix epoch; 0 without one.
   std::atomic<int64_t> node_expiry = 0;
   std::atomic<int64_t> http_expiry = 0;
+  /// When the node's certificate became valid.
+  std::atomic<int64_t> node_since = 0;
 };
 
 security_counters& security_totals();

@@ -61,6 +61,10 @@ public:
     return silent_at_.next();
   }
 
+  const standby_handler& standbys() const {
+    return standbys_;
+  }
+
   /// Subscribes the standbys whose turn has come.
   void promote_standbys();
 

@@ -48,6 +48,11 @@ public:
     return members_.contains(session);
   }
 
+  size_t count(const std::string& key) const {
+    auto found = groups_.find(key);
+    return found != groups_.end() ? found->second.waiting.size() : 0;
+  }
+
   void heartbeat(session_number session);
   void session_lost(session_number session);
 
