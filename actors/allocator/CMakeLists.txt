@@ -16,4 +16,5 @@ agora_library(actors/allocator
 
 agora_library(actors/allocator_actor ACTORS
   SOURCES allocator_actor.cpp
-  DEPENDS agora::actors_allocator agora::runtime_messaging)
+  DEPENDS agora::actors_allocator agora::runtime_messaging
+          agora::runtime_metrics)

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/allocator/allocator_actor.hpp"
 
+#include "runtime/metrics/latencies.hpp"
 #include "actors/allocator/allocation_limits.hpp"
 #include "runtime/base/logfmt.hpp"
 
@@ -56,7 +57,10 @@ void send_plan(self_ptr self, std::vector<planned_offer> offers) {
 
 void plan(self_ptr self) {
   auto& state = self->state;
-  send_plan(self, state.planner.plan(self->clock().now()));
+  auto began = self->clock().now();
+  auto offers = state.planner.plan(began);
+  record_latency(master_latency::allocation, self->clock().now() - began);
+  send_plan(self, std::move(offers));
   schedule_tick(self);
 }
 

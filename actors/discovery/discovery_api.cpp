@@ -5,6 +5,7 @@
 #include "runtime/base/fair_share.hpp"
 #include "runtime/http/request_authentication.hpp"
 #include "runtime/http/route_table.hpp"
+#include "runtime/metrics/latencies.hpp"
 #include "runtime/metrics/metric_text.hpp"
 #include "runtime/security/client_credentials.hpp"
 #include "runtime/security/security_counters.hpp"
@@ -98,7 +99,8 @@ http_response metrics_answer(const discovery_machine& machine,
   }
   return {200,
           {{"Content-Type", "text/plain; version=0.0.4"}},
-          to_prometheus_text(all) + to_prometheus_text(security_metrics())};
+          to_prometheus_text(all) + to_prometheus_text(security_metrics())
+            + latency_metrics_text()};
 }
 
 http_response forwarded_answer(result<http_response> answer) {

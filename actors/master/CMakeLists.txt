@@ -48,7 +48,7 @@ agora_library(actors/master_decisions
           demands/preemption_handler.cpp offers/gang_launches.cpp
           offers/launch_terms.cpp offers/offer_sending.cpp
   DEPENDS agora::actors_allocator agora::proto agora::runtime_placement
-          agora::runtime_base agora::runtime_messaging
+          agora::runtime_base agora::runtime_messaging agora::runtime_metrics
           agora::runtime_resources agora::runtime_validation
           agora::storage_cluster)
 

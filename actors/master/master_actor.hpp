@@ -7,6 +7,7 @@
 #include "actors/master/leadership/digest_points.hpp"
 #include "actors/master/leadership/master_standing.hpp"
 #include "actors/master/leadership/waiting_reads.hpp"
+#include "actors/master/operator/request_timer.hpp"
 #include "actors/session/peer.hpp"
 #include "runtime/base/wakeup_timer.hpp"
 #include "runtime/base/wall_clock.hpp"
@@ -87,6 +88,7 @@ struct master_session {
   /// A body was dropped, and the session told to end. What comes behind that
   /// body is dropped as well: it would be done without it.
   bool ending = false;
+  request_timer requests = {};
 };
 
 /// What a log says to its owner.

@@ -57,7 +57,8 @@ result<api_server> start_api(api_options& options,
 }
 
 node_facts facts_of(const api_options& options) {
-  return {options.address, options.software, options.flags};
+  return {options.address, options.software, options.flags,
+          options.operator_metrics};
 }
 
 } // namespace

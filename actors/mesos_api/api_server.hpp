@@ -33,6 +33,8 @@ struct api_options {
   /// "agorad master 0.1.0".
   std::string software;
   std::map<std::string, std::string> flags;
+  /// More metrics, which tenants do not see. May be null.
+  std::function<std::map<std::string, double>()> operator_metrics;
   /// Null without security.
   std::shared_ptr<access_guard> guard;
   /// Of a master: the files of the web UI, by name. The texts are not copied.

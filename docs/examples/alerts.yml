@@ -101,3 +101,27 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Over 90 % of {{ $labels.resource }} is in use."
+      - alert: AgoraBackupOld
+        expr: agora_master_backup_age_seconds > 2 * agora_master_backup_interval_seconds
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has made no backup for {{ $value | humanizeDuration }}."
+      - alert: AgoraBackupFails
+        expr: agora_master_backup_failing == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Backups of {{ $labels.instance }} fail. Its log has the reason."
+      - alert: AgoraCommitsSlow
+        expr: histogram_quantile(0.99, rate(agora_master_commit_duration_seconds_bucket[5m])) > 0.5
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Commits take {{ $value | humanizeDuration }}. Check the masters' disks and network."
+      - alert: AgoraAllocationSlow
+        expr: histogram_quantile(0.99, rate(agora_master_allocation_duration_seconds_bucket[5m])) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Allocation rounds take {{ $value | humanizeDuration }}. Check the leader's CPU."

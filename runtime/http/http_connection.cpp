@@ -5,6 +5,7 @@
 #include "runtime/base/text_file.hpp"
 #include "runtime/http/request_guard.hpp"
 #include "runtime/http/response_compression.hpp"
+#include "runtime/metrics/latencies.hpp"
 
 #include <boost/asio/write.hpp>
 
@@ -282,6 +283,7 @@ void http_connection::dispatch() {
   if (request.method == "OPTIONS" && request.target == "*")
     return respond({});
   awaited_ = ++requests_;
+  dispatched_ = std::chrono::steady_clock::now();
   expire_after(server_.options.reply_timeout);
   server_.handle(std::move(request),
                  std::make_shared<posted_reply>(weak_from_this(), awaited_,
@@ -302,6 +304,9 @@ void http_connection::discard_input(error_code error) {
 void http_connection::queue_head(int status, const http_fields& headers,
                                  std::optional<size_t> length) {
   constexpr size_t value_bytes = 4096;
+  if (auto since = std::exchange(dispatched_, std::nullopt))
+    record_http_latency(parser_->get().method_string(), status,
+                        std::chrono::steady_clock::now() - *since);
   http::response<http::empty_body> head;
   head.version(version_);
   head.result(static_cast<unsigned>(status));

@@ -177,6 +177,8 @@ private:
   uint64_t requests_ = 0;
   /// The request that is with the handler; 0 for none.
   uint64_t awaited_ = 0;
+  /// When the handler got it; unset once its response has begun.
+  std::optional<std::chrono::steady_clock::time_point> dispatched_;
   unsigned version_ = 11;
   bool keep_alive_ = false;
   bool is_head_ = false;

@@ -3,5 +3,5 @@
 find_library(AGORA_PROMETHEUS_LIBRARY prometheus-cpp-core REQUIRED)
 
 agora_library(runtime/metrics
-  SOURCES metric_text.cpp
+  SOURCES metric_text.cpp latencies.cpp
   DEPENDS ${AGORA_PROMETHEUS_LIBRARY})

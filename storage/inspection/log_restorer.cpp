@@ -40,17 +40,22 @@ constexpr size_t batch_bytes = size_t{4} << 20;
 /// found before anything is written.
 class checked_backup {
 public:
-  status read(const std::string& file, const restored_master& who) {
-    auto records = [&](const cluster_state::record_visitor& visitor) {
-      auto counts = read_backup_file(file, {[this](auto& found) {
-                                              header_ = found;
-                                              return status{};
-                                            },
-                                            visitor});
-      if (!counts)
-        return std::move(counts.error());
-      counts_ = *counts;
+  status scan(const std::string& file, const cluster_state::record_visitor& visitor) {
+    auto keep_header = [this](auto& found) {
+      header_ = found;
       return status{};
+    };
+    auto counts = read_backup_file(file, {keep_header, visitor});
+    if (!counts)
+      return std::move(counts.error());
+    counts_ = *counts;
+    return {};
+  }
+
+  /// @param who Must have the backup's key; null if no key is needed.
+  status read(const std::string& file, const restored_master* who) {
+    auto records = [&](const cluster_state::record_visitor& visitor) {
+      return scan(file, visitor);
     };
     auto state = cluster_state::load(records);
     if (!state)
@@ -66,11 +71,11 @@ public:
                     + ", its records are of cluster " + state->cluster_id()
                     + "; use another backup");
     if (const auto* key = state->access().find(access_keys::key);
-        key != nullptr && key->key() != who.key_fingerprint
-        && !who.retired_keys.contains(key->key()))
+        who != nullptr && key != nullptr && key->key() != who->key_fingerprint
+        && !who->retired_keys.contains(key->key()))
       return fail(errc::invalid_config,
                   file
-                    + (who.key_fingerprint.empty() ? " is of a secure cluster"
+                    + (who->key_fingerprint.empty() ? " is of a secure cluster"
                                                    : " has another key")
                     + ": name a copy of a master's "
                       "WORK_DIR/security/cluster.key with --key-file");
@@ -353,6 +358,16 @@ status check_directory(const std::string& draft,
 
 } // namespace
 
+result<backup_header> verify_backup(const std::string& file, backup_depth depth) {
+  checked_backup backup;
+  auto skip = [](auto, auto) {
+    return status{};
+  };
+  if (auto bad = depth == backup_depth::state ? backup.read(file, nullptr) : backup.scan(file, skip))
+    return bad;
+  return backup.summary().from;
+}
+
 result<restored_directory> restore_log(const std::string& file,
                                        const std::string& directory,
                                        const restored_master& who) {
@@ -362,7 +377,7 @@ result<restored_directory> restore_log(const std::string& file,
   if (auto bad = check_place(place))
     return bad;
   checked_backup backup;
-  if (auto bad = backup.read(file, who))
+  if (auto bad = backup.read(file, &who))
     return bad;
   auto outcome = backup.summary();
   auto newest = outcome.from.newest.generation;

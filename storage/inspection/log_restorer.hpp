@@ -43,6 +43,17 @@ struct restored_directory {
   size_t tasks = 0;
 };
 
+enum class backup_depth {
+  /// Every byte is checked, in constant memory.
+  checksums,
+  /// The state is also loaded and checked, as in a restore.
+  state,
+};
+
+/// Verifies a backup, which needs no cluster key.
+/// @returns as restore_log, for the file.
+result<backup_header> verify_backup(const std::string& file, backup_depth depth);
+
 /// Makes a master's data directory out of a backup: that of a new member, the
 /// only one of a log which begins behind the entry where the backup stands. Who
 /// is started with it leads, with a generation above all that the backup knows:

@@ -12,6 +12,7 @@ from cluster import Cluster, eventually, request
 
 SERVERS = ROOT / "build/servers/usr/bin"
 RULES = ROOT / "docs/examples/alerts.yml"
+DASHBOARD = ROOT / "docs/examples/dashboard.json"
 
 
 class PrometheusTest(unittest.TestCase):
@@ -81,6 +82,45 @@ class PrometheusTest(unittest.TestCase):
         self.assertTrue(used)
         self.assertEqual(used - set(self.api("label/__name__/values")), set())
 
+    def check_dashboard_has_data(self):
+        for panel in json.loads(DASHBOARD.read_text())["panels"]:
+            for target in panel["targets"]:
+                query = urllib.parse.quote(
+                    target["expr"].replace("$__rate_interval", "5m"))
+                with self.subTest(panel["title"]):
+                    eventually(
+                        lambda: self.api(f"query?query={query}")["result"])
+
+    def test_histograms_count_what_happened(self):
+        def sample(name, part, labels="", address=None):
+            text = request(address or cluster.http["master1"], "/metrics",
+                           headers={"Accept": "text/plain"}).data.decode()
+            values = dict(line.rsplit(" ", 1) for line in text.splitlines())
+            return float(
+                values[f"agora_{name}_duration_seconds_{part}{labels}"])
+
+        with Cluster() as cluster:
+            self.assertEqual(sample("master_launch", "count"), 0)
+            services = cluster.start_services()
+            app = {"id": "/a", "cmd": "sleep 600", "cpus": 0.1, "instances": 3}
+            request(services, "/v2/apps", json.dumps(app),
+                    {"Content-Type": "application/json"})
+            eventually(lambda: cluster.metric("master/tasks_running") == 3)
+            self.assertEqual(sample("master_launch", "count"), 3)
+            for name in "master_commit", "master_allocation", "master_launch":
+                mean = sample(name, "sum") / sample(name, "count")
+                self.assertTrue(0 < mean < cluster.metric("master/uptime_secs"))
+            self.assertEqual(sample(
+                "http_request", "count", '{code="2xx",method="POST"}',
+                services), 1)
+            for method in "BREW", "POUR":
+                request(cluster.http["master1"], "/nothing", method=method)
+            self.assertEqual(sample(
+                "http_request", "count", '{code="4xx",method="other"}'), 2)
+            cluster.agora("backup", str(cluster.directory / "backup"))
+            self.assertEqual(sample(
+                "master_request", "count", '{request="read_backup"}'), 1)
+
     def test_alert_rules_are_valid(self):
         output = self.promtool("check", "rules", "--lint-fatal", RULES)
         self.assertRegex(output, rb"SUCCESS: [1-9]\d* rules")
@@ -103,6 +143,7 @@ class PrometheusTest(unittest.TestCase):
         self.await_nodes("agora_master_elected", cluster.masters)
         self.await_nodes("agora_agent_registered == 1", cluster.agents)
         self.check_rules_match_metrics()
+        self.check_dashboard_has_data()
 
         cluster.kill(old_leader)
         self.await_nodes("up == 0", [old_leader])

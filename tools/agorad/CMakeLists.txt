@@ -19,13 +19,13 @@ agora_program(agorad ACTORS
           security/credential_recorder.cpp security/master_keys.cpp
           security/secure_start.cpp security/security_flags.cpp
           services_node.cpp supervised_proxy.cpp machine_check.cpp
-          host_directory.cpp protected_ports.cpp
+          host_directory.cpp protected_ports.cpp scheduled_backups.cpp
   DEPENDS agora::actors_agent agora::actors_agent_isolation agora::runtime_devices
           agora::actors_client agora::actors_discovery
           agora::actors_frameworks_job agora::actors_frameworks_service
           agora::actors_gateway agora::actors_master agora::actors_mesos_api
           agora::runtime_resources agora::storage_inspection
-          agora::storage_store
+          agora::storage_store agora::storage_backup
           agora::tools_agorad_supervisor agora_allocator agora_version
           agora_web_ui)
 # The agent starts each task below a shim, which it looks for beside itself,

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/master_node.hpp"
 
+#include "storage/backup/backup_schedule.hpp"
+#include "runtime/metrics/latencies.hpp"
 #include "actors/master/master_node.hpp"
 #include "actors/replication/replica_options.hpp"
 #include "runtime/base/logfmt.hpp"
@@ -161,6 +163,8 @@ result<running_node> start(const master_node_settings& settings,
   if (!state_settings)
     return state_settings.error();
   auto data = settings.data.empty() ? work_dir / "data" : settings.data;
+  if (auto bad = backup::check_schedule(settings.backups, data))
+    return bad;
   auto opened = open_rocksdb_store(data.string(), disk_settings_of(settings));
   if (!opened)
     return opened.error();
@@ -186,6 +190,7 @@ result<running_node> start(const master_node_settings& settings,
   auto link = system.spawn(tcp_link, tcp_link_options{});
   replica->link = link;
   master_node_options options;
+  auto backups = std::make_shared<backup::status_cell>();
   options.replica = std::move(*replica);
   options.restored = settings.restored;
   options.settings = settings.master;
@@ -225,6 +230,11 @@ result<running_node> start(const master_node_settings& settings,
   auto open = open_gate(system, node->gateway, std::move(listener), guard);
   if (!open)
     return open.error();
+  auto backup_thread = std::make_shared<std::jthread>(backup::start_schedule(settings.backups, work_dir, data, system, node->log, backups));
+  http->operator_metrics = [backups] {
+    return backup::schedule_metrics(backups->get(), std::chrono::system_clock::now());
+  };
+  declare_master_latencies();
   http->web_ui = web_ui_files();
   auto api = mesos::serve_master(std::move(*http), system, node->master,
                                  node->log, std::move(info));
@@ -236,8 +246,9 @@ result<running_node> start(const master_node_settings& settings,
                settings.max_sessions, connections);
   running_node running;
   running.shut_down
-    = [&system, link, node = std::move(*node), port = *open,
+    = [&system, link, backup_thread, node = std::move(*node), port = *open,
        api = std::move(*api), security = std::move(*security)]() mutable {
+        backup_thread->request_stop();
         security.reset();
         close_gate(system, port);
         constexpr auto reason = caf::exit_reason::user_shutdown;
@@ -269,6 +280,7 @@ void add_master_options(command& cmd, master_node_settings& settings) {
            "the data are those of an older copy: begin a new generation");
   cmd.option("--data", settings.data,
              "directory for the log's database, if not in the work directory");
+  backup::add_schedule_options(cmd, settings.backups);
   cmd.option("--offer-timeout", master.offer_timeout,
              "an offer that is not answered by then is rescinded; 0: never");
   cmd.option("--agent-timeout", master.agent_timeout,

@@ -6,6 +6,7 @@
 #include "runtime/node/setting_values.hpp"
 #include "runtime/zookeeper/zookeeper_url.hpp"
 #include "tools/agorad/cluster_node.hpp"
+#include "tools/agorad/scheduled_backups.hpp"
 
 #include <cstdint>
 #include <filesystem>
@@ -42,6 +43,7 @@ struct master_node_settings {
   byte_size state_value_limit{framework_state_settings{}.value_bytes};
   byte_size state_limit{framework_state_settings{}.total_bytes};
   byte_size keyed_state_limit{framework_state_settings{}.keyed_total_bytes};
+  backup::schedule_settings backups;
   /// REGION/ZONE, or empty.
   std::string domain;
   std::optional<zookeeper_url> zookeeper;

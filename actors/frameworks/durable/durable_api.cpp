@@ -5,6 +5,7 @@
 #include "actors/frameworks/kit/api_frontend.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/text_file.hpp"
+#include "runtime/metrics/latencies.hpp"
 #include "runtime/metrics/metric_text.hpp"
 #include "runtime/security/security_counters.hpp"
 
@@ -90,7 +91,8 @@ kit::route_result list_metrics(durable_machine& machine,
   return {http_response{200,
                         {{"Content-Type", kit::prometheus_type}},
                         to_prometheus_text(all)
-                          + to_prometheus_text(security_metrics())}};
+                          + to_prometheus_text(security_metrics())
+                          + latency_metrics_text()}};
 }
 
 bool is_route_path(const std::string& path) {

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/core/master_machine.hpp"
 
+#include "runtime/metrics/latencies.hpp"
 #include "actors/master/access/request_access.hpp"
 #include "actors/master/agents/machine_handler.hpp"
 #include "actors/master/core/entry_application.hpp"
@@ -15,6 +16,18 @@
 #include <utility>
 
 namespace agora {
+
+namespace {
+
+/// Both times are the log's, so a launch may span a failover.
+void record_launches(const cluster_state& state, const applied_entry& applied) {
+  for (const auto& change : applied.transitions)
+    if (change.to == v1::TASK_RUNNING && (change.from == v1::TASK_STAGING || change.from == v1::TASK_STARTING))
+      if (const auto* task = state.find_task(change.key))
+        record_latency(master_latency::launch, std::chrono::nanoseconds{applied.time_ns - task->launched_ns});
+}
+
+} // namespace
 
 master_machine::master_machine(master_settings settings, cluster_state state,
                                epoch own, time_point now, wall_time wall,
@@ -234,7 +247,7 @@ master_machine::stamp(std::vector<master_outbox::proposal> proposals) {
     proposal.entry.set_proposed_ns(last_proposed_ns_);
     payloads.push_back(proposal.entry.SerializeAsString());
     in_flight_bytes_ += payloads.back().size();
-    contexts_.push_back({std::move(proposal.why), payloads.back().size()});
+    contexts_.push_back({std::move(proposal.why), payloads.back().size(), context_.now});
   }
   return payloads;
 }
@@ -251,9 +264,11 @@ status master_machine::apply(const log_entry& entry, write_batch& changes) {
       }
       await_overtaken();
       AGORA_CHECK(!contexts_.empty());
-      auto [why, bytes] = std::move(contexts_.front());
+      auto [why, bytes, proposed] = std::move(contexts_.front());
       contexts_.pop_front();
       in_flight_bytes_ -= bytes;
+      record_latency(master_latency::commit, context_.now - proposed);
+      record_launches(context_.state, applied);
       if (applied.ending)
         frameworks_.teardowns().part_applied(*applied.ending, why);
       const auto* asking = std::get_if<proposed_for_parent>(&why);

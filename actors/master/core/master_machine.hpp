@@ -204,6 +204,7 @@ private:
   struct own_proposal {
     proposal_context why;
     size_t bytes = 0;
+    time_point proposed;
   };
 
   std::deque<own_proposal> contexts_;

@@ -124,6 +124,14 @@ void request_drain(master_ptr self, session_number number) {
     });
 }
 
+void finish_responses(master_ptr self, session_number number, std::vector<session::ToolResponse>& responses) {
+  restrict_responses(self, number, responses);
+  auto found = self->state.sessions.find(number);
+  if (found != self->state.sessions.end())
+    for (const auto& response : responses)
+      found->second.requests.end(response.id(), self->clock().now());
+}
+
 void send_outbox(master_ptr self, master_outbox& out) {
   auto& state = self->state;
   send_all<session::MasterToAgent>(self, out.agents, [](auto& body) {
@@ -149,7 +157,7 @@ void send_outbox(master_ptr self, master_outbox& out) {
     return body.mutable_state_answers();
   });
   for (auto& [number, responses] : out.tools)
-    restrict_responses(self, number, responses);
+    finish_responses(self, number, responses);
   send_all<session::ToolResponses>(self, out.tools, [](auto& body) {
     return body.mutable_responses();
   });
@@ -266,7 +274,7 @@ void end_node(master_ptr self, status why) {
 
 void send_responses(master_ptr self, session_number number,
                     std::vector<session::ToolResponse> responses) {
-  restrict_responses(self, number, responses);
+  finish_responses(self, number, responses);
   auto found = self->state.sessions.find(number);
   if (found != self->state.sessions.end())
     send_bodies<session::ToolResponses>(self, found->second.remote,

@@ -296,6 +296,8 @@ status take(master_ptr self, session_number number,
             session::ToolRequest& request) {
   const auto* row = row_of(request);
   auto kind = class_of(request);
+  if (row != nullptr)
+    self->state.sessions.at(number).requests.begin(request.id(), row->name, self->clock().now());
   if (request.dry_run() && row != nullptr && !row->has_forecast)
     return fail(errc::invalid_argument,
                 std::string{row->name} + " has no dry run");

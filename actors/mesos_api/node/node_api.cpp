@@ -3,6 +3,7 @@
 #include "actors/mesos_api/node/node_api.hpp"
 
 #include "runtime/base/mesos_duration.hpp"
+#include "runtime/metrics/latencies.hpp"
 #include "runtime/security/security_counters.hpp"
 #include "runtime/validation/mesos_rules.hpp"
 
@@ -34,18 +35,21 @@ void node_api::add_routes(router& routes) {
              [this](exchange& asked) {
                return toggle_logging(asked);
              });
-  routes.add("metrics", permission::view_metrics, lane::quick,
-             [this](exchange& asked) -> answer {
-               auto values = metrics_for(asked.who());
-               if (!values)
-                 return std::move(values.error());
-               return http_response{
-                 200,
-                 {{"Content-Type", "text/plain; version=0.0.4; charset=utf-8"}},
-                 to_prometheus_text(to_prometheus(*values))
-                   + to_prometheus_text(security_metrics())
-                   + to_prometheus_text(labelled_metrics(asked.who()))};
-             });
+  routes.add(
+    "metrics", permission::view_metrics, lane::quick,
+    [this](exchange& asked) -> answer {
+      auto values = metrics_for(asked.who());
+      if (!values)
+        return std::move(values.error());
+      return http_response{
+        200,
+        {{"Content-Type", "text/plain; version=0.0.4; charset=utf-8"}},
+        to_prometheus_text(to_prometheus(*values))
+          + to_prometheus_text(security_metrics())
+          + to_prometheus_text(labelled_metrics(asked.who()))
+          // Their counts would tell a tenant what others do.
+          + (scope_of(asked.who()).empty() ? latency_metrics_text() : "")};
+    });
   routes.add("metrics/snapshot", permission::view_metrics, lane::quick,
              [this](exchange& asked) -> answer {
                auto values = metrics_for(asked.who());
@@ -134,6 +138,8 @@ result<metric_values> node_api::metrics_for(const principal_ptr& who) {
   auto values = metrics();
   if (values && !scope_of(who).empty())
     erase_activity_metrics(*values);
+  else if (values && facts_.operator_metrics)
+    values->merge(facts_.operator_metrics());
   return values;
 }
 

@@ -21,6 +21,8 @@ struct node_facts {
   /// "agorad master 0.1.0".
   std::string software;
   std::map<std::string, std::string> flags;
+  /// As in api_options.
+  std::function<metric_values()> operator_metrics = {};
   wall_time started = std::chrono::system_clock::now();
 };
 

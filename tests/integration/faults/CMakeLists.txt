@@ -33,7 +33,7 @@ add_test(NAME torture
 set_tests_properties(torture PROPERTIES
   TIMEOUT ${timeout} LABELS integration SKIP_RETURN_CODE 77)
 
-foreach(suite divergence node_faults)
+foreach(suite divergence node_faults scheduled_backup)
   add_test(NAME faults.${suite}
            COMMAND /usr/bin/python3 -B -m unittest ${suite}_test
            WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})

@@ -1,5 +1,6 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
+add_subdirectory(backup)
 add_subdirectory(cluster)
 add_subdirectory(consensus)
 add_subdirectory(inspection)

@@ -8,6 +8,7 @@
 #include "actors/frameworks/service/api/route_table.hpp"
 #include "actors/frameworks/service/api/service_metrics.hpp"
 #include "actors/frameworks/service/api/usage_routes.hpp"
+#include "runtime/metrics/latencies.hpp"
 #include "runtime/security/security_counters.hpp"
 
 #include <algorithm>
@@ -170,7 +171,8 @@ kit::route_result service_api::metrics(const kit::api_call& call) const {
   return {http_response{200,
                         {{"Content-Type", kit::prometheus_type}},
                         to_prometheus_text(all)
-                          + to_prometheus_text(security_metrics())}};
+                          + to_prometheus_text(security_metrics())
+                          + latency_metrics_text()}};
 }
 
 } // namespace agora::service

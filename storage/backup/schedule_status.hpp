@@ -1,0 +1,52 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/base/wall_clock.hpp"
+
+#include <cstdint>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <utility>
+
+namespace agora::backup {
+
+/// The state of one master's scheduled backups.
+struct schedule_status {
+  /// Zero if they are off.
+  std::chrono::nanoseconds interval{0};
+  std::string directory;
+  /// When the newest verified backup was made.
+  std::optional<wall_time> newest;
+  /// When this process began its schedule.
+  wall_time started;
+  /// Why the last attempt failed; empty after a success.
+  std::string problem;
+  /// Whether the directory is on the log's file system.
+  bool shares_disk = false;
+  /// This master's backups in the directory.
+  uint64_t files = 0;
+  uint64_t bytes = 0;
+  uint64_t failures = 0;
+};
+
+/// Hands the status to other threads, which never wait for a disk here.
+class status_cell {
+public:
+  schedule_status get() const {
+    const std::lock_guard guard{mutex_};
+    return status_;
+  }
+
+  void set(schedule_status latest) {
+    const std::lock_guard guard{mutex_};
+    status_ = std::move(latest);
+  }
+
+private:
+  mutable std::mutex mutex_;
+  schedule_status status_;
+};
+
+} // namespace agora::backup
