@@ -8,6 +8,7 @@
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/node/node_program.hpp"
+#include "runtime/validation/kept_ends.hpp"
 
 #include <caf/actor_system.hpp>
 
@@ -38,6 +39,7 @@ void last(const batch_options& options, framework_options& program) {
   // To be told what the log does not have.
   info.add_capabilities()->set_type(
     v1::FrameworkInfo::Capability::PARTITION_AWARE);
+  info.mutable_labels()->add_labels()->set_key(keep_ends_label);
   program.driver.explicit_acknowledgements = true;
   program.on_interrupt = interrupt_policy::leave;
 }

@@ -176,7 +176,7 @@ void cluster_applier::lose_tasks(agent_record& which,
   };
   auto ending = static_cast<size_t>(
     std::count_if(which.tasks.begin(), which.tasks.end(), [&](auto* task) {
-      return !task->terminal() && is_terminal(state_for(*task));
+      return !task->terminal() && is_terminal(state_for(*task)) && !keeps_end_of(*task);
     }));
   auto passing = passing_of(ending);
   // A copy: tasks that end leave the list.
@@ -187,8 +187,11 @@ void cluster_applier::lose_tasks(agent_record& which,
     auto news = made_status(state, reason, message);
     if (for_partition_aware == v1::TASK_UNREACHABLE)
       news.mutable_unreachable_time()->set_nanoseconds(out_.time_ns);
+    auto is_kept = is_terminal(state) && keeps_end_of(*task);
+    if (is_kept)
+      news.set_uuid(made_uuid(out_.transitions.size()));
     change_state(*task, std::move(news));
-    if (!is_terminal(state)) {
+    if (!is_terminal(state) || is_kept) {
       store_state(*task);
       continue;
     }

@@ -13,15 +13,6 @@ namespace agora {
 
 namespace {
 
-/// 16 bytes that no other operation of the cluster has.
-std::string operation_uuid(uint64_t generation, uint64_t index, size_t place) {
-  std::string bytes;
-  for (auto number : {index, generation << 16U | place})
-    for (unsigned shift = 0; shift < 64; shift += 8)
-      bytes += static_cast<char>(number >> shift & 0xffU);
-  return bytes;
-}
-
 session::DestroyedVolume volume_request(const resource_tag& tag,
                                         uint64_t index) {
   session::DestroyedVolume volume;
@@ -53,6 +44,14 @@ void add_volume_requests(const v1::Offer::Operation& operation,
 }
 
 } // namespace
+
+std::string cluster_applier::made_uuid(size_t place) const {
+  std::string bytes;
+  for (auto number : {out_.index, state_.epoch_.generation << 16U | place})
+    for (unsigned shift = 0; shift < 64; shift += 8)
+      bytes += static_cast<char>(number >> shift & 0xffU);
+  return bytes;
+}
 
 void cluster_applier::convert(agent_record& place,
                               const agent_conversion& done) {
@@ -101,8 +100,7 @@ status cluster_applier::apply_operations(const cluster::TasksAccepted& what) {
     update.mutable_operation_id()->set_value(operation.id().value());
     update.set_state(v1::OPERATION_FINISHED);
     update.mutable_agent_id()->set_value(place.id.text());
-    update.mutable_uuid()->set_value(
-      operation_uuid(state_.epoch_.generation, out_.index, ids.size()));
+    update.mutable_uuid()->set_value(made_uuid(ids.size()));
     *update.mutable_converted_resources()
       = resources_to_wire(step->converted, {.allocation_role = what.role()});
   }

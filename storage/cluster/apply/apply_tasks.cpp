@@ -6,6 +6,7 @@
 #include "storage/cluster/format/state_keys.hpp"
 #include "storage/cluster/format/status_history.hpp"
 #include "storage/cluster/record_links.hpp"
+#include "runtime/validation/kept_ends.hpp"
 
 // What happens to tasks and executors that exist.
 
@@ -49,6 +50,11 @@ v1::TaskStatus cluster_applier::made_status(v1::TaskState state,
   made.set_reason(reason);
   made.set_message(std::string{cut_text(message, made_message_bytes)});
   return made;
+}
+
+bool cluster_applier::keeps_end_of(const task_record& task) const {
+  constexpr uint32_t kept_ends_since_version = 15;
+  return state_.version_ >= kept_ends_since_version && keeps_ends(task.framework->info);
 }
 
 void cluster_applier::change_state(task_record& task, v1::TaskStatus news) {
@@ -113,8 +119,12 @@ status cluster_applier::on(const cluster::TaskStatusLogged& what) {
   // What the agent speaks of, it has stored.
   if (what.has_agent_incarnation())
     task->confirmed = true;
-  change_state(*task, what.status());
-  if (task->terminal() && what.status().uuid().empty())
+  auto news = what.status();
+  if (is_terminal(news.state()) && news.uuid().empty() && keeps_end_of(*task))
+    news.set_uuid(made_uuid(0));
+  auto is_acknowledged = news.uuid().empty();
+  change_state(*task, std::move(news));
+  if (task->terminal() && is_acknowledged)
     archive(*task);
   else
     store_state(*task);

@@ -162,6 +162,12 @@ private:
   /// forgotten before the entry is over: they are never written.
   size_t passing_of(size_t ending) const;
 
+  /// Whether an end that the master decides waits for an acknowledgement.
+  bool keeps_end_of(const task_record& task) const;
+
+  /// 16 bytes that no other entry, and no other `place` in this one, gives.
+  std::string made_uuid(size_t place) const;
+
   /// Moves an ended task to the history. With `lasts` false, the caller knows
   /// that it would be forgotten before the entry is over.
   void archive(task_record& task, bool lasts = true,

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "storage/cluster/rules/cluster_rules.hpp"
 #include "tests/unit/storage/cluster/cluster_fixture.hpp"
+#include "runtime/validation/kept_ends.hpp"
 
 namespace agora {
 namespace {
@@ -101,6 +102,30 @@ TEST_F(Agents, UnreachableLosesTasksByTheirFrameworksAwareness) {
   EXPECT_EQ(used_milli(agent), 0);
   EXPECT_EQ(state.find_task(lost), nullptr);
   EXPECT_EQ(state.find_ended_task(lost)->state(), v1::TASK_LOST);
+}
+
+TEST_F(Agents, KeptEndsAwaitAnAcknowledgementFromVersion15) {
+  for (const uint32_t number : {14U, 15U}) {
+    cluster_fixture own;
+    own.version = number;
+    own.accepted(founded());
+    auto place = own.add_agent("uid");
+    auto entry = subscribed({}, true);
+    entry.mutable_framework_subscribed()->mutable_info()->mutable_labels()->add_labels()->set_key(keep_ends_label);
+    auto owner = own.accepted(entry).subscribed->framework;
+    const std::vector keys{own.start(owner, place, "a"), own.start(owner, place, "b")};
+    own.accepted(given(keys[0], v1::TASK_DROPPED));
+    own.accepted(gone(place));
+    EXPECT_EQ(own.used_milli(place), 0);
+    EXPECT_TRUE(load(own.stored));
+    for (const auto& key : keys) {
+      const auto* task = own.state.find_task(key);
+      ASSERT_EQ(task != nullptr, number == 15);
+      if (task != nullptr)
+        own.accepted(acknowledged(key, task->status_uuid()));
+      EXPECT_NE(own.state.find_ended_task(key), nullptr);
+    }
+  }
 }
 
 TEST_F(Agents, AReturningAgentIsCountedAgainAndSaysWhatItsTasksAre) {
