@@ -111,6 +111,8 @@ caf::result<uint64_t> state_desk::transact(self_pointer self,
                                            transact_state& what) {
   session::StateRequest request;
   auto& all = *request.mutable_transact();
+  if (!what.events.empty())
+    all.set_events(std::move(what.events));
   for (auto& wanted : what.operations) {
     if (auto bad = check_key(wanted.key))
       return bad;

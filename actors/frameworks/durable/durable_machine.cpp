@@ -3,6 +3,8 @@
 #include "actors/frameworks/durable/durable_machine.hpp"
 
 #include "actors/frameworks/kit/placement/offer_answers.hpp"
+#include "runtime/base/utf8.hpp"
+#include "runtime/base/words.hpp"
 
 namespace agora::durable {
 
@@ -126,6 +128,22 @@ time_point durable_machine::now() const {
 void durable_machine::wake_at(time_point when) {
   wake_at_
     = std::min(wake_at_.value_or(INT64_MAX), when.time_since_epoch().count());
+}
+
+status durable_machine::record(const std::string& action,
+                               const std::string& message) {
+  auto bad
+    = is_token(action, "_", 64) && message.size() <= 1024 && is_utf8(message)
+        ? state_.check(action, std::nullopt)
+        : fail(errc::invalid_argument,
+               "event " + quoted_excerpt(action)
+                 + ": use up to 64 letters, digits and _, and a message of up "
+                   "to 1,024 bytes of UTF-8");
+  if (!bad)
+    commits().record({.action = action,
+                      .message = message,
+                      .principal = commits().requester()});
+  return noted(bad);
 }
 
 response durable_machine::serve(const route& target, const request& asked) {

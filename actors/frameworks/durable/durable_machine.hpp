@@ -30,6 +30,7 @@ public:
   std::optional<task_report> find(const std::string& name) const override;
   time_point now() const override;
   void wake_at(time_point when) override;
+  status record(const std::string& action, const std::string& message) override;
 
   /// Runs a route's handler. Its exception is answered with 500, unless it has
   /// made a change: then it ends the scheduler, which stores none of them.

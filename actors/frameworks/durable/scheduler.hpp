@@ -148,6 +148,14 @@ public:
   /// so ask for the next one in wake(). It is not stored.
   virtual void wake_at(time_point when) = 0;
 
+  /// Adds an event to `agora history`, with the user whose request is being
+  /// handled. The role's viewers can read it, so it must hold no secret.
+  /// @param action Up to 64 letters, digits and '_', such as "item_added".
+  /// @param message Up to 1,024 bytes of UTF-8.
+  [[nodiscard]] virtual status record(const std::string& action,
+                                      const std::string& message)
+    = 0;
+
 protected:
   ~context() = default;
 };

@@ -107,7 +107,10 @@ void api_frontend::run(const api_route& route, const api_call& call) {
   if (writes && machine_.commits().bytes() > backlog_bytes)
     return call.reply->send(unavailable("Too many changes wait for the log"));
   machine_.settle();
+  if (is_authenticated(request.principal))
+    machine_.commits().set_requester(request.principal->name());
   auto done = route.handler.run(call);
+  machine_.commits().set_requester({});
   AGORA_CHECK(done.response.has_value());
   auto response = std::move(*done.response);
   response.headers.emplace_back(node_.header_prefix + "Leader", node_.url());

@@ -2,15 +2,36 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/kit/commit_queue.hpp"
 
+#include "agora/history/events.pb.h"
+
 #include <utility>
 
 namespace agora::kit {
+
+namespace {
+
+ptrdiff_t count_fitting(const std::vector<std::string>& notes) {
+  constexpr size_t notes_bytes = size_t{512} << 10;
+  constexpr ptrdiff_t notes_limit = 10'000;
+  ptrdiff_t count = 0;
+  size_t bytes = 0;
+  for (const auto& note : notes) {
+    bytes += note.size();
+    if (++count == notes_limit || bytes >= notes_bytes)
+      break;
+  }
+  return count;
+}
+
+} // namespace
 
 commit& commit_queue::open(size_t bytes) {
   // An atomic change may add 5.5 MiB and 45,000 writes to these.
   constexpr size_t commit_bytes = size_t{256} << 10;
   constexpr size_t item_overhead = 64;
-  if (commits_.empty() || (!atomic_ && commits_.back().bytes >= commit_bytes))
+  if (commits_.empty()
+      || (!atomic_ && !note_awaits_write_
+          && commits_.back().bytes >= commit_bytes))
     commits_.emplace_back();
   commits_.back().bytes += bytes + item_overhead;
   bytes_ += bytes + item_overhead;
@@ -20,6 +41,27 @@ commit& commit_queue::open(size_t bytes) {
 void commit_queue::write(std::string key, std::optional<std::string> value) {
   auto& into = open(key.size() + (value ? value->size() : 0));
   into.writes.insert_or_assign(std::move(key), std::move(value));
+  note_awaits_write_ = false;
+}
+
+void commit_queue::record(const history_note& note) {
+  history::FrameworkEvents list;
+  auto& event = *list.add_events();
+  event.set_action(note.action);
+  if (!note.app.empty())
+    event.set_app(note.app);
+  if (!note.job.empty())
+    event.set_job(note.job);
+  if (!note.principal.empty())
+    event.set_principal(note.principal);
+  event.set_message(note.message);
+  for (const auto& [key, value] : note.details) {
+    auto& detail = *event.add_details();
+    detail.set_key(key);
+    detail.set_value(value);
+  }
+  open(list.ByteSizeLong()).notes.push_back(list.SerializeAsString());
+  note_awaits_write_ = true;
 }
 
 void commit_queue::call(v1::scheduler::Call call) {
@@ -47,6 +89,12 @@ std::optional<commit> commit_queue::take() {
   auto oldest = std::move(commits_.front());
   commits_.pop_front();
   bytes_ -= oldest.bytes;
+  // A master would refuse the transaction, so the excess follows in another.
+  auto& notes = oldest.notes;
+  if (auto fitting = count_fitting(notes); fitting < std::ssize(notes)) {
+    commits_.emplace_front().notes.assign(notes.begin() + fitting, notes.end());
+    notes.erase(notes.begin() + fitting, notes.end());
+  }
   return oldest;
 }
 

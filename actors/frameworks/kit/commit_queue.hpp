@@ -19,6 +19,18 @@ struct api_event {
   std::string json;
 };
 
+/// An event for the cluster's history. Viewers read it for weeks, so it must
+/// not quote a command, a variable, a URI or a task's status message.
+struct history_note {
+  std::string action;
+  std::string app = {};
+  std::string job = {};
+  std::string message = {};
+  std::map<std::string, std::string> details = {};
+  /// Who asked for it.
+  std::string principal = {};
+};
+
 /// One transaction, and what may happen only once it is durable.
 struct commit {
   /// By key; no value erases it.
@@ -27,6 +39,9 @@ struct commit {
   std::vector<api_event> events;
   std::vector<std::function<void()>> replies;
   size_t bytes = 0;
+  /// Each is a serialized history::FrameworkEvents, and so is their
+  /// concatenation.
+  std::vector<std::string> notes;
 };
 
 /// Orders the scheduler's effects behind its writes. The scheduler changes its
@@ -39,6 +54,20 @@ public:
   void call(v1::scheduler::Call call);
   void publish(api_event event);
   void reply(std::function<void()> send);
+
+  /// Adds `note` to the transaction of the next write, so call it just before
+  /// the change that it describes.
+  void record(const history_note& note);
+
+  /// The client whose request is being handled. Empty for the scheduler's own
+  /// decisions, and without security.
+  const std::string& requester() const {
+    return requester_;
+  }
+
+  void set_requester(std::string name) {
+    requester_ = std::move(name);
+  }
 
   /// Puts all writes of `change` into one transaction.
   void atomically(const std::function<void()>& change);
@@ -57,6 +86,8 @@ private:
   std::deque<commit> commits_;
   size_t bytes_ = 0;
   bool atomic_ = false;
+  bool note_awaits_write_ = false;
+  std::string requester_;
 };
 
 } // namespace agora::kit

@@ -102,6 +102,12 @@ transact_state take_writes(commit& from) {
     transaction.operations.push_back(
       {value ? state_operation::kind::store : state_operation::kind::erase, key,
        std::move(value).value_or("")});
+  for (const auto& note : std::exchange(from.notes, {}))
+    transaction.events += note;
+  // A transaction needs an operation; this one expects and changes nothing.
+  if (transaction.operations.empty())
+    transaction.operations.push_back(
+      {state_operation::kind::check, "history", {}});
   return transaction;
 }
 
@@ -111,7 +117,7 @@ void write_commits(scheduler_ptr self) {
     auto next = state.machine->commits().take();
     if (!next)
       return;
-    if (next->writes.empty()) {
+    if (next->writes.empty() && next->notes.empty()) {
       release(self, std::move(*next));
       continue;
     }

@@ -49,6 +49,7 @@ public:
 
   void stop_instance(const std::string& id,
                      const std::string& instance_id) const {
+    parts_.context.record("instance_stopped", id, instance_id);
     parts_.instances.stop(*table().find(id), instance_id);
   }
 

@@ -143,6 +143,9 @@ void framework_state_desk::change(session_number session,
     = request.has_transact()
         ? check_transaction(context_.state, request.transact().operations())
         : check_state_key(key);
+  constexpr size_t events_bytes_limit = size_t{1} << 20;
+  if (!bad && request.transact().events().size() > events_bytes_limit)
+    bad = fail(errc::too_large, "the transaction's events exceed 1 MiB");
   if (!bad && (request.client() == 0 || request.id() == 0))
     bad = fail(errc::invalid_argument, "the request has no client, or no id");
   if (!bad
@@ -216,6 +219,8 @@ void framework_state_desk::propose(session_number session,
   } else {
     what.mutable_operations()->Swap(
       request.mutable_transact()->mutable_operations());
+    if (request.transact().has_events() && context_.state.version() >= events_since_version)
+      what.set_events(request.transact().events());
   }
   pending_[framework.id].all.push(std::move(writes));
   begin(session, why.bytes);

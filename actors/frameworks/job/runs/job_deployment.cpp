@@ -136,6 +136,8 @@ void close_schedule(job_context& context, const Job& next) {
 
 void announce_job(job_context& context, const std::string& event,
                   const std::string& id) {
+  context.commits.record(
+    {.action = event, .job = id, .principal = context.commits.requester()});
   context.commits.publish(kit::make_event(event, {{"job", id}}, context.now));
   context.changed_jobs.insert(id);
   for (auto number : context.runs.of_job(id).active)

@@ -6,6 +6,7 @@
 #include "actors/frameworks/job/state/index_set.hpp"
 #include "actors/frameworks/kit/api_event.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
+#include "runtime/base/text_file.hpp"
 
 #include <algorithm>
 
@@ -25,6 +26,26 @@ void count_end(JobRecord& job, Run::State state, timestamp now) {
   } else if (state == Run::SKIPPED) {
     job.set_skip_count(job.skip_count() + 1);
   }
+}
+
+void record_run(job_context& context, const Run& run) {
+  auto state
+    = run.stopping() ? "stopping" : ascii_lower(Run::State_Name(run.state()));
+  kit::history_note note{
+    .action = "run_" + state,
+    .job = run.job(),
+    .message = run.id(),
+    .details = {{"run", run.id()},
+                {"trigger", ascii_lower(Run::Trigger_Name(run.trigger()))}}};
+  // The reason of a failure quotes its task's status.
+  if (run.state() == Run::FAILED)
+    note.message += ": " + ascii_lower(Run::Cause_Name(run.cause()));
+  else if (run.has_reason() && (run.has_ended_at() || run.stopping()))
+    note.message += ": " + run.reason();
+  if (run.has_exit_code())
+    note.details["exit_code"] = std::to_string(run.exit_code());
+  note.principal = context.commits.requester();
+  context.commits.record(note);
 }
 
 } // namespace
@@ -142,6 +163,7 @@ void stop_run(job_context& context, active_run& run, Run::Cause cause,
   run.record.set_stopping(true);
   run.record.set_cause(cause);
   run.record.set_reason(reason);
+  record_run(context, run.record);
   context.runs.save(run);
   context.changed_runs.insert(run.record.id());
   for (const auto& [index, attempt] : run.attempts)
@@ -197,6 +219,7 @@ void kill_attempt(job_context& context, const Attempt& attempt) {
 }
 
 void publish_run(job_context& context, const Run& run) {
+  record_run(context, run);
   json_object fields{{"job", run.job()},
                      {"run", run.id()},
                      {"state", Run::State_Name(run.state())}};

@@ -166,6 +166,9 @@ void autoscale_handler::set_count(service_entry& service, uint32_t count,
   auto before = service.target()->app().instances();
   if (count == before)
     return;
+  context_.record("autoscaled", service.id,
+                  "from " + std::to_string(before) + " to "
+                    + std::to_string(count) + ": " + reason);
   context_.table.edit(service, [&](ServiceRecord& record) {
     set_instances(*record.mutable_target(), count);
     record.mutable_target()->set_scaled_at(context_.now);

@@ -17,6 +17,21 @@ bool holds_work(const service_table& table, const std::string& id) {
              && child->second.record.has_framework_id());
 }
 
+std::string change_summary(const Spec* from, const std::optional<Spec>& to) {
+  if (!to)
+    return "delete";
+  auto count = std::to_string(to->app().instances());
+  if (from == nullptr)
+    return "create, scale to " + count;
+  auto scaling
+    = "scale from " + std::to_string(from->app().instances()) + " to " + count;
+  auto scales = from->app().instances() != to->app().instances();
+  if (from->config() == to->config())
+    return scales ? scaling : "update without a restart";
+  return "roll out version " + format_time(to->config())
+         + (scales ? ", " + scaling : "");
+}
+
 } // namespace
 
 json_array write_steps(const deployment_steps& steps) {
@@ -126,6 +141,11 @@ void deployment_handler::apply(service_change change,
     auto& members = started.steps.emplace_back();
     for (const auto& one : step) {
       const auto* before = table.find(one.service);
+      context_.record("deployment_started", one.service,
+                      change_summary(table.target_of(one.service),
+                                     change.services.at(one.service)),
+                      {{"deployment", started.id},
+                       {"version", format_time(outcome.version)}});
       table.retarget(
         one.service, std::move(change.services.at(one.service)), started.id,
         number,
@@ -248,7 +268,13 @@ void deployment_handler::finish(deployment& which,
                                                  : "deployment_failed",
           which, false);
   for (const auto& step : which.steps)
-    context_.changed.insert(step.begin(), step.end());
+    for (const auto& id : step) {
+      context_.changed.insert(id);
+      context_.record(outcome == DeploymentRecord::SUCCEEDED
+                        ? "deployment_succeeded"
+                        : "deployment_failed",
+                      id, reason, {{"deployment", which.id}});
+    }
   deadlines_.erase({which.record.deadline(), which.id});
   progressed_.erase(which.id);
   context_.table.end_deployment(std::string{which.id});

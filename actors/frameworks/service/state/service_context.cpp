@@ -21,4 +21,19 @@ void service_context::publish(const std::string& type, json_object fields) {
   commits.publish(kit::make_event(type, std::move(fields), now));
 }
 
+void service_context::record(std::string action, std::string id,
+                             const std::string& message,
+                             std::map<std::string, std::string> details) {
+  // After these phrases, a reason quotes a task's status or a definition.
+  auto end = message.size();
+  for (const auto* phrase :
+       {"instance failed", "cannot be rolled back", "has refused it"})
+    end = std::min(end, message.find(": ", message.find(phrase)));
+  commits.record({.action = std::move(action),
+                  .app = std::move(id),
+                  .message = message.substr(0, end),
+                  .details = std::move(details),
+                  .principal = commits.requester()});
+}
+
 } // namespace agora::service

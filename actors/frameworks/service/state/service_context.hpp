@@ -22,6 +22,10 @@ struct service_context {
   /// Queues an event of Marathon's event bus, with its type and time.
   void publish(const std::string& type, json_object fields);
 
+  /// Records a change of a service in the cluster's history, with who asked.
+  void record(std::string action, std::string id, const std::string& message,
+              std::map<std::string, std::string> details = {});
+
   kit::commit_queue commits;
   service_table table{commits};
   /// Of the input that is being handled.

@@ -51,6 +51,8 @@ public:
     machine->settle();
     machine->take_calls();
     while (auto commit = machine->commits().take()) {
+      if (!commit->notes.empty())
+        notes.push_back(commit->notes.size());
       for (const auto& [key, value] : commit->writes)
         if (value)
           stored[key] = *value;
@@ -121,12 +123,36 @@ public:
   }
 
   std::unique_ptr<durable_machine> machine;
+  /// How many each commit had.
+  std::vector<size_t> notes;
   kit::timestamp now = 0;
   std::map<std::string, std::string> stored;
   std::vector<v1::TaskInfo> launched;
   std::vector<v1::scheduler::Call> sent;
   int kills = 0;
 };
+
+TEST_F(DurableMachineTest, RecordsValidEventsOfChangesOnly) {
+  auto record = [&](const char* method, const char* action, size_t bytes) {
+    return serve(method, [&] {
+      return machine->record(action, std::string(bytes, 'x'));
+    });
+  };
+  EXPECT_EQ(record("PUT", "item_added", 1024), 200);
+  EXPECT_EQ(record("PUT", "item_added", 1025), 400);
+  EXPECT_EQ(record("PUT", "item added", 1), 400);
+  EXPECT_EQ(record("GET", "item_added", 1), 400);
+  EXPECT_EQ(notes, std::vector<size_t>{1});
+}
+
+TEST_F(DurableMachineTest, SplitsEventsThatExceedATransaction) {
+  serve("PUT", [&] {
+    for (int i = 0; i < 1'200; ++i)
+      EXPECT_FALSE(machine->record("a", std::string(1016, 'x')));
+    return status{};
+  });
+  EXPECT_EQ(notes, (std::vector<size_t>{512, 512, 176}));
+}
 
 TEST_F(DurableMachineTest, APreemptibleTaskRunsOnTheRoomOfItsDemand) {
   EXPECT_EQ(launch({.name = "a", .command = "x", .priority = 3}), 400);
