@@ -20,7 +20,9 @@ agora_library(actors/mesos_api ACTORS
           node/node_api.cpp node/node_client.cpp web/destinations.cpp
           web/forwarder.cpp web/summaries.cpp web/task_summaries.cpp web/demand_summaries.cpp
           web/sso_api.cpp web/usage_history.cpp web/web_api.cpp
+          web/history_route.cpp
   DEPENDS agora::actors_agent_sandbox agora::actors_mesos_protocol
           agora::runtime_messaging agora::runtime_oidc agora::runtime_zookeeper
+          agora::runtime_history_report
           agora::service_proto agora::storage_log)
 target_compile_options(agora_actors_mesos_api PRIVATE ${AGORA_COLD_CODE})

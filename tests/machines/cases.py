@@ -431,6 +431,28 @@ def full_cluster(cluster):
 
 
 @case
+def history(cluster):
+    """The leader loses power, returns, and tells what it has missed."""
+    def placed(*flags):
+        rows = cluster.read("tasks", *flags)["rows"]
+        return {row["task_id"]: row["agent_id"] for row in rows}
+
+    host = leading_machine(cluster)
+    start = cluster.read("history")["until"]
+    before = placed("--at", start)
+    power_off(cluster, host)
+    cluster.settle()
+    told = cluster.read("history", "--since", start, "--limit=9999")
+    actions = {row["action"] for row in told["rows"]}
+    assert {"elected", "unreachable", "launched"} <= actions, actions
+    cluster.lead_from(host)
+    until("the old leader has the same events", lambda: told["rows"]
+          == cluster.read("history", "--since", start, "--limit=9999",
+                          "--until", told["until"])["rows"])
+    assert placed("--at", start) == before != placed("--at", "now")
+
+
+@case
 def upgrade(cluster):
     """The previous release is upgraded, one machine at a time."""
     cluster.programs = cluster.programs.with_name("current")

@@ -10,6 +10,7 @@ import unittest
 
 from client import Scheduler
 from cluster import BIN, Cluster, eventually, request
+from flood import forget_ended_tasks
 from identity_provider import Provider
 from queue_process import put, scheduler
 from secure import TASK_USER, SecureTest
@@ -96,6 +97,21 @@ class DemandsTest(unittest.TestCase):
             eventually(lambda: cluster.metric("master/tasks_running"))
             cluster.agora("run", "--name", "urgent", "--", "true")
             run_scenario(cluster, "demands")
+
+
+class HistoryTest(unittest.TestCase):
+    def test_history(self):
+        with Cluster() as cluster:
+            cluster.start_services()
+            file = cluster.directory / "definition.json"
+            file.write_text('{"id": "/web", "cmd": "exec sleep 600"}')
+            cluster.agora("app", "deploy", file, "--wait")
+            file.write_text('{"id": "/etl", "cmd": "echo last words; exit 3"}')
+            cluster.agora("job", "deploy", file)
+            cluster.agora("job", "run", "/etl", "--wait", check=False)
+            forget_ended_tasks(cluster)
+            Scheduler(cluster.http["master1"], name="<b>bold</b>").close()
+            run_scenario(cluster, "history")
 
 
 class TwoTenants(SecureTest):

@@ -68,9 +68,11 @@ agora_library(tools/agora_commands
           commands/job/job_run_commands.cpp commands/project_command.cpp
           commands/app_release_commands.cpp
           commands/demand_commands.cpp
+          client/history_client.cpp commands/history_commands.cpp
+          output/report_view.cpp
   DEPENDS agora::actors_frameworks_batch agora::operator_proto
           agora::actors_frameworks_service_names agora::runtime_http_client
-          agora::runtime_json agora::runtime_yaml
+          agora::runtime_json agora::runtime_yaml agora::runtime_history_report
           agora::runtime_node agora::storage_inspection agora::storage_log
           agora::tools_agora_import
           agora::tools_agora_client agora::tools_agora_site

@@ -45,9 +45,10 @@ http_response sanitized(const std::string& origin, result<http_response> got) {
   auto headers = inert_headers(
     type.starts_with("application/json") ? "application/json"
     : type.starts_with("text/plain")     ? "text/plain; charset=utf-8"
+    : type.starts_with("text/csv")       ? "text/csv; charset=utf-8"
                                          : "application/octet-stream");
-  keep_fields(got->headers,
-              {"agora-warning", "marathon-deployment-id", "retry-after"});
+  keep_fields(got->headers, {"agora-next", "agora-notes", "agora-warning",
+                             "marathon-deployment-id", "retry-after"});
   got->headers.insert(got->headers.begin(), headers.begin(), headers.end());
   return std::move(*got);
 }

@@ -3,6 +3,7 @@
 #include "actors/mesos_api/web/web_api.hpp"
 
 #include "actors/mesos_api/web/destinations.hpp"
+#include "actors/mesos_api/web/history_route.hpp"
 #include "actors/mesos_api/web/sso_api.hpp"
 #include "actors/mesos_api/web/summaries.hpp"
 #include "actors/mesos_api/web/usage_history.hpp"
@@ -133,6 +134,8 @@ void add_web_api(router& routes, const master_handles& node,
   add_read("agora/reservations", lane::bulk, summarize_reservations);
   add_read("agora/roles", lane::bulk, summarize_roles);
   add_read("agora/tasks", lane::bulk, summarize_tasks);
+  leader.add("agora/history", "GET", permission::view, lane::bulk,
+             serve_history);
   leader.add("agora/credentials", "GET", permission::administer, lane::bulk,
              leader_routes::summary(summarize_credentials));
   leader.add("agora/logout", "POST", permission::view, lane::quick, end_login);

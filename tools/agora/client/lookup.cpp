@@ -6,6 +6,7 @@
 #include "runtime/validation/framework_roles.hpp"
 #include "tools/agora/output/framework_views.hpp"
 #include "tools/agora/output/short_id.hpp"
+#include "tools/agora/client/history_client.hpp"
 
 #include <limits>
 #include <utility>
@@ -61,12 +62,12 @@ result<session::TaskList> tasks_by_id(cluster_client& cluster,
 
 /// By TASK or FRAMEWORK/TASK, both in full; there may be none.
 result<session::TaskList> named_tasks(cluster_client& cluster,
-                                      const std::string& text) {
-  auto found = tasks_by_id(cluster, "", text);
+                                      const std::string& text, decltype(&tasks_by_id) source) {
+  auto found = source(cluster, "", text);
   auto slash = text.find('/');
   if (!found || !found->tasks().empty() || slash == std::string::npos)
     return found;
-  return tasks_by_id(cluster, text.substr(0, slash), text.substr(slash + 1));
+  return source(cluster, text.substr(0, slash), text.substr(slash + 1));
 }
 
 } // namespace
@@ -182,11 +183,15 @@ result<session::AgentSummary> find_agent(cluster_client& cluster,
 result<session::TaskSummary> find_task(cluster_client& cluster,
                                        const std::string& text) {
   // First what is there by this very id, however many tasks there are.
-  auto named = named_tasks(cluster, text);
+  auto named = named_tasks(cluster, text, tasks_by_id);
   if (!named)
     return named.error();
   if (!named->tasks().empty())
     return pick_task(text, named->tasks(), "task");
+  // Before abbreviations, or a forgotten "job.1" would mean "job.10".
+  auto recorded = named_tasks(cluster, text, recorded_tasks);
+  if (recorded && !recorded->tasks().empty())
+    return pick_task(text, recorded->tasks(), "task");
   session::ToolRequest all;
   all.mutable_get_tasks()->set_ended(true);
   all.mutable_get_tasks()->set_limit(std::numeric_limits<uint32_t>::max());
@@ -200,6 +205,8 @@ result<session::TaskSummary> find_task(cluster_client& cluster,
                   + "\", and there are too many to look for ids that begin "
                     "so; write its whole id");
   auto found = pick_task(text, answer->tasks().tasks(), "task");
+  if (!found && !recorded && code_of(found.error()) == errc::not_found)
+    return fail(errc::not_found, text_of(found.error()) + "; the history was not searched: " + text_of(recorded.error()));
   if (!found)
     return found;
   auto full = tasks_by_id(cluster, found->framework_id().value(),

@@ -45,7 +45,8 @@ result<session::AgentSummary> find_agent(cluster_client& cluster,
 
 /// A task, also one that has ended, with its TaskInfo: by its id or the
 /// beginning or end of it; FRAMEWORK/TASK if tasks of several frameworks have
-/// that id. Fails likewise.
+/// that id. One that only the history has needs its whole id, and lacks the
+/// TaskInfo. Fails likewise.
 result<session::TaskSummary> find_task(cluster_client& cluster,
                                        const std::string& text);
 

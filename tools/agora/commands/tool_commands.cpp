@@ -10,6 +10,7 @@
 #include "tools/agora/commands/master_commands.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
 #include "tools/agora/commands/state_commands.hpp"
+#include "tools/agora/commands/history_commands.hpp"
 
 namespace agora {
 
@@ -43,6 +44,7 @@ tool_commands::tool_commands() {
   line.flag("-y,--yes", settings.yes,
             "on a terminal, do not ask before data is destroyed");
   add_inspection();
+  add_history_commands(line, settings);
   add_state();
   add_changes();
   add_sharing_commands(line, settings, sharing);
@@ -73,8 +75,12 @@ void tool_commands::add_inspection() {
     = line.subcommand("agents", "Lists the agents and what is used of them.");
   agents.flags_only();
   agents.flag("-a,--all", ended, "also those that were marked gone");
-  act(agents, [this] {
-    return show_agents(settings, ended);
+  act(agents, [this, past = add_past_flags(agents)] {
+    if (!past->is_used())
+      return show_agents(settings, ended);
+    if (ended)
+      return report(fail(errc::invalid_config, "--at excludes --all"));
+    return show_history(settings, history::Query::AGENTS_AT, *past);
   });
 
   auto& frameworks
@@ -110,8 +116,14 @@ void tool_commands::add_inspection() {
   list.option("--framework", tasks.framework, "only of this framework");
   list.option("--agent", tasks.agent, "only on this agent");
   list.option("--state", tasks.state, "only in this state: running, failed...");
-  act(list, [this] {
-    return show_tasks(settings, tasks);
+  act(list, [this, past = add_past_flags(list)] {
+    if (!past->is_used())
+      return show_tasks(settings, tasks);
+    if (tasks.ended || !tasks.state.empty())
+      return report(fail(errc::invalid_config, "--at excludes --all and --state"));
+    past->words["framework"] = tasks.framework;
+    past->words["agent"] = tasks.agent;
+    return show_history(settings, history::Query::TASKS_AT, *past);
   });
 
   auto& task = line.subcommand("task", "Shows everything about one task.");

@@ -427,7 +427,7 @@ std::string detail_of(const session::TaskSummary& task,
   details.add("name", task.name());
   details.add("framework", task.framework_id().value());
   details.add("agent", task.agent_id().value() + " at " + task.agent_hostname()
-                         + ":" + std::to_string(task.agent_port()));
+                         + (task.has_agent_port() ? ":" + std::to_string(task.agent_port()) : ""));
   if (task.has_executor_id())
     details.add("executor", task.executor_id().value());
   details.add("state", {state_text(task.state()), tone_of(task.state())});
@@ -445,6 +445,7 @@ std::string detail_of(const session::TaskSummary& task,
   details.add("launched", human_time(task.launched_ns()));
   if (task.has_ended_ns())
     details.add("ended", human_time(task.ended_ns()));
+  if (task.state() != v1::TASK_UNKNOWN)
   details.add("ran for",
               human_age(task.launched_ns(),
                         task.has_ended_ns() ? task.ended_ns() : style.now_ns));

@@ -9,6 +9,7 @@ import {link} from "./route";
 export const sections = [
   ["overview", "Overview", "o"], ["apps", "Apps", "a"], ["jobs", "Jobs", "j"],
   ["tasks", "Tasks", "t"], ["demands", "Demands", "d"],
+  ["history", "History", "h"],
   ["agents", "Agents", "n"], ["frameworks", "Frameworks", "f"],
   ["reservations", "Reservations", "r"], ["endpoints", "Endpoints", "e"],
 ] as const;

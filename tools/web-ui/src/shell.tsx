@@ -17,6 +17,7 @@ import {Demands} from "./pages/demands";
 import {Editor} from "./pages/editor";
 import {Endpoints} from "./pages/endpoints";
 import {FrameworkPage, Frameworks} from "./pages/frameworks";
+import {HistoryPage} from "./pages/history";
 import {JobPage} from "./pages/job";
 import {Jobs} from "./pages/jobs";
 import {Overview} from "./pages/overview";
@@ -34,7 +35,7 @@ const pages = new Map<string, FunctionComponent<{status: Live<Status>}>>(
     task: TaskPage, agents: Agents, agent: AgentPage, frameworks: Frameworks,
     framework: FrameworkPage, reservations: Reservations, endpoints: Endpoints,
     credentials: Credentials, search: Search, jobs: Jobs, job: JobPage,
-    run: RunPage, demands: Demands}));
+    run: RunPage, demands: Demands, history: HistoryPage}));
 
 /** The pages whose names do not say which section they are in. */
 const owners = new Map([["edit", "app"], ["run", "job"]]);

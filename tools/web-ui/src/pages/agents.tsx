@@ -14,6 +14,7 @@ import {Badge, Card, Choice, Facts, Filter, Heading, Loaded, Meter, Pairs,
   Warnings} from "../parts/widgets";
 import {link, parameter} from "../route";
 import {TaskList} from "./tasks";
+import {History} from "./history";
 
 function attributesOf(agent: Agent): string {
   return Object.entries(agent.attributes).map((it) => it.join("=")).join(" ");
@@ -143,5 +144,6 @@ export function AgentPage() {
       <Caches agent={found}/>
       <TaskList title="Tasks" scope={{agent_id: id}}/>
     </>}</Loaded>
+    <History scope={{agent: id}}/>
   </>;
 }

@@ -16,6 +16,7 @@ import {Canary} from "./canary";
 import {LostVolumes} from "./deleted";
 import {Load} from "./load";
 import {Versions} from "./versions";
+import {History} from "./history";
 
 async function scale(app: Service, force: string, instances: number) {
   // Pods have no partial update.
@@ -138,7 +139,7 @@ function DefinitionText({app}: {app: Service}) {
   }</Loaded></Card>;
 }
 
-const tabs = ["instances", "load", "versions", "definition"];
+const tabs = ["instances", "load", "versions", "timeline", "definition"];
 
 export function AppPage() {
   const key = serviceInUrl();
@@ -168,7 +169,9 @@ export function AppPage() {
       {tab === "instances" ? <Instances app={app}/>
         : tab === "load" ? <Load app={app}/>
           : tab === "versions" ? <Versions app={app}/>
-            : <DefinitionText app={app}/>}
+            : tab === "definition" && <DefinitionText app={app}/>}
     </>}</Loaded>
+    {(tab === "timeline" || live.error?.status === 404)
+      && <History scope={{framework: key.framework, app: key.id}}/>}
   </>;
 }

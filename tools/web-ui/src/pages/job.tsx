@@ -13,6 +13,7 @@ import {Why} from "../parts/why";
 import {Badge, Card, currentTab, Facts, Heading, Loaded, Tabs}
   from "../parts/widgets";
 import {link, linkWith, parameter, serviceInUrl} from "../route";
+import {History} from "./history";
 
 function Actions({framework, job}: {framework: string, job: Job}) {
   const url = jobsUrl("jobs", {framework, id: job.id});
@@ -82,7 +83,15 @@ function Runs({framework, id}: JobKey) {
     </Card>}</Loaded>;
 }
 
-const tabs = ["runs", "definition"];
+/** Jobs run in a framework of their own, beside the one in the URL. */
+function JobHistory({framework, id}: JobKey) {
+  const live = useAnswer<{frameworkId: string}>(
+    jobsUrl("jobs", {framework, id: ""}), {limit: 1});
+  return <Loaded live={live}>{({frameworkId}) =>
+    <History scope={{framework: frameworkId, job: id}}/>}</Loaded>;
+}
+
+const tabs = ["runs", "timeline", "definition"];
 
 export function JobPage() {
   const key = serviceInUrl();
@@ -112,7 +121,9 @@ export function JobPage() {
       <Why of={key} route="job-explain"/>
       {Boolean(job.after?.length || job.followers?.length) && <Graph {...key}/>}
       <Tabs names={tabs}/>
-      {currentTab(tabs) === "runs" ? <Runs {...key}/> : <Card>
+      {currentTab(tabs) === "runs" && <Runs {...key}/>}
+      {currentTab(tabs) === "timeline" && <JobHistory {...key}/>}
+      {currentTab(tabs) === "definition" && <Card>
         <pre class="padded">{JSON.stringify(job.definition, null, 2)}</pre>
       </Card>}
     </>}</Loaded>

@@ -3,15 +3,17 @@
 import {useRef} from "preact/hooks";
 import {type Task, taskState, useFrameworkName, useTasks}
   from "../data/cluster";
+import {recordedTask, useHistory} from "../data/history";
 import {get} from "../data/http";
 import {useLive} from "../data/live";
 import {amounts, bytes, dateTime, number} from "../format";
 import {Chart, type Point} from "../parts/chart";
-import {Card, currentTab, Empty, Facts, Heading, Loaded, Tabs}
+import {Badge, Card, currentTab, Empty, Facts, Heading, Loaded, Tabs}
   from "../parts/widgets";
 import {link, parameter} from "../route";
 import {useAgent} from "./agents";
 import {agentApi, Files, Logs} from "./sandbox";
+import {History} from "./history";
 
 interface Statistics {
   timestamp: number;
@@ -58,7 +60,7 @@ function TaskUsage({task}: {task: Task}) {
   </div>}</Loaded>;
 }
 
-const tabs = ["logs", "files"];
+const tabs = ["logs", "files", "timeline"];
 
 function Details({task}: {task: Task}) {
   const agent = useAgent(task.agent_id).data;
@@ -85,9 +87,21 @@ function Details({task}: {task: Task}) {
       "Kill requester": task.kill_requester,
     }}/></Card>
     <Tabs names={tabs}/>
-    {currentTab(tabs) === "logs" ? <Logs task={task}/> : <Files task={task}/>}
+    {currentTab(tabs) === "logs" ? <Logs task={task}/>
+      : currentTab(tabs) === "files" ? <Files task={task}/>
+        : <History scope={{framework: task.framework_id, task: task.id}}/>}
     {!task.ended && <TaskUsage task={task}/>}
   </>;
+}
+
+function Forgotten({id}: {id: string}) {
+  const live = useHistory(
+    {framework: parameter("framework"), task: id, kind: "task", limit: 1});
+  return <Loaded live={live}>{({rows: [last]}) => last?.task_id === id ? <>
+    <p>From the history: <Badge state={taskState(recordedTask(last))}/></p>
+    <Details task={recordedTask(last)}/>
+  </> : <Empty>The master does not know this task, or has forgotten it.</Empty>
+  }</Loaded>;
 }
 
 export function TaskPage() {
@@ -98,7 +112,6 @@ export function TaskPage() {
     <Heading title={id} state={task && taskState(task)}
       above={<a href={link("tasks")}>Tasks</a>}/>
     <Loaded live={live}>{() => task ? <Details task={task}/>
-      : <Empty>The master does not know this task, or has forgotten it.</Empty>
-    }</Loaded>
+      : <Forgotten id={id}/>}</Loaded>
   </>;
 }

@@ -1,0 +1,102 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agora/client/history_client.hpp"
+
+#include "actors/scheduler/scheduler_calls.hpp"
+
+#include <set>
+
+namespace agora {
+
+namespace {
+
+session::TaskSummary task_of_event(const history::Event& last) {
+  session::TaskSummary task;
+  task.mutable_task_id()->set_value(last.task_id());
+  task.set_name(last.name());
+  task.mutable_framework_id()->set_value(last.framework_id());
+  task.mutable_agent_id()->set_value(last.agent_id());
+  task.set_agent_hostname(last.hostname());
+  if (!last.executor_id().empty())
+    task.mutable_executor_id()->set_value(last.executor_id());
+  const auto& held = last.resources();
+  for (const auto& [name, amount] :
+       std::map<std::string, double>{{"cpus", held.cpus()},
+                                     {"mem", held.mem()},
+                                     {"disk", held.disk()},
+                                     {"gpus", held.gpus()}})
+    if (amount > 0)
+      *task.add_resources() = calls::scalar(name, amount);
+  task.set_launched_ns(last.time_ns() - last.age_ns());
+  if (last.has_kill_cause())
+    task.mutable_kill_cause()->set_kind(last.kill_cause());
+  if (!last.principal().empty())
+    task.mutable_kill_cause()->set_requester(last.principal());
+  auto& latest = *task.mutable_status();
+  *latest.mutable_task_id() = task.task_id();
+  if (last.has_reason())
+    latest.set_reason(last.reason());
+  if (last.has_message())
+    latest.set_message(last.message());
+  if (calls::is_terminal(last.state()))
+    task.set_ended_ns(last.time_ns());
+  else
+    latest.set_message("its end is in a gap of the history");
+  task.set_state(task.has_ended_ns() ? last.state() : v1::TASK_UNKNOWN);
+  latest.set_state(task.state());
+  return task;
+}
+
+} // namespace
+
+result<history::Answer> ask_history(cluster_client& cluster,
+                                    history::Query query) {
+  constexpr int64_t page_items = 5'000;
+  constexpr int history_pages_limit = 10'000;
+  history::Answer all;
+  int64_t left = query.limit();
+  for (int count = 0; left > 0 && count < history_pages_limit; ++count) {
+    query.set_limit(static_cast<uint32_t>(std::min(left, page_items)));
+    session::ToolRequest request;
+    request.set_query_history(query.SerializeAsString());
+    auto response = cluster.ask(std::move(request));
+    if (!response)
+      return response.error();
+    history::Answer page;
+    if (!response->has_history() || !page.ParseFromString(response->history()))
+      return fail(errc::malformed_message, "the master has sent no history");
+    left -= page.events_size() + page.usage_size();
+    // Each page has the gaps of the whole query.
+    all.clear_gaps();
+    all.clear_next();
+    all.MergeFrom(page);
+    if (page.next().empty())
+      break;
+    query.set_after(page.next());
+  }
+  return all;
+}
+
+result<session::TaskList> recorded_tasks(cluster_client& cluster,
+                                         const std::string& framework,
+                                         const std::string& task) {
+  session::TaskList list;
+  if (task.empty())
+    return list;
+  history::Query query;
+  query.set_task_id(task);
+  if (!framework.empty())
+    query.set_framework_id(framework);
+  query.add_kinds(history::Event::TASK);
+  query.set_limit(framework.empty() ? 1'000 : 1);
+  auto found = ask_history(cluster, query);
+  if (!found)
+    return found.error();
+  std::set<std::string> seen;
+  for (const auto& event : found->events())
+    if (seen.insert(event.framework_id()).second)
+      *list.add_tasks() = task_of_event(event);
+  return list;
+}
+
+} // namespace agora

@@ -1,0 +1,156 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agora/commands/history_commands.hpp"
+
+#include "runtime/base/utf8.hpp"
+#include "runtime/history_report/csv.hpp"
+#include "runtime/history_report/report.hpp"
+#include "runtime/history_report/typed_time.hpp"
+#include "runtime/resources/role_name.hpp"
+#include "tools/agora/client/history_client.hpp"
+#include "tools/agora/client/lookup.hpp"
+#include "tools/agora/client/observer.hpp"
+#include "tools/agora/commands/app_commands.hpp"
+#include "tools/agora/output/report_view.hpp"
+
+#include <cstdio>
+
+namespace agora {
+
+namespace {
+
+/// As many as a cluster can have tasks.
+constexpr uint32_t history_rows_limit = 2'000'000;
+
+/// Expands what the cluster still knows by a name or a part of an id. Anything
+/// else may be the whole id of something that only the history has.
+status resolve_history_names(const tool_settings& settings,
+                             cluster_client& cluster, history::Query& query) {
+  if (query.has_framework_id()) {
+    auto found = find_framework(cluster, query.framework_id(), settings.tenant);
+    if (found)
+      query.set_framework_id(found->info().id().value());
+    else if (code_of(found.error()) != errc::not_found)
+      return found.error();
+  }
+  if (query.has_agent())
+    if (auto found = find_agent(cluster, query.agent()))
+      query.set_agent(found->info().id().value());
+  if (settings.tenant.empty() || query.kind() == history::Query::AGENTS_AT)
+    return {};
+  auto tenant = find_tenant(cluster, settings.tenant);
+  if (!tenant)
+    return tenant.error();
+  const auto& role = tenant->lineage().declaration().role();
+  if (!query.has_role())
+    query.set_role(role);
+  return is_within_role(query.role(), role)
+           ? status{}
+           : fail(errc::invalid_config,
+                  "--role is not within the tenant's, " + role);
+}
+
+void print_history_notes(const json_value& answer) {
+  std::fflush(stdout);
+  for (const auto& note : answer["notes"].items())
+    std::fprintf(stderr, "agora: %s\n", printable(note.text()).c_str());
+  if (const auto& next = answer["next"].text(); !next.empty())
+    std::fprintf(stderr,
+                 "agora: there is more; raise --limit, or add --after %s\n",
+                 printable(next).c_str());
+}
+
+std::shared_ptr<history_flags> add_report_flags(command& cmd) {
+  auto flags = std::make_shared<history_flags>();
+  cmd.flags_only();
+  cmd.option("--zone", flags->words["zone"],
+             "time zone, such as Europe/Berlin; by default this machine's");
+  cmd.flag("--csv", flags->csv, "print the history's answer as CSV");
+  return flags;
+}
+
+/// @returns the targets for further flags, which live as long as `cmd`.
+history::question_words& add_period_flags(command& cmd,
+                                          const tool_settings& settings,
+                                          history::Query::Kind kind) {
+  auto flags = add_report_flags(cmd);
+  auto& words = flags->words;
+  cmd.option("--since", words["since"],
+             "such as 12h, 'yesterday 03:00' or '2027-01-05 03:10'");
+  cmd.option("--until", words["until"], "likewise; by default now");
+  for (const std::string name : {"app", "job", "framework"})
+    cmd.option("--" + name, words[name], "only of this " + name);
+  cmd.option("--role", words["role"], "only of this role and those below it");
+  cmd.on_run([&settings, kind, flags] {
+    return static_cast<int>(show_history(settings, kind, *flags));
+  });
+  return words;
+}
+
+} // namespace
+
+bool history_flags::is_used() const {
+  return csv || std::ranges::any_of(words, [](const auto& word) {
+           return !word.second.empty();
+         });
+}
+
+tool_exit show_history(const tool_settings& settings, history::Query::Kind kind,
+                       history_flags flags) {
+  if (flags.csv && settings.json())
+    return report(fail(errc::invalid_config, "choose --csv or --output json"));
+  if (flags.words["zone"].empty())
+    flags.words["zone"] = history::local_zone_name();
+  auto style = style_of(settings);
+  auto asked = history::read_question(kind, flags.words, style.now_ns);
+  if (!asked)
+    return report(fail(errc::invalid_config, text_of(asked.error())));
+  if (!asked->query.has_limit() || asked->query.limit() > history_rows_limit)
+    asked->query.set_limit(history_rows_limit);
+  auto cluster = observer(settings);
+  if (auto bad = resolve_history_names(settings, cluster, asked->query))
+    return report(bad);
+  auto pages = ask_history(cluster, asked->query);
+  if (!pages)
+    return report(pages.error());
+  auto answer = history::make_report(*asked, *pages);
+  if (!answer)
+    return report(answer.error());
+  if (settings.json())
+    return observed(cluster, print_json(*answer));
+  auto printed
+    = print_text(flags.csv ? history::to_csv(history::report_columns(*asked),
+                                             (*answer)["rows"].items())
+                           : report_view(*asked, *answer, style.colour));
+  print_history_notes(*answer);
+  return observed(cluster, printed);
+}
+
+std::shared_ptr<history_flags> add_past_flags(command& list) {
+  auto flags = add_report_flags(list);
+  list.option("--at", flags->words["at"],
+              "as they were then: 2h, 'yesterday 03:00' or '2027-01-05 03:10'");
+  return flags;
+}
+
+void add_history_commands(command& line, const tool_settings& settings) {
+  auto& events = line.subcommand("history", "Lists what has happened.");
+  auto& words = add_period_flags(events, settings, history::Query::EVENTS);
+  events.option("--task", words["task"], "only of the task with this whole id");
+  events.option("--agent", words["agent"], "only of this agent or host name");
+  events.option("--kind", words["kind"],
+                "only these, with commas: task, agent, framework, cluster, "
+                "operator, recorded");
+  words["limit"] = "100";
+  events.option("--limit", words["limit"], "how many of the newest events");
+  events.option("--after", words["after"], "continue an earlier answer");
+
+  auto& usage = line.subcommand(
+    "usage", "Sums the cpu, memory and GPU hours that were allocated.");
+  auto& by = add_period_flags(usage, settings, history::Query::USAGE)["by"];
+  by = "role";
+  usage.choice("--by", by, {"role", "framework", "app"},
+               "what a row stands for; app includes jobs");
+}
+
+} // namespace agora
