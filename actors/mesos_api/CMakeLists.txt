@@ -22,6 +22,7 @@ agora_library(actors/mesos_api ACTORS
           web/sso_api.cpp web/usage_history.cpp web/web_api.cpp
           web/history_route.cpp
   DEPENDS agora::actors_agent_sandbox agora::actors_mesos_protocol
+          agora::actors_doctor
           agora::runtime_messaging agora::runtime_oidc agora::runtime_zookeeper
           agora::runtime_history_report
           agora::service_proto agora::storage_log)

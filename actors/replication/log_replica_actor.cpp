@@ -127,6 +127,7 @@ void tick(log_replica_ptr self) {
   for (auto i = std::clamp<int64_t>(passed, 1, ticks_at_once); i > 0; --i)
     state.log->tick();
   give_up_snapshots(self);
+  ask_for_node_reports(self);
   promote_learners(*state.log, state.peers);
   flow(self);
 }
@@ -182,6 +183,8 @@ status take_message(log_replica_ptr self, session_number number,
     return fail(errc::malformed_message, "a peer that does not say who it is");
   if (what.has_consensus())
     return take_consensus(self, *who, *what.mutable_consensus());
+  if (what.has_node_report())
+    take_node_report(self, *who, what.node_report());
   if (what.has_snapshot_chunk())
     return state.to_found || check_same_log(*who, *state.log)
              ? status{}

@@ -96,6 +96,7 @@ struct log_replica_state {
   std::chrono::steady_clock::time_point ticked_at;
   /// Whether a tick was not followed by flow() yet.
   bool ticked = false;
+  std::chrono::steady_clock::time_point reports_asked_at;
   /// Why a peer was refused last.
   std::string refusal;
   /// Members whose divergence was logged.

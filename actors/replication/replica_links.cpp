@@ -92,6 +92,16 @@ void look_again(replicated_log& log, const session::ReplicaHello& hello) {
   log.peer_started_anew(uid, hello.last_index());
 }
 
+void send_node_report(log_replica_ptr self, member_uid to,
+                      std::string message) {
+  auto peer = self->state.peers.session_with(to);
+  if (!peer || message.empty())
+    return;
+  session::ReplicaMessages body;
+  body.add_messages()->set_node_report(std::move(message));
+  send_body(self, peer, body);
+}
+
 } // namespace
 
 void dial_member(log_replica_ptr self, const std::string& address) {
@@ -296,6 +306,25 @@ void join_cluster(log_replica_ptr self, const replica_introduction& leader) {
   logfmt::info("taken into a cluster cluster={}", leader.cluster_id);
   state.log->adopt_cluster(leader.cluster_id, leader.branch);
   introduce_anew(self);
+}
+
+void ask_for_node_reports(log_replica_ptr self) {
+  auto& state = self->state;
+  if (!state.options.report_request
+      || state.ticked_at - state.reports_asked_at < std::chrono::seconds{1})
+    return;
+  state.reports_asked_at = state.ticked_at;
+  for (const auto& member : state.log->machine().log().members().members())
+    send_node_report(self, member.uid, state.options.report_request());
+}
+
+void take_node_report(log_replica_ptr self, const replica_introduction& who,
+                      const std::string& message) {
+  const auto& state = self->state;
+  const auto* member = state.log->machine().log().members().find(who.uid);
+  if (member != nullptr && state.options.take_report)
+    send_node_report(self, who.uid,
+                     state.options.take_report(member->number, message));
 }
 
 } // namespace agora

@@ -48,4 +48,11 @@ void introduce_anew(log_replica_ptr self);
 /// Belongs to the cluster of `leader`, which has taken it in.
 void join_cluster(log_replica_ptr self, const replica_introduction& leader);
 
+/// Asks the other members for their reports, at most once a second.
+void ask_for_node_reports(log_replica_ptr self);
+
+/// Takes a member's report, or answers its request for one.
+void take_node_report(log_replica_ptr self, const replica_introduction& who,
+                      const std::string& message);
+
 } // namespace agora

@@ -117,8 +117,10 @@ void node_security::reload_http_certificate() {
 void node_security::publish_expiry() const {
   using clock = std::chrono::system_clock;
   const auto& options = guard_->options();
-  if (auto own = read_certificate(options.tls->material().certificate))
+  if (auto own = read_certificate(options.tls->material().certificate)) {
+    security_totals().node_since = clock::to_time_t(own->from);
     security_totals().node_expiry = clock::to_time_t(own->until);
+  }
   if (options.http)
     security_totals().http_expiry = clock::to_time_t(options.http->expiry());
 }

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/base/logfmt.hpp"
 
+#include "runtime/base/recent_log.hpp"
 #include "runtime/base/utf8.hpp"
 
 #include <algorithm>
@@ -41,16 +42,36 @@ std::string in_quotes(std::string_view text) {
   return escaped + '"';
 }
 
-} // namespace
+bool are_numbers(fmt::format_args args, int first, int end) {
+  auto is_number = []<class Value>(Value) {
+    return std::is_arithmetic_v<Value>;
+  };
+  while (first < end && fmt::visit_format_arg(is_number, args.get(first)))
+    ++first;
+  return first == end;
+}
 
-std::string format_line(fmt::string_view pattern, fmt::format_args args) {
+/// The key of the value that follows `line`.
+std::string_view last_key(std::string_view line) {
+  line.remove_suffix(line.ends_with('=') ? 1 : 0);
+  return line.substr(line.rfind(' ') + 1);
+}
+
+/// @param redacts Leaves out the arguments that are not shareable.
+std::string render_line(fmt::string_view pattern, fmt::format_args args,
+                        bool redacts) {
   std::string_view rest{pattern.data(), pattern.size()};
   std::string line;
   int next = 0;
   auto format_until = [&](size_t end) {
     auto part = rest.substr(0, end);
     rest.remove_prefix(part.size());
-    return format_part(part, args, next);
+    auto first = next;
+    auto text = format_part(part, args, next);
+    if (redacts && !are_numbers(args, first, next)
+        && !is_shareable({pattern.data(), pattern.size()}, last_key(line)))
+      text = part.starts_with('=') ? "=[removed]" : "[removed]";
+    return text;
   };
   while (!rest.empty()) {
     if (rest.starts_with('"')) {
@@ -72,6 +93,12 @@ std::string format_line(fmt::string_view pattern, fmt::format_args args) {
   return printable(line);
 }
 
+} // namespace
+
+std::string format_line(fmt::string_view pattern, fmt::format_args args) {
+  return render_line(pattern, args, false);
+}
+
 void write_line(spdlog::level::level_enum level, fmt::string_view pattern,
                 fmt::format_args args) {
   auto* logger = spdlog::default_logger_raw();
@@ -79,6 +106,8 @@ void write_line(spdlog::level::level_enum level, fmt::string_view pattern,
     return;
   auto line = format_line(pattern, args);
   logger->log(level, spdlog::string_view_t{line.data(), line.size()});
+  if (level >= spdlog::level::info)
+    keep_line(level, render_line(pattern, args, true));
 }
 
 } // namespace agora::logfmt

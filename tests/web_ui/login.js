@@ -22,6 +22,9 @@ inBrowser(async ({page, role, see, follow, step}) => {
     await see("mine-app");
     await follow("Overview");
     await see("Nothing is unhealthy or waiting");
+    await follow("Run the doctor");
+    await see("its scheduler has no standby");
+    await see("No problems found.");
     await follow("Credentials");
     await page.getByLabel("Kind").selectOption("true");
     await see("scheduler/other");

@@ -70,6 +70,8 @@ agora_library(tools/agora_commands
           commands/demand_commands.cpp
           client/history_client.cpp commands/history_commands.cpp
           output/report_view.cpp
+          commands/doctor/bundle_writer.cpp commands/doctor/doctor_command.cpp
+          commands/doctor/scheduler_survey.cpp
   DEPENDS agora::actors_frameworks_batch agora::operator_proto
           agora::actors_frameworks_service_names agora::runtime_http_client
           agora::runtime_json agora::runtime_yaml agora::runtime_history_report

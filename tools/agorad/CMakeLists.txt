@@ -20,6 +20,7 @@ agora_program(agorad ACTORS
           security/secure_start.cpp security/security_flags.cpp
           services_node.cpp supervised_proxy.cpp machine_check.cpp
           host_directory.cpp protected_ports.cpp scheduled_backups.cpp
+          master_reports.cpp
   DEPENDS agora::actors_agent agora::actors_agent_isolation agora::runtime_devices
           agora::actors_client agora::actors_discovery
           agora::actors_frameworks_job agora::actors_frameworks_service

@@ -24,6 +24,7 @@
 #include "tools/agorad/security/secure_start.hpp"
 #include "tools/agorad/work_directory.hpp"
 #include "tools/version/version.hpp"
+#include "actors/doctor/node_probe.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/send.hpp>
@@ -286,6 +287,10 @@ result<running_node> start(const agent_node_settings& settings,
         failure->report(why);
       });
   auto writer = seams->writer;
+  options->node_report
+    = std::bind_front(&doctor::node_probe::answer,
+                      std::make_shared<doctor::node_probe>(
+                        std::vector{work_dir, sandbox_root(work_dir)}));
   auto software = options->software;
   auto agent = spawn_agent(system, std::move(*options), std::move(*seams));
   if (!agent)

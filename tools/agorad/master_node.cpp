@@ -15,6 +15,7 @@
 #include "storage/consensus/configuration.hpp"
 #include "storage/store/rocksdb_store.hpp"
 #include "tools/agorad/http_listener.hpp"
+#include "tools/agorad/master_reports.hpp"
 #include "tools/agorad/node_end.hpp"
 #include "tools/agorad/security/secure_start.hpp"
 #include "tools/agorad/software.hpp"
@@ -223,6 +224,7 @@ result<running_node> start(const master_node_settings& settings,
   options.on_failure = [&control](const status& why) {
     control.fail_node(why);
   };
+  doctor::add_master_reports(options, data, backups);
   auto node = spawn_master_node(system, disk, std::move(options));
   if (!node)
     return node.error();

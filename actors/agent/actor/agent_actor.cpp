@@ -34,6 +34,14 @@ task_key task_named_in(const Message& what) {
 
 // -- the host -----------------------------------------------------------------
 
+void report_node(agent_ptr self, const std::string& request) {
+  if (const auto& report = self->state.books().options.node_report) {
+    session::AgentMessage answer;
+    answer.set_node_report(report(request));
+    send_to_master(self, std::move(answer));
+  }
+}
+
 void request_host_check(agent_ptr self) {
   if (self->state.host)
     self->send(self->state.host, host_check_request{self->state.books().id()});
@@ -154,6 +162,8 @@ void obey(agent_ptr self, session::MasterMessage& what) {
       *echo.mutable_identity_probe() = what.identity_probe();
       return send_to_master(self, std::move(echo));
     }
+    case message::kReportNode:
+      return report_node(self, what.report_node());
     case message::kReportKeys:
       if (const auto& guard = machine.books().options.guard)
         guard->options().tls->request_review();

@@ -65,9 +65,10 @@ agora_library(actors/frameworks/service_api ACTORS
           api/change_demands.cpp
           api/canary_routes.cpp
           api/traffic_routes.cpp
-          api/usage_routes.cpp
+          api/usage_routes.cpp api/doctor_routes.cpp
   DEPENDS agora::actors_frameworks_service_decisions agora::runtime_http_server
-          agora::runtime_metrics agora::actors_frameworks_definition_api)
+          agora::runtime_metrics agora::actors_frameworks_definition_api
+          agora::actors_doctor)
 
 agora_library(actors/frameworks/service ACTORS
   SOURCES service_host.cpp

@@ -4,6 +4,7 @@
 
 #include "actors/allocator/allocation_explainer.hpp"
 #include "actors/master/access/framework_names.hpp"
+#include "actors/master/operator/node_report_table.hpp"
 #include "actors/master/operator/operator_table.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
@@ -272,7 +273,7 @@ status authorize_request(const principal_ptr& who, ToolRequest& request,
   const auto* row = row_of(request);
   if (!who)
     return {};
-  if (row == nullptr)
+  if (row == nullptr || doctor::asks_for_logs(request.get_node_reports()))
     return authorize(who, permission::administer);
   if (auto* listing = access_listing_in(request);
       listing != nullptr && listing->role().empty())

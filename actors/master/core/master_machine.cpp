@@ -101,6 +101,7 @@ void master_machine::session_lost(const session_down& down) {
   agents_.session_lost(down.number, down.reason, down.silent_for);
   frameworks_.session_lost(down.number, down.reason);
   states_.session_lost(down.number);
+  tools_.node_reports().session_lost(down.number);
   context_.principals.erase(down.number);
 }
 
@@ -133,6 +134,8 @@ void master_machine::handle(const agent_id& agent,
     case session::AgentMessage::kFilesWritten:
       return relay_files_written(context_, agent,
                                  *message.mutable_files_written());
+    case session::AgentMessage::kNodeReport:
+      return tools_.node_reports().take(agent, message.node_report());
     case session::AgentMessage::kUsage:
       return relay_usage(context_, agent, message.usage());
     case session::AgentMessage::kHostCondition:

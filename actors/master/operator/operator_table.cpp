@@ -94,6 +94,8 @@ std::span<const operator_row> operator_table() {
     {"watch_cluster", kind::order, action::view, &tool_desk::watch_cluster},
     {"get_framework_state", kind::read, action::operate, &list_framework_state},
     {"get_offers", kind::read, action::view_cluster, &tool_desk::list_offers},
+    {"get_node_reports", kind::read, action::view,
+     &tool_desk::get_node_reports},
     {"get_orphans", kind::read, action::view, &tool_desk::list_orphans},
     {"explain_framework", kind::read, action::view, &tool_desk::ask_allocator},
     {"get_demands", kind::read, action::view_cluster, &tool_desk::get_demands},

@@ -4,6 +4,7 @@
 
 #include "actors/master/operator/operator_table.hpp"
 #include "actors/master/operator/tool_listings.hpp"
+#include "actors/master/operator/node_report_table.hpp"
 
 #include <utility>
 
@@ -26,6 +27,12 @@ result<session::ToolResponse> own_view(const session::ToolRequest& asked,
   } else if (const auto* with_shares
              = std::get_if<operator_row::share_listing>(handler)) {
     (*with_shares)(lists, lists.logged_shares(), asked, out);
+  } else if (asked.has_get_node_reports()) {
+    auto reports
+      = doctor::answer_for_masters(settings, asked.get_node_reports());
+    if (!reports)
+      return reports.error();
+    out.set_node_reports(std::move(*reports));
   } else {
     return fail(errc::conflict, "offers and orphans are in no log: only a "
                                 "master that leads knows of them");

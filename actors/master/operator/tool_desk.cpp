@@ -176,6 +176,16 @@ void tool_desk::explained(session_number session, uint64_t request_id,
     = std::move(explanation);
 }
 
+void tool_desk::get_node_reports(session_number session,
+                                 const session::ToolRequest& request) {
+  auto answer
+    = node_reports_.answer(request.get_node_reports(), frameworks_.standbys());
+  if (!answer)
+    return failed(session, request.id(), answer.error());
+  context_.out.to_tool(session, request.id())
+    .set_node_reports(std::move(*answer));
+}
+
 void tool_desk::shares_known(session_number session,
                              const session::ToolRequest& request,
                              const share_report& shares) {

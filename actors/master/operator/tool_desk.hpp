@@ -6,6 +6,7 @@
 #include "actors/master/frameworks/framework_desk.hpp"
 #include "actors/master/roles/role_handler.hpp"
 #include "actors/master/tasks/task_desk.hpp"
+#include "actors/master/operator/node_report_table.hpp"
 
 namespace agora {
 
@@ -43,6 +44,10 @@ public:
   /// again, with what it has now.
   void agent_change_applied(const agent_id& agent);
 
+  doctor::node_report_table& node_reports() {
+    return node_reports_;
+  }
+
   // -- the handlers of the operator table -------------------------------------
 
   void list_offers(session_number session, const session::ToolRequest& request);
@@ -51,6 +56,8 @@ public:
   void ask_allocator(session_number session,
                      const session::ToolRequest& request);
   void get_demands(session_number session, const session::ToolRequest& request);
+  void get_node_reports(session_number session,
+                        const session::ToolRequest& request);
   void preview(session_number session, const session::ToolRequest& request);
   void kill(session_number session, const session::ToolRequest& request);
   void teardown(session_number session, const session::ToolRequest& request);
@@ -142,6 +149,7 @@ private:
   framework_desk& frameworks_;
   offer_desk& offers_;
   role_handler& roles_;
+  doctor::node_report_table node_reports_{context_};
 };
 
 } // namespace agora

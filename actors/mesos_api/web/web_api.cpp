@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/mesos_api/web/web_api.hpp"
 
+#include "actors/doctor/checks.hpp"
+#include "actors/doctor/survey.hpp"
 #include "actors/mesos_api/web/destinations.hpp"
 #include "actors/mesos_api/web/history_route.hpp"
 #include "actors/mesos_api/web/sso_api.hpp"
@@ -9,6 +11,7 @@
 #include "actors/mesos_api/web/usage_history.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/http/request_authentication.hpp"
+#include "runtime/json/json_codec.hpp"
 
 namespace agora::mesos {
 
@@ -63,6 +66,18 @@ answer end_login(master_reader& reader, const exchange& asked) {
   if (!done)
     return done.error();
   return uncached_json("{}");
+}
+
+answer diagnose_cluster(master_reader& reader, const exchange& asked) {
+  const doctor::survey leader{[&](session::ToolRequest request) {
+    return reader.ask(std::move(request));
+  }};
+  auto seen = leader.take(!scope_of(asked.who()).empty());
+  if (!seen)
+    return seen.error();
+  auto found = doctor::diagnose(*seen);
+  doctor::rank_findings(found);
+  return uncached_json(to_json_answer(found));
 }
 
 /// Adds the routes that only the leader can answer.
@@ -138,6 +153,8 @@ void add_web_api(router& routes, const master_handles& node,
              serve_history);
   leader.add("agora/credentials", "GET", permission::administer, lane::bulk,
              leader_routes::summary(summarize_credentials));
+  leader.add("agora/doctor", "GET", permission::view, lane::bulk,
+             diagnose_cluster);
   leader.add("agora/logout", "POST", permission::view, lane::quick, end_login);
   leader.add("agora/maintenance", "POST", permission::administer, lane::quick,
              leader_routes::summary(change_maintenance));

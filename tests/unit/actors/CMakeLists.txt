@@ -3,6 +3,7 @@
 add_subdirectory(agent)
 add_subdirectory(allocator)
 add_subdirectory(discovery)
+add_subdirectory(doctor)
 add_subdirectory(executor)
 add_subdirectory(frameworks)
 add_subdirectory(gateway)

@@ -11,6 +11,7 @@
 #include "tools/agora/commands/site/site_commands.hpp"
 #include "tools/agora/commands/state_commands.hpp"
 #include "tools/agora/commands/history_commands.hpp"
+#include "tools/agora/commands/doctor/doctor_command.hpp"
 
 namespace agora {
 
@@ -50,6 +51,7 @@ tool_commands::tool_commands() {
   add_sharing_commands(line, settings, sharing);
   add_nesting_commands(line, settings, app, nesting);
   add_site_commands(line, settings, app);
+  doctor::add_doctor_command(line, settings);
   add_masters();
   add_log();
   add_backup();

@@ -14,6 +14,7 @@ import {AppPage} from "./pages/app";
 import {Apps} from "./pages/apps";
 import {Credentials} from "./pages/credentials";
 import {Demands} from "./pages/demands";
+import {Doctor} from "./pages/doctor";
 import {Editor} from "./pages/editor";
 import {Endpoints} from "./pages/endpoints";
 import {FrameworkPage, Frameworks} from "./pages/frameworks";
@@ -35,10 +36,11 @@ const pages = new Map<string, FunctionComponent<{status: Live<Status>}>>(
     task: TaskPage, agents: Agents, agent: AgentPage, frameworks: Frameworks,
     framework: FrameworkPage, reservations: Reservations, endpoints: Endpoints,
     credentials: Credentials, search: Search, jobs: Jobs, job: JobPage,
-    run: RunPage, demands: Demands, history: HistoryPage}));
+    run: RunPage, demands: Demands, history: HistoryPage, doctor: Doctor}));
 
 /** The pages whose names do not say which section they are in. */
-const owners = new Map([["edit", "app"], ["run", "job"]]);
+const owners = new Map([["edit", "app"], ["run", "job"],
+  ["doctor", "overview"]]);
 
 function Staleness({status}: {status: Live<Status>}) {
   const [, redraw] = useState({});

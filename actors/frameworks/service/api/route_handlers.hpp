@@ -122,6 +122,10 @@ http_response get_traffic(api_call& call);
 kit::route_result forward_to_tenant(const service_parts& view,
                                     const kit::api_call& call);
 
+// doctor_routes.cpp
+http_response diagnose_services(api_call& call);
+http_response get_recent_log(api_call& call);
+
 // explain_route.cpp
 http_response explain_service(api_call& call);
 

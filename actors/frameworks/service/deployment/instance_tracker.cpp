@@ -108,6 +108,9 @@ void extend_delay(FailureRecord& failure, const Spec& spec,
   auto delay = continues && !was_stable
                  ? static_cast<double>(failure.delay()) * app.backoff_factor()
                  : app.backoff_seconds() * 1000;
+  auto repeats = failure.config() == spec.config() && !was_stable
+                 && now - failure.delayed_until() < stable_run;
+  failure.set_streak(repeats ? failure.streak() + 1 : 1);
   failure.set_config(spec.config());
   failure.set_delay(
     static_cast<timestamp>(std::min(delay, static_cast<double>(longest))));

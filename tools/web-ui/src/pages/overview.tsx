@@ -96,7 +96,8 @@ export function Overview({status: live}: {status: Live<Status>}) {
       <div class="columns wide">
         {chart(status, "CPUs", "cpus")}{chart(status, "Memory", "mem")}
       </div>
-      <Card title="Needs attention">
+      <Card title="Needs attention"
+        tools={<a href={link("doctor")}>Run the doctor</a>}>
         <Loaded live={services}>{({frameworks, items, failures}) => {
           const others = problemsOf(status, frameworks, failedJobs);
           const apps = items.filter(needsAttention);

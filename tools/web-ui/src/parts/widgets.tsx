@@ -40,9 +40,9 @@ const tones: [string, RegExp][] = [
   ["busy", /^(deploying|staging|starting|killing|draining|stopping|learner)$/],
   ["busy", /^(in progress|holding|preempting|offered)$/],
   ["warn", /^(waiting|degraded|detached|awaited|deactivated|drained)$/],
-  ["warn", /^unknown$/],
+  ["warn", /^(unknown|warning|unchecked)$/],
   ["bad", /^(unhealthy|failed|error|lost|dropped|gone|unreachable|disconn)/],
-  ["bad", /^(diverged|never fits)$/],
+  ["bad", /^(diverged|never fits|critical)$/],
 ];
 
 export function toneOf(state: string): string {

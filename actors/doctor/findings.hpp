@@ -1,0 +1,38 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "agora/doctor/reports.pb.h"
+
+#include <array>
+#include <chrono>
+#include <string>
+#include <string_view>
+
+namespace agora::doctor {
+
+/// Scripts and `--ignore` use these. Findings of one severity are shown in this
+/// order, which puts causes before their effects.
+inline constexpr auto check_names = std::to_array<std::string_view>(
+  {"leader",      "quorum",     "divergence", "lag",        "disk",
+   "certificate", "clock",      "restore",    "zookeeper",  "agent",
+   "scheduler",   "crash-loop", "instances",  "deployment", "backup",
+   "history",     "capacity",   "standby",    "spread",     "versions",
+   "rotation",    "survey"});
+
+void add_finding(Diagnosis& to, Finding::Severity severity,
+                 std::string_view check, const std::string& subject,
+                 const std::string& problem, const std::string& remedy);
+
+/// Says that `subject` could not be read.
+void add_unchecked(Diagnosis& to, const std::string& subject,
+                   const std::string& why);
+
+/// Sorts them, worst first. Of each check and severity it keeps `limit`, and
+/// counts the others in one more finding.
+void rank_findings(Diagnosis& diagnosis, size_t limit = 100);
+
+/// In the largest unit of which there are two, as in "90 minutes".
+std::string rough_duration(std::chrono::nanoseconds value);
+
+} // namespace agora::doctor

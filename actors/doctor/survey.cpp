@@ -1,0 +1,148 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/doctor/survey.hpp"
+
+#include "actors/doctor/findings.hpp"
+
+#include <algorithm>
+#include <thread>
+#include <vector>
+
+namespace agora::doctor {
+
+namespace {
+
+using session::ToolRequest;
+using session::ToolResponse;
+
+constexpr int pauses_limit = 30;
+
+/// Merges all pages of a list.
+/// @param page Lies within `request`.
+result<ToolResponse> read_pages(const survey& from, const ToolRequest& request,
+                                session::Page& page) {
+  // Small pages, so that launches pass between them.
+  page.set_limit(250);
+  ToolResponse all;
+  do {
+    auto one = from.ask(request);
+    if (!one)
+      return one;
+    all.MergeFrom(*one);
+    page.set_after(one->has_agents() ? one->agents().next()
+                                     : one->frameworks().next());
+  } while (!page.after().empty());
+  return all;
+}
+
+/// Lag is measured in time: a busy cluster always has entries in flight, and in
+/// an idle one, a master whose disk hangs lacks only a few.
+void read_masters(const survey& from, Snapshot& seen) {
+  ToolRequest request;
+  request.mutable_get_masters();
+  auto lags = [&](const session::MasterEntry& one) {
+    return one.connected() && one.has_match_index()
+           && one.match_index() < seen.awaited_index();
+  };
+  for (int pauses = 0; pauses <= pauses_limit; ++pauses) {
+    auto answer = from.ask(request);
+    if (!answer)
+      return add_unchecked(*seen.mutable_diagnosis(), "masters",
+                           text_of(answer.error()));
+    *seen.mutable_masters() = answer->masters();
+    if (pauses == 0)
+      seen.set_awaited_index(seen.masters().commit_index());
+    if (std::ranges::none_of(seen.masters().masters(), lags))
+      return;
+    std::this_thread::sleep_for(from.pause);
+  }
+}
+
+result<Reports> read_report_page(const survey& from, const Query& query) {
+  ToolRequest request;
+  request.set_get_node_reports(query.SerializeAsString());
+  auto answer = from.ask(std::move(request));
+  if (!answer)
+    return answer.error();
+  Reports page;
+  if (!page.ParseFromString(answer->node_reports()))
+    return fail(errc::malformed_message, "the master's answer is malformed");
+  return page;
+}
+
+} // namespace
+
+result<Reports> survey::reports(Query query) const {
+  Reports all;
+  // The pages to read in this round, by their cursors. The first round finds
+  // them, and has all agents asked before any is waited for.
+  std::vector<std::string> cursors{""};
+  for (int round = 0; round <= pauses_limit && !cursors.empty(); ++round) {
+    if (round > 0)
+      std::this_thread::sleep_for(pause);
+    query.set_refresh(round == 0);
+    std::vector<std::string> pending;
+    for (size_t i = 0; i < cursors.size(); ++i) {
+      query.set_after(cursors[i]);
+      auto page = read_report_page(*this, query);
+      if (!page)
+        return page;
+      if (page->is_pending() && round < pauses_limit)
+        pending.push_back(cursors[i]);
+      else
+        all.MergeFrom(*page);
+      if (round == 0 && page->has_next())
+        cursors.push_back(page->next());
+    }
+    cursors = std::move(pending);
+  }
+  all.clear_next();
+  return all;
+}
+
+result<Snapshot> survey::take(bool is_for_tenant) const {
+  Snapshot seen;
+  auto is_read = [&](const char* part, const result<ToolResponse>& answer) {
+    if (!answer)
+      add_unchecked(*seen.mutable_diagnosis(), part, text_of(answer.error()));
+    else if (answer->has_own_view())
+      seen.set_is_old(true);
+    return static_cast<bool>(answer);
+  };
+  ToolRequest request;
+  request.mutable_get_status();
+  auto cluster = ask(request);
+  if (!is_read("status", cluster))
+    return cluster.error();
+  request.mutable_get_frameworks()->set_without_usage(true);
+  if (auto got = read_pages(*this, request,
+                            *request.mutable_get_frameworks()->mutable_page());
+      is_read("frameworks", got))
+    seen.mutable_frameworks()->Swap(got->mutable_frameworks());
+  if (is_for_tenant) {
+    add_finding(
+      *seen.mutable_diagnosis(), Finding::NOTE, "survey", "masters and agents",
+      "they are not checked for a tenant",
+      "The cluster's operators can run `agora doctor` for all of it.");
+    return seen;
+  }
+  *seen.mutable_status() = cluster->status();
+  read_masters(*this, seen);
+  request.mutable_get_agents()->set_detailed(true);
+  if (auto got = read_pages(*this, request,
+                            *request.mutable_get_agents()->mutable_page());
+      is_read("agents", got))
+    seen.mutable_agents()->Swap(got->mutable_agents());
+  if (auto got = reports({}))
+    seen.mutable_reports()->Swap(&*got);
+  else
+    add_unchecked(*seen.mutable_diagnosis(),
+                  "disks, clocks, certificates, backups and standbys",
+                  text_of(got.error()));
+  request.mutable_get_metrics();
+  if (auto got = ask(request); is_read("metrics", got))
+    seen.mutable_metrics()->Swap(got->mutable_metrics());
+  return seen;
+}
+
+} // namespace agora::doctor

@@ -1,0 +1,11 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+math(EXPR timeout "240 * ${AGORA_TEST_PATIENCE}")
+foreach(suite findings secure_cluster)
+  add_test(NAME doctor.${suite}
+           COMMAND /usr/bin/python3 -B -m unittest ${suite}_test
+           WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  set_tests_properties(doctor.${suite} PROPERTIES
+    TIMEOUT ${timeout} LABELS integration RESOURCE_LOCK default_host_ports
+    ENVIRONMENT "AGORA_BIN_DIR=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=../support:../services:../security")
+endforeach()

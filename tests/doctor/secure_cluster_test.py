@@ -1,0 +1,84 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+"""What the doctor shows to whom on a secure cluster."""
+
+import json
+import subprocess
+
+from cluster import eventually, request
+from secure import bearer
+from two_tenants import TwoTenantsTest
+
+
+class SecureDoctorTest(TwoTenantsTest):
+    def bundle(self, name, *flags, token=None):
+        file = self.cluster.directory / name
+        self.tool("doctor", "--bundle", file, *flags, token=token)
+        return file.read_text()
+
+    def test_a_tenant_sees_only_its_own(self):
+        for name in self.tenants:
+            self.deploy(
+                name,
+                {
+                    "id": f"/{name}-app",
+                    "cmd": "false",
+                    "cpus": 0.1,
+                    "mem": 32,
+                    "backoffSeconds": 0.01,
+                    "backoffFactor": 3,
+                },
+                wait=False,
+            )
+        for name in self.tenants:
+            remedy = f"`agora app logs /{name}-app --stderr --tenant {name}`"
+            eventually(lambda: remedy in self.tool("doctor").stdout)
+        token = self.tokens["alpha"]
+        for text in (
+            self.bundle("own", token=token),
+            self.bundle("chosen", "--tenant=alpha"),
+        ):
+            self.assertIn("app /alpha-app of tenant alpha", text)
+            self.assertNotIn("bravo", text)
+            self.assertNotIn("reports", json.loads(text))
+        answer = request(self.master, "/agora/doctor", headers=bearer(token))
+        self.assertEqual(
+            [one["severity"] for one in json.loads(answer.data)["findings"]],
+            ["NOTE"],
+        )
+
+    def test_logs_are_not_for_viewers_and_have_no_tokens(self):
+        text = self.bundle("viewed", token=self.create_token("--level=viewer"))
+        self.assertEqual(json.loads(text)["logs"], [])
+        self.assertIn("free_bytes", text)
+        text = self.bundle("whole")
+        self.assertIn("master up", text)
+        join = self.cluster.log("master1").split("--join ")[1].split()[0]
+        for token in (join, self.cluster.token, *self.tokens.values()):
+            self.assertNotIn(token[-16:], text)
+
+    def test_a_certificate_expires(self):
+        self.assertNotIn("[certificate]", self.tool("doctor").stdout)
+        site = self.cluster.directory / "site.pem"
+        command = "openssl req -x509 -newkey ed25519 -nodes -subj /CN=site.test"
+        site.write_bytes(
+            subprocess.run(
+                [
+                    *command.split(),
+                    "-days",
+                    "5",
+                    "-keyout",
+                    "-",
+                    "-addext",
+                    "subjectAltName=DNS:site.test",
+                ],
+                check=True,
+                capture_output=True,
+            ).stdout
+        )
+        self.cluster.add_agent("agent2", f"--http-cert={site}")
+        self.addCleanup(self.cluster.kill, "agent2")
+        eventually(
+            lambda: "HTTP certificate expires in 5 days"
+            in self.tool("doctor").stdout
+        )

@@ -1,0 +1,90 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agora/commands/doctor/scheduler_survey.hpp"
+
+#include "actors/doctor/checks.hpp"
+#include "actors/frameworks/service/framework_key.hpp"
+#include "tools/agora/client/services_client.hpp"
+#include "tools/agora/output/framework_views.hpp"
+
+#include <atomic>
+#include <thread>
+
+namespace agora::doctor {
+
+namespace {
+
+/// Makes the commands in `remedy` reach the framework's scheduler.
+std::string addressed_remedy(std::string remedy, const std::string& flag) {
+  for (auto at = remedy.find("`agora "); at != std::string::npos;
+       at = remedy.find("`agora ", at + flag.size())) {
+    at = remedy.find('`', at + 1);
+    if (at == std::string::npos)
+      break;
+    remedy.insert(at, flag);
+  }
+  return remedy;
+}
+
+/// Empty for the default framework.
+std::string flag_to_reach(const session::FrameworkSummary& framework) {
+  if (framework.has_lineage())
+    return " --tenant " + framework.lineage().path();
+  const auto& name = framework.info().name();
+  return name == service::default_framework_name ? "" : " --services " + name;
+}
+
+} // namespace
+
+std::vector<scheduler_answer> ask_schedulers(const tool_settings& tool,
+                                             const Snapshot& seen,
+                                             const std::string& path) {
+  constexpr size_t threads_limit = 8;
+  std::vector<scheduler_answer> answers;
+  for (const auto& one : seen.frameworks().frameworks())
+    if (!seen.is_old()
+        && (is_tenant(one)
+            || one.key()
+                 == std::string{service::framework_key_prefix}
+                      + one.info().name()))
+      answers.push_back({&one, fail(errc::unreachable, "it has no scheduler")});
+  std::atomic<size_t> next = 0;
+  auto work = [&] {
+    for (auto i = next++; i < answers.size(); i = next++)
+      // Another process may have the last address of one that is gone.
+      if (answers[i].framework->state() == "connected")
+        answers[i].body
+          = services_client{tool, *answers[i].framework}.get(path);
+  };
+  std::vector<std::thread> threads;
+  while (threads.size() < std::min(threads_limit, answers.size()))
+    threads.emplace_back(work);
+  for (auto& thread : threads)
+    thread.join();
+  return answers;
+}
+
+void add_app_findings(const tool_settings& tool, const Snapshot& seen,
+                      std::chrono::seconds stuck_after, Diagnosis& out) {
+  constexpr size_t diagnosis_bytes = size_t{1} << 20;
+  auto path = "/agora/doctor?stuckAfter=" + std::to_string(stuck_after.count());
+  for (const auto& [framework, body] : ask_schedulers(tool, seen, path)) {
+    Diagnosis theirs;
+    auto owner = " of " + subject_of(*framework);
+    if (auto bad = body ? from_json(to_json(*body), theirs, {diagnosis_bytes})
+                        : body.error()) {
+      add_unchecked(out, "apps" + owner,
+                    code_of(bad) == errc::not_found
+                      ? "its scheduler is of an older release"
+                      : text_of(bad));
+      continue;
+    }
+    auto flag = flag_to_reach(*framework);
+    for (const auto& one : theirs.findings())
+      add_finding(out, one.severity(), one.check(),
+                  one.subject() + (flag.empty() ? "" : owner), one.problem(),
+                  addressed_remedy(one.remedy(), flag));
+  }
+}
+
+} // namespace agora::doctor

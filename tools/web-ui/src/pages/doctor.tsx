@@ -1,0 +1,64 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+import {get} from "../data/http";
+import {useLive} from "../data/live";
+import {schedulerTimeoutMs, servicesApi, useGathered} from "../data/services";
+import {Badge, Card, Empty, Heading, Loaded, Warnings} from "../parts/widgets";
+
+interface Finding {
+  severity: string;
+  subject: string;
+  problem: string;
+  remedy: string;
+}
+
+interface Diagnosis {
+  findings: Finding[];
+}
+
+const severities = ["CRITICAL", "WARNING", "UNCHECKED", "NOTE"];
+/** Each diagnosis of the cluster asks all agents. */
+const diagnosisIntervalMs = 30000;
+
+function Findings({of}: {of: Finding[]}) {
+  return <ul class="problems">{severities.flatMap((severity) =>
+    of.filter((one) => one.severity === severity).map((one) => <li>
+      <Badge state={severity.toLowerCase()}/>
+      <div>
+        <strong>{one.subject}</strong>: {one.problem}
+        <div class="muted">{one.remedy.split("`").map((part, index) =>
+          index % 2 ? <code>{part}</code> : part)}</div>
+      </div>
+    </li>))}
+  </ul>;
+}
+
+export function Doctor() {
+  const cluster = useLive("doctor", () => get<Diagnosis>("/agora/doctor"),
+    diagnosisIntervalMs);
+  const apps = useGathered("", async (framework) => {
+    const {findings} = await get<Diagnosis>(
+      `${servicesApi(framework)}/agora/doctor`, {}, schedulerTimeoutMs);
+    return findings.map((one) => ({...one, framework}));
+  });
+  return <>
+    <Heading title="Doctor"/>
+    <Card title="Cluster">
+      <Loaded live={cluster}>{({findings}) => findings.length
+        ? <Findings of={findings}/> : <Empty>No problems found.</Empty>}
+      </Loaded>
+    </Card>
+    <Card title="Apps">
+      <Loaded live={apps}>{({frameworks, items, failures}) => <>
+        <Warnings of={failures}/>
+        <Findings of={items.map((one) => {
+          const owner = frameworks.find(({id}) => id === one.framework);
+          return owner?.is_tenant
+            ? {...one, subject: `${one.subject} of tenant ${owner.name}`} : one;
+        })}/>
+        {items.length + failures.length === 0
+          && <Empty>No problems found.</Empty>}
+      </>}</Loaded>
+    </Card>
+  </>;
+}
