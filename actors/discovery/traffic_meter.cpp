@@ -32,6 +32,8 @@ void move_counts(const catalog::Service& service,
     item.set_errors(counts.errors);
     item.set_connections(counts.connections);
     item.set_latency_ms(counts.latency_ms);
+    if (counts.unanswered > 0)
+      item.set_unanswered(counts.unanswered);
   }
 }
 

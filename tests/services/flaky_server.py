@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
-"""Usage: flaky_server.py NAME [error|close]
+"""Usage: flaky_server.py NAME [error|close|cut|hang] [chunked]
 
-Answers NAME on $PORT0. With a fault, 3 of 10 requests get a 500 or a closed
-connection. /health always passes, and /slow takes 50 ms.
+Answers NAME on $PORT0. With a fault, 3 of 10 requests get a 500, a closed
+connection, a part of the body, or nothing.
+/health always passes, and /slow takes 50 ms.
 """
 import contextlib
 import itertools
@@ -25,6 +26,14 @@ class Handler(socketserver.StreamRequestHandler):
                     pass
                 fault = [] if b"/health" in first else next(FAULTS)
                 if "close" in fault:
+                    return
+                if "hang" in fault:
+                    self.rfile.read()
+                    return
+                if "cut" in fault:
+                    self.wfile.write(b"HTTP/1.1 200 -\r\n" + (
+                        b"Transfer-Encoding: chunked" if "chunked" in fault
+                        else b"Content-Length: 99") + b"\r\n\r\n1\r\na\r\n")
                     return
                 if b"/slow" in first:
                     time.sleep(0.05)

@@ -2,10 +2,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Canaries and traffic figures, with HAProxy and nginx."""
 import collections
+import contextlib
+import http.client
 import json
 import pathlib
 
-from cluster import eventually, request
+from cluster import connect, eventually, request
 from fixture import ServicesTest
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -114,6 +116,30 @@ class TrafficTest(BalancedTest):
                 self.assertRegex(self.await_end()["reason"],
                                  "requests failed; the old version failed 0 of")
                 self.assertEqual(answers(proxy, 10), {"old": 10})
+
+    def test_responses_that_break_off_are_errors(self):
+        for fault in "cut", "cut chunked":
+            self.release(f"new {fault}", {"percent": 100}, maxErrorPercent=100)
+            self.await_step(100)
+            for proxy in [*self.proxies.values()] * 20:
+                with contextlib.suppress(http.client.HTTPException, OSError):
+                    answers(proxy, 1)
+            eventually(lambda: self.get("canary/web")["canary"]["requests"]
+                       >= 40)
+            self.assertAlmostEqual(self.totals("errors")[-1], 12, delta=2)
+
+    def test_requests_that_hang_hold_the_step(self):
+        for name, proxy in self.proxies.items():
+            self.release(f"{name} hang", {"percent": 100, "seconds": 0},
+                         minRequests=10)
+            self.await_step(100)
+            for _ in range(20):
+                connection, headers = connect(proxy, {"Host": "web"})
+                self.addCleanup(connection.close)
+                connection.request("GET", "/", headers=headers)
+            eventually(lambda: self.get("canary/web")["canary"]["requests"]
+                       >= 13)
+            self.assertIn("still wait for an answer", self.explain("/web"))
 
     def test_figures_last_through_a_reload_and_a_restart_of_discovery(self):
         def send(expected):

@@ -43,6 +43,9 @@ server_stats parse_stats_row(std::string_view line) {
     for (size_t i = hrsp_1xx; i <= hrsp_other; ++i)
       total.requests += number(i);
     total.errors += number(eresp) + number(hrsp_5xx);
+    // Sessions include WebSockets and downloads, which have had their header.
+    total.unanswered = std::min(
+      number(scur), number(stot) - std::min(number(stot), total.requests));
   }
   return {std::string{cells[pxname]}, std::string{cells[svname]},
           number(qcur) + number(scur) > 0, total, number(rtime)};

@@ -83,8 +83,11 @@ status worker_tracker::count_traffic() {
   auto rows = socket_.stats(worker_);
   if (!rows)
     return rows.error();
-  for (const auto& row : *rows)
+  for (const auto& row : *rows) {
     count(row);
+    meter_.add(row.backend, original_server(row.name),
+               {.unanswered = row.total.unanswered});
+  }
   return {};
 }
 

@@ -23,6 +23,7 @@
 --
 -- agora_traffic has the sums that discovery has yet to read, as
 -- "BACKEND NAME ok", "BACKEND NAME failed" and "BACKEND NAME ms".
+-- "BACKEND NAME open" counts the requests that wait for a response's header.
 
 local balancer = require "ngx.balancer"
 
@@ -266,10 +267,19 @@ local function count(ctx)
   end
   ctx.counter = ctx.server.name .. " " .. own_pid
   requests:incr(ctx.counter, 1, 0)
+  ctx.open = traffic and ctx.backend.name .. " " .. ctx.server.name .. " open"
+  if ctx.open then traffic:incr(ctx.open, 1, 0) end
+end
+
+---@param ctx table
+local function end_wait(ctx)
+  if ctx.open then traffic:incr(ctx.open, -1) end
+  ctx.open = nil
 end
 
 ---@param ctx table
 local function release(ctx)
+  end_wait(ctx)
   if ctx.counter then requests:incr(ctx.counter, -1) end
   ctx.counter = nil
 end
@@ -300,13 +310,30 @@ local function record_try(ctx, has_failed, seconds)
   end
 end
 
+-- No variable says that the server broke off. nginx then completes the request
+-- with a short body, and closes a connection that it had meant to keep.
+---@param ctx table
+local function is_truncated(ctx)
+  local var = ngx.var
+  if var.request_completion ~= "OK" or var.request_method == "HEAD"
+    or ngx.status < 200 or ngx.status == 204 or ngx.status == 304 then
+    return false
+  end
+  local promised = tonumber(var.upstream_http_content_length)
+  local got = tonumber((var.upstream_response_length or ""):match("%d+$"))
+  if promised and got then return got < promised end
+  return ctx.keeps_alive and var.sent_http_connection == "close"
+    and var.sent_http_transfer_encoding == "chunked"
+    and not ngx.worker.exiting()
+end
+
 ---@param ctx table
 local function record_last_try(ctx)
   local times = ngx.var.upstream_header_time or ""
   local answered = tonumber(times:match("[^ ]*$"))
   local waited = ngx.now() - ctx.tried_at
   -- Clients give up on a server that hangs long before nginx does.
-  local has_failed = ngx.status >= 500
+  local has_failed = ngx.status >= 500 or (answered and is_truncated(ctx))
     or (not answered and waited >= ABANDONED_SECONDS)
   if answered or has_failed then
     record_try(ctx, has_failed, answered or waited)
@@ -319,8 +346,10 @@ end
 local function take_traffic(answer)
   for _, key in ipairs(traffic:get_keys(0)) do
     local sum = traffic:get(key) or 0
-    if sum > 0 then
-      traffic:incr(key, -sum)
+    local open_at = key:match("(%w+) open$")
+    -- A worker that has crashed leaves its open requests behind.
+    if sum > 0 and (not open_at or is_busy(open_at)) then
+      if not open_at then traffic:incr(key, -sum) end
       answer[#answer + 1] = string.format("%s %d", key, sum)
     else
       traffic:delete(key)
@@ -385,10 +414,13 @@ function M.balance()
   assert(balancer.set_current_peer(ctx.server.address, ctx.server.port))
 end
 
+-- Runs at the response's header.
 function M.set_cookie()
   local ctx = ngx.ctx.agora
-  if ctx and ctx.server and ctx.backend.sticky
-    and ctx.cookie ~= ctx.server.name then
+  if not ctx then return end
+  end_wait(ctx)
+  ctx.keeps_alive = ngx.var.sent_http_connection == "keep-alive"
+  if ctx.server and ctx.backend.sticky and ctx.cookie ~= ctx.server.name then
     local cookies = ngx.header["Set-Cookie"]
     if type(cookies) ~= "table" then cookies = { cookies } end
     cookies[#cookies + 1] = COOKIE .. "=" .. ctx.server.name .. "; path=/"

@@ -101,7 +101,9 @@ private:
     for (uint64_t n = 0; lines >> backend_name >> server_id >> what >> n;)
       meter_.add(backend_name, server_id,
                  what == "ms" ? traffic_counts{.latency_ms = n}
-                              : traffic_counts{n, what == "failed" ? n : 0});
+                 : what == "open"
+                   ? traffic_counts{.unanswered = n}
+                   : traffic_counts{n, what == "failed" ? n : 0});
     return meter_.finish(now);
   }
 

@@ -35,6 +35,26 @@ std::string traffic_obstacle(const Canary& policy,
   return {};
 }
 
+double unanswered_share(const traffic_counts& counts) {
+  return static_cast<double>(counts.unanswered)
+         / std::max(static_cast<double>(counts.requests + counts.unanswered),
+                    1.0);
+}
+
+/// A request that hangs is an error only once a proxy or its client gives up.
+/// The share of those that are merely slow falls as the step goes on.
+/// @param overtime Since the step's `seconds` ended.
+bool may_hang(const Canary& policy, const CanaryRecord& record,
+              const error_tally& tally, timestamp overtime) {
+  // Long polls look the same, so without the old version to compare with, it
+  // waits only until HAProxy's timeouts have been reported.
+  constexpr timestamp timeouts_known_after = 70'000;
+  if (step_of(record).percent() == 100 && overtime >= timeouts_known_after)
+    return false;
+  return unanswered_share(tally.canary) - unanswered_share(tally.stable)
+         > std::max(policy.max_error_percent(), 1.0) / 100;
+}
+
 } // namespace
 
 std::optional<timestamp> step_end(const CanaryRecord& record) {
@@ -77,6 +97,9 @@ canary_verdict judge_canary(const Canary& policy, const CanaryRecord& record,
     return {wait, obstacle};
   if (obstacle.empty() && end && is_judged_by_requests(record))
     obstacle = traffic_obstacle(policy, seen);
+  if (obstacle.empty() && end && is_judged_by_requests(record)
+      && may_hang(policy, record, seen.whole, now - *end))
+    obstacle = "too many of its requests still wait for an answer";
   if (obstacle.empty())
     return {end ? pass : shift};
   auto since = std::max(end.value_or(record.entered_at()), seen.watched_since);

@@ -50,6 +50,8 @@ void canary_watch::take_traffic(const CanaryRecord& record,
   while (recent_.front().first <= second - recent_tally_seconds)
     recent_.pop_front();
   seen.whole += interval;
+  seen.whole.canary.unanswered = canary.unanswered;
+  seen.whole.stable.unanswered = stable.unanswered;
   seen.recent = {};
   for (const auto& entry : recent_)
     seen.recent += entry.second;

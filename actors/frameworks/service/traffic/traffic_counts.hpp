@@ -14,12 +14,15 @@ struct traffic_counts {
   uint64_t errors = 0;
   uint64_t connections = 0;
   uint64_t latency_ms = 0;
+  /// A level, so only a sum over servers has a meaning, and none over time.
+  uint64_t unanswered = 0;
 
   traffic_counts& operator+=(const traffic_counts& more) {
     requests += more.requests;
     errors += more.errors;
     connections += more.connections;
     latency_ms += more.latency_ms;
+    unanswered += more.unanswered;
     return *this;
   }
 

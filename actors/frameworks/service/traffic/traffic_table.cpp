@@ -49,7 +49,7 @@ bool traffic_table::admit(proxy& from,
 void traffic_table::add(size_t number,
                         const catalog::TrafficSample::Item& item) {
   const auto* service = context_.table.find(item.id());
-  if (service == nullptr || item.requests() == 0)
+  if (service == nullptr || (item.requests() == 0 && item.unanswered() == 0))
     return;
   auto& known = services_[item.id()];
   if (!known.contains(item.config())
@@ -67,6 +67,7 @@ void traffic_table::add(size_t number,
       || recent.back().proxy != number)
     recent.push_back({context_.now, number, {}});
   recent.back().counts += counts;
+  recent.back().counts.unanswered = item.unanswered();
 }
 
 void traffic_table::take_report(const std::string& balancer_name,
@@ -135,7 +136,14 @@ traffic_table::versions(const std::string& id) const {
 traffic_counts traffic_table::total(const std::string& id,
                                     timestamp config) const {
   const auto& known = versions(id);
-  return known.contains(config) ? known.at(config).total : traffic_counts{};
+  if (!known.contains(config))
+    return {};
+  auto sum = known.at(config).total;
+  for (const auto& [at, number, counts] : known.at(config).recent)
+    if (covered_seconds(number) > 0
+        && proxies_.at(number).samples.back().first == at)
+      sum.unanswered += counts.unanswered;
+  return sum;
 }
 
 traffic_rates traffic_table::rates(const version_traffic& version) const {

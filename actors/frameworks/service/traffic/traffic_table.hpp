@@ -56,7 +56,8 @@ public:
                    const catalog::Report& report);
 
   /// All that this scheduler was told. It never falls while the configuration
-  /// is the target's or has instances.
+  /// is the target's or has instances, except for `unanswered`, which is from
+  /// each proxy's last sample.
   traffic_counts total(const std::string& id, timestamp config) const;
 
   /// Of all versions together. It is too low unless the coverage is complete.

@@ -132,6 +132,8 @@ TEST(ServerStatsTest, EachFailureCountsOnce) {
   EXPECT_EQ(total({{14, "4"}, {40, "4"}, {50, "4"}}), failed) << "truncated";
   EXPECT_EQ(total({{39, ""}, {7, "9"}, {16, "4"}}), (traffic_counts{9, 4, 9}))
     << "TCP";
+  EXPECT_EQ(total({{4, "5"}, {7, "9"}, {39, "2"}, {40, "4"}}).unanswered, 3U)
+    << "two of five sessions are WebSockets";
   EXPECT_FALSE(parse_server_stats("Unknown command"));
 }
 
