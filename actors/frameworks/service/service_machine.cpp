@@ -284,6 +284,11 @@ void service_machine::queue_launches(service_entry& service,
   for (const auto& version : goal.versions)
     if (version.delayed_until > context.now)
       wake(service, version.delayed_until);
+  auto withheld = room.review(service, plan.launch + plan.heal);
+  plan.launch = excess(plan.launch, withheld);
+  if (room.is_contested(service.id))
+    wake(service, (context.now / room_claims::review_interval + 1)
+                    * room_claims::review_interval);
   launches.set_demands(service.id, goal, plan.launch, plan.heal);
 }
 

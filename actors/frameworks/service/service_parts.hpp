@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/frameworks/service/autoscale/autoscale_handler.hpp"
+#include "actors/frameworks/service/autoscale/room_claims.hpp"
 #include "actors/frameworks/service/balancing/balancer_handler.hpp"
 #include "actors/frameworks/service/balancing/catalog_publisher.hpp"
 #include "actors/frameworks/service/balancing/claim_store.hpp"
@@ -56,6 +57,7 @@ struct service_parts {
   framework_handler frameworks{context, deployments, instances};
   canary_handler canaries{context, deployments, instances, traffic};
   cluster_directory directory{context};
+  room_claims room{context};
   adoption_handler adoptions{context, deployments};
   orphan_finder orphans{context, instances, reservations, adoptions};
 };

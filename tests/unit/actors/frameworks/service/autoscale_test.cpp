@@ -344,6 +344,24 @@ TEST_F(AutoscaleTest, InstancesWithoutRoomDoNotHoldUpADeployment) {
   EXPECT_EQ(tasks.size(), 10U);
 }
 
+TEST_F(AutoscaleTest, InstancesWithoutRoomLeaveANeighbourItsPlace) {
+  agents = {{"a", 2}, {"b", 1}, {"c", 1}};
+  put("/other", "'cmd':'other','cpus':1,'backoffSeconds':5");
+  load = 60;
+  run(20);
+  for (int crashes = 0; crashes < 2; ++crashes) {
+    for (const auto& [id, task] : std::map{tasks})
+      if (command_of(task) == "other")
+        update(id, v1::TASK_FAILED);
+    run(15);
+    EXPECT_EQ(count_by(command_of), (counts{{"other", 1}, {"v1", 3}}));
+  }
+  put("/huge", "'cmd':'huge','cpus':999");
+  agents[0].cpus = 20;
+  run(62);
+  EXPECT_EQ(tasks.size(), 13U);
+}
+
 TEST_F(AutoscaleTest, AUserMayScaleWithinTheBoundsOrSuspend) {
   EXPECT_THAT(scale_to(13).raw.body, HasSubstr("from 2 to 12"));
   auto undone = scale_to(9).body["deploymentId"].text();
@@ -369,6 +387,26 @@ TEST_F(AutoscaleTest, OtherAppsAreMeasuredOnlyWhileSomeoneLooks) {
   EXPECT_EQ(get("/agora/usage/web")["mem"].number(), 100);
   pass(601'000);
   EXPECT_FALSE(machine->view().scaler.next_deadline());
+}
+
+// A measurement for docs/autoscaling.md. It includes the fixture's own work.
+TEST_F(AutoscaleTest, DISABLED_CostOf10000Instances) {
+  agents = {{"a", 1000}, {"b", 1000}};
+  for (int i = 0; i < 2000; ++i)
+    put("/app" + std::to_string(i),
+        "'cmd':'x','cpus':0.01,'mem':0,'ports':[],"
+        "'autoscale':{'min':5,'max':9,'cpuPercent':60}");
+  run(60);
+  ASSERT_GE(tasks.size(), 10'000U);
+  auto began = std::clock();
+  for (int i = 0; i < 200; ++i) {
+    pass(500);
+    answer_usage();
+  }
+  auto percent = static_cast<double>(std::clock() - began) / CLOCKS_PER_SEC;
+  std::cout << percent << " % of a core\n";
+  EXPECT_EQ(get("/agora/usage/app7")["measured"].number(), 5);
+  EXPECT_LT(percent, 5);
 }
 
 TEST_F(AutoscaleTest, AnOlderMasterIsNotAsked) {
