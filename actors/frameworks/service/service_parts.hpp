@@ -58,7 +58,7 @@ struct service_parts {
   canary_handler canaries{context, deployments, instances, traffic};
   cluster_directory directory{context};
   room_claims room{context};
-  adoption_handler adoptions{context, deployments};
+  adoption_handler adoptions{context, deployments, instances};
   orphan_finder orphans{context, instances, reservations, adoptions};
 };
 

@@ -5,6 +5,8 @@
 #include "actors/frameworks/service/codec/app_codec.hpp"
 #include "actors/frameworks/service/codec/extension_codec.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
+#include "actors/frameworks/service/state/orphans.hpp"
+#include "actors/frameworks/service/state/service_goal.hpp"
 
 #include <algorithm>
 #include <numeric>
@@ -117,6 +119,21 @@ json_value check_result(const Check& check, int result) {
   return json_object{{"command", json_object{{"exitCode", result}}}};
 }
 
+json_array embedded_tasks(const service_table& table,
+                          const service_entry& service, bool has_extensions) {
+  json_array tasks;
+  for (const auto& [id, which] : service.instances) {
+    if (!has_extensions && is_unlisted(table, service, which))
+      continue;
+    auto& task = tasks.emplace_back(task_view(service, id, which));
+    if (has_extensions && which.record.has_number())
+      task.set("number", which.record.number());
+    if (has_extensions && which.is_unknown())
+      task.set("unknown", true);
+  }
+  return tasks;
+}
+
 } // namespace
 
 app_embeds embeds_of(const api_call& call, app_embeds always) {
@@ -155,6 +172,19 @@ std::pair<std::string, port_list> endpoints_of(const service_entry& service,
   for (int i = 0; i < record.ports_size(); ++i)
     ports.Add(inner_port(spec->app(), record.ports(), i));
   return {routed_address(spec->app(), record), ports};
+}
+
+bool is_unlisted(const service_table& table, const service_entry& service,
+                 const instance& which) {
+  auto config = which.record.config();
+  if (const auto* spec = service.find_version(which.record.version());
+      which.record.orphan() && spec != nullptr && spec->unproven())
+    return config == unjudged_config(service);
+  const auto& last = service.record.last_canary();
+  return (config == service.record.target().config()
+          && canary_percent(table, service) == 0U)
+         || (which.record.stopping() && last.has_version()
+             && config == last.version() && !last.promoted());
 }
 
 json_value task_view(const service_entry& service,
@@ -238,14 +268,7 @@ json_value app_view(const service_table& table, const service_entry& service,
                               ? json_array(1, json_object{{"id", lock->id}})
                               : json_array{});
   if (embeds.tasks)
-    view.set("tasks", to_json_array(service.instances, [&](const auto& entry) {
-               auto task = task_view(service, entry.first, entry.second);
-               if (embeds.extensions && entry.second.record.has_number())
-                 task.set("number", entry.second.record.number());
-               if (embeds.extensions && entry.second.is_unknown())
-                 task.set("unknown", true);
-               return task;
-             }));
+    view.set("tasks", embedded_tasks(table, service, embeds.extensions));
   if (embeds.extensions)
     add_extension_keys(service.target()->app(), view);
   if (embeds.extensions && service.agents)

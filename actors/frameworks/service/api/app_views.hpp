@@ -28,6 +28,11 @@ const service_entry* find_app(const api_call& call, const std::string& id);
 json_value app_view(const service_table& table, const service_entry& service,
                     const app_embeds& embeds, timestamp now);
 
+/// Whether Marathon's lists leave it out: a canary at 0 %, or a withdrawn one.
+/// Some balancers route to every listed task, whatever its state and health.
+bool is_unlisted(const service_table& table, const service_entry& service,
+                 const instance& which);
+
 /// An app's instance, as Marathon's task.
 json_value task_view(const service_entry& service,
                      const std::string& instance_id, const instance& which);

@@ -136,6 +136,8 @@ http_response task_list(const api_call& call, const Entries& entries) {
       continue;
     }
     for (const auto& [instance_id, which] : service.instances) {
+      if (is_unlisted(call.table(), service, which) && !call.embeds("agora"))
+        continue;
       auto state = shown_state(which, which.record.tasks(0));
       if (states.empty()
           || states.contains(state == v1::TASK_STARTING ? v1::TASK_STAGING

@@ -6,6 +6,7 @@
 #include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/model/instance_network.hpp"
 #include "actors/frameworks/service/model/routing_view.hpp"
+#include "actors/frameworks/service/state/orphans.hpp"
 #include "actors/frameworks/service/state/service_goal.hpp"
 
 #include <algorithm>
@@ -138,13 +139,15 @@ std::optional<catalog::Service> catalog_entry(const service_table& table,
   if (auto percent = canary_percent(table, service))
     apply_split(
       {record.target().config(), *percent, record.canary().balanced()}, entry);
+  if (auto unjudged = unjudged_config(service))
+    apply_split({*unjudged, 0}, entry);
   return entry;
 }
 
 std::set<std::string> withheld_instances(const service_table& table,
                                          const service_entry& service) {
   std::set<std::string> ids;
-  if (!canary_percent(table, service))
+  if (!canary_percent(table, service) && !unjudged_config(service))
     return ids;
   if (auto entry = catalog_entry(table, service))
     for (const auto& one : entry->instances())

@@ -167,6 +167,8 @@ void canary_handler::finish(service_entry& service, bool is_promoted,
     if (!is_promoted && one.record.config() == config && !one.record.stopping())
       instances_.stop(service, id);
   if (has_begun) {
+    if (is_promoted && percent_in_force(service.record.canary()) == 0)
+      instances_.announce(service);
     ++(is_promoted ? promotions_ : rollbacks_);
     publish(service, is_promoted ? "promoted" : "rolledBack", reason);
   }
@@ -189,6 +191,9 @@ void canary_handler::finish(service_entry& service, bool is_promoted,
 void canary_handler::store(service_entry& service, const CanaryRecord& canary) {
   if (canary.SerializeAsString() == service.record.canary().SerializeAsString())
     return;
+  if ((percent_in_force(canary) == 0)
+      != (percent_in_force(service.record.canary()) == 0))
+    instances_.announce(service);
   context_.table.edit(service, [&](ServiceRecord& record) {
     *record.mutable_canary() = canary;
   });

@@ -394,6 +394,14 @@ void instance_tracker::stop(service_entry& service, const std::string& id) {
   kill_tasks(id, which.record);
 }
 
+void instance_tracker::announce(const service_entry& service) {
+  for (const auto& [id, one] : service.instances)
+    if (one.record.config() == service.record.target().config()
+        && one.is_available())
+      publish_state(parse_task_id(task_id_of(id, one.record.tasks(0))),
+                    one.record, v1::TASK_RUNNING, "");
+}
+
 void instance_tracker::abandon(service_entry& service, const std::string& id) {
   if (service.instances.at(id).is_unreachable())
     expunge(service, id);

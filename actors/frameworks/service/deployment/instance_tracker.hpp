@@ -35,6 +35,10 @@ public:
   /// @returns the earliest deadline of those that still wait.
   std::optional<timestamp> finish_drains(service_entry& service);
 
+  /// Repeats the status events of the target's instances, for clients that read
+  /// their list only after such an event.
+  void announce(const service_entry& service);
+
   /// Forgets an unreachable instance. If it returns, it is killed.
   void expunge(service_entry& service, const std::string& id);
 

@@ -152,7 +152,12 @@ void adoption_handler::prepare_healing(service_entry& service,
 
 void adoption_handler::adopt(service_entry& service) {
   refusals_.erase(service.id);
+  auto unjudged = unjudged_config(service);
   for (auto& [id, one] : service.instances) {
+    // As an ordinary instance it would get a full share.
+    if (one.record.config() == unjudged
+        && unjudged != service.record.target().config())
+      instances_.stop(service, id);
     if (!one.record.orphan())
       continue;
     one.record.clear_orphan();
@@ -241,6 +246,10 @@ std::string adoption_handler::explain(const service_entry& service) const {
            "routed, but do not heal until you deploy it.";
   if (auto refusal = refusals_.find(service.id); refusal != refusals_.end())
     return "Its orphans cannot be adopted: " + refusal->second + ".";
+  if (unjudged_config(service))
+    return "The restore has interrupted its canary, which gets no requests. "
+           "Deploy it again to repeat the steps, or run `agora orphans adopt` "
+           "to keep the old version.";
   return "It has orphans, which are newer than the restored backup. They stay "
          "routed. To adopt them, deploy their definition or run `agora "
          "orphans adopt`.";

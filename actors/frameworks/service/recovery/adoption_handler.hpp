@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/frameworks/service/deployment/deployment_handler.hpp"
+#include "actors/frameworks/service/deployment/instance_tracker.hpp"
 #include "actors/frameworks/service/recovery/inferred_instance.hpp"
 
 namespace agora::service {
@@ -12,8 +13,9 @@ namespace agora::service {
 /// definition, or when an instance must be replaced.
 class adoption_handler {
 public:
-  adoption_handler(service_context& context, deployment_handler& deployments)
-    : context_(context), deployments_(deployments) {
+  adoption_handler(service_context& context, deployment_handler& deployments,
+                   instance_tracker& instances)
+    : context_(context), deployments_(deployments), instances_(instances) {
     // nop
   }
 
@@ -22,7 +24,8 @@ public:
   ///          runs, so nothing of it may be launched, killed or released.
   bool review(service_entry& service);
 
-  /// Makes what the orphans run the service's definition, and kills nothing.
+  /// Makes what the orphans run the service's definition. It kills nothing but
+  /// an unjudged canary.
   void deploy_running_version(const std::string& id);
 
   /// Ends the hold of a service that is about to lose an instance, so that it
@@ -63,6 +66,7 @@ private:
 
   service_context& context_;
   deployment_handler& deployments_;
+  instance_tracker& instances_;
   /// By service: why the version that its orphans run was refused.
   std::map<std::string, std::string> refusals_;
   std::map<std::string, bare_instance> bare_;

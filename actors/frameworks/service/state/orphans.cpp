@@ -65,13 +65,39 @@ size_t count_orphans(const service_entry& service) {
   });
 }
 
+std::optional<timestamp> unjudged_config(const service_entry& service) {
+  if (count_orphans(service) == 0)
+    return std::nullopt;
+  timestamp newest = 0;
+  for (const auto& entry : service.instances)
+    newest = std::max(newest, entry.second.record.version());
+  const auto* spec = service.find_version(newest);
+  if (spec == nullptr || !spec->unproven())
+    return std::nullopt;
+  size_t tried = 0;
+  size_t stable = 0;
+  for (const auto& [id, one] : service.instances) {
+    if (one.record.config() == spec->config())
+      ++tried;
+    else if (one.confirmed && one.has_worked() && one.is_available())
+      ++stable;
+  }
+  // Tasks keep the mark of their launch. If few old ones are left, the version
+  // was promoted, or is needed anyway.
+  if (2 * stable < tried)
+    return std::nullopt;
+  return spec->config();
+}
+
 const Spec* orphan_spec(const service_entry& service) {
   // In an upgrade that was stuck, the routes are those of the old version.
   std::pair<bool, timestamp> best;
   if (count_orphans(service) == 0)
     return nullptr;
+  auto unjudged = unjudged_config(service);
   for (const auto& [id, one] : service.instances)
-    best = std::max(best, std::pair{one.has_worked(), one.record.version()});
+    if (one.record.config() != unjudged)
+      best = std::max(best, std::pair{one.has_worked(), one.record.version()});
   return service.find_version(best.second);
 }
 
@@ -94,7 +120,8 @@ std::optional<Spec> running_version(const service_entry& service) {
   if (found == nullptr)
     return std::nullopt;
   auto spec = *found;
-  spec.mutable_app()->set_instances(instances_to_keep(service, spec));
+  spec.mutable_app()->set_instances(
+    instances_to_keep(service, spec, unjudged_config(service).has_value()));
   if (spec.has_pod())
     spec.mutable_pod()->mutable_scaling()->set_instances(
       spec.app().instances());

@@ -20,7 +20,12 @@ App complete_inferred(const Spec& inferred, const App& wanted);
 
 size_t count_orphans(const service_entry& service);
 
+/// In a service with orphans: the configuration of a canary that still runs
+/// beside the old version. The restore has lost what was known about it.
+std::optional<timestamp> unjudged_config(const service_entry& service);
+
 /// The newest version that works in a service with orphans; null in any other.
+/// An unjudged one does not count.
 const Spec* orphan_spec(const service_entry& service);
 
 /// The least `instances` at which none would be killed as surplus.

@@ -303,7 +303,12 @@ void service_table::set_accounted_instances(service_entry& service,
 void service_table::add_version(const Spec& spec) {
   auto& service = services[spec.app().id()];
   service.id = spec.app().id();
-  if (service.find_version(spec.version()) != nullptr)
+  // A task from after a promotion knows better than the canaries.
+  if (auto known = service.history.find(spec.version());
+      known != service.history.end() && known->second.unproven()
+      && !spec.unproven())
+    total_.bytes -= known->second.ByteSizeLong();
+  else if (service.find_version(spec.version()) != nullptr)
     return;
   service.history[spec.version()] = spec;
   total_.bytes += spec.ByteSizeLong();

@@ -53,6 +53,29 @@ protected:
       .value_or(catalog::Service{});
   }
 
+  /// Restores a backup of three instances of "a", after a canary "b" has begun
+  /// and `meanwhile` has happened.
+  void restore_during_canary(const std::function<void()>& meanwhile = [] {}) {
+    run("'cmd': 'a', 'instances': 3");
+    backup = stored;
+    auto known = tasks;
+    run(tried);
+    meanwhile();
+    for (const auto& entry : tasks)
+      if (!known.contains(entry.first))
+        add_orphan(entry.first);
+    restore();
+    for (const auto& entry : known)
+      update(entry.first,
+             tasks.contains(entry.first) ? v1::TASK_RUNNING : v1::TASK_GONE);
+  }
+
+  size_t count_ready() const {
+    return std::ranges::count(routed().instances(), catalog::Instance::READY,
+                              &catalog::Instance::state);
+  }
+
+  const std::string tried = "'cmd': 'b', 'canary': {'steps': [{'percent': 0}]}";
   const std::string single
     = "'cmd': 'a', 'upgradeStrategy': {'minimumHealthCapacity': 0, "
       "'maximumOverCapacity': 0}";
@@ -98,6 +121,37 @@ TEST_F(RecoveryTest, ACanaryThatWasPromotedSinceTheBackupKeepsItsInstances) {
     update(entry.first, v1::TASK_RUNNING);
   converge();
   EXPECT_EQ(count_by(command_of), (counts{{"b", 3}}));
+}
+
+TEST_F(RecoveryTest, ALostCanaryGetsNoRequestsAndIsNotAdopted) {
+  restore_during_canary();
+  EXPECT_EQ(count_ready(), 3U);
+  EXPECT_EQ(get("/v2/tasks")["tasks"].items().size(), 3U);
+  EXPECT_THAT(explanation_of("/app"), HasSubstr("interrupted its canary"));
+  auto stable = std::ranges::find_if(tasks, [](const auto& entry) {
+    return command_of(entry.second) == "a";
+  });
+  update(std::string{stable->first}, v1::TASK_GONE);
+  converge();
+  EXPECT_EQ(count_by(command_of), (counts{{"a", 3}}));
+}
+
+TEST_F(RecoveryTest, ALostCanaryRepeatsItsStepsWhenItIsDeployedAgain) {
+  restore_during_canary();
+  run(tried);
+  EXPECT_EQ(count_by(command_of), (counts{{"a", 3}, {"b", 1}}));
+  EXPECT_EQ(count_ready(), 3U);
+  EXPECT_EQ(get("/agora/canary/app")["canary"]["state"].text(), "paused");
+}
+
+TEST_F(RecoveryTest, ALostCanaryWhoseUpgradeHadBegunStaysRouted) {
+  restore_during_canary([this] {
+    request("POST", "/agora/promote/app");
+    for (const auto& task : offer())
+      update(task, v1::TASK_RUNNING);
+    pass(10'000);
+  });
+  EXPECT_EQ(count_ready(), tasks.size());
 }
 
 TEST_F(RecoveryTest, ResidentAndNumberedAppsWaitOnlyForAMinute) {

@@ -42,6 +42,52 @@ TEST_F(CanaryTest, ALongGoodRunHidesNoLateErrors) {
   EXPECT_EQ(progress(), "rolledBack");
 }
 
+TEST_F(CanaryTest, RequestsThatHangNeverPass) {
+  release(timed);
+  for (uint64_t second = 1; second <= 70; ++second)
+    serve(1, {.requests = 35, .unanswered = 15 * second}, {950, 0});
+  EXPECT_THAT(reason(), HasSubstr("still wait for an answer"));
+}
+
+TEST_F(CanaryTest, AStepPassesOnceItsRequestsAreAnswered) {
+  release(timed);
+  serve(15, {.requests = 50, .unanswered = 50}, {950, 0});
+  EXPECT_EQ(progress(), "observing at 5");
+  serve(1, {100, 0}, {950, 0});
+  EXPECT_EQ(progress(), "starting at 5");
+}
+
+TEST_F(CanaryTest, LongPollsAreNoHang) {
+  const traffic_counts polls{.requests = 50, .unanswered = 1500};
+  put("/web", "'cmd':'v2','canary':{'steps':[{'percent':50,'seconds':10},"
+              "{'percent':100,'seconds':10}]}");
+  converge();
+  serve(10, polls, polls);
+  converge();
+  serve(70, polls);
+  EXPECT_EQ(progress(), "observing at 100");
+  serve(10, polls);
+  EXPECT_EQ(progress(), "promoted");
+}
+
+TEST_F(CanaryTest, MarathonsBalancersLearnOfACanaryWhenItGetsAShare) {
+  auto listed = [&](const std::string& query = "") {
+    auto count = get("/v2/tasks" + query)["tasks"].items().size();
+    EXPECT_EQ(get("/v2/apps/web" + query)["app"]["tasks"].items().size(),
+              count);
+    return count;
+  };
+  release("{'percent':0},{'percent':100}");
+  EXPECT_EQ(listed(), 4U);
+  EXPECT_EQ(listed("?embed=agora"), 8U);
+  events.clear();
+  promote();
+  EXPECT_EQ(listed(), 8U);
+  EXPECT_THAT(events, testing::Contains("status_update_event"));
+  request("POST", "/agora/rollback/web");
+  EXPECT_EQ(listed(), 4U);
+}
+
 TEST_F(CanaryTest, TooFewRequestsNeverPass) {
   release(timed);
   serve(69, {1, 0}, {19, 0});
