@@ -4,6 +4,7 @@
 add_subdirectory(backup)
 add_subdirectory(cluster)
 add_subdirectory(consensus)
+add_subdirectory(history)
 add_subdirectory(inspection)
 add_subdirectory(journal)
 add_subdirectory(log)

@@ -52,12 +52,13 @@ agora_library(actors/master_decisions
           agora::actors_doctor
           agora::runtime_base agora::runtime_messaging agora::runtime_metrics
           agora::runtime_resources agora::runtime_validation
-          agora::storage_cluster)
+          agora::storage_cluster agora::storage_history)
 
 agora_library(actors/master ACTORS
   SOURCES master_actor.cpp master_node.cpp access/master_access.cpp
           leadership/master_role.cpp leadership/master_turn.cpp
-          operator/master_tools.cpp
+          operator/master_tools.cpp history/gap_filling.cpp
+          history/history_actor.cpp history/history_requests.cpp
   DEPENDS agora::actors_master_decisions agora::actors_allocator_actor
-          agora::actors_gateway agora::actors_replication
+          agora::actors_client agora::actors_gateway agora::actors_replication
           agora::storage_cluster agora::storage_log)

@@ -3,6 +3,7 @@
 #include "actors/master/master_actor.hpp"
 
 #include "actors/master/access/master_access.hpp"
+#include "actors/master/history/history_requests.hpp"
 #include "actors/master/leadership/master_role.hpp"
 #include "actors/master/leadership/master_turn.hpp"
 #include "actors/master/operator/master_tools.hpp"
@@ -127,6 +128,7 @@ bool is_current_plan(master_ptr self) {
 }
 
 void tick(master_ptr self) {
+  history::follow_state(self->state);
   auto* leading = self->state.leading.get();
   // The tick may be from an earlier leadership.
   if (leading == nullptr || !leading->timer.fired(self->clock().now()))
@@ -148,6 +150,8 @@ master_actor::behavior_type master(master_ptr self, master_begin begin) {
   state.standby = std::make_unique<cluster_state>(std::move(*begin.state));
   state.applied_index = begin.applied_index;
   state.restored = begin.restored;
+  state.history_keeper = std::move(begin.history_keeper);
+  history::follow_state(state);
   return {
     [self](master_companions& companions) {
       self->link_to(companions.log);

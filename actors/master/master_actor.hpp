@@ -4,11 +4,13 @@
 
 #include "actors/interfaces.hpp"
 #include "actors/master/core/master_machine.hpp"
+#include "actors/master/history/history_actor.hpp"
 #include "actors/master/leadership/digest_points.hpp"
 #include "actors/master/leadership/master_standing.hpp"
 #include "actors/master/leadership/waiting_reads.hpp"
 #include "actors/master/operator/request_timer.hpp"
 #include "actors/session/peer.hpp"
+#include "runtime/base/fair_share.hpp"
 #include "runtime/base/wakeup_timer.hpp"
 #include "runtime/base/wall_clock.hpp"
 
@@ -40,6 +42,8 @@ struct master_begin {
   wall_clock clock;
   /// The state cannot follow the log: the process has to end.
   std::function<void(const status&)> on_failure;
+  /// Null if this master keeps no history.
+  history::history_actor history_keeper = {};
 };
 
 /// What a master has while it leads, and drops as a whole when it does not.
@@ -135,6 +139,11 @@ struct master_actor_state {
   std::map<session_number, master_session> sessions;
   /// Questions of tools that the log has not answered yet.
   size_t log_questions = 0;
+  history::history_actor history_keeper;
+  /// Those without an answer, by caller.
+  fair_share history_reads;
+  /// Each read holds it, also one that has timed out and waits for a hung disk.
+  std::shared_ptr<int> history_token = std::make_shared<int>();
   /// Whether a flush is on its way to this actor.
   bool flushing = false;
   /// The newest epoch that a peer has met and people were told of.

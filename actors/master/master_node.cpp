@@ -8,6 +8,7 @@
 #include "actors/master/master_actor.hpp"
 #include "actors/replication/log_replica_actor.hpp"
 #include "storage/cluster/format/stored_state.hpp"
+#include "storage/history/history_directory.hpp"
 #include "storage/log/replicated_log.hpp"
 
 #include <memory>
@@ -117,12 +118,17 @@ result<master_node> spawn_master_node(caf::actor_system& system,
   replica.entry_version = cluster_version;
   if (!replica.new_cluster_id)
     replica.new_cluster_id = random_cluster_id;
+  history::history_actor keeper;
+  if (const auto& source = options.settings.recorder; options.history_disk)
+    begin.history_keeper = keeper = history::spawn_history(system, {std::make_shared<history::history_directory>(*options.history_disk, source), source, replica.number, replica.link, options.clock});
   master_node node;
   node.master = system.spawn(master, std::move(begin));
   node.log = system.spawn(log_replica, std::move(replica), std::move(log),
                           log_owner_actor{node.master});
   auto gate = system.spawn(gateway, gateway_for(options, node, cluster_id));
   caf::anon_send(node.master, master_companions{node.log, gate});
+  if (keeper)
+    caf::anon_send(keeper, node.master, log_actor{node.log});
   // Without a gateway nobody would ever come in again.
   gate->add_link(caf::actor_cast<caf::abstract_actor*>(node.master));
   node.gateway = std::move(gate);

@@ -19,6 +19,10 @@
 
 namespace agora {
 
+namespace history {
+struct directory_settings;
+} // namespace history
+
 /// How a master node is run.
 struct master_node_options {
   master_settings settings;
@@ -43,6 +47,8 @@ struct master_node_options {
   /// Called when the node cannot go on (disk failed, log unreadable), from any
   /// thread: it has to end the process.
   std::function<void(const status&)> on_failure;
+  /// Null: this master keeps no history. Otherwise `settings` has a recorder.
+  std::shared_ptr<history::directory_settings> history_disk = {};
 };
 
 /// The actors of a master node. Ending the master ends them all, and the

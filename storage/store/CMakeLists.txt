@@ -7,4 +7,5 @@ agora_library(storage/store
           rocksdb_read_only.cpp rocksdb_reader.cpp rocksdb_store.cpp
           shared_store.cpp store_keys.cpp store_limits.cpp stored_journal.cpp
           torn_write.cpp wal_verifier.cpp write_batch.cpp write_order.cpp
+          bulk_store.cpp
   DEPENDS agora::runtime_base agora::storage_journal RocksDB::rocksdb-shared)

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "storage/store/rocksdb_options.hpp"
 
+#include "runtime/base/check.hpp"
 #include "storage/store/damage_advice.hpp"
 #include "storage/store/rocksdb_environment.hpp"
 #include "storage/store/rocksdb_log.hpp"
@@ -97,6 +98,24 @@ rocksdb::Options rocksdb_options(const rocksdb_settings& settings) {
   options.info_log = std::make_shared<rocksdb_log>();
   options.info_log_level = options.info_log->GetInfoLogLevel();
   return options;
+}
+
+void add_to(rocksdb::WriteBatch& group, const write_operation& operation) {
+  // These fail only for a full WriteBatch, and ours has no limit.
+  auto added = rocksdb::Status::OK();
+  switch (operation.what) {
+    case write_operation::kind::put:
+      added = group.Put(operation.key, operation.value);
+      break;
+    case write_operation::kind::erase:
+      added = group.Delete(operation.key);
+      break;
+    case write_operation::kind::erase_range:
+      // RocksDB takes a range that ends before it begins for corruption.
+      if (operation.key < operation.value)
+        added = group.DeleteRange(operation.key, operation.value);
+  }
+  AGORA_CHECK(added.ok());
 }
 
 status rocksdb_failure(const rocksdb::Status& said, const char* what,

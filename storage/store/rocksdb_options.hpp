@@ -7,6 +7,7 @@
 
 #include <rocksdb/listener.h>
 #include <rocksdb/options.h>
+#include <rocksdb/write_batch.h>
 #include <rocksdb/status.h>
 
 #include <functional>
@@ -17,6 +18,8 @@ namespace agora {
 /// How we open a RocksDB: never going on after damage or a failed write, with
 /// the memory, threads and files of `settings`.
 rocksdb::Options rocksdb_options(const rocksdb_settings& settings);
+
+void add_to(rocksdb::WriteBatch& group, const write_operation& operation);
 
 /// What RocksDB said when it could not `what` (read, write) the store at
 /// `path`, in our words.

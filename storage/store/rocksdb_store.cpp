@@ -44,24 +44,6 @@ rocksdb::WriteOptions unlogged() {
   return how;
 }
 
-void add_to(rocksdb::WriteBatch& group, const write_operation& operation) {
-  // These fail only for a full WriteBatch, and ours has no limit.
-  auto added = rocksdb::Status::OK();
-  switch (operation.what) {
-    case write_operation::kind::put:
-      added = group.Put(operation.key, operation.value);
-      break;
-    case write_operation::kind::erase:
-      added = group.Delete(operation.key);
-      break;
-    case write_operation::kind::erase_range:
-      // RocksDB takes a range that ends before it begins for corruption.
-      if (operation.key < operation.value)
-        added = group.DeleteRange(operation.key, operation.value);
-  }
-  AGORA_CHECK(added.ok());
-}
-
 /// Writes each group as one synced batch through RocksDB's write-ahead log.
 class rocksdb_store final : public store, private group_writer::target {
 public:

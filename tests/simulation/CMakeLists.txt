@@ -9,6 +9,7 @@ agora_library(tests/simulation ACTORS
           log_checker.cpp master_operator.cpp profile.cpp random_operations.cpp
           seed_run.cpp settling.cpp sharing_checker.cpp sharing_operator.cpp
           simulated_scheduler.cpp stale_leader.cpp tested_cluster.cpp
+          moment_checker.cpp
   DEPENDS agora::actors_client agora::actors_testing agora::runtime_node)
 agora_program(cluster_simulation ACTORS
   SOURCES main.cpp

@@ -30,6 +30,7 @@ bool log_checker::has_ended(const framework_id& framework) const {
 void log_checker::take(const log_entry& raw, const cluster::Entry& entry,
                        const applied_entry& applied) {
   check_order(raw, entry);
+  moments_.take(state(), applied, entry);
   if (applied.rejected) {
     ++rejected_;
     return;

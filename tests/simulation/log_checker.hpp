@@ -8,6 +8,7 @@
 #include "runtime/base/ids.hpp"
 #include "runtime/resources/resources.hpp"
 #include "storage/cluster/cluster_state.hpp"
+#include "tests/simulation/moment_checker.hpp"
 #include "tests/simulation/sharing_checker.hpp"
 
 #include <cstdint>
@@ -68,6 +69,10 @@ public:
     return sharing_.operations();
   }
 
+  moment_checker& moments() {
+    return moments_;
+  }
+
 private:
   struct agent_book {
     std::string uid;
@@ -103,6 +108,7 @@ private:
   world& sim_;
   log_follower log_;
   sharing_checker sharing_;
+  moment_checker moments_;
   uint64_t rejected_ = 0;
   bool agents_may_forget_ = false;
   bool founded_ = false;

@@ -65,6 +65,8 @@ void run(world& sim, tested_cluster& cluster, const plan& how,
   }
   if (!sim.failed()) {
     leader.check_all();
+    if (auto wrong = cluster.log().moments().check(); !wrong.empty())
+      sim.violated(wrong);
     if (auto wrong = wrong_at_end(cluster, leader); !wrong.empty())
       sim.violated(wrong);
   }

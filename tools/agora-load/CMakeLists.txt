@@ -34,8 +34,8 @@ agora_program(agora-load ACTORS
           runs/discovery_run.cpp runs/failover_run.cpp runs/hold_run.cpp
           runs/http_framework.cpp runs/http_run.cpp runs/launch_run.cpp
           runs/restart_run.cpp runs/services_run.cpp runs/tenants_run.cpp
-          runs/jobs_run.cpp runs/scheduled_load.cpp
-  DEPENDS agora::operator_proto agora_version
+          runs/jobs_run.cpp runs/scheduled_load.cpp runs/history_run.cpp
+  DEPENDS agora::operator_proto agora::storage_history agora_version
           agora::actors_frameworks_service_names agora::runtime_http_server
           agora::runtime_json agora::runtime_node agora::runtime_process
           agora::tools_agora_client agora::tools_agora_load_emulation

@@ -24,6 +24,7 @@ struct load_settings {
   uint32_t own_masters = 1;
   /// The cluster that is started has TLS and authorization.
   bool secure = false;
+  bool without_history = false;
   /// Processes that emulate agents, and connections of each to the master.
   uint32_t processes = 4;
   uint32_t connections = 4;

@@ -6,6 +6,7 @@
 #include "tools/agora-load/log/log_run.hpp"
 #include "tools/agora-load/replay/replay_run.hpp"
 #include "tools/agora-load/runs/discovery_run.hpp"
+#include "tools/agora-load/runs/history_run.hpp"
 #include "tools/agora-load/runs/jobs_run.hpp"
 #include "tools/agora-load/runs/runs.hpp"
 #include "tools/agora-load/runs/services_run.hpp"
@@ -40,6 +41,7 @@ void add_scale_options(command& cmd, load_settings& settings) {
            "each emulated agent has its own connection to each master");
   cmd.flag("--secure", settings.secure,
            "start the cluster with TLS and authorization");
+  cmd.flag("--without-history", settings.without_history, "start the masters with --history-size 0");
   cmd.flag("--pin", settings.pin,
            "run the masters on one core, and the load on another");
 }
@@ -213,6 +215,7 @@ int main(int argc, char** argv) {
 
   replay_settings replay;
   add_replay(line, replay);
+  add_history_run(line);
 
   log_load_settings log;
   auto& log_command = line.subcommand(

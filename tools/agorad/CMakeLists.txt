@@ -15,7 +15,7 @@ agora_program(agorad ACTORS
   SOURCES agent_node.cpp cluster_node.cpp discovery_node.cpp
           discovery_outputs.cpp http_listener.cpp isolation_flags.cpp main.cpp
           master_node.cpp restore.cpp
-          security/join_token.cpp
+          security/join_token.cpp history_flags.cpp
           security/credential_recorder.cpp security/master_keys.cpp
           security/secure_start.cpp security/security_flags.cpp
           services_node.cpp supervised_proxy.cpp machine_check.cpp

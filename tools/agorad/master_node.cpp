@@ -13,6 +13,7 @@
 #include "runtime/resources/attributes.hpp"
 #include "runtime/resources/detect.hpp"
 #include "storage/consensus/configuration.hpp"
+#include "storage/history/recorder.hpp"
 #include "storage/store/rocksdb_store.hpp"
 #include "tools/agorad/http_listener.hpp"
 #include "tools/agorad/master_reports.hpp"
@@ -157,6 +158,9 @@ result<running_node> start(const master_node_settings& settings,
   auto replica = replica_of(settings, own);
   if (!replica)
     return replica.error();
+  auto history_disk = history::history_settings_of(settings.history, work_dir);
+  if (!history_disk)
+    return history_disk.error();
   auto machine = detect_host(work_dir);
   if (!machine)
     return machine.error();
@@ -195,6 +199,9 @@ result<running_node> start(const master_node_settings& settings,
   options.replica = std::move(*replica);
   options.restored = settings.restored;
   options.settings = settings.master;
+  options.history_disk = *history_disk;
+  if (options.history_disk)
+    options.settings.recorder = std::make_shared<history::recorder>();
   options.settings.authority = *security ? (*security)->authority : nullptr;
   auto guard = http->guard = options.settings.guard = guard_of(*security);
   if (guard) {
@@ -283,6 +290,7 @@ void add_master_options(command& cmd, master_node_settings& settings) {
   cmd.option("--data", settings.data,
              "directory for the log's database, if not in the work directory");
   backup::add_schedule_options(cmd, settings.backups);
+  history::add_history_options(cmd, settings.history);
   cmd.option("--offer-timeout", master.offer_timeout,
              "an offer that is not answered by then is rescinded; 0: never");
   cmd.option("--agent-timeout", master.agent_timeout,

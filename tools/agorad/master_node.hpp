@@ -6,6 +6,7 @@
 #include "runtime/node/setting_values.hpp"
 #include "runtime/zookeeper/zookeeper_url.hpp"
 #include "tools/agorad/cluster_node.hpp"
+#include "tools/agorad/history_flags.hpp"
 #include "tools/agorad/scheduled_backups.hpp"
 
 #include <cstdint>
@@ -33,6 +34,7 @@ struct master_node_settings {
   bool restored = false;
   /// Where the log is; empty: in the work directory.
   std::filesystem::path data;
+  history::history_flags history;
   /// Agents, frameworks and tools that are connected at once.
   uint32_t max_sessions = 100'000;
   /// Over which these come; if it is not said, as many as there are

@@ -158,6 +158,7 @@ struct response_filter {
       // These are totals, or their requests were limited to the role.
       case ToolResponse::kMasters:
       case ToolResponse::kDemands:
+      case ToolResponse::kHistory:
       case ToolResponse::kFrameworkState:
       case ToolResponse::kAccess:
       case ToolResponse::kRetained:
@@ -256,6 +257,8 @@ request_target target_of(const ToolRequest& request,
       return {"", request.set_sso_provider().has_issuer()
                     ? request.set_sso_provider().issuer()
                     : "(removed)"};
+    case ToolRequest::kQueryHistory:
+    case ToolRequest::kCopyHistory:
     case ToolRequest::kEndLogin:
     case ToolRequest::kCheckToken:
     case ToolRequest::kAppendAudit:

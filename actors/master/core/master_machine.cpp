@@ -11,6 +11,7 @@
 #include "actors/master/tasks/file_relay.hpp"
 #include "runtime/base/check.hpp"
 #include "actors/master/tasks/usage_relay.hpp"
+#include "storage/history/recorder.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -260,6 +261,8 @@ status master_machine::apply(const log_entry& entry, write_batch& changes) {
     context_.state, entry, changes,
     [&](const applied_entry& applied, const cluster::Entry& parsed) {
       context_.applied_index = entry.index;
+      if (const auto& recorder = context_.settings.recorder)
+        recorder->record(context_.state, applied, parsed);
       // What an earlier leader proposed has nobody left to answer.
       if (entry.term != context_.own_epoch.term || entry.index < first_own_) {
         overtaken_ = true;

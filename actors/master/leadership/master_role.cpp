@@ -4,11 +4,13 @@
 
 #include "actors/master/access/master_access.hpp"
 #include "actors/master/core/entry_application.hpp"
+#include "actors/master/history/history_requests.hpp"
 #include "actors/master/leadership/master_turn.hpp"
 #include "runtime/base/check.hpp"
 #include "runtime/base/generation.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "storage/cluster/format/stored_state.hpp"
+#include "storage/history/recorder.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -123,13 +125,19 @@ bool apply_one(master_ptr self, const log_entry& entry, write_batch& changes) {
   // A gap would be stored, and stay for ever.
   AGORA_CHECK(entry.index == state.applied_index + 1);
   status bad;
+  const auto& recorder = state.settings.recorder;
   if (entry.kind != entry_kind::command) {
+    if (recorder)
+      recorder->skip(state.cluster(), entry.index);
     if (state.leading)
       state.leading->machine.skip(entry);
   } else if (state.leading) {
     bad = state.leading->machine.apply(entry, changes);
   } else {
-    bad = apply_entry(*state.standby, entry, changes, [](auto&, auto&) {});
+    bad = apply_entry(*state.standby, entry, changes, [&](auto& applied, auto& parsed) {
+ if (recorder)
+ recorder->record(*state.standby, applied, parsed);
+});
   }
   if (bad) {
     end_node(self, std::move(bad));
@@ -220,6 +228,7 @@ void take(master_ptr self, const state_installed& installed) {
                cluster.framework_count(), cluster.counts().total());
   *state.standby = std::move(cluster);
   state.applied_index = state.loaded_index = loaded->index;
+  history::follow_state(state);
   tell_gateway(self);
 }
 

@@ -4,6 +4,7 @@
 
 #include "actors/master/access/cluster_authority.hpp"
 #include "actors/master/access/master_access.hpp"
+#include "actors/master/history/history_requests.hpp"
 #include "actors/master/leadership/master_turn.hpp"
 #include "actors/master/operator/operator_table.hpp"
 #include "actors/master/operator/own_view.hpp"
@@ -245,6 +246,21 @@ public:
       });
   }
 
+  void read_history(session_number number, request_type& request) override {
+    response_type frame;
+    frame.set_id(request.id());
+    if (request.may_be_old()) {
+      frame.mutable_own_view()->set_applied_index(self_->state.applied_index);
+      frame.mutable_own_view()->set_last_proposed_ns(self_->state.cluster().last_proposed_ns());
+    }
+    history::ask_history(self_, number, request, [self = self_, number, frame](result<response_type> response) {
+      if (!response)
+        return refuse(self, number, frame.id(), response.error());
+      response->MergeFrom(frame);
+      send_responses(self, number, {std::move(*response)});
+    });
+  }
+
   void issue_certificate(session_number number,
                          request_type& request) override {
     const auto& state = self_->state;
@@ -307,7 +323,7 @@ status take(master_ptr self, session_number number,
   if (auto denied = admit_request(
         self, self->state.sessions.at(number).remote.principal(), request))
     return denied;
-  if (may_be_old)
+  if (may_be_old && !request.has_query_history())
     return answer_from_own_view(self, number, request);
   if (const auto* handler = std::get_if<operator_row::log_handler>(
         row != nullptr ? &row->handler : nullptr)) {

@@ -5,6 +5,7 @@
 #include "actors/master/operator/tool_listings.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/resources/resource_metrics.hpp"
+#include "storage/history/recorder.hpp"
 
 namespace agora {
 
@@ -102,6 +103,15 @@ void tool_listings::metrics(session::MetricList& out) const {
     add("rotation_waiting", all.security().waiting());
     for (const auto& [kind, count] : count_credentials(state_))
       add("credentials_" + kind, count);
+  }
+  if (settings_.recorder) {
+    auto health = settings_.recorder->health();
+    add("history_bytes", health.bytes);
+    add("history_events", health.events);
+    add("history_failing", !health.problem.empty());
+    add("history_gaps", health.gaps);
+    add("history_queue_bytes", health.queue_bytes);
+    add("history_resets", health.resets);
   }
   add("restore_unconfirmed", all.restore_unconfirmed());
   for (int number = v1::TaskState_MIN; number <= v1::TaskState_MAX; ++number) {

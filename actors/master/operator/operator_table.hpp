@@ -54,6 +54,10 @@ public:
   virtual void read_backup(session_number session,
                            session::ToolRequest& request)
     = 0;
+  /// The history beside the log answers it.
+  virtual void read_history(session_number session,
+                            session::ToolRequest& request)
+    = 0;
   /// It needs no leader, so that masters can join before there is one.
   virtual void issue_certificate(session_number session,
                                  session::ToolRequest& request)

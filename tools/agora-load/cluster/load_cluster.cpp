@@ -128,6 +128,8 @@ status load_cluster::start_own_masters() {
     return std::move(chosen.error());
   own_ = std::move(*chosen);
   masters_ = own_->addresses();
+  if (settings_.without_history)
+    own_->add_argument("--history-size=0");
   if (settings_.secure)
     if (auto err = write_cluster_key(own_->key_file());
         err || (err = use_cluster_key(own_->key_file(), false)))

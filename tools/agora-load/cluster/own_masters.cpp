@@ -77,6 +77,7 @@ status own_masters::start(size_t which) {
                                      std::to_string(getpid()),
                                      "--max-sessions",
                                      std::to_string(sessions_)};
+  arguments.insert(arguments.end(), more_arguments_.begin(), more_arguments_.end());
   if (which == 0)
     arguments.emplace_back("--bootstrap");
   if (std::filesystem::exists(key_file(), ignored))

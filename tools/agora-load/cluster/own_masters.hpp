@@ -48,6 +48,11 @@ public:
     return directory_ / "cluster.key";
   }
 
+  /// For each later start.
+  void add_argument(std::string argument) {
+    more_arguments_.push_back(std::move(argument));
+  }
+
   /// Starts one that does not run. Fails: as spawn_child.
   status start(size_t which);
 
@@ -72,6 +77,7 @@ private:
 
   std::filesystem::path directory_;
   uint64_t sessions_;
+  std::vector<std::string> more_arguments_;
   reserved_addresses reserved_;
   std::vector<std::optional<child_program>> programs_;
 };

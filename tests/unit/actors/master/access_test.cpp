@@ -52,7 +52,7 @@ request_names listings_and(request_names more) {
   more.insert({"check_token", "get_agents", "get_frameworks", "get_machines",
                "get_masters", "get_offers", "get_reservations", "get_roles",
                "get_status", "get_tasks", "get_volumes", "end_login",
-               "get_demands", "preview_demand"});
+               "get_demands", "preview_demand", "query_history"});
   return more;
 }
 
@@ -86,7 +86,7 @@ TEST(OperatorAccess, EachLevelHasTheseRequestsAndNoOthers) {
             (request_names{"check_token", "issue_certificate"}));
   auto of_admin = allowed_to(Principal::ADMIN);
   for (const auto* only_for_masters :
-       {"create_login", "get_sso_client", "record_credential"})
+       {"copy_history", "create_login", "get_sso_client", "record_credential"})
     EXPECT_TRUE(of_admin.insert(only_for_masters).second);
   EXPECT_EQ(of_admin.size(), every_request().size());
 }

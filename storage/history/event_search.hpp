@@ -1,0 +1,34 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "storage/history/queries.hpp"
+
+namespace agora::history {
+
+/// A valid query, narrowed to what its caller may see.
+struct query_plan {
+  const store_reader& data;
+  const Query& query;
+  const query_context& context;
+  int64_t since_ns = 0;
+  int64_t until_ns = 0;
+  size_t limit = 0;
+  /// Those that touch its times and roles.
+  std::vector<const Segment*> segments = {};
+  uint64_t bytes_read = 0;
+
+  /// Whether the event passes the filters, and the caller may see it.
+  bool selects(const Event& event) const;
+
+  /// @returns errc::limit_reached beyond query_context::read_limit.
+  status count_read(uint64_t bytes);
+};
+
+/// A page ends after the item that reaches it.
+inline constexpr size_t answer_page_bytes = size_t{2} << 20;
+
+/// Answers a query of the kind EVENTS.
+status search_events(query_plan& plan, Answer& out);
+
+} // namespace agora::history

@@ -1,0 +1,105 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "storage/history/history_directory.hpp"
+
+#include "runtime/base/directories.hpp"
+#include "runtime/base/logfmt.hpp"
+
+namespace agora::history {
+
+std::filesystem::space_info history_directory::measure_disk() const {
+  // After an error all sizes are the maximum, and the next write reports it.
+  std::error_code ignored;
+  return settings_.measure_disk
+           ? settings_.measure_disk()
+           : std::filesystem::space(settings_.path, ignored);
+}
+
+status history_directory::open() {
+  const auto& path = settings_.path;
+  auto error = make_directories(path, 0700);
+  if (!error && is_damaged_) {
+    std::filesystem::remove_all(path / "damaged", error);
+    if (std::filesystem::exists(path / "db", error))
+      std::filesystem::rename(path / "db", path / "damaged", error);
+  }
+  if (error)
+    return fail(errc::io_failed,
+                "cannot prepare " + path.string() + ": " + error.message());
+  if (std::exchange(is_damaged_, false)) {
+    ++health_.resets;
+    logfmt::warn("damaged history set aside path={}",
+                 (path / "damaged").string());
+  }
+  auto data = open_bulk_store((path / "db").string());
+  if (!data)
+    return data.error();
+  store_ = *data;
+  auto bounds = settings_.bounds;
+  if (auto capacity = measure_disk().capacity; capacity > 0)
+    bounds.bytes = std::min<uint64_t>(bounds.bytes, capacity / 4);
+  auto loaded = archive::open(std::move(*data), std::move(bounds));
+  if (!loaded)
+    return loaded.error();
+  archive_ = std::move(*loaded);
+  return {};
+}
+
+void history_directory::pause(std::string problem) {
+  if (problem != health_.problem)
+    logfmt::error("history is not recorded reason={}", problem);
+  health_.problem = std::move(problem);
+  source_->reset(std::nullopt);
+  source_->set_health(health_);
+}
+
+void history_directory::check(const status& outcome) {
+  if (!outcome)
+    return;
+  is_damaged_ = is_damaged_ || code_of(outcome) == errc::store_corrupt;
+  archive_.reset();
+  pause(text_of(outcome));
+}
+
+void history_directory::maintain(int64_t now_ns) {
+  if (store_.expired())
+    check(open());
+  if (store_.expired() && is_damaged_)
+    check(open());
+  if (archive_)
+    check(archive_->trim(now_ns));
+  // The log needs the rest of the disk more than the history does.
+  constexpr uint64_t most_reserve_bytes = uint64_t{512} << 20;
+  auto disk = measure_disk();
+  if (auto reserve = std::min<uint64_t>(most_reserve_bytes, disk.capacity / 10);
+      disk.available < reserve) {
+    std::error_code ignored;
+    std::filesystem::remove_all(settings_.path / "damaged", ignored);
+    return pause("the disk of " + settings_.path.string() + " has less than "
+                 + std::to_string(reserve >> 20) + " MiB free");
+  }
+  if (!archive_)
+    return;
+  if (!std::exchange(health_.problem, {}).empty())
+    source_->reset(archive_->head());
+  health_.bytes = archive_->bytes();
+  health_.gaps = archive_->gaps();
+  source_->set_health(health_);
+}
+
+void history_directory::write(int64_t now_ns) {
+  auto has_gap = false;
+  for (auto& batch : source_->take()) {
+    has_gap = has_gap || batch.is_checkpoint;
+    health_.events += batch.is_checkpoint ? 0 : batch.events.size();
+    if (archive_)
+      check(archive_->append(std::move(batch)));
+  }
+  if (archive_ && (has_gap || archive_->needs_trim()))
+    maintain(now_ns);
+  if (archive_ && archive_->needs_reclaim())
+    check(archive_->reclaim());
+  source_->set_health(health_);
+}
+
+} // namespace agora::history

@@ -1,0 +1,275 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "storage/history/queries.hpp"
+
+#include "runtime/resources/role_name.hpp"
+#include "storage/history/event_search.hpp"
+#include "storage/history/segment_codec.hpp"
+#include "storage/history/segment_replay.hpp"
+
+namespace agora::history {
+
+namespace {
+
+constexpr uint32_t default_page_items = 100;
+constexpr uint32_t most_page_items = 5'000;
+constexpr size_t listed_gaps_limit = 1'000;
+
+bool is_of_moment(const Query& query) {
+  return query.kind() == Query::TASKS_AT || query.kind() == Query::AGENTS_AT;
+}
+
+status validate_query(const Query& query) {
+  auto is_moment = is_of_moment(query);
+  auto is_usage = query.kind() == Query::USAGE;
+  auto is_agents = query.kind() == Query::AGENTS_AT;
+  for (auto [is_wrong, text] :
+       std::initializer_list<std::pair<bool, const char*>>{
+         {!query.unknown_fields().empty(),
+          "this master does not know a field of the query; upgrade it"},
+         {is_moment && !query.has_at_ns(), "at: is missing"},
+         {!is_moment && query.has_at_ns(),
+          "at: applies only to tasks and agents"},
+         {is_moment && (query.has_since_ns() || query.has_until_ns()),
+          "since, until: cannot be combined with at"},
+         {query.has_since_ns() && query.has_until_ns()
+            && query.since_ns() > query.until_ns(),
+          "since: is after until"},
+         {query.kind() != Query::EVENTS && !query.kinds().empty(),
+          "kinds: applies only to events"},
+         {query.kinds_size() > Event::Kind_ARRAYSIZE,
+          "kinds: name each kind once"},
+         {!is_usage && query.has_by(), "by: applies only to usage"},
+         {is_usage && !(query.task_id() + query.agent()).empty(),
+          "task, agent: usage has no such filter"},
+         {is_agents
+            && !(query.task_id() + query.app() + query.job()
+                 + query.framework_id() + query.role())
+                  .empty(),
+          "agents can be filtered only by agent"}})
+    if (is_wrong)
+      return fail(errc::invalid_argument, text);
+  return {};
+}
+
+/// Whether the query reads the segments of `role`.
+bool reads_role(const query_plan& plan, std::string_view role) {
+  const auto& query = plan.query;
+  if (query.kind() == Query::AGENTS_AT)
+    return role.empty();
+  if (role.empty())
+    return query.kind() == Query::EVENTS
+           && (query.role() + query.task_id() + query.app() + query.job()
+               + query.framework_id())
+                .empty();
+  auto is_in = [&](const std::string& scope) {
+    return is_within_role(role, scope) || stands_for(role, scope);
+  };
+  return is_in(plan.context.role) && is_in(query.role());
+}
+
+int64_t beginning_for(const query_context& context,
+                      const segment_catalog& catalog) {
+  auto begins
+    = std::max(catalog.covered().front().from.time_ns, context.tenant_since_ns);
+  for (const auto& [role, time] : catalog.coverage.retired())
+    if (is_within_role(context.role, role) || stands_for(role, context.role))
+      begins = std::max(begins, time + 1);
+  return begins;
+}
+
+void list_gaps(const query_plan& plan, const segment_catalog& catalog,
+               Answer& out) {
+  std::map<std::tuple<int64_t, int64_t, std::string>, Gap::Cause> gaps;
+  auto is_moment = is_of_moment(plan.query);
+  auto add = [&](int64_t from, int64_t until, Gap::Cause cause,
+                 const std::string& role) {
+    // The state at a gap's end is known from the checkpoint.
+    if (from > plan.until_ns || until < plan.since_ns
+        || (is_moment && until == plan.since_ns))
+      return;
+    gaps[{std::min(until, out.now_ns()), std::max(from, out.begins_ns()), role}]
+      = cause;
+    if (is_moment && role.empty())
+      out.set_is_unknown(true);
+  };
+  auto spans = catalog.covered();
+  for (size_t i = 1; i < spans.size(); ++i)
+    add(spans[i - 1].to.time_ns, spans[i].from.time_ns, Gap::NOT_RECORDED, {});
+  if (catalog.end() < plan.context.applied)
+    add(catalog.end().time_ns, end_of_time.time_ns, Gap::NOT_RECORDED, {});
+  for (const auto& [role, time] : catalog.coverage.evicted())
+    if (reads_role(plan, role))
+      add(out.begins_ns(), time, Gap::EVICTED, role);
+  while (gaps.size() > listed_gaps_limit)
+    gaps.erase(gaps.begin());
+  for (const auto& [key, cause] : gaps) {
+    const auto& [until, from, role] = key;
+    auto& gap = *out.add_gaps();
+    gap.set_from_ns(from);
+    gap.set_until_ns(until);
+    gap.set_cause(cause);
+    if (!role.empty())
+      gap.set_role(role);
+  }
+}
+
+result<replayed_segment> replay_for(query_plan& plan, const Segment& segment) {
+  if (auto bad
+      = plan.count_read(segment.checkpoint_bytes() + segment.event_bytes()))
+    return bad;
+  return replay_segment(plan.data, segment, plan.since_ns,
+                        end_of(plan.until_ns));
+}
+
+/// Ends a page of items that come in the order of their keys.
+struct page_cutter {
+  size_t items_left;
+  Answer& out;
+  size_t bytes = 0;
+  std::string last = {};
+
+  bool admits(std::string key, size_t size) {
+    if (items_left == 0 || bytes >= answer_page_bytes) {
+      out.set_next(last);
+      return false;
+    }
+    --items_left;
+    bytes += size;
+    last = std::move(key);
+    return true;
+  }
+};
+
+status list_alive(query_plan& plan, Answer& out) {
+  std::ranges::sort(plan.segments, {}, &Segment::role);
+  const auto& after = plan.query.after();
+  page_cutter page{plan.limit, out};
+  Event event;
+  for (const auto* segment : plan.segments) {
+    auto prefix = segment->role() + " ";
+    if (span_of(segment->span()).to < end_of(plan.until_ns)
+        || (prefix < after && !after.starts_with(prefix)))
+      continue;
+    auto replayed = replay_for(plan, *segment);
+    if (!replayed)
+      return replayed.error();
+    for (const auto& [key, bytes] : replayed->alive) {
+      if (prefix + key <= after || !event.ParseFromString(bytes)
+          || !plan.selects(event))
+        continue;
+      if (!page.admits(prefix + key, bytes.size()))
+        return {};
+      *out.add_events() = event;
+    }
+  }
+  return {};
+}
+
+status read_usage_totals(query_plan& plan, const Segment& segment,
+                         UsageTotals& totals) {
+  auto span = span_of(segment.span());
+  if (segment.is_summed() && span.from.time_ns >= plan.since_ns
+      && span.to.time_ns <= plan.until_ns)
+    return read_record(plan.data, part_prefix(segment, segment_part::usage),
+                       totals);
+  auto replayed = replay_for(plan, segment);
+  if (!replayed)
+    return replayed.error();
+  totals.Swap(&replayed->usage);
+  return {};
+}
+
+/// Clears the names that the answer does not group by.
+/// @returns whether the row passes the filters.
+bool group_usage(const query_plan& plan, Usage& row) {
+  const auto& query = plan.query;
+  auto is_visible = is_within_role(access_scope(row), plan.context.role);
+  auto fits = [&](const std::string& wanted, const std::string& value) {
+    return wanted.empty() || (is_visible && wanted == value);
+  };
+  if (!fits(query.framework_id(), row.framework_id())
+      || !fits(query.app(), row.app()) || !fits(query.job(), row.job()))
+    return false;
+  auto by = is_visible ? query.by() : Query::ROLE;
+  row.clear_scope();
+  if (by == Query::ROLE)
+    row.clear_framework_id();
+  if (by != Query::APP || row.app().empty())
+    row.clear_app();
+  if (by != Query::APP || row.job().empty())
+    row.clear_job();
+  return true;
+}
+
+status sum_usage(query_plan& plan, Answer& out) {
+  std::map<std::string, Usage> sums;
+  UsageTotals totals;
+  for (const auto* segment : plan.segments) {
+    if (auto bad = read_usage_totals(plan, *segment, totals))
+      return bad;
+    for (auto& row : *totals.mutable_rows()) {
+      if (!group_usage(plan, row))
+        continue;
+      auto key = row.role() + " " + row.framework_id() + " " + row.app() + " "
+                 + row.job() + ".";
+      if (key <= plan.query.after())
+        continue;
+      if (auto [sum, is_new] = sums.try_emplace(key, row); !is_new)
+        add_scaled(*sum->second.mutable_hours(), row.hours(), 1);
+      if (sums.size() > plan.limit + 1)
+        sums.erase(std::prev(sums.end()));
+    }
+  }
+  page_cutter page{plan.limit, out};
+  for (auto& [key, row] : sums)
+    if (page.admits(key, row.ByteSizeLong()))
+      out.add_usage()->Swap(&row);
+  return {};
+}
+
+} // namespace
+
+result<Answer> answer_query(const store_reader& data, const Query& query,
+                            const query_context& context) {
+  if (auto bad = validate_query(query))
+    return bad;
+  auto catalog = segment_catalog::load(data);
+  if (!catalog)
+    return catalog.error();
+  Answer out;
+  out.set_now_ns(std::max(context.now_ns, catalog->end().time_ns));
+  out.set_begins_ns(catalog->end().time_ns > 0
+                      ? beginning_for(context, *catalog)
+                      : out.now_ns());
+  query_plan plan{data, query, context, query.since_ns(),
+                  query.has_until_ns() ? query.until_ns() : out.now_ns()};
+  if (is_of_moment(query))
+    plan.since_ns = plan.until_ns = query.at_ns();
+  plan.since_ns = std::max(plan.since_ns, out.begins_ns());
+  plan.until_ns = std::min(plan.until_ns, out.now_ns());
+  plan.limit = query.limit() == 0 ? default_page_items
+                                  : std::min(query.limit(), most_page_items);
+  if (plan.since_ns > plan.until_ns) {
+    out.set_is_unknown(is_of_moment(query));
+    return out;
+  }
+  list_gaps(plan, *catalog, out);
+  if (out.is_unknown())
+    return out;
+  if (catalog->end() < context.applied)
+    plan.until_ns = std::min(plan.until_ns, catalog->end().time_ns);
+  for (const auto& [number, segment] : catalog->segments)
+    if (!segment.is_staged() && reads_role(plan, segment.role())
+        && !span_of(segment.span())
+              .within({{plan.since_ns, 0}, end_of(plan.until_ns)})
+              .empty())
+      plan.segments.push_back(&segment);
+  auto* of_period = query.kind() == Query::USAGE ? sum_usage : search_events;
+  if (auto bad
+      = is_of_moment(query) ? list_alive(plan, out) : of_period(plan, out))
+    return bad;
+  return out;
+}
+
+} // namespace agora::history

@@ -1,0 +1,29 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "storage/history/catalog.hpp"
+
+namespace agora::history {
+
+/// What the master knows of a query's caller, and of the present.
+struct query_context {
+  /// The caller sees this role and those below it; empty: all.
+  std::string role = {};
+  /// When the caller's tenant was created. Earlier events were a namesake's.
+  int64_t tenant_since_ns = 0;
+  /// OPERATOR events need the permission that the audit log needs.
+  bool may_audit = true;
+  int64_t now_ns = 0;
+  /// Of the state. A history that ends before it has a gap up to now.
+  position applied = {};
+  /// Bytes of events that the query may read.
+  uint64_t read_limit = uint64_t{2} << 30;
+};
+
+/// @returns errc::invalid_argument naming the field; errc::limit_reached if the
+///          query is too wide; the store's error.
+result<Answer> answer_query(const store_reader& data, const Query& query,
+                            const query_context& context);
+
+} // namespace agora::history

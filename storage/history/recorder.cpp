@@ -1,0 +1,113 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "storage/history/recorder.hpp"
+
+#include "storage/history/event_builder.hpp"
+
+#include <algorithm>
+
+namespace agora::history {
+
+bool recorder::accepts(const cluster_state& state, position at) const {
+  if (!head_ || queue_bytes_ >= queue_limit_)
+    return false;
+  // Another cluster, or a restored one, replays nothing even if its clock is
+  // behind.
+  return at > head_->at || state.current_epoch().generation > head_->generation
+         || (!state.cluster_id().empty()
+             && state.cluster_id() != head_->cluster_id);
+}
+
+event_batch& recorder::advance(const cluster_state& state, uint64_t index,
+                               bool is_checkpoint) {
+  if (queue_.empty() && wake_)
+    wake_();
+  if (is_checkpoint || queue_.empty() || queue_.back().is_checkpoint)
+    queue_.emplace_back().is_checkpoint = is_checkpoint;
+  auto& batch = queue_.back();
+  batch.until.at = {state.last_proposed_ns(), index};
+  batch.until.cluster_id = state.cluster_id();
+  batch.until.generation = state.current_epoch().generation;
+  head_ = batch.until;
+  return batch;
+}
+
+void recorder::add_checkpoint(const cluster_state& state, uint64_t index) {
+  // It is as large as the cluster, so the queue holds one beside its limit.
+  if (std::ranges::none_of(queue_, &event_batch::is_checkpoint))
+    event_builder{state, index, scratch_, advance(state, index, true).events}
+      .add_checkpoint();
+}
+
+void recorder::record(const cluster_state& state, const applied_entry& applied,
+                      const cluster::Entry& entry) {
+  const std::lock_guard lock{mutex_};
+  auto before
+    = std::exchange(applied_, {state.last_proposed_ns(), applied.index});
+  if (!head_ || !accepts(state, applied_))
+    return;
+  if (before != head_->at) {
+    if (!applied.started_epoch)
+      return add_checkpoint(state, applied.index);
+    // An election changes no task, so the one after a restore can be kept.
+    add_checkpoint(state, applied.index - 1);
+    if (head_->at != position{applied_.time_ns, applied.index - 1})
+      return;
+  }
+  auto& events = advance(state, applied.index, false).events;
+  auto first = events.size();
+  event_builder{state, applied.index, scratch_, events}.add_entry(applied,
+                                                                  entry);
+  for (; first < events.size(); ++first)
+    queue_bytes_ += sizeof(std::string) + events[first].size();
+}
+
+void recorder::skip(const cluster_state& state, uint64_t index) {
+  applied_entry nothing;
+  nothing.index = index;
+  record(state, nothing, cluster::Entry::default_instance());
+}
+
+void recorder::follow(const cluster_state& state, uint64_t index) {
+  const std::lock_guard lock{mutex_};
+  applied_ = {state.last_proposed_ns(), index};
+  if (accepts(state, applied_))
+    add_checkpoint(state, index);
+}
+
+void recorder::on_batch(std::function<void()> wake) {
+  const std::lock_guard lock{mutex_};
+  wake_ = std::move(wake);
+}
+
+void recorder::reset(std::optional<log_point> head) {
+  const std::lock_guard lock{mutex_};
+  head_ = std::move(head);
+  queue_.clear();
+  queue_bytes_ = 0;
+}
+
+std::vector<event_batch> recorder::take() {
+  const std::lock_guard lock{mutex_};
+  queue_bytes_ = 0;
+  return std::exchange(queue_, {});
+}
+
+bool recorder::is_behind() const {
+  const std::lock_guard lock{mutex_};
+  return head_ && head_->at < applied_;
+}
+
+history_health recorder::health() const {
+  const std::lock_guard lock{mutex_};
+  auto now = health_;
+  now.queue_bytes = queue_bytes_;
+  return now;
+}
+
+void recorder::set_health(history_health health) {
+  const std::lock_guard lock{mutex_};
+  health_ = std::move(health);
+}
+
+} // namespace agora::history

@@ -1,0 +1,32 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "storage/history/archive.hpp"
+
+#include <set>
+
+namespace agora::simulation {
+
+/// Records a history of the log, and holds its answers to `--at T` against what
+/// the state was at T.
+class moment_checker {
+public:
+  moment_checker();
+
+  void take(const cluster_state& state, const applied_entry& applied,
+            const cluster::Entry& entry);
+
+  /// The first difference; empty if there is none.
+  std::string check();
+
+private:
+  void write();
+
+  history::recorder recorder_;
+  std::unique_ptr<history::archive> archive_;
+  /// By time: a line for each agent and task.
+  std::map<int64_t, std::multiset<std::string>> moments_;
+};
+
+} // namespace agora::simulation

@@ -1,0 +1,7 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+agora_test(storage_history_test
+  SOURCES continuity_test.cpp directory_test.cpp queries_test.cpp
+  DEPENDS agora::storage_history)
+target_compile_definitions(storage_history_test PRIVATE
+  HISTORY_FIXTURE="${PROJECT_SOURCE_DIR}/tests/compatibility/history/format-1")

@@ -1,0 +1,115 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "storage/history/history_directory.hpp"
+#include "tests/support/scratch_directory.hpp"
+#include "tests/unit/storage/history/archive_fixture.hpp"
+
+#include <fstream>
+
+namespace agora::history {
+
+namespace {
+
+/// The second master's history is on a real disk.
+class HistoryDirectoryTest : public ArchiveTest {
+public:
+  void open() {
+    is_second_written = false;
+    directory.reset();
+    directory = std::make_unique<history_directory>(
+      directory_settings{scratch.path(), second.settings,
+                         [this] {
+                           return disk;
+                         }},
+      second.source);
+    maintain();
+  }
+
+  void maintain() {
+    directory->maintain(now_ns);
+    second.source->follow(state, log.size());
+    directory->write(now_ns);
+  }
+
+  Answer ask(const std::string& text) {
+    directory->write(now_ns);
+    return *answer_query(*directory->opened()->view(), parsed_query(text), {});
+  }
+
+  scratch_directory scratch;
+  std::filesystem::space_info disk{1 << 30, 1 << 30, 1 << 30};
+  std::unique_ptr<history_directory> directory;
+};
+
+TEST_F(HistoryDirectoryTest, SetsADamagedDatabaseAside) {
+  open();
+  launch(dev, "a");
+  directory.reset();
+  std::ofstream{scratch.file("db/CURRENT")} << "damage";
+  open();
+  EXPECT_EQ(second.source->health().resets, 1U);
+  EXPECT_TRUE(std::filesystem::exists(scratch.file("damaged/CURRENT")));
+  EXPECT_EQ(ask("").begins_ns(), now_ns);
+  EXPECT_EQ(story_of(ask(tasks_at(now_ns))), "a:TASK_STAGING");
+}
+
+TEST_F(HistoryDirectoryTest, PausesWhileTheDiskIsAlmostFull) {
+  open();
+  launch(dev, "before");
+  maintain();
+  disk.available = 1 << 20;
+  maintain();
+  launch(dev, "during");
+  EXPECT_TRUE(
+    second.source->health().problem.ends_with("less than 102 MiB free"));
+  EXPECT_EQ(story_of(ask("")), "before:launched");
+  disk.available = disk.capacity;
+  maintain();
+  launch(dev, "after");
+  EXPECT_EQ(story_of(ask("")), "after:launched before:launched");
+  EXPECT_EQ(second.source->health().gaps, 1U);
+  EXPECT_EQ(second.source->health().problem, "");
+}
+
+TEST_F(HistoryDirectoryTest, LeavesANewerFormatAlone) {
+  Head head;
+  head.set_format(history_format + 1);
+  write_batch newer;
+  newer.put(head_key, head.SerializeAsString());
+  ASSERT_FALSE((*open_bulk_store(scratch.file("db")))->write(newer));
+  open();
+  EXPECT_EQ(directory->problem(), "a newer version of Agora wrote the history");
+  EXPECT_EQ(second.source->health().resets, 0U);
+}
+
+/// With WRITE_HISTORY_FIXTURE=DIR, it first writes the history that it checks.
+TEST_F(HistoryDirectoryTest, OpensTheFirstFormat) {
+  const auto* target = ::secure_getenv("WRITE_HISTORY_FIXTURE");
+  if (target != nullptr)
+    open();
+  launch(dev, "long", 2);
+  for (int hour = 0; hour < 30; ++hour) {
+    now_ns += one_hour_ns;
+    run(dev, "t" + std::to_string(hour));
+    if (directory)
+      maintain();
+  }
+  if (target != nullptr) {
+    open();
+    directory.reset();
+    std::filesystem::copy(scratch.file("db"), target);
+  } else {
+    std::filesystem::copy(HISTORY_FIXTURE, scratch.file("db"));
+  }
+  open();
+  launch(dev, "new");
+  EXPECT_EQ(story_of(ask("task_id: 't30' app: '/t' agent: 'host' kinds: TASK")),
+            "t30:TASK_FINISHED t30:launched");
+  EXPECT_EQ(story_of(ask(tasks_at(now_ns))), "long:launched new:launched");
+  EXPECT_NEAR(ask("kind: USAGE").usage(0).hours().cpus(), 60, 1e-4);
+  EXPECT_EQ(ask("").gaps_size(), 0);
+}
+
+} // namespace
+
+} // namespace agora::history
