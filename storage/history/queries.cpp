@@ -3,6 +3,7 @@
 #include "storage/history/queries.hpp"
 
 #include "runtime/resources/role_name.hpp"
+#include "runtime/security/crypto.hpp"
 #include "storage/history/event_search.hpp"
 #include "storage/history/segment_codec.hpp"
 #include "storage/history/segment_replay.hpp"
@@ -35,6 +36,9 @@ status validate_query(const Query& query) {
          {query.has_since_ns() && query.has_until_ns()
             && query.since_ns() > query.until_ns(),
           "since: is after until"},
+         {query.kind() != Query::EVENTS && !query.after().empty()
+            && !decode_hex(query.after()),
+          "after: must be `next` of the page before"},
          {query.kind() != Query::EVENTS && !query.kinds().empty(),
           "kinds: applies only to events"},
          {query.kinds_size() > Event::Kind_ARRAYSIZE,
@@ -131,7 +135,7 @@ struct page_cutter {
 
   bool admits(std::string key, size_t size) {
     if (items_left == 0 || bytes >= answer_page_bytes) {
-      out.set_next(last);
+      out.set_next(encode_hex(last));
       return false;
     }
     --items_left;
@@ -143,7 +147,7 @@ struct page_cutter {
 
 status list_alive(query_plan& plan, Answer& out) {
   std::ranges::sort(plan.segments, {}, &Segment::role);
-  const auto& after = plan.query.after();
+  auto after = decode_hex(plan.query.after()).value_or("");
   page_cutter page{plan.limit, out};
   Event event;
   for (const auto* segment : plan.segments) {
@@ -204,6 +208,7 @@ bool group_usage(const query_plan& plan, Usage& row) {
 
 status sum_usage(query_plan& plan, Answer& out) {
   std::map<std::string, Usage> sums;
+  auto after = decode_hex(plan.query.after()).value_or("");
   UsageTotals totals;
   for (const auto* segment : plan.segments) {
     if (auto bad = read_usage_totals(plan, *segment, totals))
@@ -213,7 +218,7 @@ status sum_usage(query_plan& plan, Answer& out) {
         continue;
       auto key = row.role() + " " + row.framework_id() + " " + row.app() + " "
                  + row.job() + ".";
-      if (key <= plan.query.after())
+      if (key <= after)
         continue;
       if (auto [sum, is_new] = sums.try_emplace(key, row); !is_new)
         add_scaled(*sum->second.mutable_hours(), row.hours(), 1);
