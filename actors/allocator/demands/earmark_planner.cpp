@@ -18,22 +18,6 @@ std::string account_of(const demand& what) {
   return top_role_of(what) + (what.is_overdue ? "/overdue" : "");
 }
 
-/// Nobody knows whether a demand whose earmark timed out will ever be served.
-/// It leaves the role's first account to the others, unless it would then wait
-/// behind a demand of another size, or for that one's debt.
-bool becomes_overdue(const demand_state& state, const demand& what) {
-  auto role = top_role_of(what);
-  auto is_vacant = !state.earmark_pauses.contains(role + "/overdue");
-  for (const auto& [key, one] : state.demands) {
-    if (!one.is_overdue || top_role_of(one) != role)
-      continue;
-    if (one.step_size == what.step_size)
-      return true;
-    is_vacant = false;
-  }
-  return is_vacant || what.earmark_timeouts >= hold_limits::overdue_timeouts;
-}
-
 /// A service must heal while a gang waits. The limit keeps a stream of other
 /// spread tasks from starving the gang.
 bool passes_as_service(const demand& what, const earmark& mark) {
@@ -201,7 +185,6 @@ void update_earmarks(context& at) {
     state.earmark_pauses.set(account, until);
     owner.no_earmark_until = until + hold_limits::starving_after;
     ++owner.earmark_timeouts;
-    owner.is_overdue = becomes_overdue(state, owner);
   }
 }
 
