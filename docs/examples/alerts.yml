@@ -125,3 +125,9 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Allocation rounds take {{ $value | humanizeDuration }}. Check the leader's CPU."
+      - alert: AgoraHistoryFails
+        expr: agora_master_history_failing == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot record its history. Its log has the reason."
