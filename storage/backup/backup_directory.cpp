@@ -23,7 +23,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// A tenth of the disk stays free for the log, up to this.
+/// A fifth of the disk stays free for the log and the history, up to this.
 constexpr uint64_t largest_reserve = uint64_t{4} << 30;
 
 constexpr uint64_t unsynced_bytes = uint64_t{4} << 20;
@@ -149,7 +149,7 @@ std::optional<verified_backup> backup_directory::newest_intact() const {
 /// Without this, a disk that holds fewer than `keep` would never get a new one.
 status backup_directory::make_room(uint64_t bytes) const {
   auto space = options_.space(options_.path);
-  auto reserve = std::min<uint64_t>(space.capacity / 10, largest_reserve);
+  auto reserve = std::min<uint64_t>(space.capacity / 5, largest_reserve);
   if (space.capacity == 0 || space.available >= reserve + bytes)
     return {};
   auto all = list();

@@ -75,7 +75,7 @@ protected:
       auto available = 1'000'000 + bytes;
       for (const auto& file : fs::directory_iterator{path})
         available -= file.file_size();
-      return fs::space_info{10'000'000, available, available};
+      return fs::space_info{5'000'000, available, available};
     };
   }
 
