@@ -1,7 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/doctor/checks.hpp"
-#include "actors/frameworks/job/framework_key.hpp"
 #include "runtime/base/words.hpp"
 
 #include <spdlog/fmt/fmt.h>
@@ -49,9 +48,6 @@ void examine_frameworks(const Snapshot& seen, Diagnosis& out) {
   const std::set<std::string> alone{ids.begin(), ids.end()};
   for (const auto& one : seen.frameworks().frameworks()) {
     const auto& id = one.info().id().value();
-    // A parent restarts its child, and jobs share their services' process.
-    auto needs_standby = !one.has_lineage()
-                         && !one.key().starts_with(jobs::framework_key_for(""));
     if (one.state() == "disconnected")
       add_finding(
         out, one.tasks() > 0 ? Finding::CRITICAL : Finding::WARNING,
@@ -59,7 +55,7 @@ void examine_frameworks(const Snapshot& seen, Diagnosis& out) {
         "has no scheduler, so none of its tasks is started or replaced",
         fmt::format("Start its scheduler, or see `agora explain framework {}`.",
                     id));
-    else if (needs_standby && alone.contains(id))
+    else if (alone.contains(id))
       add_finding(out, Finding::WARNING, "standby", subject_of(one),
                   "its scheduler has no standby",
                   "Start a second one with the same name on another machine.");

@@ -47,7 +47,9 @@ struct node_examiner {
                          "Check that its file system is mounted and responds.");
     auto bytes = free_percent(disk.free_bytes(), disk.total_bytes());
     auto inodes = free_percent(disk.free_inodes(), disk.total_inodes());
-    auto least = std::min(bytes, inodes);
+    constexpr uint64_t ample_bytes = uint64_t{20} << 30;
+    auto least
+      = disk.free_bytes() < ample_bytes ? std::min(bytes, inodes) : inodes;
     // An agent keeps old sandboxes until only 10 % are free.
     auto is_low = least < (is_master ? 15 : 5);
     const std::chrono::seconds left{disk.full_in_seconds()};

@@ -142,6 +142,9 @@ result<Snapshot> survey::take(bool is_for_tenant) const {
   request.mutable_get_metrics();
   if (auto got = ask(request); is_read("metrics", got))
     seen.mutable_metrics()->Swap(got->mutable_metrics());
+  // The leader was lost meanwhile, so its list of the masters is outdated.
+  if (seen.is_old() && !cluster->has_own_view())
+    read_masters(*this, seen);
   return seen;
 }
 

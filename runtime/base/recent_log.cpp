@@ -36,11 +36,11 @@ recent_log& own_recent_log() {
 
 bool is_shareable(std::string_view pattern, std::string_view key) {
   constexpr auto keys = std::to_array<std::string_view>(
-    {"action",    "address",     "agent",    "cluster",   "code",
-     "container", "epoch",       "features", "framework", "from",
-     "host",      "http_listen", "kind",     "leader",    "listen",
-     "member",    "resources",   "role",     "signal",    "task",
-     "to",        "type",        "uid",      "volume",    "work_dir"});
+    {"action",      "address", "addresses", "agent",     "cluster", "code",
+     "container",   "epoch",   "features",  "framework", "from",    "host",
+     "http_listen", "kind",    "leader",    "listen",    "member",  "resources",
+     "role",        "signal",  "task",      "to",        "type",    "uid",
+     "volume",      "work_dir"});
   // These lines are about a node's own connections and disks.
   constexpr auto phrases = std::to_array<std::string_view>(
     {"agent cannot start tasks", "agent detached", "backup ", "replica ",

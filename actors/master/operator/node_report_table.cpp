@@ -3,6 +3,7 @@
 #include "actors/master/operator/node_report_table.hpp"
 
 #include "actors/doctor/node_probe.hpp"
+#include "actors/frameworks/job/framework_key.hpp"
 #include "runtime/base/recent_log.hpp"
 
 #include <algorithm>
@@ -105,7 +106,10 @@ result<std::string> node_report_table::answer(const std::string& query,
   });
   if (parsed->after().empty())
     context_.state.for_each_framework([&](const framework_record& one) {
-      if (!one.key.empty() && standbys.count(one.key) == 0)
+      // A parent restarts its child, and jobs share their services' process.
+      if (!one.key.empty() && !one.lineage
+          && !one.key.starts_with(jobs::framework_key_for(""))
+          && standbys.count(one.key) == 0)
         out.add_without_standby(one.id.text());
       return true;
     });

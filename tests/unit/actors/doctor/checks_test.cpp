@@ -134,6 +134,9 @@ TEST_F(DoctorTest, AnAgentMayFillItsDiskFurtherThanAMaster) {
   const auto* tenth = "disks { total_bytes: 100 free_bytes: 10 }";
   EXPECT_EQ(with(of_master(), tenth), "WARNING disk");
   EXPECT_EQ(with(of_agent(), tenth), "");
+  EXPECT_EQ(with(of_master(),
+                 "disks { total_bytes: 900000000000 free_bytes: 90000000000 }"),
+            "");
   EXPECT_EQ(with(of_agent(), "disks { total_inodes: 100 free_inodes: 1 }"),
             "CRITICAL disk");
   EXPECT_EQ(with(of_master(), "disks { full_in_seconds: 7200 }"),

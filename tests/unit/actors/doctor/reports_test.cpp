@@ -59,8 +59,8 @@ using NodeReportTest = test::DemandTest;
 TEST_F(NodeReportTest, AllPagesAreReadAndASilentAgentIsAskedOnce) {
   auto silent = attach().session;
   std::vector<session_number> others(260);
-  for (auto& one : others)
-    one = attach().session;
+  for (size_t i = 0; i < others.size(); ++i)
+    others[i] = attach("other" + std::to_string(i)).session;
   const node_probe probe{{}};
   auto ask_leader = [&](const session::ToolRequest& request) {
     auto answer = bench.ask(request);
