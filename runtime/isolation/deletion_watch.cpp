@@ -155,18 +155,27 @@ deletion_watch::scan(const std::function<void(const unlinked_file&)>& visit) {
   });
   for (; handles.size() > handles_limit; is_incomplete = true)
     handles.erase(handles.begin());
-  status err;
-  if (handles != held_) {
-    held_ = std::move(handles);
-    std::string lines;
-    for (const auto& handle : held_)
-      lines += to_base64(handle) + "\n";
-    err = replace_file(record_, lines);
-  }
+  auto err = hold(std::move(handles));
   return is_incomplete
            ? fail(errc::limit_reached, "too many files were opened or deleted; "
                                        "see fs.fanotify.max_queued_events")
            : err;
+}
+
+status deletion_watch::hand_over() {
+  const std::scoped_lock guard{scanning_, reporting_};
+  reported_.insert(held_.begin(), held_.end());
+  return hold(std::exchange(reported_, {}));
+}
+
+status deletion_watch::hold(std::set<std::string> handles) {
+  if (handles == held_)
+    return {};
+  held_ = std::move(handles);
+  std::string lines;
+  for (const auto& handle : held_)
+    lines += to_base64(handle) + "\n";
+  return replace_file(record_, lines);
 }
 
 } // namespace agora

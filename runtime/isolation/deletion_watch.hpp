@@ -41,7 +41,13 @@ public:
   ///          errc::io_failed.
   status scan(const std::function<void(const unlinked_file&)>& visit);
 
+  /// Records what no scan has seen yet, without touching the watched disk.
+  status hand_over();
+
 private:
+  /// Replaces held_ and the record.
+  status hold(std::set<std::string> handles);
+
   /// Never touches the disk, which may hang.
   void read_events(const std::stop_token& stop);
 

@@ -22,6 +22,9 @@ struct usage_scan {
   uint64_t bytes = 0;
   dev_t device = 0;
   std::unordered_set<ino_t> linked;
+  /// Counted as deleted. A file of O_TMPFILE may have got a name since, or a
+  /// new file may have the inode of one that was freed.
+  std::unordered_set<ino_t> nameless;
 
   // NOLINTNEXTLINE(misc-no-recursion): depth_limit bounds it.
   void add(int parent, const char* name, int depth) {
@@ -31,6 +34,7 @@ struct usage_scan {
     device = depth == 0 ? info.st_dev : device;
     auto is_directory = S_ISDIR(info.st_mode);
     if (info.st_dev != device
+        || (!is_directory && nameless.contains(info.st_ino))
         || (!is_directory && info.st_nlink > 1
             && !linked.insert(info.st_ino).second))
       return;
@@ -40,8 +44,11 @@ struct usage_scan {
       return;
     if (auto held = deleted->find({device, info.st_ino});
         held != deleted->end())
-      for (const auto& file : held->second)
-        bytes += file.second;
+      for (const auto& [identity, size] : held->second) {
+        bytes += size;
+        if (identity.first == device)
+          nameless.insert(identity.second);
+      }
     auto* entries = ::fdopendir(
       ::openat(parent, name, O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
     if (entries == nullptr)

@@ -216,6 +216,11 @@ class Cluster:
                  str(os.getpid())], stdout=log, stderr=log,
                 env={**os.environ, **self.environment})
 
+    def change_flag(self, name, flag, value):
+        """Takes effect at the node's next start."""
+        arguments = self._commands[name]
+        arguments[arguments.index(flag) + 1] = value
+
     def kill(self, name):
         process = self._processes.pop(name)
         process.kill()

@@ -102,7 +102,7 @@ public:
       fetcher_(std::move(fetcher)),
       images_(work_dir),
       groups_(work_dir, settings.cni, networks),
-      watched_(work_dir) {
+      watched_(work_dir, settings.disk_interval) {
     planner_.facts().cgroups.remove_abandoned();
   }
 

@@ -54,7 +54,46 @@ void count_once(const fs::path& directory, file_sizes files,
   known.merge(files);
 }
 
+/// The value of the deepest of `places` above `file`, or null. It descends only
+/// as far as they do, because a task chooses the depth of its files.
+const fs::path* counted_directory(const std::map<fs::path, fs::path>& places,
+                                  const fs::path& file) {
+  const fs::path* deepest = nullptr;
+  fs::path above;
+  for (const auto& part : file) {
+    auto next = places.lower_bound(above /= part);
+    if (next == places.end()
+        || !next->first.native().starts_with(above.native()))
+      break;
+    if (next->first == above)
+      deepest = &next->second;
+  }
+  return deepest;
+}
+
 } // namespace
+
+watched_directories::watched_directories(fs::path work_dir,
+                                         std::chrono::milliseconds interval)
+  : work_dir_(std::move(work_dir)),
+    early_until_(std::chrono::steady_clock::now() + interval
+                 + std::chrono::minutes{1}) {
+  std::error_code code;
+  auto records = fs::canonical(work_dir_ / "unlinked", code);
+  if (code || interval.count() == 0)
+    return;
+  const mount_table mounts{read_small_file("/proc/self/mountinfo")};
+  early_watch_ = watch_of(mounts.find(records).target);
+}
+
+watched_directories::~watched_directories() {
+  // It may be `agorad check` beside a running agent.
+  if (places_.empty())
+    return;
+  for (const auto& [mount, weak] : watches_)
+    if (auto live = weak.lock())
+      warn_of_missed_files(mount, live->hand_over());
+}
 
 void watched_directories::watch(const container_start& what) {
   if (!what.config->confinement.has_disk_role())
@@ -77,11 +116,8 @@ void watched_directories::find(const std::vector<used_directory>& scanned,
   for (const auto& entry : owners) {
     const auto& known = entry.second;
     auto err = entry.first->scan([&](const unlinked_file& file) {
-      auto above = file.path;
-      while (above.has_relative_path() && !known.contains(above))
-        above = above.parent_path();
-      if (known.contains(above))
-        found[known.at(above)][file.identity] = file.bytes;
+      if (const auto* directory = counted_directory(known, file.path))
+        found[*directory][file.identity] = file.bytes;
     });
     warn_of_missed_files(known.begin()->first, err);
   }
@@ -131,9 +167,12 @@ watched_directories::watch_of(const fs::path& mount) {
 }
 
 void watched_directories::forget_ended() {
-  // The copy ends the unused watches, which is slow, outside of the lock.
+  // The copies end the unused watches, which is slow, outside of the lock.
   std::unique_lock lock{mutex_};
   const auto all = places_;
+  const auto expired = std::chrono::steady_clock::now() > early_until_
+                         ? std::exchange(early_watch_, nullptr)
+                         : nullptr;
   lock.unlock();
   for (std::error_code code; const auto& [used, places] : all)
     if (!fs::exists(container_directory(work_dir_, used.first.text()), code)) {

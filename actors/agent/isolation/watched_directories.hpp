@@ -12,10 +12,15 @@ namespace agora {
 /// thread; a disk that hangs blocks only the calls that name it.
 class watched_directories {
 public:
-  explicit watched_directories(std::filesystem::path work_dir)
-    : work_dir_(std::move(work_dir)) {
-    // nop
-  }
+  /// @param interval Of the scans; zero if there are none.
+  watched_directories(std::filesystem::path work_dir,
+                      std::chrono::milliseconds interval);
+
+  /// Records what was deleted since the last scan, for the next agent process.
+  ~watched_directories();
+
+  watched_directories(const watched_directories&) = delete;
+  watched_directories& operator=(const watched_directories&) = delete;
 
   /// Watches a new container's directories, if it has a quota.
   void watch(const container_start& what);
@@ -41,6 +46,9 @@ private:
   std::map<used_directory, std::vector<place>> places_;
   /// By mount point.
   std::map<std::filesystem::path, std::weak_ptr<deletion_watch>> watches_;
+  /// Covers the work directory until a scan has named the recovered containers.
+  std::shared_ptr<deletion_watch> early_watch_;
+  std::chrono::steady_clock::time_point early_until_;
 };
 
 } // namespace agora
