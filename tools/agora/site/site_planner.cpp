@@ -244,7 +244,20 @@ struct site_planner {
           = service::object_change(one.kind, one.id, json_object{}, {});
     for (const auto& change : (*answer)["changes"].items())
       changes[key_of(change)] = change;
+    note_growth(*answer);
     return {};
+  }
+
+  void note_growth(const json_value& answer) {
+    std::set<std::string> changed;
+    for (const auto& change : answer["changes"].items())
+      changed.insert(change["id"].text());
+    auto demands = answer["demands"].items();
+    std::erase_if(demands, [&](const json_value& demand) {
+      return !changed.contains(demand["name"].text());
+    });
+    plan.growth.emplace_back(json_object{{"frameworkId", answer["frameworkId"]},
+                                         {"demands", std::move(demands)}});
   }
 
   /// Only the masters know which secrets exist.

@@ -58,6 +58,8 @@ struct site_plan {
   json_array changes;
   /// The services that it deletes, with their volumes.
   json_array deletes;
+  /// The room that changed services need, as {frameworkId, demands}.
+  json_array growth;
   size_t unchanged = 0;
   skipped_tenants skipped;
   std::vector<std::string> errors;

@@ -5,6 +5,7 @@
 #include "actors/frameworks/definition/definition_api.hpp"
 #include "actors/frameworks/definition/definition_keys.hpp"
 #include "actors/frameworks/definition/object_change.hpp"
+#include "actors/frameworks/service/api/change_demands.hpp"
 #include "actors/frameworks/service/api/group_reader.hpp"
 #include "actors/frameworks/service/api/route_handlers.hpp"
 #include "actors/frameworks/service/api/site_codec.hpp"
@@ -147,7 +148,8 @@ site_change read_site_change(const json_value& body, const service_table& table,
 }
 
 json_value plan_site_change(site_change change, const service_table& table,
-                            timestamp version) {
+                            timestamp version, const service_context* running) {
+  json_array demands;
   json_array changes;
   json_array deletes;
   json_array secrets;
@@ -162,6 +164,8 @@ json_value plan_site_change(site_change change, const service_table& table,
       changes = describe_change(prepared, table);
       secrets = secrets_of(prepared);
       deletes = deletions_of(table, steps);
+      if (running != nullptr)
+        demands = demands_of_change(prepared, *running);
     } else {
       attribute_errors(change, table, version, found);
     }
@@ -178,6 +182,7 @@ json_value plan_site_change(site_change change, const service_table& table,
   return json_object{{"changes", std::move(changes)},
                      {"deletes", std::move(deletes)},
                      {"secrets", std::move(secrets)},
+                     {"demands", std::move(demands)},
                      {"errors", std::move(change.errors)},
                      {"warnings", std::move(change.warnings)}};
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/frameworks/service/deployment/service_change.hpp"
+#include "actors/frameworks/service/state/service_context.hpp"
 #include "runtime/json/json_value.hpp"
 
 namespace agora::service {
@@ -25,9 +26,10 @@ struct site_change {
 site_change read_site_change(const json_value& body, const service_table& table,
                              bool stopped);
 
-/// Checks it as a deployment would: {changes, deletes, secrets, errors,
-/// warnings}.
+/// Checks it as a deployment would: {changes, deletes, secrets, demands,
+/// errors, warnings}.
+/// @param running Null for a tenant that does not exist yet; it has no demands.
 json_value plan_site_change(site_change change, const service_table& table,
-                            timestamp version);
+                            timestamp version, const service_context* running);
 
 } // namespace agora::service

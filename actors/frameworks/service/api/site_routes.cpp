@@ -24,7 +24,8 @@ http_response plan_site(const api_call& call) {
   const auto& body = call.body;
   kit::commit_queue discarded;
   std::optional<service_table> assumed;
-  if (body["tenant"].text() != call.table().scope.path) {
+  auto is_new = body["tenant"].text() != call.table().scope.path;
+  if (is_new) {
     assumed.emplace(discarded).scope
       = {.path = body["tenant"].text(),
          .role = body["role"].text(),
@@ -42,8 +43,10 @@ http_response plan_site(const api_call& call) {
   const auto& table = assumed ? *assumed : call.table();
   auto change = read_site_change(body, table, call.flag("stopped"));
   change.definitions.force = call.flag("force");
-  return json_response(
-    plan_site_change(std::move(change), table, table.newest_version + 1));
+  return json_response(plan_site_change(std::move(change), table,
+                                        table.newest_version + 1,
+                                        is_new ? nullptr : &call.view.context)
+                         .set("frameworkId", call.view.context.framework_id));
 }
 
 /// A forced change cancels whole deployments, so it takes over their other

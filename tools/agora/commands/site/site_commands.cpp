@@ -4,6 +4,7 @@
 
 #include "runtime/base/utf8.hpp"
 #include "runtime/node/command_line.hpp"
+#include "tools/agora/commands/demand_commands.hpp"
 #include "tools/agora/commands/site/site_applier.hpp"
 #include "tools/agora/output/change_views.hpp"
 #include "tools/agora/output/history_views.hpp"
@@ -197,17 +198,26 @@ status confirm_and_apply(site_plan& plan, site_cluster& cluster) {
 
 tool_exit print_applied(const site_plan& plan, const tool_settings& tool,
                         const app_settings& app) {
+  std::string victims;
+  json_array previews;
+  // A scheduler that is named by its URL may be of another cluster.
+  if (app.dry_run && app.services.find("://") == std::string::npos)
+    for (auto part : plan.growth) {
+      victims += add_previews(tool, part);
+      std::ranges::copy(part["previews"].items(), std::back_inserter(previews));
+    }
   if (tool.json())
     return print_json(json_object{
       {"changes", plan.changes},
       {"deletes", plan.deletes},
+      {"previews", std::move(previews)},
       {"unchanged", plan.unchanged},
       {"skipped", to_json_array(paths_of(plan.skipped))},
       {"deployments", to_json_array(plan.deployments, [](const auto& one) {
          return json_object{{"tenant", one.first}, {"id", one.second}};
        })}});
   if (app.dry_run || (plan.changes.empty() && plan.deployments.empty()))
-    return tool_exit::ok;
+    return print_text(victims);
   if (!plan.skipped.empty())
     return print_text(
       "the site is partly applied; the same command goes on from there\n");
