@@ -27,10 +27,15 @@ class PreemptionTest(WorkTest):
         batch = self.fill(4, command=wait)
         self.assertIn("would preempt 2 tasks",
                       self.do("app scale /web 2 --dry-run"))
+        grown = app("/web", 2, role="web")
+        self.assertIn("would preempt 2 tasks",
+                      self.do("apply - --dry-run", stdin=grown))
         preview, = self.read("app scale /web 2 --dry-run")["previews"]
         self.assertEqual(self.preemptions(), [])
 
         self.do("app scale /web 2 --wait")
+        self.assertEqual(
+            self.read("apply - --dry-run", stdin=grown)["previews"], [])
         victims = [one["task_id"] for one in self.preemptions()]
         self.assertCountEqual(
             victims, [one["task_id"]["value"] for one in preview["victims"]])
@@ -51,6 +56,17 @@ class PreemptionTest(WorkTest):
         self.assertEqual(self.do(f"{run} 9", "echo ran"), "ran\n")
         self.assertIn("preempted for run", self.finish(low, 143))
         self.assertIsNone(high.poll())
+
+    def test_the_jobs_of_a_batch_start_by_priority(self):
+        self.start("run --cpus 2", FOREVER)
+        self.await_running(1)
+        file = self.cluster.directory / "order"
+        jobs = json.dumps([{"command": f"echo {one} >>{file}", "priority": one}
+                           for one in (-5, 0, 5) * 2])
+        for flags in "--cpus 2", "--parallelism 1":
+            file.write_text("")
+            self.do(f"batch - {flags}", stdin=jobs)
+            self.assertEqual(file.read_text().split(), "5 5 0 0 -5 -5".split())
 
     def test_what_never_fits_says_so_and_kills_nothing(self):
         self.fill(4)

@@ -5,6 +5,7 @@
 #include "actors/scheduler/offer_pool.hpp"
 
 #include <cmath>
+#include <limits>
 #include <set>
 
 namespace agora {
@@ -29,6 +30,25 @@ bool suits(const task_request& request, const v1::Offer& offer, const demand_boo
     return true;
   auto state = stated.state_of(request.demand_name());
   return !state || state == v1::DemandStatus::REFUSED;
+}
+
+/// The highest priority that waits for a demand's offer. Jobs below it leave
+/// ordinary offers alone, or they would take its room or its slot.
+int32_t awaited_priority(const job_table& table, const demand_book& stated,
+                         std::optional<job_table::time_point> now) {
+  auto lookahead = planner_lookahead;
+  for (auto index : table.waiting()) {
+    auto request = request_of(table.at(index), now);
+    if (lookahead-- == 0
+        || request.precedence.priority
+             == table.at(*table.waiting().rbegin()).what.precedence.priority)
+      break;
+    auto state = stated.state_of(request.demand_name());
+    if (state && state != v1::DemandStatus::NEVER_FITS
+        && state != v1::DemandStatus::REFUSED)
+      return request.precedence.priority;
+  }
+  return std::numeric_limits<int32_t>::min();
 }
 
 } // namespace
@@ -56,6 +76,7 @@ std::vector<batch_plan> plan_batch(const std::vector<v1::Offer>& offers,
                                    const job_table& table, size_t parallelism,
                                    std::optional<job_table::time_point> now, const demand_book& stated) {
   auto slots = free_slots(table, parallelism);
+  auto awaited = awaited_priority(table, stated, now);
   auto waiting = table.waiting();
   std::vector<batch_plan> plans;
   for (auto& offer : offers) {
@@ -68,6 +89,8 @@ std::vector<batch_plan> plan_batch(const std::vector<v1::Offer>& offers,
          at != waiting.end() && slots > 0 && skipped < planner_lookahead
          && room.cpus_milli > 0 && room.mem_mib_milli > 0;) {
       auto& what = table.at(*at).what;
+      if (!offer.has_demand() && what.precedence.priority < awaited)
+        break;
       auto& size = what.size;
       if (!size.fits_into(room) || !suits(request_of(table.at(*at), now), offer, stated)) {
         ++skipped;

@@ -44,7 +44,7 @@ job_size room_of(const v1::Offer& offer);
 /// `batch`.
 void describe_job_framework(const std::string& role, v1::FrameworkInfo& info, bool uses_gpus = false);
 
-/// Packs waiting jobs into offers: each offer takes, in the list's order, what
+/// Packs waiting jobs into offers: each offer takes, in start_order, what
 /// still fits. An offer that gets no job is in the plan, too, with none.
 /// @param parallelism At most so many jobs are active at once; 0 means any.
 /// @param now If given, a job does not return to the agent on which it failed

@@ -7,6 +7,7 @@
 #include "actors/scheduler/offer_pool.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 
+#include <algorithm>
 #include <cstdio>
 #include <memory>
 #include <utility>
@@ -112,15 +113,27 @@ std::optional<job_table::time_point> retry_clock(batch_self self) {
   return self->clock().now();
 }
 
-/// @param is_stalled Ordinary offers have not served the waiting jobs.
-void state_demands(batch_self self, bool is_stalled = false) {
+void state_demands(batch_self self) {
   auto& state = self->state;
   if (!state.table || !state.demands.is_enabled())
     return;
+  auto counts
+    = count_requests(*state.table, state.options.parallelism, planner_lookahead,
+                     state.demands, retry_clock(self));
+  auto now = self->clock().now();
+  auto since = state.backlog_since.value_or(now);
+  state.backlog_since = counts.empty() ? std::nullopt : std::optional{since};
+  // Jobs without a demand would start after those of a lower priority.
+  auto states_all = now - since >= ordinary_offers_for
+                    || std::ranges::any_of(counts, [](const auto& one) {
+                         return one.first.precedence.priority != 0;
+                       });
   std::vector<v1::Demand> wanted;
-  for (const auto& [request, count] : count_requests(*state.table, state.options.parallelism, planner_lookahead, state.demands, retry_clock(self)))
-    if (is_stalled || request.needs_demand() || state.demands.state_of(request.demand_name()))
-      state.agents.restrict(wanted.emplace_back(request.to_demand(batch_framework_name, count)));
+  for (const auto& [request, count] : counts)
+    if (states_all || request.needs_demand()
+        || state.demands.state_of(request.demand_name()))
+      state.agents.restrict(
+        wanted.emplace_back(request.to_demand(batch_framework_name, count)));
   if (auto call = state.demands.replace(std::move(wanted)))
     send(self, std::move(*call));
 }
@@ -331,7 +344,7 @@ void on_tick(batch_self self) {
   durable_batch::tick(self);
   if (!state.table)
     return;
-  state_demands(self, self->clock().now() - state.last_launch >= ordinary_offers_for);
+  state_demands(self);
   state.reporter->progress(state.table->totals(), elapsed(self));
   auto idle = !state.framework.value().empty()
               && !state.table->waiting().empty()

@@ -96,6 +96,8 @@ struct batch_state {
   std::set<std::string> agents_seen;
   agent_filter agents;
   demand_book demands;
+  /// Since then, there has always been a job that may start and has no room.
+  std::optional<job_table::time_point> backlog_since;
   /// Offers were declined since the last REVIVE.
   bool declined = false;
   bool suppressed = false;

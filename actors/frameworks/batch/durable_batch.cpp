@@ -129,7 +129,7 @@ void go_on(batch_self self, std::vector<job> jobs, bool is_new) {
       "goes on: " + std::to_string(counts.done + counts.failed) + " of "
       + std::to_string(counts.total) + " jobs have ended before");
     // The next task of each other job may have been launched.
-    for (auto index : std::set<size_t>{table.waiting()})
+    for (auto index : job_table::queue{table.waiting()})
       memory.unanswered.insert(table.launched(index, {}, now));
     memory.question_interval = first_question;
     ask_after_tasks(self);

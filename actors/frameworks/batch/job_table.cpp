@@ -20,9 +20,17 @@ task_id task_of(const job_table::entry& what) {
   return numbered_task(what, what.attempts + what.drops);
 }
 
+job_table::start_order start_order_of(const std::vector<job>& jobs) {
+  auto priorities = std::make_shared<std::vector<int32_t>>();
+  for (const auto& one : jobs)
+    priorities->push_back(one.precedence.priority);
+  return {std::move(priorities)};
+}
+
 } // namespace
 
-job_table::job_table(std::vector<job> jobs, bool durable) : durable_(durable) {
+job_table::job_table(std::vector<job> jobs, bool durable)
+  : durable_(durable), waiting_(start_order_of(jobs)) {
   entries_.reserve(jobs.size());
   for (auto& what : jobs) {
     waiting_.insert(waiting_.end(), entries_.size());
@@ -229,7 +237,7 @@ std::vector<task_id> job_table::active_tasks() const {
 
 void job_table::give_up(const std::string& why, time_point now) {
   given_up_ = true;
-  for (auto index : std::exchange(waiting_, {})) {
+  for (auto index : std::exchange(waiting_, queue{waiting_.key_comp()})) {
     auto& what = entries_[index];
     what.state = phase::failed;
     what.ended_at = now;

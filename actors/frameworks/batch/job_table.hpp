@@ -10,6 +10,7 @@
 #include <chrono>
 #include <cstddef>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -81,6 +82,18 @@ public:
     size_t failed = 0;
   };
 
+  /// Orders the indexes of jobs by falling priority, then as in their list.
+  struct start_order {
+    std::shared_ptr<const std::vector<int32_t>> priorities;
+
+    bool operator()(size_t one, size_t other) const {
+      return std::pair{-(*priorities)[one], one}
+             < std::pair{-(*priorities)[other], other};
+    }
+  };
+
+  using queue = std::set<size_t, start_order>;
+
   /// A task may be dropped so often before its job counts as failed.
   static constexpr unsigned drops_limit = 100;
 
@@ -96,8 +109,7 @@ public:
     return entries_.at(index);
   }
 
-  /// Jobs that wait, in their list's order.
-  const std::set<size_t>& waiting() const {
+  const queue& waiting() const {
     return waiting_;
   }
 
@@ -155,7 +167,7 @@ private:
   bool durable_;
   bool given_up_ = false;
   std::vector<entry> entries_;
-  std::set<size_t> waiting_;
+  queue waiting_;
   std::map<task_id, size_t> by_task_;
   counts counts_;
 };

@@ -116,6 +116,18 @@ TEST_F(BatchScheduler, AnInterruptKillsWhatRunsAndStartsNothing) {
   EXPECT_EQ(outcome_->table->totals().failed, 2u);
 }
 
+TEST_F(BatchScheduler, ABacklogDemandsRoomThoughSomeJobsKeepStarting) {
+  start("a\nb\nc\nd\ne\nf");
+  v1::scheduler::Event enabled;
+  enabled.set_type(v1::scheduler::Event::DEMANDS);
+  send(enabled);
+  for (const auto* offer : {"o1", "o2", "o3", "o4"}) {
+    send_offers({make_offer(offer, 0.1, 100)});
+    advance(ordinary_offers_for / 2);
+  }
+  EXPECT_THAT(take_calls(), testing::Contains(Call::SET_DEMANDS));
+}
+
 TEST_F(BatchScheduler, TimeAloneChangesNothing) {
   start("true");
   advance(1h);

@@ -108,7 +108,7 @@ TEST(BatchRecords, EndsAreTheSameForTheNextScheduler) {
     next.restore(index, record, recorded_at);
   EXPECT_EQ(next.totals().done, 1u);
   EXPECT_EQ(next.totals().failed, 1u);
-  EXPECT_EQ(next.waiting(), (std::set<size_t>{1, 2, 4}));
+  EXPECT_THAT(next.waiting(), testing::ElementsAre(1, 2, 4));
   EXPECT_EQ(next.at(0).last.message(), "exited with status 0");
   EXPECT_EQ(next.at(0).task.text(), "j0.1");
   EXPECT_EQ(next.at(0).agent.value(), "a1");

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/batch/job_table.hpp"
 
-#include <gtest/gtest.h>
+#include <gmock/gmock.h>
 
 namespace agora {
 namespace {
@@ -35,7 +35,7 @@ TEST(JobTable, AJobRunsAndEnds) {
   auto table = table_of(2);
   auto task = table.launched(0, {}, start);
   EXPECT_EQ(table.totals().active, 1u);
-  EXPECT_EQ(table.waiting(), std::set<size_t>{1});
+  EXPECT_THAT(table.waiting(), testing::ElementsAre(1));
   EXPECT_EQ(table.updated(status_of(task, v1::TASK_STARTING), start),
             change::none);
   EXPECT_EQ(table.updated(status_of(task, v1::TASK_RUNNING), start),
@@ -154,7 +154,7 @@ TEST(DurableJobTable, AJobThatShallRunAgainWaitsUntilItIsReleased) {
   EXPECT_TRUE(table.waiting().empty());
   EXPECT_FALSE(table.all_ended());
   table.release(0);
-  EXPECT_EQ(table.waiting(), std::set<size_t>{0});
+  EXPECT_THAT(table.waiting(), testing::ElementsAre(0));
 }
 
 TEST(DurableJobTable, WhatTheLogDoesNotHaveCostsNoAttempt) {
