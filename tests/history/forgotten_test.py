@@ -31,6 +31,9 @@ class ForgottenTest(unittest.TestCase):
         self.assertRegex(self.cluster.agora("task", task),
                          r"(?s)failed.*exited with status 3")
         self.assertEqual(self.cluster.agora("logs", task), "last words\n")
+        self.assertIn("cpus 0.002", self.cluster.agora("task", "flood-0"))
+        # The state still has flood-10, which this would abbreviate.
+        self.assertRegex(self.cluster.agora("task", "flood-1"), r"flood-1\n")
         for output in list(self.cluster.directory.glob("agent1/**/stdout")):
             shutil.rmtree(output.parent, ignore_errors=True)
         self.assertEqual(self.tool("logs", task).returncode, 4)

@@ -21,7 +21,7 @@ def forget_ended_tasks(cluster):
         cluster.process("frozen").send_signal(signal.SIGSTOP)
         small = scalars(cpus=0.002, mem=2)
         tasks = [task(offer, f"flood-{number}", resources=small)
-                 for number in range(REMEMBERED)]
+                 for number in range(REMEMBERED + 2)]
         scheduler.accept(
             offer, {"type": "LAUNCH", "launch": {"task_infos": tasks}})
         eventually(lambda: cluster.metric("master/tasks_staging") >= REMEMBERED)

@@ -57,7 +57,7 @@ answer serve_history(master_reader& reader, const exchange& asked) {
   return http_response{200,
                        {{"Content-Type", "text/csv; charset=utf-8"},
                         {"Cache-Control", "no-store"},
-                        {"Agora-Next", page.next()},
+                        {"Agora-Next", percent_encode(page.next())},
                         {"Agora-Notes", to_json((*report)["notes"])}},
                        history::to_csv(history::report_columns(*question),
                                        (*report)["rows"].items())};

@@ -4,7 +4,7 @@
 
 #include "actors/scheduler/scheduler_calls.hpp"
 
-#include <set>
+#include <map>
 
 namespace agora {
 
@@ -88,14 +88,24 @@ result<session::TaskList> recorded_tasks(cluster_client& cluster,
   if (!framework.empty())
     query.set_framework_id(framework);
   query.add_kinds(history::Event::TASK);
-  query.set_limit(framework.empty() ? 1'000 : 1);
+  query.set_limit(framework.empty() ? 1'000 : 2);
   auto found = ask_history(cluster, query);
   if (!found)
     return found.error();
-  std::set<std::string> seen;
-  for (const auto& event : found->events())
-    if (seen.insert(event.framework_id()).second)
-      *list.add_tasks() = task_of_event(event);
+  std::map<std::string, history::Event> newest;
+  for (const auto& event : found->events()) {
+    auto& last = newest.try_emplace(event.framework_id(), event).first->second;
+    // Of over 1,000 tasks that end at once, some ends lack the description.
+    if (!last.has_launch_index()) {
+      last.set_name(event.name());
+      *last.mutable_resources() = event.resources();
+      last.set_age_ns(last.time_ns() - event.time_ns() + event.age_ns());
+      if (event.has_launch_index())
+        last.set_launch_index(event.launch_index());
+    }
+  }
+  for (const auto& entry : newest)
+    *list.add_tasks() = task_of_event(entry.second);
   return list;
 }
 

@@ -75,7 +75,7 @@ function Details({task}: {task: Task}) {
       </a>,
       "Resources": amounts(task.resources),
       "GPUs": task.gpus,
-      "Launched": dateTime(task.launched),
+      "Launched": task.launched && dateTime(task.launched),
       [task.ended ? "Ended" : "Last update"]:
         task.updated && dateTime(task.updated),
       "Message": task.message,
