@@ -12,7 +12,7 @@ from secure import bearer
 
 SMALL = {"cpus": 0.25, "mem": 32}
 SLEEPER = {"cmd": "exec sleep 600", **SMALL}
-MISSING_FILE = {"fetch": [{"uri": "file:///nowhere/hunter2"}]}
+REFUSED_FILE = {"fetch": [{"uri": "file:///nowhere/hunter2"}]}
 
 
 class StoryTest(two_tenants.TwoTenantsTest):
@@ -33,7 +33,7 @@ class StoryTest(two_tenants.TwoTenantsTest):
                    stdin=json.dumps(app))
         self.agora("app", "scale", "/shop", 2, "--wait", token=ann)
         self.agora("app", "deploy", "-", token=ann,
-                   stdin=json.dumps({**app, **MISSING_FILE, "instances": 2}))
+                   stdin=json.dumps({**app, **REFUSED_FILE, "instances": 2}))
         failure = self.await_action("deployment_failed", "--app", "shop")
         self.assertRegex(failure["message"], "^rolled back.*instance failed$")
         rows = self.rows("history", "--app", "/shop")[::-1]
@@ -42,7 +42,7 @@ class StoryTest(two_tenants.TwoTenantsTest):
              if row["action"] == "deployment_started"],
             [("ann", "create, scale to "), ("ann", "scale from 1 to 2"),
              ("ann", "roll out version "), ("", "roll out version ")])
-        self.assertLessEqual({"canary", "launched", "running", "failed"},
+        self.assertLessEqual({"canary", "running", "launch_refused"},
                              {row["action"] for row in rows})
         self.assertIn("hunter2", self.agora("explain", "app", "/shop"))
         self.assertNotIn("hunter2", str(self.rows("history", "--limit", 9999)))
@@ -78,12 +78,12 @@ class StoryTest(two_tenants.TwoTenantsTest):
 
     def test_the_past_and_the_usage_agree_with_the_events(self):
         own = "--role", "lab"
-        self.agora("run", *own, "--name", "=1+1", "--cpus", 8, "--", "true")
+        self.agora("run", *own, "--name=-A1", "--cpus", 8, "--", "true")
         end = self.await_action("finished", *own)
         listed = self.agora("tasks", "--at", end["launched"], "--csv",
                             "--framework", end["framework_id"])
         [task] = csv.DictReader(io.StringIO(listed))
-        self.assertEqual((task["name"], task["cpus"]), ("'=1+1", "8"))
+        self.assertEqual((task["name"], task["cpus"]), ("'-A1", "8"))
         self.assertNotIn(end["task_id"],
                          self.agora("tasks", "--at", end["time"]))
         self.assertIn(end["agent_id"],

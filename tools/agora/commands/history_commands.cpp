@@ -33,7 +33,8 @@ status resolve_history_names(const tool_settings& settings,
     else if (code_of(found.error()) != errc::not_found)
       return found.error();
   }
-  if (query.has_agent())
+  // A host name such as "db" must not pass for the beginning of an id.
+  if (query.agent().find('S') != std::string::npos)
     if (auto found = find_agent(cluster, query.agent()))
       query.set_agent(found->info().id().value());
   if (settings.tenant.empty() || query.kind() == history::Query::AGENTS_AT)

@@ -298,6 +298,10 @@ void instance_tracker::note_failure(service_entry& service,
   if (!unhealthy && !finished && state != v1::TASK_FAILED
       && state != v1::TASK_ERROR)
     return;
+  // The log never had this task, so the history would not show it.
+  if (state == v1::TASK_ERROR)
+    context_.record("launch_refused", name.service,
+                    v1::TaskStatus::Reason_Name(update.reason()));
   if (unhealthy)
     context_.publish("unhealthy_instance_kill_event",
                      {{"appId", name.service},
