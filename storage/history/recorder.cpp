@@ -11,9 +11,8 @@ namespace agora::history {
 bool recorder::accepts(const cluster_state& state, position at) const {
   if (!head_ || queue_bytes_ >= queue_limit_)
     return false;
-  // Another cluster, or a restored one, replays nothing even if its clock is
-  // behind.
-  return at > head_->at || state.current_epoch().generation > head_->generation
+  // Another cluster replays nothing even if its clock is behind.
+  return at > head_->at
          || (!state.cluster_id().empty()
              && state.cluster_id() != head_->cluster_id);
 }
@@ -27,7 +26,7 @@ event_batch& recorder::advance(const cluster_state& state, uint64_t index,
   auto& batch = queue_.back();
   batch.until.at = {state.last_proposed_ns(), index};
   batch.until.cluster_id = state.cluster_id();
-  batch.until.generation = state.current_epoch().generation;
+  batch.until.generation = head_ ? head_->generation : 0;
   head_ = batch.until;
   return batch;
 }
@@ -44,9 +43,19 @@ void recorder::record(const cluster_state& state, const applied_entry& applied,
   const std::lock_guard lock{mutex_};
   auto before
     = std::exchange(applied_, {state.last_proposed_ns(), applied.index});
-  if (!head_ || !accepts(state, applied_))
+  if (!head_)
     return;
-  if (before != head_->at) {
+  // A restored state has its new generation at once, but the time of the backup
+  // until a command is applied. So only commands count for the generation.
+  auto is_command
+    = !applied.rejected && entry.entry_case() != cluster::Entry::ENTRY_NOT_SET;
+  auto generation
+    = is_command ? state.current_epoch().generation : head_->generation;
+  auto is_restored = generation > std::max<uint64_t>(head_->generation, 1);
+  // After a restore no entry is a replay, even if the clock is behind.
+  if (!accepts(state, is_restored ? end_of_time : applied_))
+    return;
+  if (before != head_->at || (is_restored && applied.started_epoch)) {
     if (!applied.started_epoch)
       return add_checkpoint(state, applied.index);
     // An election changes no task, so the one after a restore can be kept.
@@ -54,6 +63,7 @@ void recorder::record(const cluster_state& state, const applied_entry& applied,
     if (head_->at != position{applied_.time_ns, applied.index - 1})
       return;
   }
+  head_->generation = generation;
   auto& events = advance(state, applied.index, false).events;
   auto first = events.size();
   event_builder{state, applied.index, scratch_, events}.add_entry(applied,

@@ -2,9 +2,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """The history outlives the masters that have recorded it."""
 import json
+import shutil
+import subprocess
 import unittest
+from urllib.parse import quote
 
-from cluster import Cluster, eventually, request
+from cluster import BIN, Cluster, eventually, request
 
 
 class MembersTest(unittest.TestCase):
@@ -60,3 +63,34 @@ class MembersTest(unittest.TestCase):
         lead_from("master4")
         eventually(lambda: events() == both)
         eventually(lambda: not cluster.get("/agora/history")["gaps"])
+
+    def restore_without(self, *lost):
+        """Restores a backup from before a change. Returns the cluster, and
+        the time of that change."""
+        cluster = self.enterContext(Cluster(agents=0, secure=False))
+        home, backup = cluster.directory / "master1", cluster.directory / "copy"
+        cluster.agora("backup", backup)
+        cluster.agora("weight", "set", "shop", "2")
+        [change] = cluster.get("/agora/history?kind=operator")["rows"]
+        self.assertEqual(cluster.stop("master1"), 0)
+        for name in lost:
+            shutil.rmtree(home / name)
+        subprocess.run([BIN / "agorad", "restore", backup, "--id", "1",
+                        "--data", home / "data",
+                        "--advertise", cluster.master_list], check=True)
+        cluster.start("master1")
+        cluster.leader()
+        cluster.agora("weight", "set", "shop", "3")
+        return cluster, change["time"]
+
+    def test_a_restore_keeps_what_happened_after_the_backup(self):
+        cluster, changed = self.restore_without("data")
+        answer = cluster.get("/agora/history?kind=operator")
+        self.assertIn(changed, [row["time"] for row in answer["rows"]])
+        self.assertTrue(answer["gaps"])
+
+    def test_a_restore_on_a_new_disk_does_not_know_the_lost_time(self):
+        cluster, changed = self.restore_without("data", "history")
+        answer = request(cluster.http["master1"],
+                         "/agora/history/tasks?at=" + quote(changed))
+        self.assertEqual(answer.status, 404, answer.data)
