@@ -58,7 +58,7 @@ TEST(TypedTime, RefusesWhatIsNoTime) {
        {"", "ago", "12", "-2h", "1M", "2027-02-30", "today 25:00",
         "today 3:00 pm", "today 0:10+", "9999-01-01", "99999999999d",
         "2027-01-05T03:10:00.5 0100"})
-    EXPECT_THAT(typed(text), HasSubstr("\" is not ")) << text;
+    EXPECT_THAT(typed(text), HasSubstr("' is not ")) << text;
 }
 
 } // namespace
