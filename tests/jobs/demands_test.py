@@ -22,6 +22,21 @@ class DemandsTest(JobsTest):
         self.assertEqual(self.api.await_workflow(run), {"/fill": "SUCCEEDED"})
         self.assertEqual(len(self.api.run(run)["attempts"]), 3)
 
+    def test_an_app_that_grows_by_preemption_stays_spread(self):
+        self.start(agents=2, resources="cpus:3;mem:1024")
+        self.api.deploy(self.gated("/fill", cpus=1, array=6, preemptible=True))
+        run = self.api.start("/fill")
+        eventually(lambda: str(self.api.run(run)).count("TASK_RUNNING") == 6)
+
+        def app():
+            return self.api.get("/v2/apps/web")["app"]
+        for count, status in (1, 201), (2, 200):
+            self.api.call("PUT", "/v2/apps/web?force=true", {
+                "cmd": "sleep 600", "portDefinitions": [], "instances": count,
+            }, status)
+            eventually(lambda: app()["tasksRunning"] == count)
+        self.assertEqual(len({one["slaveId"] for one in app()["tasks"]}), 2)
+
     def test_a_job_displaces_a_preemptible_app_which_returns(self):
         self.start(resources="cpus:1;mem:1024;ports:[29750-29759]")
         self.api.call("PUT", "/v2/apps/spare", {

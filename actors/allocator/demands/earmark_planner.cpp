@@ -13,7 +13,7 @@ std::string top_role_of(const demand& what) {
   return what.spec.role.substr(0, what.spec.role.find('/'));
 }
 
-/// An account has one earmark at a time, and a budget of idle room.
+/// Each account has a budget of idle room.
 std::string account_of(const demand& what) {
   return top_role_of(what) + (what.is_overdue ? "/overdue" : "");
 }
@@ -106,6 +106,45 @@ std::chrono::seconds earmark_length(const demand& what) {
                               hold_limits::earmark_longest);
 }
 
+/// Whether a demand whose earmark has timed out may never be served, and would
+/// not wait behind an overdue one of another size.
+bool becomes_overdue(const demand_state& state, const demand& what) {
+  if (what.is_overdue || what.earmark_timeouts < hold_limits::overdue_timeouts)
+    return false;
+  auto role = top_role_of(what);
+  auto is_vacant = !state.earmark_pauses.contains(role + "/overdue");
+  auto has_equal = false;
+  size_t backlog = 0;
+  for (const auto& [key, one] : state.demands) {
+    if (top_role_of(one) != role)
+      continue;
+    ++backlog;
+    is_vacant = is_vacant && !one.is_overdue;
+    has_equal
+      = has_equal || (one.is_overdue && one.step_size == what.step_size);
+  }
+  return backlog <= hold_limits::overdue_backlog && (is_vacant || has_equal);
+}
+
+/// It takes the debt and the pause along, unless the second account has one.
+void make_overdue(context& at, demand& what, time_point paused_until) {
+  auto& state = at.state;
+  auto first = account_of(what);
+  what.is_overdue = true;
+  auto second = account_of(what);
+  if (state.earmark_pauses.contains(second))
+    return;
+  std::swap(state.earmark_debts[first], state.earmark_debts[second]);
+  state.earmark_pauses.set(first, at.now + hold_limits::earmark_shortest);
+  state.earmark_pauses.set(second, paused_until);
+}
+
+bool role_has_earmark(const demand_state& state, const demand& what) {
+  return std::ranges::any_of(state.earmarks, [&](const earmark& mark) {
+    return top_role_of(*mark.owner) == top_role_of(what);
+  });
+}
+
 /// Of the clients that want more, the one with the lowest share. A demand that
 /// waits behind it is not starving, or earmarks would override weights.
 client_number neediest_client(context& at, const std::vector<demand*>& all,
@@ -185,6 +224,8 @@ void update_earmarks(context& at) {
     state.earmark_pauses.set(account, until);
     owner.no_earmark_until = until + hold_limits::starving_after;
     ++owner.earmark_timeouts;
+    if (becomes_overdue(state, owner))
+      make_overdue(at, owner, until);
   }
 }
 
@@ -219,7 +260,8 @@ void grant_earmarks(context& at) {
       first[account] = one;
   }
   for (const auto& [account, one] : first) {
-    if (one == nullptr || state.earmarks.size() == hold_limits::earmarks)
+    if (one == nullptr || state.earmarks.size() == hold_limits::earmarks
+        || role_has_earmark(state, *one))
       continue;
     state.earmarks.push_back({one, at.now + earmark_length(*one)});
     one->has_earmark = true;

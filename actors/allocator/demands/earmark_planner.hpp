@@ -21,7 +21,7 @@ void end_earmark(context& at, const demand& what);
 /// where least is missing.
 void update_earmarks(context& at);
 
-/// Gives an earmark to the first starving demand of each account.
+/// Gives an earmark to the first starving demand of each top-level role.
 void grant_earmarks(context& at);
 
 } // namespace agora::demands

@@ -54,11 +54,13 @@ inline constexpr std::chrono::hours earmark_longest{48};
 inline constexpr int earmark_idle_divisor = 50;
 inline constexpr std::chrono::minutes earmark_idle_burst{30};
 
-/// Earmarks at a time; one for each account. A top-level role has two.
+/// Earmarks at a time; one for each top-level role.
 inline constexpr size_t earmarks = 16;
 
-/// After so many timeouts a demand is overdue, even if another one is too.
-inline constexpr uint32_t overdue_timeouts = 10;
+/// After so many timeouts a demand is overdue, unless its role has more
+/// demands than this. Further earmarks would then cost too much utilization.
+inline constexpr uint32_t overdue_timeouts = 7;
+inline constexpr size_t overdue_backlog = 16;
 
 /// Spread tasks that may pass one earmark, besides those of services.
 inline constexpr uint32_t earmark_passes = 64;

@@ -244,6 +244,19 @@ TEST_F(DemandTest, AGangThatNeverCompletesKeepsLittleIdle) {
   EXPECT_LT(holding, 60);
 }
 
+TEST_F(DemandTest, AGangThatNeverCompletesLeavesEarmarksToOthers) {
+  add_agents(4, cpus(1));
+  add("db", "*", 1, 1);
+  run();
+  add_gang("stuck", "*", 1, 4);
+  run(100h);
+  add_stream("small", "*", 5min);
+  run(1h);
+  add_gang("gang", "*", 1, 3);
+  run(1h);
+  EXPECT_EQ(running("gang"), 3U);
+}
+
 TEST_F(DemandTest, AServiceHealsAfterOthersHaveUsedUpThePasses) {
   add_agents(4, cpus(1));
   add("db", "*", 1, 1);
