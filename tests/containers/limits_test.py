@@ -66,6 +66,7 @@ class LimitsTest(ContainerTest):
             )
         )
         self.assertEqual(self.cluster.metric("master/memory_kills"), before + 1)
+        self.assertIn("out of memory", self.agora("history", "--kind=task"))
 
     def test_nominal_memory_is_no_limit(self):
         self.shell(HOG)

@@ -30,6 +30,8 @@ class TenantTest(TwoTenantsTest):
                       self.as_tenant("alpha", "app", "show", "/busy"))
         self.assertIn("agora_autoscale_event /busy from=1 to=2",
                       self.as_tenant("alpha", "events"))
+        self.assertRegex(self.as_tenant("alpha", "history", "--app", "/busy"),
+                         "autoscaled.*from 1 to 2")
         self.deploy("alpha", {**BUSY, "mem": 48})
         self.assertEqual(self.running(), 2)
 
