@@ -73,6 +73,31 @@ private:
   std::map<std::string, share_tree> children_;
 };
 
+/// The time that lies `age_ns` before `now_ns`. An active cluster closes a
+/// segment every eighth of the age. A much longer pause may be a jump of the
+/// leader's clock, so it counts as a quarter at most.
+int64_t expiry_horizon(const segment_catalog& catalog, int64_t now_ns,
+                       int64_t age_ns) {
+  std::vector<int64_t> edges;
+  for (const auto& [number, segment] : catalog.segments) {
+    auto span = span_of(segment.span());
+    for (auto edge : {span.from.time_ns, span.to.time_ns})
+      if (edge < now_ns)
+        edges.push_back(edge);
+  }
+  std::ranges::sort(edges, std::greater{});
+  auto reached = now_ns;
+  auto left = age_ns;
+  for (auto edge : edges) {
+    auto counted = std::min(reached - edge, age_ns / 4);
+    if (counted >= left)
+      break;
+    left -= counted;
+    reached = edge;
+  }
+  return reached - left;
+}
+
 } // namespace
 
 void archive::drop(uint64_t number) {
@@ -107,7 +132,7 @@ status archive::trim(int64_t now_ns) {
 }
 
 status archive::expire(int64_t now_ns) {
-  auto horizon = now_ns - settings_.age.count();
+  auto horizon = expiry_horizon(catalog_, now_ns, settings_.age.count());
   if (auto spans = catalog_.covered(); spans.size() > spans_limit)
     horizon = std::max(horizon, spans[spans.size() - spans_limit].from.time_ns);
   if (horizon > catalog_.coverage.horizon_ns()) {

@@ -166,7 +166,8 @@ void event_builder::finish() {
 }
 
 void event_builder::add_entry(const applied_entry& applied,
-                              const cluster::Entry& entry) {
+                              const cluster::Entry& entry,
+                              size_t recorded_bytes) {
   if (applied.rejected)
     return;
   add_operator_action(entry);
@@ -190,7 +191,7 @@ void event_builder::add_entry(const applied_entry& applied,
   add_framework_change(applied, entry);
   if (applied.state_changed && !applied.state_changed->outcome.has_code())
     add_recorded(applied.state_changed->framework,
-                 entry.framework_state_changed().events());
+                 entry.framework_state_changed().events(), recorded_bytes);
 }
 
 void event_builder::add_checkpoint() {
@@ -383,13 +384,19 @@ void event_builder::add_executors(const agent_record& agent) {
 }
 
 void event_builder::add_recorded(const framework_id& framework,
-                                 const std::string& bytes) {
+                                 const std::string& bytes, size_t room) {
   FrameworkEvents given;
   if (!given.ParseFromString(bytes))
     return;
+  auto left = given.events_size();
+  size_t used = 0;
   for (const auto& one : given.events()) {
-    if (ordinal_ >= recorded_limit)
-      return;
+    if (ordinal_ >= recorded_limit || used >= room) {
+      begin_framework(Event::RECORDED, "events_dropped", framework);
+      set_message("the history had no room for " + std::to_string(left)
+                  + " of this transaction's events");
+      return finish();
+    }
     begin_framework(Event::RECORDED, bounded(one.action()), framework);
     if (one.has_app())
       event_.set_app(bounded(one.app()));
@@ -406,6 +413,8 @@ void event_builder::add_recorded(const framework_id& framework,
       detail.set_value(bounded(one.details(i).value()));
     }
     finish();
+    used += queued_size(out_.back());
+    --left;
   }
 }
 

@@ -8,6 +8,10 @@
 
 namespace agora::history {
 
+inline size_t queued_size(const std::string& event) {
+  return sizeof(std::string) + event.size();
+}
+
 /// Derives serialized Events. It copies chosen fields only, so that no command,
 /// variable, URI or status message reaches the history.
 class event_builder {
@@ -20,7 +24,10 @@ public:
     // nop
   }
 
-  void add_entry(const applied_entry& applied, const cluster::Entry& entry);
+  /// @param recorded_bytes The room for the events of a transaction. One event
+  /// counts those that do not fit.
+  void add_entry(const applied_entry& applied, const cluster::Entry& entry,
+                 size_t recorded_bytes);
 
   /// One event for each agent, task and executor that is alive.
   void add_checkpoint();
@@ -46,7 +53,8 @@ private:
   void add_transition(const task_transition& change);
   void add_executor(const executor_change& executor, v1::TaskState state);
   void add_executors(const agent_record& agent);
-  void add_recorded(const framework_id& framework, const std::string& bytes);
+  void add_recorded(const framework_id& framework, const std::string& bytes,
+                    size_t room);
 
   const cluster_state& state_;
   uint64_t index_;

@@ -5,7 +5,83 @@
 #include "runtime/base/directories.hpp"
 #include "runtime/base/logfmt.hpp"
 
+#include <cctype>
+
 namespace agora::history {
+
+namespace {
+
+constexpr const char* other_clusters = "other-clusters";
+
+std::filesystem::path aside_path(const std::filesystem::path& home,
+                                 const std::string& cluster_id) {
+  auto name = "id-" + cluster_id.substr(0, 128);
+  for (auto& letter : name)
+    if (std::isalnum(static_cast<unsigned char>(letter)) == 0)
+      letter = '-';
+  return home / other_clusters / name;
+}
+
+std::vector<std::filesystem::path> paths_in(const std::filesystem::path& path) {
+  std::vector<std::filesystem::path> all;
+  std::error_code error;
+  for (std::filesystem::directory_iterator i{path, error}, end;
+       !error && i != end; i.increment(error))
+    all.push_back(i->path());
+  return all;
+}
+
+uint64_t database_bytes(const std::filesystem::path& path) {
+  uint64_t bytes = 0;
+  std::error_code error;
+  for (const auto& file : paths_in(path))
+    if (auto size = std::filesystem::file_size(file, error); !error)
+      bytes += size;
+  return bytes;
+}
+
+void delete_aside(const std::filesystem::path& path) {
+  std::error_code error;
+  if (std::filesystem::remove_all(path, error) > 0 && !error)
+    logfmt::warn("history of another cluster deleted path={}", path.string());
+}
+
+/// Moves the closed database of the cluster `from` aside, and brings back that
+/// of `to` if it is there.
+status switch_database(const std::filesystem::path& home,
+                       const std::string& from, const std::string& to) {
+  auto aside = aside_path(home, from);
+  auto wanted = aside_path(home, to);
+  delete_aside(aside);
+  // The largest stays, so that clusters founded by mistake do not push it out.
+  auto earlier = paths_in(home / other_clusters);
+  std::erase(earlier, wanted);
+  auto largest = std::ranges::max_element(earlier, {}, database_bytes);
+  for (const auto& path : earlier)
+    if (path != *largest)
+      delete_aside(path);
+  auto error = make_directories(home / other_clusters, 0700);
+  if (!error)
+    std::filesystem::rename(home / "db", aside, error);
+  if (!error && std::filesystem::exists(wanted, error))
+    std::filesystem::rename(wanted, home / "db", error);
+  if (error)
+    return fail(errc::io_failed, "cannot move a history in " + home.string()
+                                   + ": " + error.message());
+  logfmt::warn("history of another cluster set aside path={} new_cluster={}",
+               aside.string(), to);
+  return {};
+}
+
+bool needs_switch(const std::filesystem::path& home, const std::string& from,
+                  const std::string& to) {
+  std::error_code ignored;
+  return from != to
+         && (!from.empty()
+             || std::filesystem::exists(aside_path(home, to), ignored));
+}
+
+} // namespace
 
 std::filesystem::space_info history_directory::measure_disk() const {
   // After an error all sizes are the maximum, and the next write reports it.
@@ -75,6 +151,7 @@ void history_directory::maintain(int64_t now_ns) {
       disk.available < reserve) {
     std::error_code ignored;
     std::filesystem::remove_all(settings_.path / "damaged", ignored);
+    delete_aside(settings_.path / other_clusters);
     return pause("the disk of " + settings_.path.string() + " has less than "
                  + std::to_string(reserve >> 20) + " MiB free");
   }
@@ -91,6 +168,21 @@ void history_directory::write(int64_t now_ns) {
   auto has_gap = false;
   for (auto& batch : source_->take()) {
     has_gap = has_gap || batch.is_checkpoint;
+    const auto& to = batch.until.cluster_id;
+    if (auto from = archive_ ? archive_->head().cluster_id : to;
+        needs_switch(settings_.path, from, to)) {
+      archive_.reset();
+      auto bad = store_.expired()
+                   ? switch_database(settings_.path, from, to)
+                   : fail(errc::conflict,
+                          "a query still reads another cluster's history");
+      check(bad ? bad : open());
+      // A history that came back may end later than this batch.
+      if (archive_ && archive_->head().at != position{}) {
+        source_->reset(archive_->head());
+        break;
+      }
+    }
     health_.events += batch.is_checkpoint ? 0 : batch.events.size();
     if (archive_)
       check(archive_->append(std::move(batch)));

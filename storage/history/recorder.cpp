@@ -8,6 +8,20 @@
 
 namespace agora::history {
 
+namespace {
+
+/// A framework's own events cost it almost nothing, and a full queue is a gap
+/// for all. So large transactions stop at half of the queue, and small ones at
+/// three quarters.
+size_t room_for_recorded(size_t queued, size_t limit) {
+  constexpr size_t small_bytes = 1'024;
+  if (queued + small_bytes < limit / 2)
+    return limit / 2 - queued;
+  return queued < limit / 4 * 3 ? small_bytes : 0;
+}
+
+} // namespace
+
 bool recorder::accepts(const cluster_state& state, position at) const {
   if (!head_ || queue_bytes_ >= queue_limit_)
     return false;
@@ -66,10 +80,10 @@ void recorder::record(const cluster_state& state, const applied_entry& applied,
   head_->generation = generation;
   auto& events = advance(state, applied.index, false).events;
   auto first = events.size();
-  event_builder{state, applied.index, scratch_, events}.add_entry(applied,
-                                                                  entry);
+  event_builder{state, applied.index, scratch_, events}.add_entry(
+    applied, entry, room_for_recorded(queue_bytes_, queue_limit_));
   for (; first < events.size(); ++first)
-    queue_bytes_ += sizeof(std::string) + events[first].size();
+    queue_bytes_ += queued_size(events[first]);
 }
 
 void recorder::skip(const cluster_state& state, uint64_t index) {

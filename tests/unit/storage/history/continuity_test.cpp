@@ -78,6 +78,54 @@ TEST_F(ArchiveTest, AFullQueueLeavesAGapAndThenACheckpoint) {
   EXPECT_EQ(second.ask("").gaps(0).until_ns(), now_ns);
 }
 
+TEST_F(ArchiveTest, AFloodOfFrameworkEventsLeavesNoGap) {
+  second.source = std::make_shared<recorder>(100'000);
+  second.reopen();
+  second.source->follow(state, log.size());
+  is_second_written = false;
+  uint64_t request = 0;
+  auto record = [&](const framework_id& owner, int count) {
+    FrameworkEvents given;
+    for (int i = 0; i < count; ++i)
+      given.add_events()->set_action("x");
+    auto entry = entries::changes_state(owner, ++request, "key", "value");
+    entry.mutable_framework_state_changed()->set_events(
+      given.SerializeAsString());
+    apply(entry);
+  };
+  auto flooder = subscribe("flood");
+  for (int i = 0; i < 3; ++i)
+    record(flooder, 10'000);
+  record(dev, 1);
+  for (int i = 0; i < 60; ++i)
+    record(flooder, 20);
+  launch(dev, "a");
+  second.write();
+  EXPECT_FALSE(second.source->is_behind());
+  EXPECT_EQ(story_of(second.ask("role: 'dev'")), "a:launched :x :subscribed");
+  EXPECT_EQ(second.ask("role: 'flood'").events(0).message(),
+            "the history had no room for 20 of this transaction's events");
+}
+
+TEST_F(ArchiveTest, AJumpOfTheLeadersClockKeepsRecentEvents) {
+  auto pass_days = [&](int days) {
+    for (int day = 0; day < days; ++day) {
+      now_ns += 24 * one_hour_ns;
+      run(dev, "daily");
+      first.reopen();
+      ASSERT_FALSE(first.kept->trim(now_ns));
+    }
+  };
+  pass_days(20);
+  launch(dev, "a");
+  pass_days(20);
+  now_ns += 10'000 * one_hour_ns;
+  pass_days(2);
+  EXPECT_EQ(story_of(first.ask("task_id: 'a'")), "a:launched");
+  pass_days(10);
+  EXPECT_EQ(story_of(first.ask("task_id: 'a'")), "");
+}
+
 TEST_F(ArchiveTest, ACopyFillsAllGapsWhileBothRecordAndSurvivesACrash) {
   auto began = now_ns;
   second = {};

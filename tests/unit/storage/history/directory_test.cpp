@@ -53,6 +53,42 @@ TEST_F(HistoryDirectoryTest, SetsADamagedDatabaseAside) {
   EXPECT_EQ(story_of(ask(tasks_at(now_ns))), "a:TASK_STAGING");
 }
 
+TEST_F(HistoryDirectoryTest, KeepsAnotherClustersHistoryUntilItIsRestored) {
+  open();
+  auto backup = log;
+  run(dev, "a", 200);
+  maintain();
+  for (const auto* id : {"one", "two", "three"}) {
+    restart(0);
+    second.source->follow(state, 0);
+    apply(entries::founded(id));
+    subscribe("x");
+    EXPECT_EQ(story_of(ask("")), ":subscribed");
+  }
+  const std::filesystem::directory_iterator aside{
+    scratch.file("other-clusters")};
+  EXPECT_EQ(std::distance(begin(aside), end(aside)), 2);
+  log = backup;
+  restart(log.size());
+  maintain();
+  launch(dev, "new");
+  EXPECT_EQ(story_of(ask("task_id: 'a7'")), "a7:TASK_FINISHED a7:launched");
+  EXPECT_EQ(story_of(ask(tasks_at(now_ns))), "new:TASK_STAGING");
+}
+
+TEST_F(HistoryDirectoryTest, MovesNoDatabaseThatAQueryReads) {
+  open();
+  auto view = directory->opened()->view();
+  restart(0);
+  apply(entries::founded("other"));
+  maintain();
+  EXPECT_FALSE(std::filesystem::exists(scratch.file("other-clusters")));
+  view.reset();
+  maintain();
+  EXPECT_TRUE(std::filesystem::exists(scratch.file("other-clusters")));
+  EXPECT_EQ(directory->problem(), "");
+}
+
 TEST_F(HistoryDirectoryTest, PausesWhileTheDiskIsAlmostFull) {
   open();
   launch(dev, "before");
