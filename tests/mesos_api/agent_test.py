@@ -6,7 +6,7 @@ import os
 import pathlib
 import urllib.parse
 
-from client import ApiTest, Stream, post
+from client import ApiTest, Stream, post, task
 from cluster import eventually, request
 
 PATH = "/api/v1/executor"
@@ -77,6 +77,32 @@ class AgentTest(ApiTest):
         self.opened(Stream(self.agent, PATH, subscribe))
         self.assertEqual(scheduler.status("t", "TASK_FINISHED")["data"],
                          message["data"])
+
+    def test_an_executor_on_revocable_resources_ends_with_its_task(self):
+        self.cluster.agora("quota", "set", "idle", "--guarantee",
+                           "cpus:4;mem:4096")
+        scheduler = self.scheduler(
+            capabilities=[{"type": "REVOCABLE_RESOURCES"}])
+        offer = scheduler.expect("OFFERS", lambda event: "revocable" in str(
+            event))["offers"][-1]
+        half = [{**one, "scalar": {"value": one["scalar"]["value"] / 2}}
+                for one in offer["resources"] if one["name"] in ("cpus", "mem")]
+        ids = {"framework_id": scheduler.id, "executor_id": {"value": "e"}}
+        scheduler.accept(offer, {"type": "LAUNCH", "launch": {"task_infos": [
+            task(offer, "t", resources=half, executor={
+                **ids, "resources": half, "command": {"value": "sleep 600"},
+                "shutdown_grace_period": {"nanoseconds": 500_000_000}})]}})
+        eventually(lambda: self.cluster.get("/state", "agent1")["frameworks"])
+        eventually((self.sandbox() / "stdout").exists)
+        events = self.opened(Stream(
+            self.agent, PATH, {"type": "SUBSCRIBE", "subscribe": {}, **ids}))
+        self.assertNotRegex(str(events.expect("LAUNCH")),
+                            "preemptible|dedicated")
+        post(self.agent, PATH, {"type": "UPDATE", **ids, "update": {"status": {
+            "task_id": {"value": "t"}, "state": "TASK_FINISHED",
+            "source": "SOURCE_EXECUTOR", "uuid": encoded(os.urandom(16))}}})
+        scheduler.status("t", "TASK_FINISHED")
+        eventually(lambda: self.cluster.metric("master/cpus_used") == 0)
 
     def test_operator_calls_show_what_the_agent_holds(self):
         scheduler = self.scheduler()

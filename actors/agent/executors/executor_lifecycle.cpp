@@ -296,11 +296,19 @@ void end_group_executor(agent_books& books, const executor_key& key,
 void end_dedicated_executor(agent_books& books, const task_key& ended,
                             moment now, agent_effects& out) {
   const auto* task = books.tasks.find(ended);
-  if (task == nullptr || !task->info.executor().dedicated())
+  if (task == nullptr)
     return;
   auto* executor = books.executors.find(task->executor);
-  if (executor != nullptr && books.tasks.unended_of(executor->key).empty())
+  if (executor == nullptr || executor->built_in() || !executor->info.dedicated())
+    return;
+  auto others = books.tasks.unended_of(executor->key);
+  auto is_being_killed = [&](const v1::TaskInfo* other) {
+    return books.tasks.find({ended.framework, id_of<task_id>(other->task_id())})->kill_requested_ns != 0;
+  };
+  if (others.empty())
     begin_shutdown(books, *executor, now, out);
+  else if (executor->phase == executor_phase::subscribed && std::ranges::none_of(others, is_being_killed))
+    executor->deadline.reset(); // It has obeyed every kill.
 }
 
 void end_unneeded_executor(agent_books& books, const executor_key& key,

@@ -137,7 +137,7 @@ private:
     auto has_any = [&](auto is_such) {
       return !step.converted.filtered(is_such).empty();
     };
-    if (request_.unborrowed)
+    if (request_.unborrowed && !request_.unborrowed->contains(step.consumed))
       return fail(errc::invalid_argument, "a borrowed offer is for tasks only");
     if (auto denied = reserves ? status{} : check_owned(step.consumed, false))
       return denied;
@@ -213,6 +213,10 @@ private:
     pending_.total = &agent_->total();
     pool_ -= step->consumed;
     pool_ += step->converted;
+    if (request_.unborrowed) {
+      *request_.unborrowed -= step->consumed;
+      *request_.unborrowed += step->converted;
+    }
     if (operation.has_id())
       operation_ids_.insert(operation.id().value());
     if (plan_.parts.empty())

@@ -27,6 +27,10 @@ bool strip_revocable(Info& info) {
   if constexpr (requires { info.executor(); })
     if (info.has_executor() && strip_revocable(*info.mutable_executor()))
       return true;
+  // An idle executor has no task to preempt, so it must end with its last one.
+  if constexpr (requires { info.dedicated(); })
+    if (had_any && !ends_with_tasks(info))
+      info.set_dedicated(true);
   return had_any;
 }
 
@@ -128,7 +132,7 @@ status take_unborrowed(resources& unborrowed,
   if (!needs.executors.empty() && !ends_with_tasks(executor)
       && unborrowed.subtract(without_shared(needs.executors.front().second)))
     return bad_terms("a custom executor outlives its tasks, so its own "
-                     "resources cannot be borrowed or revocable");
+                     "resources cannot be borrowed unless it is dedicated");
   return {};
 }
 

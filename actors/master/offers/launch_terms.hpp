@@ -11,7 +11,8 @@ namespace agora {
 // The rules for launching preemptible tasks and gangs.
 
 /// Makes the tasks that use revocable resources preemptible, with their groups,
-/// and removes the marks. The rest of the kernel knows no revocable resources.
+/// makes such executors dedicated, and removes the marks. The rest of the
+/// kernel knows no revocable resources.
 void translate_revocable(v1::scheduler::Call::Accept& call);
 
 /// Checks a task's `preemptible`, and that only the master has set its `gang`.

@@ -23,6 +23,14 @@ void use_mesos_filters(v1::Filters& filters) {
     std::min(filters.refuse_seconds(), refuse_seconds_limit));
 }
 
+/// A filter does not tell borrowed resources from others. A long one would
+/// withhold them also when they can be offered in the ordinary way.
+std::optional<std::chrono::nanoseconds>
+shorten_for_loan(std::optional<std::chrono::nanoseconds> refuse_for) {
+  constexpr std::chrono::seconds longest{5};
+  return refuse_for > longest ? longest : refuse_for;
+}
+
 size_t task_count(const v1::scheduler::Call::Accept& call) {
   size_t count = 0;
   for (auto& operation : call.operations())
@@ -103,6 +111,8 @@ offer_desk::take(const framework_id& framework,
 
 void offer_desk::give_back(const outstanding_offer& offer,
                            std::optional<std::chrono::nanoseconds> refuse_for) {
+  if (offer.borrowed)
+    refuse_for = shorten_for_loan(refuse_for);
   context_.out.allocate(offered_returned{
     offer.framework, offer.role, offer.agent, offer.amount, refuse_for});
 }
@@ -207,6 +217,8 @@ void offer_desk::accept(const framework_id& framework, const call_origin& from,
       || (filters != nullptr && filters->has_refuse_seconds()
           && filters->refuse_seconds() != 0))
     refuse = refusal_of(filters, settings.default_refuse);
+  if (std::ranges::any_of(taken.offers, &outstanding_offer::borrowed))
+    refuse = shorten_for_loan(refuse);
   if (!plan.remainder.empty())
     context_.out.allocate(offered_returned{framework, first.role, first.agent,
                                            std::move(plan.remainder), refuse});

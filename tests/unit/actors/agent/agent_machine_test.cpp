@@ -12,7 +12,8 @@ namespace {
 /// One task whose custom executor is being started.
 class AgentMachineTest : public ::testing::Test {
 protected:
-  AgentMachineTest() {
+  explicit AgentMachineTest(bool is_dedicated = false)
+    : is_dedicated_(is_dedicated) {
     machine_.recover({}, std::string(16, 'u'), "boot", now_);
     launch(task_);
   }
@@ -26,6 +27,7 @@ protected:
     info.mutable_task_id()->set_value(task.task.text());
     info.mutable_executor()->mutable_executor_id()->set_value("e");
     info.mutable_executor()->mutable_command()->set_value("./run");
+    info.mutable_executor()->set_dedicated(is_dedicated_);
     machine_.run(request, now_);
     machine_.stored({{task}}, now_);
   }
@@ -56,6 +58,7 @@ protected:
     EXPECT_EQ(machine_.books().executors.processes(), 0u);
   }
 
+  bool is_dedicated_;
   task_key task_{framework_id{"f"}, task_id{"t"}};
   moment now_{{}, wall_time{std::chrono::seconds{1'000}}};
   agent_machine machine_{{}, std::string(16, 'r')};
@@ -95,6 +98,36 @@ TEST_F(AgentMachineTest, LimitsTheWaitForTheLastUpdatesOfAnExecutor) {
   EXPECT_FALSE(held().ended());
   pass_deadline();
   expect_failure(v1::TaskStatus::REASON_EXECUTOR_TERMINATED);
+}
+
+class DedicatedExecutorTest : public AgentMachineTest {
+protected:
+  DedicatedExecutorTest() : AgentMachineTest(true) {
+    EXPECT_FALSE(subscribe(1));
+  }
+
+  void kill_and_obey(const std::string& id) {
+    session::KillTask request;
+    request.mutable_framework_id()->set_value("f");
+    request.mutable_task_id()->set_value(id);
+    machine_.kill(request, now_);
+    EXPECT_TRUE(machine_.books().executors.next_deadline());
+    v1::TaskStatus update;
+    *update.mutable_task_id() = request.task_id();
+    update.set_state(v1::TASK_KILLED);
+    update.set_uuid(id);
+    machine_.update(held().executor, update, now_);
+    machine_.stream_reported(
+      {task_.framework, {}, {{task_id{id}, id, v1::TASK_KILLED}}, {}}, now_);
+  }
+};
+
+TEST_F(DedicatedExecutorTest, EndsOnlyWithItsLastTask) {
+  launch({task_.framework, task_id{"second"}});
+  kill_and_obey("second");
+  EXPECT_FALSE(machine_.books().executors.next_deadline());
+  kill_and_obey("t");
+  EXPECT_FALSE(machine_.books().executors.find(held().executor)->takes_tasks());
 }
 
 class HostShutdownTest : public AgentMachineTest {

@@ -16,5 +16,6 @@ agora_test(actors_master_test
           kill_cause_test.cpp
           rotation_planner_test.cpp rotation_test.cpp
           usage_test.cpp
-          demands_test.cpp gangs_test.cpp preemption_test.cpp
+          demands_test.cpp gangs_test.cpp
+          preemption_test.cpp revocable_test.cpp
   DEPENDS agora::actors_master_decisions agora::actors_allocator)

@@ -1,0 +1,72 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/unit/actors/master/demand_fixture.hpp"
+
+namespace agora::test {
+
+namespace {
+
+/// Half of an agent is offered in the ordinary way, and half as revocable.
+class RevocableTest : public DemandTest {
+protected:
+  void SetUp() override {
+    ASSERT_EQ(
+      error_of("set_quota { role: 'web' guarantees { key: 'cpus' value: 2 } "
+               "guarantees { key: 'mem' value: 512 } }"),
+      "");
+    framework
+      = subscribe({"", {"db"}, 0, true, {capability::REVOCABLE_RESOURCES}});
+    ASSERT_EQ(offers_of(framework).size(), 2U);
+  }
+
+  peer agent = attach();
+  peer framework;
+};
+
+TEST_F(RevocableTest, ACustomExecutorStartsAndIsPreemptedWithItsTask) {
+  auto task = executor_task("t", agent.id, "e");
+  *task.mutable_resources() = wire_of("cpus:1");
+  auto& executor = *task.mutable_executor();
+  *executor.mutable_resources() = wire_of("cpus:1");
+  task.mutable_resources(0)->mutable_revocable();
+  executor.mutable_resources(0)->mutable_revocable();
+  bench.call(
+    framework.session,
+    accept_all(framework, {command_task("firm", agent.id, "cpus:2"), task}));
+  auto run = bench.take_agent(agent.session).at(0).run_tasks();
+  ASSERT_EQ(run.launches_size(), 2);
+  EXPECT_TRUE(run.launches(1).tasks(0).executor().dedicated());
+  demand(join("web"), "cpus:2");
+  EXPECT_EQ(orders(agent), words{"kill t"});
+}
+
+TEST_F(RevocableTest, OnlyTheOrdinaryPartOfJoinedOffersCanBeReserved) {
+  accept(framework,
+         {named("own", operation::RESERVE, reserved("db", "cpus:2")),
+          named("lent", operation::RESERVE, reserved("db", "cpus:1")),
+          launching("t", agent, reserved("db", "cpus:2")),
+          launching("too-much", agent, amount_of("cpus:1"))});
+  EXPECT_THAT(outcomes(framework),
+              testing::UnorderedElementsAre(
+                "own FINISHED", testing::HasSubstr("for tasks only")));
+  EXPECT_EQ(orders(agent), words{"run t"});
+}
+
+TEST_F(RevocableTest, DecliningThemForLongDoesNotWithholdOrdinaryOffers) {
+  auto decline = call_of(call::DECLINE, framework.id);
+  decline.mutable_decline()->mutable_filters()->set_refuse_seconds(3600);
+  for (const auto& offer : offers_of(framework))
+    if (offer.borrowed())
+      *decline.mutable_decline()->add_offer_ids() = offer.id();
+  bench.call(framework.session, decline);
+  offers.erase(decline.decline().offer_ids(0).value());
+  launch(framework, {command_task("t", agent.id, "cpus:2;mem:512")});
+  EXPECT_EQ(error_of("set_quota { role: 'web' }"), "");
+  bench.advance(6s);
+  ASSERT_EQ(offers_of(framework).size(), 1U);
+  EXPECT_FALSE(offer_of(framework).borrowed());
+}
+
+} // namespace
+
+} // namespace agora::test
