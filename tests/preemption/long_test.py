@@ -4,6 +4,7 @@
 
 It needs a network namespace of its own, because MPICH listens on all addresses.
 """
+import json
 import pathlib
 import statistics
 import time
@@ -26,12 +27,36 @@ class LongTest(WorkTest):
         self.assertCountEqual(said.splitlines(), [
             f"[0] rank {rank} has the sum 6" for rank in range(4)])
 
-    def test_a_failover_during_the_grace_period_adds_no_victim(self):
+    def start_three_masters(self):
         self.cluster = self.enterContext(
             Cluster(masters=3, agents=3, resources="cpus:2;mem:1024"))
         eventually(lambda: not any(
             one.get("learner")
             for one in self.cluster.get("/masters")["masters"]))
+
+    def test_a_pod_yields_with_its_executor_through_a_failover(self):
+        self.start_three_masters()
+        self.cluster.start_services()
+        self.do("app deploy - --wait", stdin=json.dumps({
+            "id": "/pod", "scheduling": {"preemptible": True},
+            "scaling": {"kind": "fixed", "instances": 3},
+            "executorResources": {"cpus": 0.1, "mem": 32, "disk": 0},
+            "containers": [{
+                "name": name, "resources": {"cpus": 0.9, "mem": 32},
+                "exec": {"command": {"shell": f"trap '' TERM; {FOREVER}"}}}
+                for name in "ab"]}))
+        claimant = self.start("run --cpus 2", "true")
+        eventually(lambda: len(self.preemptions()) == 2)
+        self.cluster.kill(self.cluster.leader())
+        self.finish(claimant)
+        self.await_running(6, "pod")
+        self.assertEqual(
+            [one["kill_cause"]["kind"]
+             for one in self.read("tasks --state killed")["tasks"]],
+            ["PREEMPTION"] * 2)
+
+    def test_a_failover_during_the_grace_period_adds_no_victim(self):
+        self.start_three_masters()
         wait, release = self.gate()
         batch = self.fill(6, command=f"trap '' TERM; {wait}")
         gang = self.start("run --gang 3 --cpus 1", "echo")
