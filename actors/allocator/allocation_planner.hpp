@@ -55,6 +55,10 @@ public:
     return state_;
   }
 
+  const demands::demand_state& demand_books() const {
+    return demands_;
+  }
+
 private:
   void on(const agent_offerable& change, time_point now);
   void on(const agent_withdrawn& change, time_point now);

@@ -10,6 +10,8 @@ agora_library(tests/simulation ACTORS
           seed_run.cpp settling.cpp sharing_checker.cpp sharing_operator.cpp
           simulated_scheduler.cpp stale_leader.cpp tested_cluster.cpp
           moment_checker.cpp
+          demands/demand_checker.cpp demands/demand_client.cpp
+          demands/demand_scenario.cpp
   DEPENDS agora::actors_client agora::actors_testing agora::runtime_node)
 agora_program(cluster_simulation ACTORS
   SOURCES main.cpp
@@ -44,6 +46,8 @@ if(AGORA_TEST_PATIENCE GREATER 1)
 endif()
 add_test(NAME cluster_simulation
   COMMAND cluster_simulation --seeds ${seeds})
+add_test(NAME cluster_simulation.demands
+  COMMAND cluster_simulation --profile demands --seeds 1-10)
 add_test(NAME service_simulation
   COMMAND service_simulation --seeds ${seeds})
 add_test(NAME service_simulation.tenants
@@ -66,6 +70,7 @@ foreach(case frozen_agent_on_trial:243 daemon_without_agents:299
     TIMEOUT 900 LABELS simulation)
 endforeach()
 set_tests_properties(cluster_simulation service_simulation
+  cluster_simulation.demands
   service_simulation.networks service_simulation.releases
   service_simulation.serving service_simulation.tenants PROPERTIES
   TIMEOUT 900 LABELS simulation)

@@ -51,6 +51,8 @@ v1::FrameworkInfo framework_character::info() const {
     for (auto type : {capability::RESERVATION_REFINEMENT,
                       capability::SHARED_RESOURCES, capability::DISK_SOURCES})
       made.add_capabilities()->set_type(type);
+  if (terms && terms->is_revocable)
+    made.add_capabilities()->set_type(capability::REVOCABLE_RESOURCES);
   if (tells_killing)
     made.add_capabilities()->set_type(capability::TASK_KILLING_STATE);
   return made;

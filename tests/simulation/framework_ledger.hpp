@@ -19,6 +19,21 @@
 
 namespace agora::simulation {
 
+/// What a framework demands, or launches on revocable resources.
+struct demand_terms {
+  /// It has REVOCABLE_RESOURCES, and states no demand.
+  bool is_revocable = false;
+  bool is_preemptible = false;
+  bool is_packed = false;
+  /// Otherwise it also launches ordinary tasks on ordinary offers.
+  bool suppresses_offers = false;
+  int32_t priority = 0;
+  double cpus = 1;
+  /// The size of its gangs; 0 if it has none.
+  size_t gang = 0;
+  std::chrono::nanoseconds drain{};
+};
+
 /// How a simulated framework behaves; all of it follows from the seed.
 struct framework_character {
   std::string name;
@@ -50,6 +65,11 @@ struct framework_character {
   double stubborn = 0.05;
   std::chrono::milliseconds shortest_task{50};
   std::chrono::milliseconds longest_task{4'000};
+  std::optional<demand_terms> terms;
+
+  bool wants_ordinary_offers() const {
+    return !terms || !terms->suppresses_offers;
+  }
 
   v1::FrameworkInfo info() const;
 };
@@ -87,6 +107,10 @@ public:
 
   const framework_character& character() const {
     return character_;
+  }
+
+  void set_character(framework_character character) {
+    character_ = std::move(character);
   }
 
   /// Empty until it was subscribed.

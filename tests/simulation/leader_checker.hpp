@@ -28,9 +28,9 @@ public:
 
   /// Null if there is no leader.
   const master_machine* machine() const;
+  const allocation_planner* planner() const;
 
 private:
-  const allocation_planner* planner() const;
   void check_digest(const master_machine& leader);
   void check_agents(const master_machine& leader,
                     const allocation_planner& planner);

@@ -85,6 +85,8 @@ void log_checker::check(const cluster::Entry& entry,
   }
   if (entry.has_tasks_accepted())
     check_launch(entry.tasks_accepted(), applied);
+  for (const auto& part : entry.gang_accepted().parts())
+    check_launch(part, applied);
   for (auto& started : applied.executors_started) {
     auto& place = agents_[started.agent];
     place.executors[started.key] = started.amount;
@@ -155,11 +157,14 @@ void log_checker::check_launch(const cluster::TasksAccepted& entry,
   if (!place.attached)
     violated("tasks are accepted on an agent that is not attached");
   for (auto& started : applied.started) {
+    if (started.agent.text() != entry.agent_id().value())
+      continue;
     auto [at, fresh] = stories_.try_emplace(started.key);
     if (!fresh)
       violated("task " + to_string(started.key) + " is launched again");
     auto& story = at->second;
     story.agent = started.agent;
+    story.is_in_gang = applied.what == cluster::Entry::kGangAccepted;
     for (auto& task : entry.launches(static_cast<int>(started.place)).tasks())
       if (id_of<task_id>(task.task_id()) == started.key.task)
         if (auto amount = resources_from_wire(task.resources()))
@@ -221,6 +226,15 @@ void log_checker::check_kill_reason(const task_transition& change) {
     told = session::KillCause::DRAIN;
   else if (last.message().starts_with("killed by an operator"))
     told = session::KillCause::OPERATOR;
+  else if (last.reason() == v1::TaskStatus::REASON_CONTAINER_PREEMPTED)
+    told = session::KillCause::PREEMPTION;
+  else if (last.reason() == v1::TaskStatus::REASON_GANG_BROKEN)
+    told = session::KillCause::GANG;
+  // A member may fail with its gang's cause before its own kill is applied.
+  if (stories_[change.key].is_in_gang && told != session::KillCause::UNKNOWN)
+    if (const auto* task = state().find_task(change.key);
+        task != nullptr && task->framework->gangs.at(task->gang->id()).broken.value_or(session::KillCause{}).kind() == told)
+      return;
   // An agent kills the rest of a group and unhealthy tasks by itself, and may
   // report that while the master's kill is in flight.
   auto must_tell = change.to == v1::TASK_KILLED && !last.uuid().empty()

@@ -29,6 +29,7 @@ struct task_story {
   /// Of the terminal state; empty if it needs no acknowledgement.
   std::string uuid;
   bool acknowledged = false;
+  bool is_in_gang = false;
   /// Of its first kill.
   session::KillCause::Kind kill_cause = session::KillCause::UNKNOWN;
 };

@@ -35,6 +35,7 @@ seeds::seed_result run_one(const seeds::seed_order& order) {
   seed_options options;
   options.seed = order.seed;
   options.how = parse_profile(order.profile);
+  options.has_demands = order.profile == "demands";
   options.verbose = order.verbose;
   options.work_dir = order.work_dir;
   auto outcome = run_seed(options);
@@ -44,6 +45,8 @@ seeds::seed_result run_one(const seeds::seed_order& order) {
     {{"steps", outcome.steps},
      {"faults", outcome.faults},
      {"operations", outcome.operations},
+     {"victims", outcome.victims},
+     {"gangs", outcome.gangs},
      {"tasks", outcome.tasks},
      {"virtual-seconds", static_cast<uint64_t>(outcome.virtual_seconds)}}};
 }
@@ -56,7 +59,7 @@ int main(int argc, char** argv) {
   return agora::seeds::seed_program{
     "cluster_simulation",
     "Runs whole clusters on virtual time, with faults, and checks them.",
-    {"calm", "faults", "chaos"},
+    {"calm", "faults", "chaos", "demands"},
     agora::simulation::run_one}
     .execute(argc, argv);
 }

@@ -76,6 +76,8 @@ struct plan {
   bool shares = false;
   /// The masters have keys, and an access_operator is at work.
   bool is_secure = false;
+  /// See add_demands.
+  bool has_demands = false;
   uint32_t masters = 1;
   /// Members that lack older ones are sent a snapshot.
   uint64_t retained_entries = 10'000;

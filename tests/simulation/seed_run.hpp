@@ -15,6 +15,7 @@ struct seed_options {
   uint64_t seed = 0;
   /// Nothing: chosen by the seed.
   std::optional<profile> how;
+  bool has_demands = false;
   bool verbose = false;
   /// An empty directory.
   std::filesystem::path work_dir;
@@ -26,6 +27,8 @@ struct seed_outcome {
   profile how = profile::calm;
   /// Over all that was done: two runs of one seed have the same.
   uint64_t hash = 0;
+  uint64_t victims = 0;
+  uint64_t gangs = 0;
   uint64_t steps = 0;
   uint64_t frames = 0;
   uint64_t entries = 0;

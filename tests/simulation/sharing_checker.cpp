@@ -6,6 +6,8 @@
 #include "runtime/resources/resources_text.hpp"
 #include "runtime/resources/role_name.hpp"
 
+#include <algorithm>
+
 namespace agora::simulation {
 
 std::string sharing_checker::check_agent(const agent_record& agent) {
@@ -51,7 +53,7 @@ std::string sharing_checker::check_limits(const cluster_state& state,
         consumed_[std::string{role}].consumed
           += config.guarantees.minus_saturated(consumed_[name].consumed);
   if (!entry.has_resources_changed()
-      && (!entry.has_tasks_accepted()
+      && ((!entry.has_tasks_accepted() && !entry.has_gang_accepted())
           || entry.proposed_ns() < exempt_until_ns_))
     return {};
   for (const auto& [role, config] : state.roles())
@@ -73,8 +75,9 @@ std::string sharing_checker::check(const cluster_state& state,
   state.for_each_agent([&](const agent_record& agent) {
     if (wrong.empty())
       wrong = check_agent(agent);
-    if (agent.maintenance && !applied.started.empty()
-        && applied.started.front().agent == agent.id)
+    if (agent.maintenance
+        && std::ranges::count(applied.started, agent.id, &task_started::agent)
+             > 0)
       wrong = "a task is launched on agent " + agent.id.text()
               + ", which is in maintenance";
     return true;

@@ -59,6 +59,13 @@ session::SetQuota sharing_operator::some_quota(const std::string& role) {
   return quota;
 }
 
+void sharing_operator::set_some_quota() {
+  session::ToolRequest request;
+  *request.mutable_set_quota()
+    = some_quota(sharing_roles.at(random_.below(sharing_roles.size())));
+  ask(std::move(request));
+}
+
 void sharing_operator::kill_some_task() {
   const auto* agent = some_agent();
   if (agent == nullptr || agent->tasks.empty())

@@ -22,6 +22,8 @@ public:
   /// Sends one request of any kind, and sometimes a kill before it.
   void change_something();
 
+  void set_some_quota();
+
   /// Drains, deactivates or reactivates an agent.
   void change_maintenance(std::chrono::nanoseconds deadline);
 

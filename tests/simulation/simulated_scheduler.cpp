@@ -125,7 +125,7 @@ calls::refusal some_refusal(random_source& random) {
 
 void answer(self_ptr self, const v1::Offer& offer) {
   auto& state = self->state;
-  if (state.ledger->wanted() > 0
+  if (state.ledger->wanted() > 0 && state.ledger->character().wants_ordinary_offers()
       && !state.random.chance(state.ledger->character().declines)) {
     auto operations = use(self, offer);
     if (!operations.empty())
@@ -230,7 +230,7 @@ void change_mood(self_ptr self) {
   auto& state = self->state;
   auto& character = state.ledger->character();
   auto now = self->clock().now();
-  auto done = state.ledger->done();
+  auto done = state.ledger->done() || !character.wants_ordinary_offers();
   if (state.suppressed && !done && now >= state.suppressed_until) {
     state.suppressed = false;
     return send(self, calls::revive());
@@ -253,6 +253,8 @@ void tick(self_ptr self) {
   ++state.ticks;
   use_kept(self, state.ledger->done());
   change_mood(self);
+  if (state.demands)
+    state.demands->restate();
   if (state.random.chance(state.ledger->character().kills / 2))
     kill_one(self);
   if (state.ticks % ticks_between_questions == 0)
@@ -272,15 +274,22 @@ simulated_scheduler(self_ptr self, world* sim, framework_ledger* ledger,
   state.process = sim->current();
   state.driver = std::move(driver);
   state.random = sim->random().fork();
+  if (ledger->character().terms)
+    state.demands.emplace(*sim, *ledger, [self](Call call) {
+      send(self, std::move(call));
+    });
   self->delayed_send(self, tick_interval, caf::tick_atom::value);
   return {
     [self](const Event& event) {
+      if (self->state.demands)
+        self->state.demands->handle(event);
       switch (event.type()) {
         case Event::SUBSCRIBED:
           return subscribed(self, event.subscribed());
         case Event::OFFERS:
           for (auto& offer : event.offers().offers())
-            take_offer(self, offer);
+            if (!demand_client::takes(offer))
+ take_offer(self, offer);
           return;
         case Event::RESCIND:
           self->state.kept.erase(event.rescind().offer_id().value());

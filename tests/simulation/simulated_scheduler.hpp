@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/interfaces.hpp"
+#include "tests/simulation/demands/demand_client.hpp"
 #include "tests/simulation/framework_ledger.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
@@ -28,6 +29,7 @@ struct simulated_scheduler_state {
   framework_driver_actor driver;
   random_source random{0};
   std::map<std::string, kept_offer> kept;
+  std::optional<demand_client> demands;
   bool subscribed = false;
   bool suppressed = false;
   world::time_point suppressed_until;
