@@ -6,6 +6,7 @@ It needs a network namespace of its own, because MPICH listens on all addresses.
 """
 import json
 import pathlib
+import signal
 import statistics
 import time
 
@@ -47,7 +48,17 @@ class LongTest(WorkTest):
                 for name in "ab"]}))
         claimant = self.start("run --cpus 2", "true")
         eventually(lambda: len(self.preemptions()) == 2)
-        self.cluster.kill(self.cluster.leader())
+        # The new leader hears of the demand before it hears of the victims.
+        late, = (self.cluster.process(name) for name in self.cluster.agents
+                 if self.cluster.get("/state", name)["id"]
+                 == self.preemptions()[0]["agent_id"])
+        late.send_signal(signal.SIGSTOP)
+        try:
+            self.cluster.kill(self.cluster.leader())
+            eventually(lambda: self.cluster.metric("master/slaves_active") == 2
+                       and "run" in str(self.demands()))
+        finally:
+            late.send_signal(signal.SIGCONT)
         self.finish(claimant)
         self.await_running(6, "pod")
         self.assertEqual(

@@ -29,6 +29,14 @@ bool may_learn_of(const master_context& context, const task_record& task,
                                 : tenant_of(context.state, scope));
 }
 
+/// Agents that have yet to find a new leader may bring free room, or the
+/// victims that the last one has named.
+bool expects_agents(const master_context& context) {
+  constexpr std::chrono::seconds longest{10};
+  return context.now < context.started + longest
+         && context.agents.awaited.next();
+}
+
 } // namespace
 
 void preemption_handler::preempt(const planned_preemption& plan) {
@@ -38,8 +46,9 @@ void preemption_handler::preempt(const planned_preemption& plan) {
     return;
   const auto& [owner, name] = plan.for_demand;
   const auto* wanted = context_.demands.find(owner, name);
-  if (!name.empty()
-      && (wanted == nullptr || !context_.frameworks.connected(owner)))
+  if (expects_agents(context_)
+      || (!name.empty()
+          && (wanted == nullptr || !context_.frameworks.connected(owner))))
     return announce_preemptible(context_, *task);
   auto claimant
     = wanted != nullptr

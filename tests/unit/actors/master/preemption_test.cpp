@@ -101,6 +101,21 @@ TEST_F(MasterPreemptionTest, ANewLeaderFinishesTheDrainAndTakesNoSecondVictim) {
   EXPECT_FALSE(find(batch, "high")->kill_requested);
 }
 
+TEST_F(MasterPreemptionTest, ANewLeaderWaitsBrieflyForAgentsThatMayHaveRoom) {
+  fill();
+  attach("a2");
+  bench.restart();
+  agent = attach("a1", "cpus:4;mem:1024", 1,
+                 {held_task(batch.id, "low", v1::TASK_RUNNING),
+                  held_task(batch.id, "high", v1::TASK_RUNNING)});
+  web = join("web", web.id);
+  claim();
+  bench.advance(9s);
+  EXPECT_FALSE(find(batch, "low")->kill_requested);
+  bench.advance(2s);
+  EXPECT_TRUE(find(batch, "low")->kill_requested);
+}
+
 TEST_F(MasterPreemptionTest, APlanForAWithdrawnDemandKillsNothing) {
   fill();
   bench.hold_plans = true;
