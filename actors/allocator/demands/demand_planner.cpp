@@ -58,6 +58,7 @@ private:
     /// The first is at the back.
     std::vector<demand*> waiting;
     std::optional<room_search> search;
+    size_t yielding = 0;
   };
 
   /// One framework's flood of demands must not delay the plan for all.
@@ -112,7 +113,9 @@ private:
       what.exhausted = false;
       return false;
     }
-    if (!queue.search)
+    // A search keeps its barriers, but each hold raises the role's share.
+    if (auto yielding = count_yielding(at_, what);
+        std::exchange(queue.yielding, yielding) > yielding || !queue.search)
       queue.search.emplace(at_, what);
     std::vector<preemptible_task*> victims;
     auto reason = queue.search->reason();
@@ -197,6 +200,7 @@ std::vector<planned_offer> plan_with_demands(context at) {
   reclaim_guarantees(at);
   at.cluster.quota.set_lent(state.quota.lent());
   merge_offers(offers, plan_offers(at.cluster));
+  offer_yielded_room(at, offers);
   offer_loans(at, offers);
   for (auto& [key, one] : state.demands)
     report_status(at, one, state.decisions.statuses);

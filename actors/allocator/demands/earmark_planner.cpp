@@ -4,6 +4,7 @@
 
 #include "actors/allocator/demands/earmark_placement.hpp"
 #include "actors/allocator/demands/hold_limits.hpp"
+#include "runtime/resources/role_name.hpp"
 
 namespace agora::demands {
 
@@ -16,6 +17,37 @@ std::string top_role_of(const demand& what) {
 /// Each account has a budget of idle room.
 std::string account_of(const demand& what) {
   return top_role_of(what) + (what.is_overdue ? "/overdue" : "");
+}
+
+std::chrono::seconds earmark_length(const demand& what) {
+  return hold_limits::doubled(hold_limits::earmark_shortest,
+                              what.earmark_timeouts,
+                              hold_limits::earmark_longest);
+}
+
+/// Until then it holds against lower shares too, so that short tasks cannot
+/// starve a role that is above its share.
+time_point contested_from(const earmark& mark) {
+  return mark.deadline - earmark_length(*mark.owner)
+         + hold_limits::earmark_shortest;
+}
+
+bool is_rival(const context& at, const earmark& mark, client_number client) {
+  return client != 0
+         && !is_within_role(at.cluster.clients.at(client).role,
+                            top_role_of(*mark.owner));
+}
+
+/// Against another top-level role, idle room counts for the owner's share.
+bool yields_to(context& at, const earmark& mark, client_number client) {
+  if (mark.collected.empty() || !is_rival(at, mark, client)
+      || at.is_before(contested_from(mark)))
+    return false;
+  auto& sorter = at.cluster.sorter;
+  sorter.allocate(mark.owner->client, mark.collected);
+  auto yields = sorter.precedes(client, mark.owner->client);
+  sorter.release(mark.owner->client, mark.collected);
+  return yields;
 }
 
 /// A service must heal while a gang waits. The limit keeps a stream of other
@@ -34,7 +66,7 @@ bool may_pass(context& at, const demand& what, const earmark& mark) {
     return true;
   if (own.role == other.role && own.priority != other.priority)
     return own.priority > other.priority;
-  return passes_as_service(what, mark)
+  return passes_as_service(what, mark) || yields_to(at, mark, what.client)
          || (own.role != other.role && !own.preemptible
              && at.state.quota.is_guaranteed(own.role, what.step_size));
 }
@@ -100,10 +132,30 @@ void place_earmark(context& at, earmark& mark) {
   end_earmark(at, *mark.owner);
 }
 
-std::chrono::seconds earmark_length(const demand& what) {
-  return hold_limits::doubled(hold_limits::earmark_shortest,
-                              what.earmark_timeouts,
-                              hold_limits::earmark_longest);
+/// Shares change without any change on the earmark's agents, which a demand
+/// that has found no room would not look at again.
+void show_to_rivals(context& at, earmark& mark) {
+  auto& state = at.state;
+  if ((state.changed.empty() && mark.idle_since >= contested_from(mark))
+      || std::ranges::none_of(state.demands, [&](const auto& one) {
+           return yields_to(at, mark, one.second.client);
+         }))
+    return;
+  charge_idle_room(at, mark);
+  for (const auto& [number, claim] : mark.claims)
+    state.changed.insert(number);
+}
+
+/// Follows a search of all agents that has placed no earmark. The demand's
+/// pause lasts until all that wait could have had a turn.
+void pause_placement(context& at, demand& what, size_t waiting) {
+  if (at.state.rooms.size() <= hold_limits::agents_compared)
+    return;
+  constexpr auto pause = hold_limits::search_spacing * 10;
+  auto account = account_of(what);
+  at.state.earmark_pauses.set(
+    account, std::max(at.now + pause, solvent_at(at, account)));
+  what.no_earmark_until += pause * static_cast<int64_t>(waiting);
 }
 
 /// Whether a demand whose earmark has timed out may never be served, and would
@@ -178,11 +230,50 @@ std::vector<const earmark*> barriers_of(context& at, const demand& what) {
 }
 
 void note_served(context& at, demand& what) {
-  for (auto& mark : at.state.earmarks)
+  for (auto& mark : at.state.earmarks) {
     if (!what.spec.replicas && passes_as_service(what, mark)
         && mark.claims.contains(what.holds.back().room->number))
       ++mark.passes;
+    if (is_rival(at, mark, what.client) && at.now >= contested_from(mark)
+        && mark.claims.contains(what.holds.back().room->number))
+      mark.collected = mark.collected.minus_saturated(what.step_size);
+  }
   end_earmark(at, what);
+}
+
+size_t count_yielding(context& at, const demand& what) {
+  return static_cast<size_t>(
+    std::ranges::count_if(at.state.earmarks, [&](const earmark& mark) {
+      return yields_to(at, mark, what.client);
+    }));
+}
+
+void offer_yielded_room(context& at, std::vector<planned_offer>& offers) {
+  auto& cluster = at.cluster;
+  for (auto& mark : at.state.earmarks) {
+    auto rivals = cluster.sorter.competing();
+    auto is_barred = [&](client_number client) {
+      return !yields_to(at, mark, client);
+    };
+    std::erase_if(rivals, is_barred);
+    if (rivals.empty())
+      continue;
+    at.count_for_offers(mark, -1);
+    for (const auto& [number, claim] : mark.claims) {
+      if (!cluster.offerable.contains(number))
+        continue;
+      auto& agent = cluster.agents.at(number);
+      agent.earmarked -= claim;
+      auto best = cluster.next_for(agent, rivals);
+      agent.earmarked += claim;
+      if (!best)
+        continue;
+      offers.push_back(cluster.offer(agent, best->client, best->amount));
+      mark.collected = mark.collected.minus_saturated(quantities{best->amount});
+      std::erase_if(rivals, is_barred);
+    }
+    at.count_for_offers(mark, 1);
+  }
 }
 
 void end_earmark(context& at, const demand& what) {
@@ -227,6 +318,8 @@ void update_earmarks(context& at) {
     if (becomes_overdue(state, owner))
       make_overdue(at, owner, until);
   }
+  for (auto& mark : state.earmarks)
+    show_to_rivals(at, mark);
 }
 
 void grant_earmarks(context& at) {
@@ -259,13 +352,18 @@ void grant_earmarks(context& at) {
                          + hold_limits::starving_above_share_after))
       first[account] = one;
   }
+  size_t visits = 0;
   for (const auto& [account, one] : first) {
     if (one == nullptr || state.earmarks.size() == hold_limits::earmarks
+        || visits >= hold_limits::visits_per_framework
         || role_has_earmark(state, *one))
       continue;
     state.earmarks.push_back({one, at.now + earmark_length(*one)});
     one->has_earmark = true;
     place_earmark(at, state.earmarks.back());
+    visits += state.rooms.size();
+    if (!one->has_earmark)
+      pause_placement(at, *one, waiting.size());
     // It may now rescind offers, or the next demand may get the earmark.
     at.is_before(at.now + hold_limits::search_spacing);
   }

@@ -15,6 +15,12 @@ std::vector<const earmark*> barriers_of(context& at, const demand& what);
 /// The demand has got a hold, which ends its earmark and may pass others.
 void note_served(context& at, demand& what);
 
+/// The earmarks that the demand may pass because its role has a lower share.
+size_t count_yielding(context& at, const demand& what);
+
+/// Makes ordinary offers of earmarked room to such roles.
+void offer_yielded_room(context& at, std::vector<planned_offer>& offers);
+
 void end_earmark(context& at, const demand& what);
 
 /// Ends the earmarks that have timed out, and moves the others to the agents

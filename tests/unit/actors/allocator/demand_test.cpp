@@ -257,6 +257,57 @@ TEST_F(DemandTest, AGangThatNeverCompletesLeavesEarmarksToOthers) {
   EXPECT_EQ(running("gang"), 3U);
 }
 
+/// A gang has just got an earmark of 8 min, which keeps 8 of 9 cpus idle.
+class StuckGangTest : public DemandTest {
+protected:
+  void SetUp() override {
+    configure({{"heavy", {2000}}});
+    add_agents(9, cpus(1));
+    add("db", "db", 1, 1);
+    run();
+    auto& gang = add_gang("gang", "ml/a", 1, 9);
+    run(15min);
+    ASSERT_EQ(gang.status.phase, demand_phase::holding);
+  }
+};
+
+TEST_F(StuckGangTest, LeavesAnotherTenantItsWeightedShareAfterAMinute) {
+  add_stream("own", "ml/b", 1h);
+  add_stream("job", "heavy", 1h);
+  run();
+  EXPECT_EQ(running("job"), 0U);
+  run(1min);
+  EXPECT_EQ(running("job"), 6U);
+  EXPECT_EQ(running("own"), 0U);
+}
+
+TEST_F(StuckGangTest, LeavesAFrameworkWithoutDemandsItsShare) {
+  add_stream("own", "ml/b", 1h).states_demand = false;
+  add_stream("mesos", "other", 1h).states_demand = false;
+  run(1min);
+  EXPECT_EQ(running("mesos"), 4U);
+  EXPECT_EQ(running("own"), 0U);
+}
+
+TEST_F(DemandTest, EarmarksThatCannotBePlacedArePaced) {
+  auto port = *parse_resources("cpus:1;ports:[80-80]");
+  add_agents(1'100, port);
+  for (const auto& [id, total] : agents)
+    tell(used_added{framework_id{"db"}, "*", id, port});
+  auto& flood = add("flood", "*", 1, 1);
+  flood.spec.shape = port;
+  run();
+  auto spec = flood.spec;
+  for (int i = 0; i < 60; ++i) {
+    spec.name = std::to_string(i);
+    tell(to_allocation_change(demand_set{framework_id{"flood"}, spec}));
+  }
+  run(10s);
+  wakeups = 0;
+  run(5s);
+  EXPECT_LE(wakeups, 12U);
+}
+
 TEST_F(DemandTest, AServiceHealsAfterOthersHaveUsedUpThePasses) {
   add_agents(4, cpus(1));
   add("db", "*", 1, 1);
