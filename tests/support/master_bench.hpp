@@ -134,6 +134,9 @@ public:
     settle();
   }
 
+  /// Raise it before restart() to begin as after a restore.
+  uint64_t generation = 1;
+
   /// Another leader takes over: it knows what is committed, and the first
   /// `survivors` of what is not. Every session is new.
   void restart(size_t survivors = 0) {
@@ -345,8 +348,8 @@ private:
     });
     ASSERT_TRUE(loaded);
     ++term_;
-    machine_.emplace(settings_, std::move(*loaded), epoch{1, term_}, now_,
-                     wall_);
+    machine_.emplace(settings_, std::move(*loaded), epoch{generation, term_},
+                     now_, wall_);
     machine_->session_opened(tool_session);
     machine_->begin("c1u57e12");
   }
