@@ -76,7 +76,27 @@ void trim_holds(context& at, demand& what) {
   }
 }
 
+/// Lasts until the framework's next framework_active.
+void end_revocable_offers(context& at, const framework_id& id) {
+  auto* framework = at.cluster.find(id);
+  if (framework == nullptr || !framework->preferences)
+    return;
+  auto changed = std::make_shared<offer_preferences>(*framework->preferences);
+  changed->common.takes_revocable = false;
+  for (auto& [role, wants] : changed->by_role)
+    wants.takes_revocable = false;
+  for (const auto& [role, client] : framework->clients)
+    at.cluster.clients.at(client).wants = &changed->of(role);
+  for (auto* one : demands_of(at, id))
+    one->wants = &changed->of(one->spec.role);
+  framework->preferences = std::move(changed);
+  at.state.clients_changed = true;
+}
+
 void handle(context& at, const demand_withdrawn& change) {
+  // As in planned_offer, revocable offers belong to the empty name.
+  if (change.demand.name.empty())
+    end_revocable_offers(at, change.demand.framework);
   if (auto found = at.state.demands.find(change.demand);
       found != at.state.demands.end())
     remove_demand(at, found->second);

@@ -3,6 +3,7 @@
 #include "actors/master/offers/accept_planner.hpp"
 
 #include "actors/master/offers/launch_terms.hpp"
+#include "actors/master/offers/loan_refusals.hpp"
 #include "storage/cluster/format/record_codec.hpp"
 #include "actors/master/access/confinement_planner.hpp"
 #include "actors/master/access/launch_access.hpp"
@@ -138,7 +139,7 @@ private:
       return !step.converted.filtered(is_such).empty();
     };
     if (request_.unborrowed && !request_.unborrowed->contains(step.consumed))
-      return fail(errc::invalid_argument, "a borrowed offer is for tasks only");
+      return fail(errc::invalid_argument, loan_refusals::operation);
     if (auto denied = reserves ? status{} : check_owned(step.consumed, false))
       return denied;
     if (reserves && !operation.reserve().source().empty())

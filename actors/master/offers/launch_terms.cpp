@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/offers/launch_terms.hpp"
 
+#include "actors/master/offers/loan_refusals.hpp"
 #include "runtime/resources/reservations.hpp"
 #include "runtime/validation/demand_limits.hpp"
 #include "storage/cluster/access/task_policies.hpp"
@@ -126,13 +127,11 @@ status take_unborrowed(resources& unborrowed,
                        const v1::ExecutorInfo& executor,
                        const launch_demand& needs) {
   if (!launch.tasks(0).has_preemptible())
-    return unborrowed.subtract(needs.sum) ? bad_terms(
-             "only a preemptible task may use a borrowed or revocable offer")
+    return unborrowed.subtract(needs.sum) ? bad_terms(loan_refusals::task)
                                           : status{};
   if (!needs.executors.empty() && !ends_with_tasks(executor)
       && unborrowed.subtract(without_shared(needs.executors.front().second)))
-    return bad_terms("a custom executor outlives its tasks, so its own "
-                     "resources cannot be borrowed unless it is dedicated");
+    return bad_terms(loan_refusals::executor);
   return {};
 }
 

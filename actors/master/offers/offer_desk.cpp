@@ -2,9 +2,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/offers/offer_desk.hpp"
 
+#include "actors/allocator/demands/demand_messages.hpp"
 #include "actors/master/agents/agent_announcements.hpp"
 #include "actors/master/offers/launch_terms.hpp"
+#include "actors/master/offers/loan_refusals.hpp"
 #include "actors/master/tasks/task_statuses.hpp"
+#include "runtime/validation/framework_roles.hpp"
 #include "storage/cluster/record_links.hpp"
 
 #include <algorithm>
@@ -29,6 +32,24 @@ std::optional<std::chrono::nanoseconds>
 shorten_for_loan(std::optional<std::chrono::nanoseconds> refuse_for) {
   constexpr std::chrono::seconds longest{5};
   return refuse_for > longest ? longest : refuse_for;
+}
+
+/// Whether the framework took revocable resources for ordinary ones. Such
+/// frameworks worked before there were revocable offers, so their tasks are
+/// marked to end like those on a rescinded offer.
+bool excuse_ignored_marks(const v1::FrameworkInfo& info, accept_plan& plan) {
+  if (!is_capable(info, v1::FrameworkInfo::Capability::REVOCABLE_RESOURCES))
+    return false;
+  auto found = std::ranges::any_of(plan.operations, [](const auto& one) {
+    return loan_refusals::contains(one.text);
+  });
+  for (auto& one : plan.refused)
+    if (loan_refusals::contains(one.text)) {
+      one.reason = v1::TaskStatus::REASON_INVALID_OFFERS;
+      one.text += "; the framework gets no more revocable offers";
+      found = true;
+    }
+  return found;
 }
 
 size_t task_count(const v1::scheduler::Call::Accept& call) {
@@ -209,6 +230,15 @@ void offer_desk::accept(const framework_id& framework, const call_origin& from,
   auto plan = plan_accept(context_.state,
                           context_.overlay.pending(framework, first.agent),
                           std::move(request));
+  if (excuse_ignored_marks(context_.state.find_framework(framework)->info,
+                           plan)) {
+    // The demand without a name stands for revocable offers.
+    context_.out.allocate(
+      to_allocation_change(demand_withdrawn{{framework, ""}}));
+    rescind_for_quota([&](const outstanding_offer& offer) {
+      return offer.borrowed && offer.framework == framework;
+    });
+  }
   answer_refusals(framework, from, first.agent, plan);
   // The rest is offered again at once, unless the framework asks for a pause.
   // One whose tasks were all refused has declined: it must not spin.
@@ -281,9 +311,14 @@ void offer_desk::answer_refusals(const framework_id& framework,
   for (const auto& [target, reason] : plan.denied)
     context_.audit_refusal(from.session, "accept", target, reason);
   for (auto& refused : plan.refused) {
-    ++context_.frameworks.tallies[framework].task_failures;
+    auto state = v1::TASK_ERROR;
+    if (refused.reason == v1::TaskStatus::REASON_INVALID_OFFERS)
+      state = dropped_or_lost(
+        context_.state.find_framework(framework)->partition_aware);
+    else
+      ++context_.frameworks.tallies[framework].task_failures;
     auto update = make_status(id_of<task_id>(refused.task), agent,
-                              {v1::TASK_ERROR, refused.reason, refused.text},
+                              {state, refused.reason, refused.text},
                               context_.wall);
     if (!refused.executor.value().empty())
       *update.mutable_executor_id() = refused.executor;

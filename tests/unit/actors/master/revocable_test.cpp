@@ -52,6 +52,23 @@ TEST_F(RevocableTest, OnlyTheOrdinaryPartOfJoinedOffersCanBeReserved) {
   EXPECT_EQ(orders(agent), words{"run t"});
 }
 
+TEST_F(RevocableTest, AFrameworkThatIgnoresTheMarkGetsOnlyOrdinaryOffers) {
+  bench.call(
+    framework.session,
+    accept_all(framework, {command_task("firm", agent.id, "cpus:2;mem:512"),
+                           command_task("t", agent.id, "cpus:2")}));
+  auto end = news(framework).at(0);
+  EXPECT_EQ(end.state(), v1::TASK_DROPPED);
+  EXPECT_EQ(end.reason(), v1::TaskStatus::REASON_INVALID_OFFERS);
+  EXPECT_EQ(orders(agent), words{"run firm"});
+  bench.advance(6s);
+  EXPECT_TRUE(offers_of(framework).empty());
+  EXPECT_EQ(error_of("set_quota { role: 'web' }"), "");
+  launch(framework, {command_task("t", agent.id, "cpus:2")});
+  ASSERT_EQ(orders(agent), words{"run t"});
+  EXPECT_FALSE(find(framework, "t")->preemptible);
+}
+
 TEST_F(RevocableTest, DecliningThemForLongDoesNotWithholdOrdinaryOffers) {
   auto decline = call_of(call::DECLINE, framework.id);
   decline.mutable_decline()->mutable_filters()->set_refuse_seconds(3600);
