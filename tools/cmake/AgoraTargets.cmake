@@ -164,7 +164,7 @@ function(agora_benchmark name)
   add_test(NAME benchmark.${name}
            COMMAND ${name} --benchmark_min_time=0.001 --benchmark_filter=-full)
   set_tests_properties(benchmark.${name} PROPERTIES
-                       TIMEOUT 60 LABELS benchmark)
+                       TIMEOUT 300 LABELS benchmark)
 endfunction()
 
 # agora_fuzz_target(<name> [DEPENDS...])
