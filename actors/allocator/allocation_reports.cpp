@@ -21,6 +21,7 @@ share_report allocation_planner::shares() const {
     report.roles.push_back(entry(role, state_.sorter.of_role(role)));
   for (auto& [id, framework] : state_.frameworks) {
     std::vector<client_number> clients;
+    clients.reserve(framework.clients.size());
     for (auto& [role, client] : framework.clients)
       clients.push_back(client);
     report.frameworks.push_back(

@@ -15,4 +15,4 @@ agora_test(actors_agent_devices_test
   DEPENDS agora::actors_agent_decisions agora::actors_agent_isolation
           agora::runtime_devices)
 target_compile_definitions(actors_agent_devices_test PRIVATE
-  AGENT_FIXTURES="${PROJECT_SOURCE_DIR}/tests/compatibility/agent/")
+  AGORA_AGENT_FIXTURES="${PROJECT_SOURCE_DIR}/tests/compatibility/agent/")

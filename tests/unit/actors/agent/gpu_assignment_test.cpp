@@ -14,9 +14,9 @@ protected:
   GpuAssignmentTest() {
     // The executor has the first GPU, and its task the second.
     EXPECT_TRUE(stored_.tasks.emplace_back().ParseFromString(
-      read_small_file(AGENT_FIXTURES "gpu-task-1.record")));
+      read_small_file(AGORA_AGENT_FIXTURES "gpu-task-1.record")));
     EXPECT_TRUE(stored_.executors.emplace_back().ParseFromString(
-      read_small_file(AGENT_FIXTURES "gpu-executor-1.record")));
+      read_small_file(AGORA_AGENT_FIXTURES "gpu-executor-1.record")));
   }
 
   void recover() {

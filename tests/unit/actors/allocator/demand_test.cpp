@@ -8,7 +8,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-class DemandTest : public testing::Test, public demand_bench {
+class DemandPlannerTest : public testing::Test, public demand_bench {
 protected:
   using agent_names = std::multiset<std::string>;
 
@@ -22,7 +22,7 @@ protected:
   }
 };
 
-TEST_F(DemandTest, SaysAtOnceWhatNeverFits) {
+TEST_F(DemandPlannerTest, SaysAtOnceWhatNeverFits) {
   configure({{"small", limit(1)}, {"web", guarantee(5)}});
   add_agents(2, cpus(4));
   add_batch("batch", "*", 1, 8);
@@ -45,7 +45,7 @@ TEST_F(DemandTest, SaysAtOnceWhatNeverFits) {
   EXPECT_EQ(running("no agent"), 1U);
 }
 
-TEST_F(DemandTest, PacksBatchesAndSpreadsServices) {
+TEST_F(DemandPlannerTest, PacksBatchesAndSpreadsServices) {
   add_agents(3, cpus(4));
   add_batch("batch", "*", 1, 3);
   run();
@@ -55,7 +55,7 @@ TEST_F(DemandTest, PacksBatchesAndSpreadsServices) {
   EXPECT_EQ(places("web"), (agent_names{"a0", "a1", "a2"}));
 }
 
-TEST_F(DemandTest, SpreadsAServiceBeforeItComparesVictims) {
+TEST_F(DemandPlannerTest, SpreadsAServiceBeforeItComparesVictims) {
   add_agents(3, cpus(4));
   add_batch("low", "*", 1, 4, -1);
   run();
@@ -66,7 +66,7 @@ TEST_F(DemandTest, SpreadsAServiceBeforeItComparesVictims) {
   EXPECT_EQ(places("web"), (agent_names{"a0", "a1"}));
 }
 
-TEST_F(DemandTest, SpreadsOverZonesOfManyAgents) {
+TEST_F(DemandPlannerTest, SpreadsOverZonesOfManyAgents) {
   for (int i = 0; i < 200; ++i) {
     auto traits = std::make_shared<agent_traits>();
     traits->zone = i < 100 ? "x" : "y";
@@ -83,7 +83,7 @@ TEST_F(DemandTest, SpreadsOverZonesOfManyAgents) {
   EXPECT_EQ(zones, "xxyyyy");
 }
 
-TEST_F(DemandTest, PackingSparesAgentsWithGpus) {
+TEST_F(DemandPlannerTest, PackingSparesAgentsWithGpus) {
   add_agents(1, *parse_resources("cpus:2;gpus:2"));
   add_agents(1, cpus(8));
   add_batch("batch", "*", 2, 1);
@@ -91,7 +91,7 @@ TEST_F(DemandTest, PackingSparesAgentsWithGpus) {
   EXPECT_EQ(places("batch"), agent_names{"a1"});
 }
 
-TEST_F(DemandTest, ObeysConstraintsAndSpreadLimits) {
+TEST_F(DemandPlannerTest, ObeysConstraintsAndSpreadLimits) {
   add_agents(4, cpus(4));
   auto& spec = add_gang("gang", "*", 1, 2).spec;
   spec.allows = [](const agent_id& agent, const auto&, const auto*) {
@@ -105,7 +105,7 @@ TEST_F(DemandTest, ObeysConstraintsAndSpreadLimits) {
   EXPECT_EQ(places("gang"), (agent_names{"a2", "a3"}));
 }
 
-TEST_F(DemandTest, PreemptsTheHolderOfAFixedPort) {
+TEST_F(DemandPlannerTest, PreemptsTheHolderOfAFixedPort) {
   add_agents(1, *parse_resources("cpus:4;ports:[80-81]"));
   auto with_port = *parse_resources("cpus:1;ports:[80-80]");
   add_batch("holder", "*", 1, 1).spec.shape = with_port;
@@ -120,7 +120,7 @@ TEST_F(DemandTest, PreemptsTheHolderOfAFixedPort) {
   EXPECT_EQ(workloads["greedy"].status.phase, demand_phase::never_fits);
 }
 
-TEST_F(DemandTest, UsesOnlyItsOwnStaticReservations) {
+TEST_F(DemandPlannerTest, UsesOnlyItsOwnStaticReservations) {
   configure({{"db", limit(2)}});
   add_agents(1, cpus(1));
   add_agents(1, *parse_resources("cpus(db):2;cpus(web):2"));
@@ -129,7 +129,7 @@ TEST_F(DemandTest, UsesOnlyItsOwnStaticReservations) {
   EXPECT_EQ(places("db"), (agent_names{"a1", "a1"}));
 }
 
-TEST_F(DemandTest, SharesByWeightAlsoWithFrameworksWithoutDemands) {
+TEST_F(DemandPlannerTest, SharesByWeightAlsoWithFrameworksWithoutDemands) {
   configure({{"heavy", {.weight_milli = 2'000}}});
   add_agents(16, cpus(1));
   add_stream("light", "light", 1min);
@@ -142,7 +142,7 @@ TEST_F(DemandTest, SharesByWeightAlsoWithFrameworksWithoutDemands) {
 }
 
 // volcano-sh/volcano#3373
-TEST_F(DemandTest, TwoGangsDoNotDeadlock) {
+TEST_F(DemandPlannerTest, TwoGangsDoNotDeadlock) {
   add_agents(4, cpus(1));
   add("first", "*", 1, 4).run_time = 20s;
   run();
@@ -153,7 +153,7 @@ TEST_F(DemandTest, TwoGangsDoNotDeadlock) {
 }
 
 // volcano-sh/volcano#13 and #748
-TEST_F(DemandTest, TasksThatOutlastAnEarmarkDoNotStarveAGang) {
+TEST_F(DemandPlannerTest, TasksThatOutlastAnEarmarkDoNotStarveAGang) {
   add_agents(4, cpus(2));
   add_stream("small", "*", 10min);
   run();
@@ -163,7 +163,7 @@ TEST_F(DemandTest, TasksThatOutlastAnEarmarkDoNotStarveAGang) {
 }
 
 // volcano-sh/volcano#2045
-TEST_F(DemandTest, OrdinaryOffersRespectAnEarmark) {
+TEST_F(DemandPlannerTest, OrdinaryOffersRespectAnEarmark) {
   add_agents(4, cpus(2));
   add_stream("small", "*", 10s).states_demand = false;
   run();
@@ -173,7 +173,7 @@ TEST_F(DemandTest, OrdinaryOffersRespectAnEarmark) {
 }
 
 // volcano-sh/volcano#5805
-TEST_F(DemandTest, AGangIsServedThoughItsRoleHasTheHighestShare) {
+TEST_F(DemandPlannerTest, AGangIsServedThoughItsRoleHasTheHighestShare) {
   add_agents(8, cpus(1));
   add("old", "ml", 1, 5);
   run();
@@ -184,7 +184,7 @@ TEST_F(DemandTest, AGangIsServedThoughItsRoleHasTheHighestShare) {
   EXPECT_EQ(running("gang"), 3U);
 }
 
-TEST_F(DemandTest, AnEarmarkAtALimitTakesNothingFromOtherRoles) {
+TEST_F(DemandPlannerTest, AnEarmarkAtALimitTakesNothingFromOtherRoles) {
   configure({{"team", limit(4)}});
   add_agents(1, cpus(8));
   add_stream("small", "team", 20s);
@@ -198,7 +198,7 @@ TEST_F(DemandTest, AnEarmarkAtALimitTakesNothingFromOtherRoles) {
   EXPECT_EQ(running("large"), 1U);
 }
 
-TEST_F(DemandTest, PreemptibleWorkFillsAnEarmark) {
+TEST_F(DemandPlannerTest, PreemptibleWorkFillsAnEarmark) {
   add_agents(4, cpus(1));
   add("long", "*", 1, 1).run_time = 30s;
   run();
@@ -213,7 +213,7 @@ TEST_F(DemandTest, PreemptibleWorkFillsAnEarmark) {
   EXPECT_EQ(running("gang"), 4U);
 }
 
-TEST_F(DemandTest, ServicesPassAnEarmarkAndOthersOutwaitIt) {
+TEST_F(DemandPlannerTest, ServicesPassAnEarmarkAndOthersOutwaitIt) {
   add_agents(4, cpus(1));
   add("db", "*", 1, 1);
   run();
@@ -229,7 +229,7 @@ TEST_F(DemandTest, ServicesPassAnEarmarkAndOthersOutwaitIt) {
   EXPECT_EQ(running("job"), 2U);
 }
 
-TEST_F(DemandTest, AGangThatNeverCompletesKeepsLittleIdle) {
+TEST_F(DemandPlannerTest, AGangThatNeverCompletesKeepsLittleIdle) {
   add_agents(4, cpus(1));
   add("db", "*", 1, 1);
   run();
@@ -244,7 +244,7 @@ TEST_F(DemandTest, AGangThatNeverCompletesKeepsLittleIdle) {
   EXPECT_LT(holding, 60);
 }
 
-TEST_F(DemandTest, AGangThatNeverCompletesLeavesEarmarksToOthers) {
+TEST_F(DemandPlannerTest, AGangThatNeverCompletesLeavesEarmarksToOthers) {
   add_agents(4, cpus(1));
   add("db", "*", 1, 1);
   run();
@@ -258,7 +258,7 @@ TEST_F(DemandTest, AGangThatNeverCompletesLeavesEarmarksToOthers) {
 }
 
 /// A gang has just got an earmark of 8 min, which keeps 8 of 9 cpus idle.
-class StuckGangTest : public DemandTest {
+class StuckGangTest : public DemandPlannerTest {
 protected:
   void SetUp() override {
     configure({{"heavy", {2000}}});
@@ -289,7 +289,7 @@ TEST_F(StuckGangTest, LeavesAFrameworkWithoutDemandsItsShare) {
   EXPECT_EQ(running("own"), 0U);
 }
 
-TEST_F(DemandTest, EarmarksThatCannotBePlacedArePaced) {
+TEST_F(DemandPlannerTest, EarmarksThatCannotBePlacedArePaced) {
   auto port = *parse_resources("cpus:1;ports:[80-80]");
   add_agents(1'100, port);
   for (const auto& [id, total] : agents)
@@ -308,7 +308,7 @@ TEST_F(DemandTest, EarmarksThatCannotBePlacedArePaced) {
   EXPECT_LE(wakeups, 12U);
 }
 
-TEST_F(DemandTest, AServiceHealsAfterOthersHaveUsedUpThePasses) {
+TEST_F(DemandPlannerTest, AServiceHealsAfterOthersHaveUsedUpThePasses) {
   add_agents(4, cpus(1));
   add("db", "*", 1, 1);
   run();
@@ -322,7 +322,7 @@ TEST_F(DemandTest, AServiceHealsAfterOthersHaveUsedUpThePasses) {
   EXPECT_EQ(running("web"), 2U);
 }
 
-TEST_F(DemandTest, AFloodOfGangsThatFindNoRoomComesToRest) {
+TEST_F(DemandPlannerTest, AFloodOfGangsThatFindNoRoomComesToRest) {
   add_agents(1'500, cpus(2));
   for (const auto& [id, total] : agents)
     tell(used_added{framework_id{"db"}, "*", id, cpus(1)});
@@ -341,7 +341,7 @@ TEST_F(DemandTest, AFloodOfGangsThatFindNoRoomComesToRest) {
   EXPECT_EQ(wakeups, 1U);
 }
 
-TEST_F(DemandTest, AnEarmarkAtALimitDoesNotGiveAwayTheGuarantee) {
+TEST_F(DemandPlannerTest, AnEarmarkAtALimitDoesNotGiveAwayTheGuarantee) {
   auto team = limit(4);
   team.guarantees = quantities{cpus(4)};
   configure({{"team", team}});
@@ -353,7 +353,7 @@ TEST_F(DemandTest, AnEarmarkAtALimitDoesNotGiveAwayTheGuarantee) {
   EXPECT_EQ(running("mesos"), 4U);
 }
 
-TEST_F(DemandTest, FindsTheOneAllowedAgentOfALargeCluster) {
+TEST_F(DemandPlannerTest, FindsTheOneAllowedAgentOfALargeCluster) {
   add_agents(1'100, cpus(1));
   add("web", "*", 1, 1).spec.allows = [](const auto&, const auto& host, auto*) {
     return host == "a1099";
