@@ -348,6 +348,7 @@ simulated_agent& simulated_cluster::clone(simulated_agent& of) {
   auto made
     = make_agent("clone" + std::to_string(agents_.size()), of.resources);
   made->disk = of.disk->clone();
+  made->configure = of.configure;
   made->is_clone = of.has_clone = true;
   made->host->shares_identity_with(*of.host);
   agents_.push_back(std::move(made));

@@ -165,12 +165,16 @@ seeds::seed_result run_services(const seeds::seed_order& order) {
     return left.empty() ? checker.unsettled(cluster) : left;
   });
   sim.on_rest({});
+  uint64_t preemptions = 0;
+  for (const auto& [task, story] : cluster.log().stories())
+    preemptions += story.kill_cause == session::KillCause::PREEMPTION ? 1 : 0;
   return {sim.violation(),
           "profile=" + std::string{to_string(how.how)}
             + " hash=" + std::to_string(sim.hash()),
           {{"faults", faults.faults()},
            {"changes", user.acknowledged()},
            {"checked-kills", checker.checked_kills()},
+           {"preemptions", preemptions},
            {"operations", cluster.log().operations()},
            {"tasks", cluster.log().stories().size()}}};
 }

@@ -10,7 +10,11 @@ namespace agora::simulation {
 
 namespace {
 
-constexpr std::array app_ids{"/db", "/shop/api", "/shop/web", resident_app};
+/// It is preemptible, and fills the cluster until its last change.
+constexpr const char* filler_app = "/filler";
+
+constexpr std::array app_ids{"/db", "/shop/api", "/shop/web", resident_app,
+                             filler_app};
 
 } // namespace
 
@@ -69,6 +73,14 @@ void service_user::put(const std::string& app, const std::string& kind,
                                                {"gracePeriodSeconds", 5}})}};
   if (app == "/shop/api")
     body.set("user", "www");
+  if (app == filler_app) {
+    body.set("preemptible", true);
+    body.set("upgradeStrategy", json_object{{"minimumHealthCapacity", 0}});
+    if (!is_last) {
+      body.set("instances", 24);
+      body.set("cpus", 1.9);
+    }
+  }
   if (app == resident_app) {
     body.take("upgradeStrategy");
     body.take("unreachableStrategy");
