@@ -21,7 +21,7 @@ TEST_F(DemandTest, ItsRoomIsOfferedWhileOffersAreSuppressed) {
 
 TEST_F(DemandTest, ABadOneIsRefusedWithItsReasonAndReplacesTheOld) {
   auto framework = join();
-  for (auto [fields, reason] : std::map<std::string, std::string>{
+  for (const auto& [fields, reason] : std::map<std::string, std::string>{
          {"role: 'other'", "does not have the role"},
          {"priority: 1001", "priority"},
          {"label: 'a\\033'", "control"},

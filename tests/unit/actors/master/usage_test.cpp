@@ -41,7 +41,8 @@ TEST_F(UsageRelayTest, OnlyTheOwnerAsksAndOnlyTheTasksAgentAnswers) {
 TEST_F(UsageRelayTest, TooManyTasksAreRefused) {
   for (int i = 0; i < usage_tasks_limit; ++i)
     question.mutable_read_usage()->add_task_ids()->set_value("t");
-  EXPECT_EQ(text_of(check_call(question)), "READ_USAGE may name 1000 tasks");
+  EXPECT_EQ(agora::text_of(check_call(question)),
+            "READ_USAGE may name 1000 tasks");
 }
 
 } // namespace

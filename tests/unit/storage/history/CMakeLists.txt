@@ -4,7 +4,7 @@ agora_test(storage_history_test
   SOURCES continuity_test.cpp directory_test.cpp queries_test.cpp
   DEPENDS agora::storage_history)
 target_compile_definitions(storage_history_test PRIVATE
-  HISTORY_FIXTURE="${CMAKE_CURRENT_BINARY_DIR}/format-1")
+  AGORA_HISTORY_FIXTURE="${CMAKE_CURRENT_BINARY_DIR}/format-1")
 file(ARCHIVE_EXTRACT
   INPUT ${PROJECT_SOURCE_DIR}/tests/compatibility/history/format-1.tar.xz
   DESTINATION ${CMAKE_CURRENT_BINARY_DIR})

@@ -135,7 +135,7 @@ TEST_F(HistoryDirectoryTest, OpensTheFirstFormat) {
     directory.reset();
     std::filesystem::copy(scratch.file("db"), target);
   } else {
-    std::filesystem::copy(HISTORY_FIXTURE, scratch.file("db"));
+    std::filesystem::copy(AGORA_HISTORY_FIXTURE, scratch.file("db"));
   }
   open();
   launch(dev, "new");
