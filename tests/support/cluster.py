@@ -161,6 +161,10 @@ class Cluster:
                 value for key, value
                 in self.get("/metrics/snapshot", name).items()
                 if re.fullmatch("slave/(tasks|executors)_.*ing", key)), 20)
+            # A pod's shared memory is unmounted after its executor has ended.
+            mount = re.escape(f" {self.directory / name}/") + r"\S+/shm "
+            eventually(lambda: not re.search(
+                mount, pathlib.Path("/proc/mounts").read_text()), 20)
 
     def make_secure(self, name, *flags):
         """Starts a node as a secure one; master1 must be the first."""
