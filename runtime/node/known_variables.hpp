@@ -22,6 +22,7 @@ inline constexpr std::array known_variables = std::to_array<std::string_view>({
   "AGORA_MESOS_LISTEN",
   "AGORA_WORKER_THREADS",
   "AGORA_WORK_DIR",
+  "AGORA_WRITE_BUFFER",
   "AGORA_VOLUME_RETENTION",
   "AGORA_YES",
   // security
@@ -72,9 +73,9 @@ inline constexpr std::array known_variables = std::to_array<std::string_view>({
   "AGORA_PEERS",
   "AGORA_RESTORED",
   "AGORA_RESTORE_WAIT",
+  "AGORA_RETAINED_ENTRIES",
   "AGORA_NO_REVOCABLE_OFFERS",
   "AGORA_UNREACHABLE_PER_SECOND",
-  "AGORA_WRITE_BUFFER",
   "AGORA_ZOOKEEPER",
   // agorad agent
   "AGORA_ALLOWED_CAPABILITIES",

@@ -187,8 +187,10 @@ bool on_same_disk(const std::filesystem::path& one,
 
 /// Opens the agent's store. On a full disk, it frees sandboxes of ended tasks:
 /// down to the headroom, and further while the store still lacks room.
-result<std::unique_ptr<store>> open_agent_store(const agent_options& options) {
+result<std::unique_ptr<store>> open_agent_store(const agent_options& options,
+                                                byte_size write_buffer) {
   rocksdb_settings settings;
+  settings.write_buffer_bytes = write_buffer.bytes;
   settings.kind = "agent";
   auto path = (options.work_dir / "data").string();
   auto opened = open_rocksdb_store(path, settings);
@@ -250,7 +252,7 @@ result<running_node> start(const agent_node_settings& settings,
   auto options = make_options(settings, work_dir, listener.port);
   if (!options)
     return options.error();
-  auto opened = open_agent_store(*options);
+  auto opened = open_agent_store(*options, settings.write_buffer);
   if (!opened)
     return opened.error();
   auto security
@@ -371,6 +373,8 @@ void add_agent_options(command& cmd, agent_node_settings& settings) {
              "how long a deleted app's volumes are kept; less on a full disk");
   cmd.option("--fetcher-cache-size", settings.fetcher_cache,
              "disk space for each user's cached downloads; 0: no cache");
+  cmd.option("--write-buffer", settings.write_buffer,
+             "memory for writing its database; up to three of these are in use");
   add_isolation_options(cmd, settings.isolation);
   add_agent_security_options(cmd, settings.common.security);
   add_node_options(cmd, settings.common.node);

@@ -26,6 +26,7 @@ struct agent_node_settings {
   agent_timeouts timeouts;
   sandbox_gc_settings gc;
   byte_size fetcher_cache{fetcher_settings{}.cache_bytes};
+  byte_size write_buffer{size_t{16} << 20};
   isolation_flags isolation;
   /// Runs only to stop the tasks that an earlier process has left.
   bool stops_tasks = false;

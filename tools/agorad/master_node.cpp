@@ -198,6 +198,7 @@ result<running_node> start(const master_node_settings& settings,
   auto backups = std::make_shared<backup::status_cell>();
   options.replica = std::move(*replica);
   options.restored = settings.restored;
+  options.log.retained_entries = settings.retained_entries;
   options.settings = settings.master;
   options.history_disk = *history_disk;
   if (options.history_disk)
@@ -338,6 +339,8 @@ void add_master_options(command& cmd, master_node_settings& settings) {
              "memory for reading the log's database");
   cmd.option("--write-buffer", settings.write_buffer,
              "memory for writing it; up to three of these are in use");
+  cmd.option("--retained-entries", settings.retained_entries,
+             "applied entries that the log keeps, up to 64MiB of them");
   add_master_security_options(cmd, settings.common.security);
   add_node_options(cmd, settings.common.node);
   cmd.accept_config_file();

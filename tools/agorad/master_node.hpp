@@ -5,6 +5,7 @@
 #include "actors/master/master_settings.hpp"
 #include "runtime/node/setting_values.hpp"
 #include "runtime/zookeeper/zookeeper_url.hpp"
+#include "storage/log/log_settings.hpp"
 #include "tools/agorad/cluster_node.hpp"
 #include "tools/agorad/history_flags.hpp"
 #include "tools/agorad/scheduled_backups.hpp"
@@ -42,6 +43,7 @@ struct master_node_settings {
   std::optional<uint32_t> max_connections;
   byte_size block_cache{size_t{64} << 20};
   byte_size write_buffer{size_t{16} << 20};
+  uint64_t retained_entries = log_settings{}.retained_entries;
   byte_size state_value_limit{framework_state_settings{}.value_bytes};
   byte_size state_limit{framework_state_settings{}.total_bytes};
   byte_size keyed_state_limit{framework_state_settings{}.keyed_total_bytes};
