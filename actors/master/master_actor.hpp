@@ -7,6 +7,7 @@
 #include "actors/master/history/history_actor.hpp"
 #include "actors/master/leadership/digest_points.hpp"
 #include "actors/master/leadership/master_standing.hpp"
+#include "actors/master/leadership/waiting_bodies.hpp"
 #include "actors/master/leadership/waiting_reads.hpp"
 #include "actors/master/operator/request_timer.hpp"
 #include "actors/session/peer.hpp"
@@ -82,6 +83,7 @@ struct master_leadership {
   wakeup_timer timer;
   /// Of tools and frameworks: wait for their read barriers.
   waiting_reads reads;
+  waiting_bodies bodies;
 };
 
 /// An open session.

@@ -86,10 +86,12 @@ struct master_settings {
   framework_state_settings framework_state;
   /// Orphans that are remembered of one agent.
   size_t orphans_per_agent = 10'000;
-  /// Entries proposed and not yet applied, and their bytes. Who sends calls
-  /// beyond that loses its session, and comes back when the log has caught up.
+  /// Entries proposed and not yet applied, and their bytes. Beyond that, what
+  /// agents and frameworks send waits until the log has caught up.
   size_t proposals_limit = 100'000;
   size_t proposals_bytes = size_t{256} << 20;
+  /// Of what waits so. Who sends more loses its session, and reconnects.
+  size_t waiting_bodies_bytes = size_t{64} << 20;
   /// Bytes of the TaskInfos of all tasks, which every master keeps in memory.
   /// Further tasks are refused: no master could start again with more of them
   /// than it has room for.

@@ -130,6 +130,7 @@ TEST_F(MasterActorLogTest, EntryThatNobodyUnderstandsEndsTheNode) {
 
 TEST_F(MasterActorLogTest, WhoAsksForMoreThanTheLogTakesLosesItsSession) {
   settings.proposals_limit = 10;
+  settings.waiting_bodies_bytes = 0;
   start();
   hold_log = true;
   std::vector<framework_peer> all;
