@@ -79,5 +79,5 @@ class ChurnTest(ContainerTest):
         )
         self.assertGreaterEqual(finished, 1000 - 2 * shims)
         self.assertNothingIsLeft()
-        # Zombies keep theirs until the host's init has reaped them.
+        # Zombies keep theirs until init has reaped them.
         eventually(lambda: namespaces() <= before)

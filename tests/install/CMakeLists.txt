@@ -22,6 +22,7 @@ if(AGORA_INSTALL)
             -D CMAKE_BUILD_TYPE=
             -D CMAKE_CXX_FLAGS=${flags}
             -D CMAKE_CXX_COMPILER=${compiler})
+  math(EXPR timeout "1200 * ${AGORA_TEST_PATIENCE}")
   set_tests_properties(install.frameworks_outside_the_tree PROPERTIES
-    TIMEOUT 1200 LABELS install ENVIRONMENT GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
+    TIMEOUT ${timeout} LABELS install ENVIRONMENT GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
 endif()

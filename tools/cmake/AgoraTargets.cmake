@@ -163,8 +163,9 @@ function(agora_benchmark name)
   endif()
   add_test(NAME benchmark.${name}
            COMMAND ${name} --benchmark_min_time=0.001 --benchmark_filter=-full)
+  math(EXPR timeout "300 * ${AGORA_TEST_PATIENCE}")
   set_tests_properties(benchmark.${name} PROPERTIES
-                       TIMEOUT 300 LABELS benchmark)
+                       TIMEOUT ${timeout} LABELS benchmark)
 endfunction()
 
 # agora_fuzz_target(<name> [DEPENDS...])

@@ -15,6 +15,19 @@ protected:
   }
 };
 
+TEST_F(ClusterAdminToolTest, ASmallRetentionLetsEntriesGo) {
+  kill_master();
+  start_master({"--retained-entries=10"});
+  // The log drops a thousand entries at a time, and a task makes four.
+  for (int i = 0; i < 300; ++i)
+    std::ofstream{file("jobs"), std::ios::app} << "true\n";
+  ASSERT_EQ(agora({"batch", "--quiet", "--cpus=0.1", file("jobs")}).code, 0);
+  EXPECT_TRUE(eventually([this] {
+    return agora({"log", "show", "--from", "1"}).code == 4;
+  }))
+    << agora({"log", "status"}).out;
+}
+
 TEST_F(ClusterAdminToolTest, LogsAreFollowedUntilTheTaskEnds) {
   auto run = start_gated_task(0);
   auto out = start_agora({"logs", "gated", "-f"});

@@ -43,6 +43,7 @@ TEST_F(DiscoveryTest, RunsAsAnAppBesideAnotherAndBothDrain) {
                        + url()
                        + " --work-dir . --listen 127.0.0.1:$PORT0 --haproxy "
                          "--http-listen 127.0.0.1:$PORT1")
+    + room_for_sanitizers
     + "ports: [0, 0]\nlabels: {HAPROXY_0_ENABLED: 'false', HAPROXY_1_ENABLED: "
       "'false'}\nhealthChecks: [{protocol: HTTP, path: /status, "
       "intervalSeconds: 0.1}]\n"));

@@ -119,7 +119,8 @@ protected:
     for (int i = 0; i < 4; ++i)
       jobs << "echo " << i << " >> " << file("started") << "; "
            << test::wait_for_gate(file("gate"), "0.05") << "\n";
-    return "id: crawler\nmem: 32\nargs: [" + program("agora")
+    return "id: crawler\nmem: 32\n" + room_for_sanitizers + "args: ["
+           + program("agora")
            + ", batch, --cpus, '0.1', --mem, '16', --parallelism, '2', "
            + file("jobs") + "]\n";
   }

@@ -89,7 +89,7 @@ TEST_F(ServicesTest, FrameworkRunsAsAnAppOfAnother) {
   auto inner = "exec " + program("agorad") + " services --name inner --master "
                + master_address() + " --listen 127.0.0.1:$PORT0";
   auto deployed
-    = deploy(app("inner", inner)
+    = deploy(app("inner", inner) + room_for_sanitizers
              + "healthChecks: [{path: /v2/leader, intervalSeconds: 0.1}]");
   ASSERT_EQ(deployed.code, 0) << deployed.err;
   EXPECT_EQ(agora({"--services", "inner", "app", "list"}).out, "no apps\n");

@@ -14,6 +14,9 @@
 
 namespace agora {
 
+/// For an app that runs one of Agora's programs, which a sanitizer inflates.
+inline const std::string room_for_sanitizers = "resourceLimits: {mem: 512}\n";
+
 /// A master, two agents and the service framework, all real processes.
 class ServicesTest : public cluster_fixture {
 protected:
