@@ -24,6 +24,7 @@ agora_library(actors/master_decisions
           frameworks/framework_desk.cpp frameworks/mesos_subscription.cpp
           frameworks/standby_handler.cpp frameworks/status_backlog.cpp
           leadership/digest_points.cpp leadership/master_standing.cpp
+          leadership/waiting_bodies.cpp
           leadership/waiting_reads.cpp nesting/child_handler.cpp
           nesting/framework_reports.cpp nesting/watch_handler.cpp
           offers/accept_planner.cpp offers/check_validator.cpp
@@ -57,6 +58,7 @@ agora_library(actors/master_decisions
 agora_library(actors/master ACTORS
   SOURCES master_actor.cpp master_node.cpp access/master_access.cpp
           leadership/master_role.cpp leadership/master_turn.cpp
+          leadership/body_intake.cpp
           operator/master_tools.cpp history/gap_filling.cpp
           history/history_actor.cpp history/history_requests.cpp
   DEPENDS agora::actors_master_decisions agora::actors_allocator_actor

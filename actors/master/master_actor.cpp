@@ -4,6 +4,7 @@
 
 #include "actors/master/access/master_access.hpp"
 #include "actors/master/history/history_requests.hpp"
+#include "actors/master/leadership/body_intake.hpp"
 #include "actors/master/leadership/master_role.hpp"
 #include "actors/master/leadership/master_turn.hpp"
 #include "actors/master/operator/master_tools.hpp"
@@ -35,84 +36,6 @@ bool is_heard(master_ptr self, session_number number) {
     tell_leadership(self, session);
   }
   return false;
-}
-
-bool is_log_behind(const master_machine& machine) {
-  const auto& limits = machine.settings();
-  return machine.in_flight() + machine.context().out.proposals.size()
-           > limits.proposals_limit
-         || machine.in_flight_bytes() > limits.proposals_bytes;
-}
-
-void deliver(master_ptr self, session_number number,
-             session::AgentToMaster& body) {
-  machine_at_now(self).from_agent(number, body);
-}
-
-void deliver(master_ptr self, session_number number,
-             session::SchedulerToMaster& body) {
-  machine_at_now(self).from_scheduler(number, body);
-}
-
-void shed(master_ptr self, session_number number) {
-  auto& session = self->state.sessions.at(number);
-  session.ending = true;
-  session.remote.close(
-    self, fail(errc::limit_reached, "the master's log does not keep up"));
-}
-
-/// Closing the session would lose the launches in it, and its peer's return
-/// would load the log further. So that is the last resort.
-void defer(master_ptr self, session_number number, std::string body) {
-  auto& state = self->state;
-  auto& leading = *state.leading;
-  if (leading.bodies.empty())
-    logfmt::warn("calls wait for the log in_flight={} bytes={}",
-                 leading.machine.in_flight(), leading.machine.in_flight_bytes());
-  if (leading.bodies.push({number, std::move(body)},
-                          state.settings.waiting_bodies_bytes))
-    return;
-  logfmt::warn("master overloaded session={} in_flight={} bytes={}", number,
-               leading.machine.in_flight(), leading.machine.in_flight_bytes());
-  shed(self, number);
-}
-
-template <class Body>
-void receive(master_ptr self, session_number number, Body& body) {
-  if (!is_heard(self, number))
-    return;
-  const auto& leading = *self->state.leading;
-  if (leading.bodies.empty() && !is_log_behind(leading.machine))
-    deliver(self, number, body);
-  else
-    defer(self, number, body.SerializePartialAsString());
-  schedule_flush(self);
-}
-
-template <class Body>
-void deliver_serialized(master_ptr self, const waiting_bodies::entry& waiting) {
-  Body body;
-  if (body.ParsePartialFromString(waiting.body))
-    deliver(self, waiting.session, body);
-  else // It is from a peer in this process, so no parser has checked it.
-    shed(self, waiting.session);
-}
-
-/// Delivers waiting bodies as far as the log has room again.
-void resume_bodies(master_ptr self) {
-  if (!is_acting(self))
-    return;
-  auto& leading = *self->state.leading;
-  while (!leading.bodies.empty() && !is_log_behind(leading.machine)) {
-    auto next = leading.bodies.pop();
-    auto found = self->state.sessions.find(next.session);
-    if (found == self->state.sessions.end() || found->second.ending)
-      continue; // Its peer may have a new session, and reconciles there.
-    if (found->second.remote.kind() == session::AGENT)
-      deliver_serialized<session::AgentToMaster>(self, next);
-    else
-      deliver_serialized<session::SchedulerToMaster>(self, next);
-  }
 }
 
 spdlog::level::level_enum level_for(session::PeerKind kind) {
@@ -169,6 +92,8 @@ void close(master_ptr self, const session_down& down) {
   logfmt::log(level_for(found->second.remote.kind()),
               "session down session={} reason=\"{}\"", down.number,
               describe(down.reason));
+  if (state.leading)
+    finish_bodies(self, down.number);
   state.sessions.erase(found);
   if (!state.leading)
     return;
@@ -230,10 +155,12 @@ master_actor::behavior_type master(master_ptr self, master_begin begin) {
       close(self, down);
     },
     [self](session_number number, session::AgentToMaster& body) {
-      receive(self, number, body);
+      if (is_heard(self, number))
+        take_body(self, number, body);
     },
     [self](session_number number, session::SchedulerToMaster& body) {
-      receive(self, number, body);
+      if (is_heard(self, number))
+        take_body(self, number, body);
     },
     [self](session_number number, session::ToolRequests& body) {
       from_tool(self, number, body);
@@ -257,8 +184,9 @@ master_actor::behavior_type master(master_ptr self, master_begin begin) {
       tick(self);
     },
     [self](caf::flush_atom) {
-      resume_bodies(self);
+      // In this order, so that closed sessions are marked as ending.
       flush(self);
+      resume_bodies(self);
     },
   };
 }

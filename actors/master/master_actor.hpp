@@ -84,6 +84,7 @@ struct master_leadership {
   /// Of tools and frameworks: wait for their read barriers.
   waiting_reads reads;
   waiting_bodies bodies;
+  time_point next_backlog_warning;
 };
 
 /// An open session.
@@ -91,8 +92,8 @@ struct master_session {
   peer remote;
   /// When a body that came to a standby was last answered.
   std::optional<std::chrono::steady_clock::time_point> turned_away;
-  /// A body was dropped, and the session told to end. What comes behind that
-  /// body is dropped as well: it would be done without it.
+  /// The session was told to end, and its further bodies are dropped: they
+  /// might depend on one that was dropped before.
   bool ending = false;
   request_timer requests = {};
 };

@@ -167,8 +167,10 @@ void send_outbox(master_ptr self, master_outbox& out) {
     ask_allocator(self, std::move(query));
   for (auto& [number, reason] : out.closes) {
     auto found = state.sessions.find(number);
-    if (found != state.sessions.end())
-      found->second.remote.close(self, reason);
+    if (found == state.sessions.end())
+      continue;
+    found->second.ending = true;
+    found->second.remote.close(self, reason);
   }
 }
 

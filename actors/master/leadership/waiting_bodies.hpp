@@ -5,49 +5,53 @@
 #include "actors/local_messages.hpp"
 
 #include <cstddef>
-#include <deque>
+#include <list>
+#include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
 namespace agora {
 
-/// What agents and frameworks have sent while the log was behind, oldest first.
-/// Bodies stay serialized, since a parsed one can be a hundred times as large.
+/// What agents and frameworks have sent while the log was behind. Bodies stay
+/// serialized, since a parsed one can be a hundred times as large.
 class waiting_bodies {
 public:
-  struct entry {
-    session_number session;
-    std::string body;
-  };
-
   bool empty() const {
-    return entries_.empty();
+    return queues_.empty();
   }
 
-  /// @returns false, and keeps nothing, if all would take over `bytes_limit`.
-  bool push(entry next, size_t bytes_limit) {
-    if (bytes_ + bytes_of(next) > bytes_limit)
-      return false;
-    bytes_ += bytes_of(next);
-    entries_.push_back(std::move(next));
-    return true;
+  size_t bytes() const {
+    return bytes_;
   }
 
-  /// @pre !empty()
-  entry pop() {
-    auto oldest = std::move(entries_.front());
-    entries_.pop_front();
-    bytes_ -= bytes_of(oldest);
-    return oldest;
+  void push(session_number session, std::string body);
+
+  /// Takes the oldest body of a session, if it has any.
+  std::optional<std::string> pop(session_number session);
+
+  /// The session whose turn it is. All take turns, so none delays the others
+  /// by sending much. @pre !empty()
+  session_number next_session();
+
+  /// The session with the most bytes. @pre !empty()
+  session_number largest_session() const {
+    return by_size_.rbegin()->second;
   }
 
 private:
-  static size_t bytes_of(const entry& one) {
-    return sizeof(entry) + one.body.size();
-  }
+  struct queue {
+    std::list<std::string> bodies;
+    size_t bytes = 0;
+  };
 
-  std::deque<entry> entries_;
+  void resize(session_number session, queue& which, size_t bytes);
+
+  std::map<session_number, queue> queues_;
+  std::set<std::pair<size_t, session_number>> by_size_;
   size_t bytes_ = 0;
+  session_number last_turn_ = 0;
 };
 
 } // namespace agora

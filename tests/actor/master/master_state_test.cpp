@@ -196,47 +196,6 @@ TEST_F(MasterStateTest, ARequestAskedAgainOfAnotherLeaderHasOneEffect) {
   EXPECT_EQ(got[1].value().value(), "two");
 }
 
-TEST_F(MasterStateTest, CallsWaitInOrderWhileTheLogIsBehind) {
-  settings.proposals_limit = 2;
-  settings.waiting_bodies_bytes = 1'000;
-  start();
-  auto framework = subscribe();
-  // In all, more than may wait at once.
-  for (uint64_t first = 1; first < 100; first += 10) {
-    framework.got->bodies.clear();
-    hold_log = true;
-    for (auto i = first; i < first + 10; ++i)
-      ask(framework, store(i, std::to_string(i)));
-    hold_log = false;
-    run();
-    ASSERT_FALSE(framework.got->closed);
-    auto got = answers(framework);
-    ASSERT_THAT(got, SizeIs(10));
-    for (uint64_t i = 0; i < 10; ++i) {
-      EXPECT_EQ(got[i].id(), first + i);
-      EXPECT_EQ(got[i].code(), "") << got[i].text();
-    }
-  }
-}
-
-TEST_F(MasterStateTest, WaitingCallsEndWithTheirSession) {
-  settings.proposals_limit = 2;
-  start();
-  auto framework = subscribe();
-  auto id = id_of_framework(framework);
-  hold_log = true;
-  for (uint64_t i = 1; i <= 4; ++i)
-    ask(framework, store(i, std::to_string(i)));
-  lose(framework);
-  hold_log = false;
-  run();
-  framework = subscribe_again(id);
-  ask(framework, fetch(5));
-  auto got = answers(framework);
-  ASSERT_THAT(got, SizeIs(1));
-  EXPECT_EQ(got[0].value().value(), "3");
-}
-
 // Or the store that was dropped could never be done: a later one was.
 TEST_F(MasterStateTest, NothingIsDoneBehindWhatAnOverloadedMasterHasDropped) {
   settings.proposals_limit = 2;

@@ -15,17 +15,16 @@ protected:
   }
 };
 
-TEST_F(ClusterAdminToolTest, ASmallRetentionLetsEntriesGo) {
+TEST_F(ClusterAdminToolTest, TrimsEntriesBeyondTheRetention) {
   kill_master();
   start_master({"--retained-entries=10"});
-  // The log drops a thousand entries at a time, and a task makes four.
   for (int i = 0; i < 300; ++i)
     std::ofstream{file("jobs"), std::ios::app} << "true\n";
-  ASSERT_EQ(agora({"batch", "--quiet", "--cpus=0.1", file("jobs")}).code, 0);
-  EXPECT_TRUE(eventually([this] {
-    return agora({"log", "show", "--from", "1"}).code == 4;
-  }))
-    << agora({"log", "status"}).out;
+  // A task makes four entries, so these stay below the default retention.
+  for (int batch = 0; agora({"log", "show", "--from", "1"}).code != 4;) {
+    ASSERT_LT(batch++, 20) << agora({"log", "status"}).out;
+    ASSERT_EQ(agora({"batch", "--quiet", "--cpus=0.1", file("jobs")}).code, 0);
+  }
 }
 
 TEST_F(ClusterAdminToolTest, LogsAreFollowedUntilTheTaskEnds) {
