@@ -14,6 +14,8 @@ from growth import SLACK, Sample
 from host import USERS
 
 PERIOD = 15
+# Of one line in the plot, at most. The CSV file has all samples.
+POINTS = 80
 # These grow by design, up to limits of their own.
 BOUNDED = ("history", "backups")
 
@@ -91,8 +93,9 @@ def plot(lives, path):
             script += [f'set title "{kind}: {name}{unit}"', "plot " + ", ".join(
                 f'"-" with lines title "{daemon}"' for daemon in chosen)]
             for daemon in chosen:
+                life = lives[daemon]
                 script += [f"{one.minute} {getattr(one, name)}"
-                           for one in lives[daemon]] + ["e"]
+                           for one in life[::len(life) // POINTS + 1]] + ["e"]
     with open(path, "w") as file:
         subprocess.run(["gnuplot"], input="\n".join(script), text=True,
                        stdout=file, stderr=subprocess.DEVNULL, check=True)
