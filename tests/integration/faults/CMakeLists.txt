@@ -3,15 +3,6 @@
 
 # Several masters, and what networks, disks and clocks do to them. Each test has
 # machines of its own: namespaces, which needs root; without, it is skipped.
-foreach(preloaded clock_step disk_sync)
-  add_library(${preloaded} MODULE ${preloaded}.cpp)
-  target_link_libraries(${preloaded} PRIVATE agora_compile_options)
-  # It lies below everything else, also below a sanitizer's own library.
-  set_target_properties(${preloaded} PROPERTIES
-    COMPILE_OPTIONS "-fno-sanitize=all" LINK_OPTIONS "-fno-sanitize=all"
-    LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
-endforeach()
-
 agora_test(faults_integration_test INTEGRATION
   TIMEOUT 300
   SOURCES clock_steps_test.cpp disk_faults_test.cpp disk_sync_test.cpp
