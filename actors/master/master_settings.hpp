@@ -90,7 +90,7 @@ struct master_settings {
   /// agents and frameworks send waits until the log has caught up.
   size_t proposals_limit = 100'000;
   size_t proposals_bytes = size_t{256} << 20;
-  /// Bytes that wait, over all sessions. Beyond them, the largest sender's ends.
+  /// Bytes that may wait in all. Beyond them, the largest sender is closed.
   size_t waiting_bodies_bytes = size_t{64} << 20;
   /// Bytes of the TaskInfos of all tasks, which every master keeps in memory.
   /// Further tasks are refused: no master could start again with more of them
