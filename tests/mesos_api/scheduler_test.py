@@ -181,6 +181,31 @@ class SchedulerTest(ApiTest):
         self.cluster.start("agent1")
 
 
+class MinorityTest(ApiTest):
+    shape = {"masters": 3}
+
+    def assertNotAcceptedByAMinority(self, *call):
+        leader = self.cluster.leader()
+        self.master = self.cluster.http[leader]
+        scheduler = self.scheduler(name=call[0])
+        scheduler.launch("a")
+        scheduler.status("a", "TASK_RUNNING")
+        scheduler.call("SUPPRESS")
+        for name in set(self.cluster.masters) - {leader}:
+            self.cluster.kill(name)
+        answer = scheduler.send(*call)
+        for name in set(self.cluster.masters) - {leader}:
+            self.cluster.start(name)
+        self.master = self.cluster.http[self.cluster.leader()]
+        self.assertEqual(answer.status, 503, answer.data)
+
+    def test_a_kill_is_not_accepted_before_it_is_committed(self):
+        self.assertNotAcceptedByAMinority("KILL", {"task_id": {"value": "a"}})
+
+    def test_a_teardown_is_not_accepted_before_it_is_committed(self):
+        self.assertNotAcceptedByAMinority("TEARDOWN")
+
+
 class LeaderTest(ApiTest):
     shape = {"masters": 3}
 

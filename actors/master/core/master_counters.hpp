@@ -28,6 +28,15 @@ public:
   /// By Mesos' names, without "master/".
   std::map<std::string, uint64_t> values() const;
 
+  /// About the bodies that wait while the log is behind.
+  struct overload {
+    uint64_t waiting_bytes = 0;
+    uint64_t delayed_bodies = 0;
+    uint64_t closed_sessions = 0;
+  };
+
+  overload overload_figures;
+
 private:
   /// Of frameworks or agents.
   struct arrivals {

@@ -275,6 +275,7 @@ status master_machine::apply(const log_entry& entry, write_batch& changes) {
       auto [why, bytes, proposed] = std::move(contexts_.front());
       contexts_.pop_front();
       in_flight_bytes_ -= bytes;
+      receipts_.own_entry_applied(context_.out);
       record_latency(master_latency::commit, context_.now - proposed);
       record_launches(context_.state, applied);
       if (applied.ending)

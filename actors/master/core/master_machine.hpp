@@ -8,6 +8,7 @@
 #include "actors/master/agents/agent_desk.hpp"
 #include "actors/master/agents/agent_listing.hpp"
 #include "actors/master/agents/drain_handler.hpp"
+#include "actors/master/core/call_receipts.hpp"
 #include "actors/master/core/master_context.hpp"
 #include "actors/master/framework_state/framework_state_desk.hpp"
 #include "actors/master/frameworks/framework_desk.hpp"
@@ -153,6 +154,11 @@ public:
     return context_;
   }
 
+  /// For the actor, which queues bodies while the log is behind.
+  master_counters::overload& overload() {
+    return context_.counters.overload_figures;
+  }
+
   /// The members of the log, for whom a key rotation waits.
   void set_members(std::map<uint32_t, std::string> addresses) {
     context_.rotation.members = std::move(addresses);
@@ -163,6 +169,11 @@ private:
   void handle(const call_origin& from, v1::scheduler::Call& call);
   void handle_subscribed(const framework_id& framework, const call_origin& from,
                          v1::scheduler::Call& call);
+
+  /// Whether the call is confirmed when it is committed. Agora's own driver
+  /// needs no receipt: it repeats such calls until it sees their effect.
+  bool needs_receipt(session_number session,
+                     const v1::scheduler::Call& call) const;
 
   /// Stores `record` with the last of the entries proposed from `first` on.
   void audit_proposal(size_t first, session::AuditRecord record);
@@ -211,6 +222,7 @@ private:
 
   std::deque<own_proposal> contexts_;
   size_t in_flight_bytes_ = 0;
+  call_receipts receipts_;
   /// What this leadership has raised the cluster's version to; 0 for nothing.
   uint32_t raised_version_ = 0;
   uint64_t first_own_ = 0;

@@ -27,8 +27,15 @@ bool must_wait(const master_leadership& leading) {
   return !leading.bodies.empty() || is_log_behind(leading.machine);
 }
 
+std::optional<std::string> pop_body(master_leadership& leading,
+                                    session_number number) {
+  auto body = leading.bodies.pop(number);
+  leading.machine.overload().waiting_bytes = leading.bodies.bytes();
+  return body;
+}
+
 void shed_session(master_ptr self, session_number number, const status& why) {
-  while (self->state.leading->bodies.pop(number)) {
+  while (pop_body(*self->state.leading, number)) {
   }
   auto& session = self->state.sessions.at(number);
   session.ending = true;
@@ -44,9 +51,13 @@ void defer_body(master_ptr self, session_number number, std::string body) {
                  leading.bodies.bytes());
   }
   leading.bodies.push(number, std::move(body));
+  auto& figures = leading.machine.overload();
+  figures.waiting_bytes = leading.bodies.bytes();
+  ++figures.delayed_bodies;
   while (leading.bodies.bytes() > self->state.settings.waiting_bodies_bytes) {
     auto largest = leading.bodies.largest_session();
     logfmt::warn("master overloaded session={}", largest);
+    ++figures.closed_sessions;
     shed_session(
       self, largest,
       fail(errc::limit_reached, "the master's log does not keep up"));
@@ -103,7 +114,7 @@ void resume_bodies(master_ptr self) {
   auto& leading = *self->state.leading;
   while (!leading.bodies.empty() && !is_log_behind(leading.machine)) {
     auto number = leading.bodies.next_session();
-    if (auto body = leading.bodies.pop(number))
+    if (auto body = pop_body(leading, number))
       deliver_body(self, number, *body);
     schedule_flush(self);
   }
@@ -116,7 +127,7 @@ void finish_bodies(master_ptr self, session_number number) {
   auto is_agent
     = self->state.sessions.at(number).remote.kind() == session::AGENT;
   size_t dropped = 0;
-  while (auto body = leading.bodies.pop(number))
+  while (auto body = pop_body(leading, number))
     if (is_agent || is_log_behind(leading.machine, 2))
       ++dropped;
     else

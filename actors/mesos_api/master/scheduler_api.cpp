@@ -39,9 +39,14 @@ private:
     ++calls_;
     if (input.backlog_slot)
       return gather(input);
-    if (input.call.type() == scheduler_call::UPDATE_FRAMEWORK)
-      updates_[calls_] = std::move(input.reply);
-    tears_down_ |= input.call.type() == scheduler_call::TEARDOWN;
+    // A scheduler learns of other lost calls when it reconciles, or repeats
+    // them when it subscribes again.
+    auto type = input.call.type();
+    if (type == scheduler_call::UPDATE_FRAMEWORK)
+      uncommitted_[calls_] = {std::move(input.reply), 200};
+    else if (type == scheduler_call::KILL || type == scheduler_call::TEARDOWN)
+      uncommitted_[calls_] = {std::move(input.reply), 202};
+    tears_down_ |= type == scheduler_call::TEARDOWN;
     pass(std::move(input.call), std::move(input.reply));
   }
 
@@ -50,17 +55,19 @@ private:
       return end(fail(errc::not_leader, "this master does not lead"));
     for (const auto& one : body.events())
       take(one);
-    for (const auto& update : body.updated())
-      answer_update(update.call(), {200});
     for (const auto& refusal : body.refused()) {
       tears_down_ &= refusal.type() != scheduler_call::TEARDOWN;
-      // Other calls were answered with 202; Mesos logs these too.
-      if (!answer_update(refusal.call(), text_response(400, refusal.text())))
+      if (auto call = uncommitted_.extract(refusal.call()))
+        call.mapped().reply->send(text_response(400, refusal.text()));
+      else // It was answered with 202; Mesos logs these too.
         logfmt::warn("call of an HTTP scheduler refused framework={} type={} "
                      "reason=\"{}\"",
                      framework_, scheduler_call::Type_Name(refusal.type()),
                      refusal.text());
     }
+    for (const auto& done : body.updated())
+      if (auto call = uncommitted_.extract(done.call()))
+        call.mapped().reply->send({call.mapped().success});
   }
 
   void take(const event& what) {
@@ -76,24 +83,22 @@ private:
     on_tick();
   }
 
-  bool answer_update(uint64_t call, http_response response) {
-    auto waiting = updates_.extract(call);
-    if (waiting)
-      waiting.mapped()->send(std::move(response));
-    return !waiting.empty();
-  }
-
   void on_end(const status& reason) override {
-    updates_.clear();
+    uncommitted_.clear(); // Their clients get 503.
     call_stream::on_end(reason);
   }
+
+  struct uncommitted_call {
+    http_reply_ptr reply;
+    int success = 0;
+  };
 
   std::string scope_;
   std::string framework_;
   /// Counted as the master counts them.
   uint64_t calls_ = 0;
   /// Answered when they are committed or refused.
-  std::map<uint64_t, http_reply_ptr> updates_;
+  std::map<uint64_t, uncommitted_call> uncommitted_;
   bool tears_down_ = false;
 };
 

@@ -40,6 +40,17 @@ protected:
     return ids;
   }
 
+  double metric(const std::string& name) {
+    session::ToolRequest request;
+    request.set_id(1);
+    request.mutable_get_metrics();
+    for (const auto& response : responses(ask_as_tool(request)))
+      for (const auto& one : response.metrics().metrics())
+        if (one.name() == "master/overload_" + name)
+          return one.value();
+    return -1;
+  }
+
   void release_log() {
     hold_log = false;
     run();
@@ -75,6 +86,18 @@ TEST_F(BodyIntakeTest, OnlyTheLargestSenderLosesItsSession) {
   EXPECT_THAT(stored(modest), testing::ElementsAre(1, 2, 3));
   EXPECT_THAT(orders(agent), testing::Not(testing::IsEmpty()));
   EXPECT_FALSE(agent.got->closed);
+}
+
+TEST_F(BodyIntakeTest, MetricsShowWhatWaits) {
+  auto framework = subscribe();
+  hold_log = true;
+  store(framework, 1, 5);
+  EXPECT_GT(metric("waiting_bytes"), 0);
+  EXPECT_EQ(metric("delayed_bodies"), 2);
+  EXPECT_EQ(metric("closed_sessions"), 0);
+  store(framework, 6, 20);
+  EXPECT_EQ(metric("waiting_bytes"), 0);
+  EXPECT_EQ(metric("closed_sessions"), 1);
 }
 
 TEST_F(BodyIntakeTest, SessionsTakeTurns) {
