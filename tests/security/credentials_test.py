@@ -226,6 +226,8 @@ class MasterCredentialsTest(CredentialsCase):
         (self.cluster.directory / old / "security/node.key").unlink()
         self.cluster.start(old)
         self.doCleanups()
+        # The tool fails at once while no master listens.
+        self.cluster.leader()
         eventually(lambda: self.listed(level="MASTER", name=address))
 
 
