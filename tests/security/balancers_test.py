@@ -142,6 +142,8 @@ class SharingTest(Balancers):
         self.serve("bravo", "web", VHOST="bravo.example,*.net")
         self.await_server("alpha", "login.alpha.example", "/api")
         self.await_server("bravo", "bravo.example")
+        # Those routes may be stored ones. The API needs the root's answer.
+        eventually(lambda: self.metric("sources_down") == 0)
 
     def test_a_host_within_anothers_pattern_is_left_out(self):
         self.serve("bravo", "other", 0, VHOST="login.alpha.example")
