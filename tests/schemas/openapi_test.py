@@ -78,7 +78,7 @@ class DocumentTest(unittest.TestCase):
                                   answer.data.decode(), (method, path))
 
     def test_has_every_parameter_that_a_handler_of_services_reads(self):
-        sources = (ROOT / "actors/frameworks/service/api").glob("*.cpp")
+        sources = (ROOT / "actors/frameworks/service/api").rglob("*.cpp")
         read = {name for path in sources for name in re.findall(
             r'\b(?:flag|parameter)\("(\w+)"', path.read_text())}
         documented = set().union(*(query_names(one[2])

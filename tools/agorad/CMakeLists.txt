@@ -3,24 +3,25 @@
 
 # Keeps processes running: plain C++.
 agora_library(tools/agorad_supervisor
-  SOURCES child.cpp local_cluster.cpp resources_flag.cpp restart_policy.cpp
-          security/key_files.cpp
-          check_report.cpp local_overrides.cpp supervisor.cpp work_directory.cpp
-          cluster_hosts.cpp
+  SOURCES child.cpp local_cluster.cpp agent/resources_flag.cpp
+          restart_policy.cpp security/key_files.cpp check/check_report.cpp
+          local_overrides.cpp supervisor.cpp work_directory.cpp
+          services/cluster_hosts.cpp
   DEPENDS agora::actors_master_decisions agora::runtime_json
           agora::runtime_messaging agora::runtime_node agora::runtime_process
           agora::runtime_resources agora::actors_security)
 
 agora_program(agorad ACTORS
-  SOURCES agent_node.cpp cluster_node.cpp discovery_node.cpp
-          discovery_outputs.cpp http_listener.cpp isolation_flags.cpp main.cpp
-          master_node.cpp restore.cpp
-          security/join_token.cpp history_flags.cpp
+  SOURCES agent_node.cpp cluster_node.cpp discovery/discovery_node.cpp
+          discovery/discovery_outputs.cpp http_listener.cpp
+          agent/isolation_flags.cpp main.cpp master_node.cpp restore.cpp
+          security/join_token.cpp master/history_flags.cpp
           security/credential_recorder.cpp security/master_keys.cpp
           security/secure_start.cpp security/security_flags.cpp
-          services_node.cpp supervised_proxy.cpp machine_check.cpp
-          host_directory.cpp protected_ports.cpp scheduled_backups.cpp
-          master_reports.cpp
+          services/services_node.cpp discovery/supervised_proxy.cpp
+          check/machine_check.cpp services/host_directory.cpp
+          agent/protected_ports.cpp master/scheduled_backups.cpp
+          master/master_reports.cpp
   DEPENDS agora::actors_agent agora::actors_agent_isolation agora::runtime_devices
           agora::actors_client agora::actors_discovery
           agora::actors_frameworks_job agora::actors_frameworks_service

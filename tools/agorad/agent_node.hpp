@@ -6,7 +6,7 @@
 #include "runtime/messaging/address.hpp"
 #include "runtime/node/setting_values.hpp"
 #include "tools/agorad/cluster_node.hpp"
-#include "tools/agorad/isolation_flags.hpp"
+#include "tools/agorad/agent/isolation_flags.hpp"
 
 #include <string>
 #include <vector>

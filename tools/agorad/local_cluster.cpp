@@ -8,7 +8,7 @@
 #include "runtime/process/user_lookup.hpp"
 #include "tools/agorad/child.hpp"
 #include "tools/agorad/local_overrides.hpp"
-#include "tools/agorad/resources_flag.hpp"
+#include "tools/agorad/agent/resources_flag.hpp"
 #include "actors/security/http_certificate_flags.hpp"
 #include "tools/agorad/security/key_files.hpp"
 #include "tools/agorad/work_directory.hpp"

@@ -2,13 +2,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/node/command_line.hpp"
 #include "tools/agorad/agent_node.hpp"
-#include "tools/agorad/discovery_node.hpp"
-#include "tools/agorad/isolation_flags.hpp"
+#include "tools/agorad/discovery/discovery_node.hpp"
+#include "tools/agorad/agent/isolation_flags.hpp"
 #include "tools/agorad/local_cluster.hpp"
-#include "tools/agorad/machine_check.hpp"
+#include "tools/agorad/check/machine_check.hpp"
 #include "tools/agorad/master_node.hpp"
 #include "tools/agorad/restore.hpp"
-#include "tools/agorad/services_node.hpp"
+#include "tools/agorad/services/services_node.hpp"
 #include "tools/agorad/software.hpp"
 #include "tools/version/version.hpp"
 

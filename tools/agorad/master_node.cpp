@@ -16,7 +16,7 @@
 #include "storage/history/recorder.hpp"
 #include "storage/store/rocksdb_store.hpp"
 #include "tools/agorad/http_listener.hpp"
-#include "tools/agorad/master_reports.hpp"
+#include "tools/agorad/master/master_reports.hpp"
 #include "tools/agorad/node_end.hpp"
 #include "tools/agorad/security/secure_start.hpp"
 #include "tools/agorad/software.hpp"

@@ -7,8 +7,8 @@
 #include "runtime/zookeeper/zookeeper_url.hpp"
 #include "storage/log/log_settings.hpp"
 #include "tools/agorad/cluster_node.hpp"
-#include "tools/agorad/history_flags.hpp"
-#include "tools/agorad/scheduled_backups.hpp"
+#include "tools/agorad/master/history_flags.hpp"
+#include "tools/agorad/master/scheduled_backups.hpp"
 
 #include <cstdint>
 #include <filesystem>

@@ -54,18 +54,19 @@ agora_library(actors/frameworks/service_decisions ACTORS
 
 agora_library(actors/frameworks/service_api ACTORS
   SOURCES api/api_call.cpp api/service_api.cpp api/app_filter.cpp
-          api/app_routes.cpp api/app_views.cpp api/balancer_routes.cpp
-          api/bamboo_routes.cpp api/callback_sender.cpp api/deletion_routes.cpp
-          api/deployment_routes.cpp api/explain_route.cpp
-          api/framework_routes.cpp api/group_reader.cpp api/group_routes.cpp
-          api/node_routes.cpp api/pod_routes.cpp api/pod_views.cpp
-          api/definition_routes.cpp api/tenant_route.cpp
-          api/route_table.cpp api/service_metrics.cpp api/task_routes.cpp
-          api/site_change.cpp api/site_codec.cpp api/site_routes.cpp
-          api/change_demands.cpp
-          api/canary_routes.cpp
-          api/traffic_routes.cpp
-          api/usage_routes.cpp api/doctor_routes.cpp
+          api/routes/app_routes.cpp api/app_views.cpp
+          api/routes/balancer_routes.cpp api/routes/bamboo_routes.cpp
+          api/callback_sender.cpp api/routes/deletion_routes.cpp
+          api/routes/deployment_routes.cpp api/routes/explain_route.cpp
+          api/routes/framework_routes.cpp api/group_reader.cpp
+          api/routes/group_routes.cpp api/routes/node_routes.cpp
+          api/routes/pod_routes.cpp api/pod_views.cpp
+          api/routes/definition_routes.cpp api/routes/tenant_route.cpp
+          api/route_table.cpp api/service_metrics.cpp api/routes/task_routes.cpp
+          api/site_change.cpp api/site_codec.cpp api/routes/site_routes.cpp
+          api/change_demands.cpp api/routes/canary_routes.cpp
+          api/routes/traffic_routes.cpp api/routes/usage_routes.cpp
+          api/routes/doctor_routes.cpp
   DEPENDS agora::actors_frameworks_service_decisions agora::runtime_http_server
           agora::runtime_metrics agora::actors_frameworks_definition_api
           agora::actors_doctor)

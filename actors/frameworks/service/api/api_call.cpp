@@ -4,7 +4,7 @@
 
 #include "actors/frameworks/definition/definition_api.hpp"
 #include "actors/frameworks/service/api/change_demands.hpp"
-#include "actors/frameworks/service/api/route_handlers.hpp"
+#include "actors/frameworks/service/api/routes/route_handlers.hpp"
 #include "actors/frameworks/service/api/site_codec.hpp"
 
 #include <algorithm>

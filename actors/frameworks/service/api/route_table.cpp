@@ -3,10 +3,10 @@
 #include "actors/frameworks/service/api/route_table.hpp"
 
 #include "actors/frameworks/definition/definition_api.hpp"
-#include "actors/frameworks/service/api/canary_routes.hpp"
-#include "actors/frameworks/service/api/definition_routes.hpp"
-#include "actors/frameworks/service/api/route_handlers.hpp"
-#include "actors/frameworks/service/api/usage_routes.hpp"
+#include "actors/frameworks/service/api/routes/canary_routes.hpp"
+#include "actors/frameworks/service/api/routes/definition_routes.hpp"
+#include "actors/frameworks/service/api/routes/route_handlers.hpp"
+#include "actors/frameworks/service/api/routes/usage_routes.hpp"
 
 #include <array>
 

@@ -4,10 +4,10 @@
 
 #include "actors/frameworks/kit/api_frontend.hpp"
 #include "actors/frameworks/kit/metric_json.hpp"
-#include "actors/frameworks/service/api/route_handlers.hpp"
 #include "actors/frameworks/service/api/route_table.hpp"
+#include "actors/frameworks/service/api/routes/route_handlers.hpp"
+#include "actors/frameworks/service/api/routes/usage_routes.hpp"
 #include "actors/frameworks/service/api/service_metrics.hpp"
-#include "actors/frameworks/service/api/usage_routes.hpp"
 #include "runtime/metrics/latencies.hpp"
 #include "runtime/security/security_counters.hpp"
 

@@ -7,7 +7,7 @@
 #include "actors/frameworks/definition/object_change.hpp"
 #include "actors/frameworks/service/api/change_demands.hpp"
 #include "actors/frameworks/service/api/group_reader.hpp"
-#include "actors/frameworks/service/api/route_handlers.hpp"
+#include "actors/frameworks/service/api/routes/route_handlers.hpp"
 #include "actors/frameworks/service/api/site_codec.hpp"
 #include "actors/frameworks/service/codec/pod_codec.hpp"
 

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "tools/agorad/cluster_hosts.hpp"
+#include "tools/agorad/services/cluster_hosts.hpp"
 
 #include <gmock/gmock.h>
 

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/support/scratch_directory.hpp"
-#include "tools/agorad/resources_flag.hpp"
+#include "tools/agorad/agent/resources_flag.hpp"
 
 #include <gmock/gmock.h>
 

@@ -1,0 +1,165 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/api/routes/route_handlers.hpp"
+#include "runtime/base/text_file.hpp"
+#include "runtime/base/words.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+namespace agora::service {
+
+namespace {
+
+/// "NAME/OUTPUT" of each output that routes to the service as it is now.
+/// @param port An index; -1 for any port.
+json_array balancers_with(const api_call& call, const std::string& id,
+                          int port) {
+  json_array names;
+  for (const auto& [name, one] : call.table().balancers) {
+    for (const auto& output : one.outputs) {
+      if (!leaves_out(one, output.kind(), id, port)
+          && call.view.balancers.is_connected(one)
+          && output.epoch() == call.epoch
+          && output.sequence() >= call.view.publisher.sequence_of(id))
+        names.emplace_back(name + "/" + output.kind());
+    }
+  }
+  return names;
+}
+
+/// The service port, or what a label puts in its place.
+uint32_t balanced_port(const catalog::Definition& app, int index) {
+  auto port = app.requires_ports() ? 0 : app.ports(index).service_port();
+  auto label = std::ranges::find(app.labels(),
+                                 "HAPROXY_" + std::to_string(index) + "_PORT",
+                                 &catalog::Definition::Label::key);
+  if (label != app.labels().end())
+    std::from_chars(label->value().data(),
+                    label->value().data() + label->value().size(), port);
+  return port;
+}
+
+std::string endpoint_state(const catalog::Instance& one) {
+  if (one.needs_weight())
+    return one.canary_percent() > 0 ? "canary" : "standby";
+  return ascii_lower(catalog::Instance::State_Name(one.state()));
+}
+
+json_value endpoints_view(const api_call& call, const catalog::Service& entry) {
+  const auto& id = entry.definition().id();
+  json_array ports;
+  for (const auto& port : entry.definition().ports()) {
+    auto index = static_cast<int>(ports.size());
+    ports.emplace_back(
+      json_object{{"name", port.name()},
+                  {"servicePort", balanced_port(entry.definition(), index)},
+                  {"protocol", port.protocol()},
+                  {"balancers", balancers_with(call, id, index)}});
+  }
+  auto instances = to_json_array(entry.instances(), [](const auto& listed) {
+    auto one = as_reached(listed);
+    return json_object{{"id", one.id()},
+                       {"host", one.host()},
+                       {"ports", to_json_array(one.ports())},
+                       {"state", endpoint_state(one)}};
+  });
+  return json_object{{"id", id},
+                     {"ports", std::move(ports)},
+                     {"instances", std::move(instances)},
+                     {"balancers", balancers_with(call, id, -1)},
+                     {"findings", balancer_findings(call.table(), id)}};
+}
+
+json_value balancer_view(const api_call& call, const std::string& name,
+                         const balancer& one) {
+  return json_object{
+    {"name", name},
+    {"url", one.record.url()},
+    {"connected", call.view.balancers.is_connected(one)},
+    {"outputs", to_json_array(one.outputs, [](const auto& output) {
+       return json_object{{"kind", output.kind()}, {"error", output.error()}};
+     })}};
+}
+
+} // namespace
+
+json_array balancer_findings(const service_table& table,
+                             const std::string& id) {
+  // These are in the catalog without asking to be balanced.
+  if (auto found = table.discovered.find(id);
+      found != table.discovered.end()
+        ? found->second.definition().labels().empty()
+        : table.target_of(id) != nullptr
+            && table.target_of(id)->app().has_tenant())
+    return {};
+  // The balancers that report the same share a line.
+  std::map<std::string, std::vector<std::string>> reporters;
+  for (const auto& [name, one] : table.balancers)
+    for (const auto& found : findings_about(one, id))
+      if (!found.has_port())
+        reporters[(found.kind() == catalog::Finding::NOTE ? ": "
+                                                          : " leaves it out: ")
+                  + found.reason()]
+          .push_back(found.output().empty() ? name
+                                            : name + "/" + found.output());
+  return to_json_array(reporters, [](const auto& entry) {
+    return "Balancer " + join_words(entry.second, " and ") + entry.first + ".";
+  });
+}
+
+http_response get_catalog(api_call& call) {
+  // Balancers would drop the instances that the backup lacks.
+  if (call.view.orphans.is_recovering())
+    return unavailable(recovering_text);
+  // Balancers would drop the services of all tenants.
+  if (call.table().scope.is_root && !call.view.directory.is_known())
+    return unavailable("The master has not listed the tenants yet");
+  auto all = call.commands.follow_catalog();
+  all.set_framework(call.node.name);
+  all.set_epoch(call.epoch);
+  call.sending.awaits_commit = true;
+  return {200, {{"Content-Type", "application/json"}}, to_json(all)};
+}
+
+http_response list_endpoints(api_call& call) {
+  list_response services{"services"};
+  for_each_catalog_entry(call.table(), [&](const catalog::Service& entry) {
+    if (!entry.definition().ports().empty())
+      services.add(endpoints_view(call, entry));
+  });
+  json_object more{
+    {"balancers", to_json_array(call.table().balancers, [&](const auto& one) {
+       return balancer_view(call, one.first, one.second);
+     })}};
+  if (call.table().scope.is_root)
+    more.emplace_back("tenants",
+                      to_json_array(call.view.directory.tenants_by_path(),
+                                    [](const auto& entry) {
+                                      return entry.first;
+                                    }));
+  return services.finish(more);
+}
+
+http_response report_balancer(api_call& call) {
+  const auto& name = call.captures.at(0);
+  catalog::Report report;
+  if (auto bad = from_json(call.request.body, report))
+    return message_response(400, text_of(bad));
+  if (!is_token(name, "._-", 100) || report.url().size() > 1024)
+    return message_response(400, "The balancer's name or URL is not valid");
+  if (auto bad = call.commands.report_balancer(name, report))
+    return message_response(code_of(bad) == errc::conflict ? 409 : 422,
+                            text_of(bad));
+  return json_response(json_object{{"epoch", call.epoch}});
+}
+
+http_response remove_balancer(api_call& call) {
+  const auto& name = call.captures.at(0);
+  if (!call.table().balancers.contains(name))
+    return not_found("Balancer", name);
+  call.commands.remove_balancer(name);
+  return json_response(json_object{});
+}
+
+} // namespace agora::service

@@ -1,0 +1,138 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/api/routes/canary_routes.hpp"
+
+#include "actors/frameworks/definition/definition_codec.hpp"
+#include "actors/frameworks/service/api/app_views.hpp"
+
+namespace agora::service {
+
+namespace {
+
+std::string canary_message(const api_call& call, const service_entry& service,
+                           const canary_evidence* seen) {
+  if (seen == nullptr)
+    return call.table().lock_of(service) != nullptr
+             ? "The canary waits for an earlier step of its deployment."
+             : "The canary is halted, because its deployment was cancelled. "
+               "Deploy the app again, or roll it back.";
+  const auto& record = service.record.canary();
+  auto verdict
+    = judge_canary(service.target()->app().canary(), record, *seen, call.now());
+  auto text = "Canary step " + std::to_string(record.step() + 1) + " of "
+              + std::to_string(record.steps_size()) + " ("
+              + std::to_string(step_of(record).percent()) + " %) ";
+  if (!verdict.reason.empty())
+    text += "waits: " + verdict.reason + ".";
+  else if (step_of(record).has_seconds())
+    text += "is observed for " + to_json(step_of(record).seconds()) + " s.";
+  else
+    text += "waits for `agora app promote " + service.id + "`.";
+  if (!record.balanced() && seen->coverage == traffic_coverage::none)
+    text += " No balancer measures this app, so the share is one of instances, "
+            "judged by health alone.";
+  if (seen->whole.canary.connections + seen->whole.stable.connections > 0)
+    text += " On a TCP port only failed connections count; the label "
+            "HAPROXY_0_MODE=http counts status codes.";
+  return text;
+}
+
+http_response canary_response(const api_call& call,
+                              const service_entry& service) {
+  json_value last;
+  if (const auto& outcome = service.record.last_canary(); outcome.has_at())
+    last
+      = json_object{{"version", format_time(outcome.version())},
+                    {"at", format_time(outcome.at())},
+                    {"outcome", outcome.promoted() ? "promoted" : "rolledBack"},
+                    {"reason", outcome.reason()}};
+  return json_response(json_object{{"id", service.id},
+                                   {"canary", canary_view(call, service)},
+                                   {"last", last}});
+}
+
+/// @returns the refusal, unless the request may change the app's canary.
+std::optional<http_response> refuse_canary_change(const api_call& call) {
+  const auto* service = find_app(call, call.id());
+  if (service == nullptr)
+    return not_found("App", call.id());
+  if (call.flag("dryRun"))
+    return message_response(400, "dryRun is not supported here");
+  if (!service->has_canary())
+    return message_response(409,
+                            "App '" + call.id() + "' has no canary running");
+  auto step = std::to_string(service->record.canary().step() + 1);
+  if (auto meant = call.parameter("step"); !meant.empty() && meant != step)
+    return message_response(409, "The canary of '" + call.id() + "' is at step "
+                                   + step);
+  return std::nullopt;
+}
+
+} // namespace
+
+json_value canary_view(const api_call& call, const service_entry& service) {
+  if (!service.has_canary() || !service.record.has_canary())
+    return {};
+  const auto& record = service.record.canary();
+  const auto* lock = call.table().lock_of(service);
+  const auto* seen = call.view.canaries.evidence_of(service.id);
+  auto goal = goal_of(call.table(), service, call.now());
+  auto tally = seen != nullptr ? seen->whole : error_tally{};
+  auto end = step_end(record);
+  return json_object{
+    {"id", service.id},
+    {"deploymentId", lock != nullptr ? json_value{lock->id} : json_value{}},
+    {"version", format_time(record.config())},
+    {"stableVersion", format_time(goal.old()->spec->config())},
+    {"step", record.step() + 1},
+    {"totalSteps", record.steps_size()},
+    {"steps", to_json_array(record.steps(), write_definition)},
+    {"percent", *goal.canary_percent},
+    {"state", state_name(record)},
+    {"judgedBy", is_judged_by_requests(record) ? "requests" : "health"},
+    {"secondsLeft",
+     end ? json_value{std::max<timestamp>(*end - call.now() + 999, 0) / 1000}
+         : json_value{}},
+    {"instances", goal.versions.front().count},
+    {"stableInstances", goal.old()->count},
+    {"requests", tally.canary.requests},
+    {"errors", tally.canary.errors},
+    {"stableRequests", tally.stable.requests},
+    {"stableErrors", tally.stable.errors},
+    {"message", canary_message(call, service, seen)}};
+}
+
+void explain_canary(const api_call& call, const service_entry& service,
+                    json_array& lines) {
+  const auto* seen = call.view.canaries.evidence_of(service.id);
+  if (service.has_canary())
+    lines.emplace_back(canary_message(call, service, seen));
+  else if (const auto& last = service.record.last_canary(); last.has_at())
+    lines.emplace_back("The last canary ended at " + format_time(last.at())
+                       + ": " + last.reason() + ".");
+  if (seen != nullptr && seen->whole.canary.requests > 0)
+    lines.emplace_back("At its present share, " + seen->whole.text() + ".");
+}
+
+http_response get_canary(api_call& call) {
+  const auto* service = find_app(call, call.id());
+  return service != nullptr ? canary_response(call, *service)
+                            : not_found("App", call.id());
+}
+
+http_response promote_canary(api_call& call) {
+  if (auto refusal = refuse_canary_change(call))
+    return *refusal;
+  if (auto bad = call.commands.promote_canary(call.id(), call.flag("full")))
+    return message_response(409, "App '" + call.id()
+                                   + "' cannot be promoted: " + text_of(bad));
+  return get_canary(call);
+}
+
+http_response roll_back_canary(api_call& call) {
+  if (auto refusal = refuse_canary_change(call))
+    return *refusal;
+  return call.respond(call.commands.roll_back_canary(call.id(), call.found));
+}
+
+} // namespace agora::service

@@ -1,0 +1,112 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/api/app_views.hpp"
+#include "actors/frameworks/service/api/pod_views.hpp"
+#include "actors/frameworks/service/api/routes/definition_routes.hpp"
+#include "actors/frameworks/service/api/routes/route_handlers.hpp"
+#include "actors/frameworks/service/codec/pod_codec.hpp"
+
+namespace agora::service {
+
+namespace {
+
+/// `View` makes the JSON of a service.
+template <class View>
+http_response all_pods(const api_call& call, View view) {
+  json_array pods;
+  for (const auto& [id, service] : call.table().services)
+    if (service.target() != nullptr && service.is_pod())
+      pods.push_back(view(service));
+  return json_response(std::move(pods));
+}
+
+http_response deploy_pod(api_call& call, Spec spec) {
+  auto id = spec.app().id();
+  auto exists = find_pod(call, id) != nullptr;
+  service_change change;
+  change.services[id] = std::move(spec);
+  return deploy_service(call, std::move(change), [&](const change_outcome&) {
+    publish_pod_event(call, exists ? "pod_updated_event" : "pod_created_event",
+                      id);
+    auto response = json_response(write_pod(*call.table().target_of(id)),
+                                  exists ? 200 : 201);
+    if (!exists)
+      response.headers.emplace_back("Location", "/v2/pods" + id);
+    return response;
+  });
+}
+
+} // namespace
+
+void publish_pod_event(const api_call& call, const char* type,
+                       const std::string& id) {
+  call.commands.publish(
+    type, {{"clientIp", call.request.peer}, {"uri", "/v2/pods" + id}});
+}
+
+http_response list_pods(api_call& call) {
+  return all_pods(call, [](const service_entry& service) {
+    return write_pod(*service.target());
+  });
+}
+
+http_response list_pod_statuses(api_call& call) {
+  return all_pods(call, [&](const service_entry& service) {
+    return pod_status_view(service, call.now());
+  });
+}
+
+http_response get_pod_status(api_call& call) {
+  const auto* service = find_pod(call, call.id());
+  return service != nullptr
+           ? json_response(pod_status_view(*service, call.now()))
+           : not_found("Pod", call.id());
+}
+
+http_response list_pod_versions(api_call& call) {
+  const auto* service = find_pod(call, call.id());
+  return service != nullptr ? json_response(versions_view(*service))
+                            : not_found("Pod", call.id());
+}
+
+http_response get_pod(api_call& call) {
+  const auto* service = find_pod(call, call.id());
+  const auto* spec = service != nullptr ? service->target() : nullptr;
+  if (spec != nullptr && call.captures.size() > 1)
+    spec = service->find_version(parse_time(call.captures[1]).value_or(0));
+  return spec != nullptr ? json_response(write_pod(*spec))
+                         : not_found("Pod", call.id());
+}
+
+http_response create_pod(api_call& call) {
+  auto spec = read_pod(std::move(call.body), "/", "", call.found);
+  if (call.found.errors.empty()
+      && call.table().target_of(spec.app().id()) != nullptr)
+    return message_response(409, "A pod with id [" + spec.app().id()
+                                   + "] already exists.");
+  return deploy_pod(call, std::move(spec));
+}
+
+http_response update_pod(api_call& call) {
+  if (call.body["id"].is_null())
+    call.body.set("id", call.id());
+  auto spec = read_pod(std::move(call.body), "/", "", call.found);
+  call.found.require(spec.app().id() == call.id(), "/id",
+                     "must be the id in the URL");
+  return deploy_pod(call, std::move(spec));
+}
+
+http_response delete_pod(api_call& call) {
+  if (find_pod(call, call.id()) == nullptr)
+    return not_found("Pod", call.id());
+  service_change change;
+  change.services[call.id()].reset();
+  return call.deploy(std::move(change), [&](const change_outcome& outcome) {
+    publish_pod_event(call, "pod_deleted_event", call.id());
+    auto response = deployment_response(outcome);
+    response.status = 202;
+    return response;
+  });
+}
+
+} // namespace agora::service

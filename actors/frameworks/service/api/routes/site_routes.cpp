@@ -1,0 +1,169 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/api/routes/definition_routes.hpp"
+#include "actors/frameworks/service/api/routes/route_handlers.hpp"
+#include "actors/frameworks/service/api/site_change.hpp"
+#include "actors/frameworks/service/api/site_codec.hpp"
+#include "actors/frameworks/service/codec/framework_codec.hpp"
+#include "actors/frameworks/service/state/orphans.hpp"
+
+namespace agora::service {
+
+namespace {
+
+json_value listed_object(const std::string& kind, const std::string& id,
+                         json_value fields) {
+  json_value object = json_object{{"kind", kind}, {"id", id}};
+  object.set("fields", std::move(fields));
+  return object;
+}
+
+/// A tenant's objects are checked before the tenant is created, or before it
+/// gets more service ports. Their plan is made on a table of its own.
+http_response plan_site(const api_call& call) {
+  const auto& body = call.body;
+  kit::commit_queue discarded;
+  std::optional<service_table> assumed;
+  auto is_new = body["tenant"].text() != call.table().scope.path;
+  if (is_new) {
+    assumed.emplace(discarded).scope
+      = {.path = body["tenant"].text(),
+         .role = body["role"].text(),
+         .tenant_command = call.table().scope.tenant_command,
+         .default_network = call.table().scope.default_network};
+  } else if (!body["servicePorts"].is_null()) {
+    assumed.emplace(call.table());
+  }
+  if (assumed) {
+    auto ports = parse_service_ports(body["servicePorts"].text());
+    if (!ports)
+      return message_response(422, "servicePorts: " + text_of(ports.error()));
+    assumed->scope.service_ports = std::move(*ports);
+  }
+  const auto& table = assumed ? *assumed : call.table();
+  auto change = read_site_change(body, table, call.flag("stopped"));
+  change.definitions.force = call.flag("force");
+  return json_response(plan_site_change(std::move(change), table,
+                                        table.newest_version + 1,
+                                        is_new ? nullptr : &call.view.context)
+                         .set("frameworkId", call.view.context.framework_id));
+}
+
+/// A forced change cancels whole deployments, so it takes over their other
+/// services. They would otherwise stay half upgraded.
+/// @returns their ids.
+json_array take_over_cancelled(service_change& change,
+                               const service_table& table) {
+  std::set<const deployment*> locks;
+  for (const auto& entry : change.services)
+    if (const auto* service = table.find(entry.first))
+      locks.insert(table.lock_of(*service));
+  locks.erase(nullptr);
+  for (const auto* lock : locks)
+    for (const auto& step : lock->steps)
+      for (const auto& id : step)
+        if (const auto* target = table.target_of(id))
+          change.services.try_emplace(id, *target);
+  return to_json_array(locks, [](const deployment* lock) {
+    return lock->id;
+  });
+}
+
+http_response deploy_site(api_call& call, service_change change) {
+  const auto& table = call.table();
+  std::vector<std::string> ids;
+  std::set<std::string> existing;
+  std::vector<std::string> removed_children;
+  std::string child;
+  for (auto& [id, spec] : change.services) {
+    if (spec)
+      ids.push_back(id);
+    if (table.target_of(id) != nullptr)
+      existing.insert(id);
+    // Only a root may force a quota.
+    if (spec && spec->app().has_tenant() && call.flag("force")
+        && table.scope.is_root)
+      spec->mutable_app()->mutable_tenant()->set_force(true);
+    if (!spec && table.children.contains(id))
+      removed_children.push_back(id);
+    if (spec ? is_framework(spec->app()) : table.children.contains(id))
+      child = id;
+  }
+  for (const auto& entry : change.groups)
+    if (!change.services.contains(entry.first))
+      ids.push_back(entry.first);
+  if (!child.empty())
+    if (auto refusal = refusal_of_children(call))
+      return *refusal;
+  auto taken
+    = call.flag("force") ? take_over_cancelled(change, table) : json_array{};
+  change.before_apply = [&] {
+    for (const auto& id : removed_children)
+      call.commands.set_recursive_removal(id, true);
+  };
+  auto is_alone = change.services.size() == 1;
+  return call.deploy(std::move(change), [&](const change_outcome& outcome) {
+    publish_definitions(call, ids, existing, outcome);
+    if (is_alone && !child.empty())
+      defer_to_master(call, child);
+    return json_response(json_object{{"version", format_time(outcome.version)},
+                                     {"deploymentId", outcome.deployment_id},
+                                     {"takesOver", taken}});
+  });
+}
+
+} // namespace
+
+http_response get_site(api_call& call) {
+  const auto& table = call.table();
+  if (call.view.orphans.is_recovering())
+    return unavailable(recovering_text);
+  list_response list{"objects"};
+  for (const auto& [id, group] : table.groups)
+    if (id != "/" || !group.dependencies().empty())
+      list.add(listed_object("group", id, site_fields_of(group)));
+  for (const auto& [id, service] : table.services) {
+    const auto* spec = service.target();
+    if (spec == nullptr)
+      continue;
+    if (spec->inferred() || orphan_spec(service) != nullptr)
+      call.found.warn(id, "may not be defined as it runs, after the restore");
+    auto object = listed_object(site_kind_of(*spec), id,
+                                site_fields_of(*spec, table.scope));
+    if (const auto* lock = table.lock_of(service))
+      object.set("lockedBy", lock->id);
+    list.add(object);
+  }
+  for (const auto& [id, rule] : table.rules)
+    list.add(listed_object("rule", id, site_fields_of(rule)));
+  return list.finish({{"tenant", table.scope.path}});
+}
+
+http_response apply_site(api_call& call) {
+  if (!call.found.require(call.body["objects"].is<json_array>(), "/objects",
+                          "must be an array"))
+    return call.invalid();
+  // A dry run has the warnings in its body, each with its object.
+  call.found.warnings.clear();
+  if (call.dry_run())
+    return plan_site(call);
+  // Another tenant's scheduler may have taken over the address.
+  if (call.body["tenant"].text() != call.table().scope.path)
+    return message_response(409, "this is the scheduler of another tenant");
+  auto change = read_site_change(call.body, call.table(), call.flag("stopped"));
+  for (const auto& error : change.errors)
+    call.found.require(false, error["id"].text(), error["text"].text());
+  if (!change.errors.empty())
+    return call.invalid();
+  auto& definitions = change.definitions;
+  auto response = definitions.services.empty() && definitions.groups.empty()
+                    ? json_response(json_object{})
+                    : deploy_site(call, std::move(definitions));
+  call.found.warnings.clear();
+  if (response.status == 200)
+    for (auto& [id, rule] : change.rules)
+      call.commands.set_rule(id, std::move(rule));
+  return response;
+}
+
+} // namespace agora::service

@@ -1,0 +1,24 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "tools/agorad/discovery/discovery_node.hpp"
+
+namespace agora {
+
+/// Refuses flags of outputs that contradict each other or would have no effect.
+/// @returns errc::invalid_config.
+status check_output_settings(const discovery_node_settings& settings);
+
+/// Makes the outputs that `settings` ask for. Only for the process that has
+/// locked `work_dir`, because they adopt the proxies that run there.
+result<std::vector<std::shared_ptr<discovery::output>>>
+make_discovery_outputs(const discovery_node_settings& settings,
+                       const std::filesystem::path& work_dir);
+
+/// Splits the value of `flag` at commas.
+/// @returns errc::invalid_config unless all parts are http or https URLs.
+result<std::vector<std::string>> read_urls(const std::string& flag,
+                                           const std::string& text);
+
+} // namespace agora
