@@ -7,38 +7,40 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <set>
 
 namespace agora {
 
-/// Tells a scheduler when the entries of its call are committed, so that an
+/// Tells a Mesos scheduler when its KILL or TEARDOWN is committed, so that an
 /// HTTP client never gets 202 for a call that a failover can still lose.
 class call_receipts {
 public:
-  /// Confirms the call once `entries` more of this leader's are applied.
-  void confirm_after(size_t entries, const call_origin& call,
-                     master_outbox& out) {
-    if (entries == 0)
-      out.updated[call.session].emplace_back().set_call(call.number);
-    else
-      waiting_.push_back({applied_ + entries, call.session, call.number});
+  /// Notes a call that the master has handled.
+  /// @param entries How many entries this leader must still apply until the
+  ///        call's own is committed; 0 if the call has proposed none.
+  void call_handled(const call_origin& from, v1::scheduler::Call::Type type,
+                    size_t entries, master_outbox& out);
+
+  /// Sends the receipt that waited for this entry, if any.
+  void own_entry_applied(const status& rejected, master_outbox& out);
+
+  /// From now on, the session gets receipts.
+  void enable(session_number session) {
+    sessions_.insert(session);
   }
 
-  void own_entry_applied(master_outbox& out) {
-    ++applied_;
-    while (!waiting_.empty() && waiting_.front().due <= applied_) {
-      const auto& done = waiting_.front();
-      out.updated[done.session].emplace_back().set_call(done.call);
-      waiting_.pop_front();
-    }
+  void session_lost(session_number session) {
+    sessions_.erase(session);
   }
 
 private:
   struct receipt {
     uint64_t due = 0;
-    session_number session = 0;
-    uint64_t call = 0;
+    call_origin from;
+    v1::scheduler::Call::Type type = {};
   };
 
+  std::set<session_number> sessions_;
   /// In the order of `due`, and at most one for each entry in flight.
   std::deque<receipt> waiting_;
   uint64_t applied_ = 0;

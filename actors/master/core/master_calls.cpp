@@ -29,30 +29,23 @@ void master_machine::from_scheduler(session_number session,
                        context_.state)
             : std::nullopt;
     auto first = context_.out.proposals.size();
-    auto has_receipt = needs_receipt(session, call);
+    auto type = call.type();
+    if (type == v1::scheduler::Call::SUBSCRIBE
+        && is_mesos_compatible(call.subscribe().framework_info()))
+      receipts_.enable(session);
     handle({session, ++number, body.driver(), body.returns(), body.key()},
            call);
     if (record)
       audit_proposal(first, std::move(*record));
-    if (auto last = context_.out.proposals.size(); has_receipt)
-      receipts_.confirm_after(last == first ? 0 : in_flight() + last,
-                              {session, number}, context_.out);
+    auto last = context_.out.proposals.size();
+    receipts_.call_handled({session, number}, type,
+                           last == first ? 0 : in_flight() + last,
+                           context_.out);
   }
   if (body.heartbeat())
     frameworks_.heartbeat(session);
   for (auto& request : *body.mutable_state_requests())
     states_.handle(session, request);
-}
-
-bool master_machine::needs_receipt(session_number session,
-                                   const v1::scheduler::Call& call) const {
-  if (call.type() != v1::scheduler::Call::KILL
-      && call.type() != v1::scheduler::Call::TEARDOWN)
-    return false;
-  auto framework = context_.frameworks.framework_of(session);
-  return framework
-         && is_mesos_compatible(
-           context_.state.find_framework(*framework)->info);
 }
 
 void master_machine::handle(const call_origin& from,

@@ -25,10 +25,10 @@ public:
   /// Counts the reason of a terminal status.
   void count_end(const v1::TaskStatus& end);
 
-  /// By Mesos' names, without "master/".
+  /// By the names of /metrics/snapshot, without "master/".
   std::map<std::string, uint64_t> values() const;
 
-  /// About the bodies that wait while the log is behind.
+  /// Describes the bodies that wait while the log is behind.
   struct overload {
     uint64_t waiting_bytes = 0;
     uint64_t delayed_bodies = 0;

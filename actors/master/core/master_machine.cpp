@@ -95,6 +95,7 @@ void master_machine::session_opened(session_number session, principal_ptr who) {
 void master_machine::session_lost(const session_down& down) {
   context_.open_sessions.erase(down.number);
   calls_of_.erase(down.number);
+  receipts_.session_lost(down.number);
   context_.watchers.erase(down.number);
   context_.sending.erase(down.number);
   context_.rotation.service_sessions.erase(down.number);
@@ -275,7 +276,7 @@ status master_machine::apply(const log_entry& entry, write_batch& changes) {
       auto [why, bytes, proposed] = std::move(contexts_.front());
       contexts_.pop_front();
       in_flight_bytes_ -= bytes;
-      receipts_.own_entry_applied(context_.out);
+      receipts_.own_entry_applied(applied.rejected, context_.out);
       record_latency(master_latency::commit, context_.now - proposed);
       record_launches(context_.state, applied);
       if (applied.ending)

@@ -154,7 +154,7 @@ public:
     return context_;
   }
 
-  /// For the actor, which queues bodies while the log is behind.
+  /// The actor keeps these figures, since it queues the bodies.
   master_counters::overload& overload() {
     return context_.counters.overload_figures;
   }
@@ -169,11 +169,6 @@ private:
   void handle(const call_origin& from, v1::scheduler::Call& call);
   void handle_subscribed(const framework_id& framework, const call_origin& from,
                          v1::scheduler::Call& call);
-
-  /// Whether the call is confirmed when it is committed. Agora's own driver
-  /// needs no receipt: it repeats such calls until it sees their effect.
-  bool needs_receipt(session_number session,
-                     const v1::scheduler::Call& call) const;
 
   /// Stores `record` with the last of the entries proposed from `first` on.
   void audit_proposal(size_t first, session::AuditRecord record);

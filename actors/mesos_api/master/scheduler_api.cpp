@@ -39,8 +39,8 @@ private:
     ++calls_;
     if (input.backlog_slot)
       return gather(input);
-    // A scheduler learns of other lost calls when it reconciles, or repeats
-    // them when it subscribes again.
+    // These are answered when committed. If another call is lost, the scheduler
+    // finds out when it subscribes again and reconciles.
     auto type = input.call.type();
     if (type == scheduler_call::UPDATE_FRAMEWORK)
       uncommitted_[calls_] = {std::move(input.reply), 200};

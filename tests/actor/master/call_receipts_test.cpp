@@ -92,7 +92,21 @@ TEST_F(CallReceiptsTest, KillThatWaitsForTheLogIsConfirmedLater) {
   EXPECT_THAT(confirmed(framework), ElementsAre(3, 4, 5, 6, 7));
 }
 
-TEST_F(CallReceiptsTest, AgorasOwnDriverGetsNone) {
+TEST(CallReceipts, RejectedTeardownIsRefusedButRejectedKillIsDone) {
+  call_receipts receipts;
+  master_outbox out;
+  receipts.enable(1);
+  receipts.call_handled({1, 7}, v1::scheduler::Call::KILL, 1, out);
+  receipts.call_handled({1, 8}, v1::scheduler::Call::TEARDOWN, 2, out);
+  receipts.own_entry_applied(fail(errc::conflict, "it has ended"), out);
+  receipts.own_entry_applied(fail(errc::conflict, "it has a child"), out);
+  ASSERT_EQ(out.updated[1].size(), 1U);
+  EXPECT_EQ(out.updated[1].front().call(), 7U);
+  ASSERT_EQ(out.refused_calls[1].size(), 1U);
+  EXPECT_EQ(out.refused_calls[1].front().call(), 8U);
+}
+
+TEST_F(CallReceiptsTest, ActorFrameworksGetNone) {
   auto framework = with_task(false);
   kill(framework, "t");
   release_log();
