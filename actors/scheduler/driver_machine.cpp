@@ -40,7 +40,8 @@ driver_machine::driver_machine(driver_options options)
   : options_(as_managed(std::move(options))),
     id_(id_of<framework_id>(options_.info.id())),
     watch_(options_.limits),
-    offers_(options_.limits.tracked_offers) {
+    offers_(options_.limits.tracked_offers),
+    recent_(options_.limits.watched_tasks) {
   wishes_.info = std::move(options_.info);
   set_defaults(wishes_.info, {});
 }
@@ -90,9 +91,13 @@ void driver_machine::session_down(time_point) {
   watch_.stop();
   void_offers();
   // What the session did not take any more.
-  for (auto& call : std::exchange(calls_, {}))
+  for (auto& call : std::exchange(calls_, {})) {
+    // It keeps its place behind the messages for its executor.
+    if (call.type() == Call::SHUTDOWN)
+      recent_.forget(call.shutdown().agent_id(), call.shutdown().executor_id());
     if (call.type() != Call::SUBSCRIBE && !is_remembered(call))
       keep(std::move(call));
+  }
 }
 
 void driver_machine::void_offers() {
@@ -137,6 +142,7 @@ void driver_machine::receive(Event event, time_point now) {
   }
   if (phase_ != phase::subscribed)
     return;
+  recent_.master_heard(now);
   switch (event.type()) {
     case Event::UNKNOWN:
       return;
@@ -186,12 +192,12 @@ void driver_machine::on_subscribed(const Event& event, time_point now) {
   events_.push_back(event);
   watch_.begin(now);
   takes_demands_ = event.subscribed().takes_demands();
-  send_waiting();
+  send_waiting(now);
   repeat_demands();
   tick(now);
 }
 
-void driver_machine::send_waiting() {
+void driver_machine::send_waiting(time_point now) {
   if (teardown_deadline_) {
     queue_.clear();
     send(calls::teardown());
@@ -201,6 +207,8 @@ void driver_machine::send_waiting() {
     send(calls::revive({roles.begin(), roles.end()}));
   for (auto& [task, kill] : kills_)
     send(kill);
+  for (auto& call : recent_.take(now))
+    pass(std::move(call));
   for (auto& call : std::exchange(queue_, {}))
     pass(std::move(call));
 }
@@ -376,8 +384,8 @@ void driver_machine::pass(Call call) {
       events_.push_back(std::move(event));
   if (call.type() == Call::ACCEPT)
     note_accept(call.accept());
-  if (call.type() == Call::KILL)
-    remember_kill(call);
+  if (call.type() != Call::KILL || !remember_kill(call))
+    recent_.add(call);
   // The next leader is asked too, should this one fail before it answers.
   if (call.type() == Call::RECONCILE && call.reconcile().tasks().empty())
     watch_.asked_for_all();
@@ -391,33 +399,40 @@ bool driver_machine::remember_kill(const Call& call) {
   auto task = id_of<task_id>(call.kill().task_id());
   if (!watch_.has(task))
     return false;
+  recent_.forget(call.kill().task_id());
   kills_.insert_or_assign(std::move(task), call);
   return true;
 }
 
 bool driver_machine::is_remembered(const Call& call) const {
-  return call.type() == Call::KILL
-         && kills_.contains(id_of<task_id>(call.kill().task_id()));
+  return recent_.contains(call)
+         || (call.type() == Call::KILL
+             && kills_.contains(id_of<task_id>(call.kill().task_id())));
 }
 
 void driver_machine::heard_of(const v1::TaskStatus& news) {
   watch_.updated(news);
-  if (calls::is_terminal(news.state()) || news.state() == v1::TASK_UNKNOWN)
+  if (calls::is_terminal(news.state()) || news.state() == v1::TASK_UNKNOWN) {
     kills_.erase(id_of<task_id>(news.task_id()));
+    recent_.forget(news.task_id());
+  }
 }
 
 void driver_machine::note_accept(const Call::Accept& accept) {
   for (auto& offer : accept.offer_ids())
     offers_.gone(id_of<offer_id>(offer));
-  auto watch = [this](const v1::TaskInfo& task) {
+  auto watch = [this](const v1::TaskInfo& task,
+                      const v1::ExecutorInfo& executor) {
+    recent_.forget(task.task_id());
+    recent_.forget(task.agent_id(), executor.executor_id());
     watch_.launched(id_of<task_id>(task.task_id()),
                     id_of<agent_id>(task.agent_id()));
   };
   for (auto& operation : accept.operations()) {
     for (auto& task : operation.launch().task_infos())
-      watch(task);
+      watch(task, task.executor());
     for (auto& task : operation.launch_group().task_group().tasks())
-      watch(task);
+      watch(task, operation.launch_group().executor());
   }
 }
 

@@ -4,6 +4,7 @@
 
 #include "actors/scheduler/driver_options.hpp"
 #include "actors/scheduler/offer_memory.hpp"
+#include "actors/scheduler/recent_calls.hpp"
 #include "actors/scheduler/task_watch.hpp"
 #include "runtime/base/ids.hpp"
 #include "runtime/base/result.hpp"
@@ -199,7 +200,7 @@ private:
   void beat(time_point now);
   void void_offers();
   /// Sends what waited for the subscription.
-  void send_waiting();
+  void send_waiting(time_point now);
 
   /// Notes what the next SUBSCRIBE carries after `call`.
   void remember(const call_type& call, time_point now);
@@ -211,7 +212,7 @@ private:
   /// Has every leader sent this KILL, if its task is watched.
   /// @returns whether it is.
   bool remember_kill(const call_type& call);
-  /// Whether it is a KILL that every leader is sent.
+  /// Whether the next leader is sent this KILL or SHUTDOWN anyway.
   bool is_remembered(const call_type& call) const;
   /// The master, or the driver in its place, spoke of a task.
   void heard_of(const v1::TaskStatus& news);
@@ -232,6 +233,7 @@ private:
 
   task_watch watch_;
   offer_memory offers_;
+  recent_calls recent_;
 
   wishes wishes_;
   /// Of this session, oldest first; older ones than the newest few count as

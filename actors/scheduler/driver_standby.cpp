@@ -17,6 +17,8 @@ void driver_machine::role_given(const session::KeyRole& role) {
   granted_ = scheduler_role::kind::standby;
   new_role_ = {granted_, role.holder()};
   subscribe_deadline_.reset();
+  // The active scheduler may give their ids to new tasks and executors.
+  recent_.take({});
   if (teardown_deadline_)
     end({});
 }

@@ -45,6 +45,14 @@ protected:
     EXPECT_FALSE(machine_.call(calls::kill(id), leader_time));
   }
 
+  void shut_down(const std::string& executor) {
+    v1::AgentID agent;
+    agent.set_value("a1");
+    v1::ExecutorID id;
+    id.set_value(executor);
+    EXPECT_FALSE(machine_.call(calls::shutdown(agent, id), leader_time));
+  }
+
   void update(const std::string& task, v1::TaskState state) {
     Event event;
     event.set_type(Event::UPDATE);
@@ -64,13 +72,15 @@ protected:
     return result;
   }
 
-  driver_machine machine_{[] {
+  static driver_machine driver_with_queue(size_t calls) {
     driver_options options;
     options.info.set_name("test");
     options.info.set_user("nobody");
-    options.limits.queued_calls = 1;
-    return options;
-  }()};
+    options.limits.queued_calls = calls;
+    return driver_machine{options};
+  }
+
+  driver_machine machine_ = driver_with_queue(1);
 };
 
 TEST_F(RepeatedKills, EachLeaderIsSentThoseOfTasksThatHaveNotEnded) {
@@ -124,14 +134,64 @@ TEST_F(RepeatedKills, AllThatIsWatchedCanBeKilledWhileNobodyLeads) {
                                          "KILL t0", "RECONCILE"));
 }
 
-TEST_F(RepeatedKills, AKillOfATaskThatHasEndedIsSentOnce) {
-  update("t1", v1::TASK_RUNNING);
+TEST_F(RepeatedKills, ThoseOfUnwatchedTasksAreRepeatedUntilTheyEnd) {
   kill("t1");
-  update("t1", v1::TASK_LOST);
-  EXPECT_THAT(sent(), ElementsAre("KILL t1"));
-  // Another task may have its name by the time that this arrives.
+  sent();
+  kill("t2"); // Not sent yet when the leader dies.
+  EXPECT_THAT(next_leader(), ElementsAre("SUBSCRIBE", "KILL t1", "KILL t2"));
+  update("t1", v1::TASK_UNKNOWN);
+  EXPECT_THAT(next_leader(), ElementsAre("SUBSCRIBE", "KILL t2"));
+}
+
+TEST_F(RepeatedKills, AShutdownIsRepeated) {
+  shut_down("e1");
+  sent();
+  EXPECT_THAT(next_leader(), ElementsAre("SUBSCRIBE", "SHUTDOWN"));
+}
+
+TEST_F(RepeatedKills, AnUnsentShutdownStaysBehindEarlierCalls) {
+  machine_ = driver_with_queue(2);
+  next_leader();
+  EXPECT_FALSE(machine_.call(calls::reconcile(), leader_time));
+  shut_down("e1");
+  EXPECT_THAT(next_leader(), ElementsAre("SUBSCRIBE", "RECONCILE", "SHUTDOWN"));
+}
+
+TEST_F(RepeatedKills, NoneHitsALaterTaskOrExecutorOfTheSameName) {
   kill("t1");
-  EXPECT_THAT(sent(), ElementsAre("KILL t1"));
+  shut_down("e1");
+  v1::TaskInfo task;
+  task.set_name("t1");
+  task.mutable_task_id()->set_value("t1");
+  task.mutable_agent_id()->set_value("a1");
+  task.mutable_executor()->mutable_executor_id()->set_value("e1");
+  Call launch;
+  launch.set_type(Call::ACCEPT);
+  launch.mutable_accept()->add_offer_ids()->set_value("o1");
+  auto& operation = *launch.mutable_accept()->add_operations();
+  operation.set_type(v1::Offer::Operation::LAUNCH);
+  *operation.mutable_launch()->add_task_infos() = task;
+  EXPECT_FALSE(machine_.call(launch, leader_time));
+  EXPECT_THAT(sent(), ElementsAre("KILL t1", "SHUTDOWN", "ACCEPT"));
+  EXPECT_THAT(next_leader(), ElementsAre("SUBSCRIBE", "RECONCILE"));
+}
+
+TEST_F(RepeatedKills, UnansweredOnesExpireWhileTheirLeaderLives) {
+  Event heartbeat;
+  heartbeat.set_type(Event::HEARTBEAT);
+  kill("t1");
+  machine_.receive(heartbeat, leader_time + recent_calls::period);
+  kill("t2");
+  sent();
+  machine_.receive(heartbeat, leader_time + 2 * recent_calls::period);
+  EXPECT_THAT(next_leader(), ElementsAre("SUBSCRIBE", "KILL t2"));
+}
+
+TEST_F(RepeatedKills, AStandbyForgetsThoseOfUnwatchedTasks) {
+  kill("t1");
+  machine_.session_up(leader_time);
+  machine_.role_given({});
+  sent();
   EXPECT_THAT(next_leader(), ElementsAre("SUBSCRIBE"));
 }
 
