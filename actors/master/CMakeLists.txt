@@ -49,7 +49,7 @@ agora_library(actors/master_decisions
           demands/preemption_handler.cpp offers/gang_launches.cpp
           offers/launch_terms.cpp offers/offer_sending.cpp
           operator/node_report_table.cpp demands/restored_gang_handler.cpp
-          core/call_receipts.cpp
+          core/call_receipts.cpp tasks/executor_shutdown.cpp
   DEPENDS agora::actors_allocator agora::proto agora::runtime_placement
           agora::actors_doctor
           agora::runtime_base agora::runtime_messaging agora::runtime_metrics

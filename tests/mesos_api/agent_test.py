@@ -78,6 +78,44 @@ class AgentTest(ApiTest):
         self.assertEqual(scheduler.status("t", "TASK_FINISHED")["data"],
                          message["data"])
 
+    def start_executor(self):
+        """Launches the task "t". Returns the scheduler, its SHUTDOWN call, and
+        the SUBSCRIBE call with which the test speaks for the executor."""
+        scheduler = self.scheduler(checkpoint=True)
+        ids = {"framework_id": scheduler.id, "executor_id": {"value": "e"}}
+        offer = scheduler.launch("t", executor={
+            **ids, "command": {"value": "until [ -e end ]; do sleep 0.1; done"},
+            "shutdown_grace_period": {"nanoseconds": 600 * 10**9}})
+        eventually(lambda: self.cluster.get("/state", "agent1")["frameworks"])
+        eventually((self.sandbox() / "stdout").exists)
+        return (scheduler,
+                {"agent_id": offer["agent_id"], "executor_id": {"value": "e"}},
+                {"type": "SUBSCRIBE", "subscribe": {}, **ids})
+
+    def test_a_shutdown_is_not_followed_by_a_kill(self):
+        scheduler, shutdown, subscribe = self.start_executor()
+        events = self.opened(Stream(self.agent, PATH, subscribe))
+        events.expect("LAUNCH")
+        scheduler.call("SHUTDOWN", shutdown)
+        # It reaches the agent behind the kill, and keeps its own grace period.
+        policy = {"grace_period": {"nanoseconds": 300 * 10**9}}
+        scheduler.call("KILL", {"task_id": {"value": "t"}, "kill_policy": policy})
+        events.expect("SHUTDOWN")
+        left = events.expect("KILL")["kill_policy"]["grace_period"]
+        (self.sandbox() / "end").touch()
+        self.assertGreater(int(left["nanoseconds"]), 10 * 10**9)
+
+    def test_a_shutdown_reaches_an_agent_that_was_away(self):
+        scheduler, shutdown, subscribe = self.start_executor()
+        self.opened(Stream(self.agent, PATH, subscribe)).expect("LAUNCH")
+        self.cluster.kill("agent1")
+        eventually(lambda: self.cluster.metric("master/slaves_disconnected"))
+        scheduler.call("SHUTDOWN", shutdown)
+        self.cluster.start("agent1")
+        # The executor has not come back, so the SHUTDOWN is a SIGTERM.
+        self.assertIn("the executor was shut down",
+                      scheduler.status("t", "TASK_KILLED")["message"])
+
     def test_an_executor_on_revocable_resources_ends_with_its_task(self):
         self.cluster.agora("quota", "set", "idle", "--guarantee",
                            "cpus:4;mem:4096")

@@ -184,23 +184,29 @@ class SchedulerTest(ApiTest):
 class MinorityTest(ApiTest):
     shape = {"masters": 3}
 
-    def assertNotAcceptedByAMinority(self, *call):
+    def assertNotAcceptedByAMinority(self, kind, content=lambda offer: None):
         leader = self.cluster.leader()
         self.master = self.cluster.http[leader]
-        scheduler = self.scheduler(name=call[0])
-        scheduler.launch("a")
-        scheduler.status("a", "TASK_RUNNING")
+        scheduler = self.scheduler(name=kind)
+        offer = scheduler.launch("a", executor={
+            "executor_id": {"value": "e"}, "command": {"value": "sleep 600"}})
+        eventually(lambda: self.cluster.get("/state", "agent1")["frameworks"])
         scheduler.call("SUPPRESS")
         for name in set(self.cluster.masters) - {leader}:
             self.cluster.kill(name)
-        answer = scheduler.send(*call)
+        answer = scheduler.send(kind, content(offer))
         for name in set(self.cluster.masters) - {leader}:
             self.cluster.start(name)
         self.master = self.cluster.http[self.cluster.leader()]
         self.assertEqual(answer.status, 503, answer.data)
 
     def test_a_kill_is_not_accepted_before_it_is_committed(self):
-        self.assertNotAcceptedByAMinority("KILL", {"task_id": {"value": "a"}})
+        self.assertNotAcceptedByAMinority(
+            "KILL", lambda offer: {"task_id": {"value": "a"}})
+
+    def test_a_shutdown_is_not_accepted_before_it_is_committed(self):
+        self.assertNotAcceptedByAMinority("SHUTDOWN", lambda offer: {
+            "agent_id": offer["agent_id"], "executor_id": {"value": "e"}})
 
     def test_a_teardown_is_not_accepted_before_it_is_committed(self):
         self.assertNotAcceptedByAMinority("TEARDOWN")

@@ -69,6 +69,8 @@ struct held_executor {
   std::optional<time_point> deadline;
   /// Whether its process, or its actor, was asked for.
   bool asked = false;
+  /// Whether a built-in executor was sent SHUTDOWN. It is not stored.
+  bool told_to_end = false;
   /// Whether any task was ever handed to a custom one.
   bool used = false;
   /// Its process was started by an earlier agent process.

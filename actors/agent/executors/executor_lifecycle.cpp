@@ -236,8 +236,10 @@ void tell_shutdown(const executor_key& key, agent_effects& out) {
 
 void begin_shutdown(agent_books& books, held_executor& executor, moment now,
                     agent_effects& out) {
-  if (executor.built_in() && executor.asked)
+  if (executor.built_in() && executor.asked) {
     tell_shutdown(executor.key, out);
+    executor.told_to_end = true;
+  }
   if (executor.built_in() || !executor.takes_tasks())
     return;
   if (executor.reachable())

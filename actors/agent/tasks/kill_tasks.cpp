@@ -92,6 +92,12 @@ bool kill_task(agent_books& books, const session::KillTask& request, moment now,
   auto task = books.tasks.find(key);
   if (task == nullptr)
     return false;
+  // The master follows a SHUTDOWN with kills. They must not shorten its grace.
+  const auto* executor = books.executors.find(task->executor);
+  if (task->kill_requested_ns != 0 && !task->orphan
+      && !request.has_kill_policy() && executor != nullptr
+      && (executor->shutdown_requested_ns != 0 || executor->told_to_end))
+    return true;
   end_task(books, *task, request.kill_policy(), now, out);
   return true;
 }

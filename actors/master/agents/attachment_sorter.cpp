@@ -41,6 +41,12 @@ attachment_sorter::attachment_sorter(master_context& context,
 }
 
 std::vector<session::HeldTask> attachment_sorter::sort_out() {
+  // Before the kills of their tasks, which would give them less grace.
+  for (const auto& key : offers_.launches().take_missed_shutdowns(agent_.id)) {
+    auto& order = *context_.out.to_agent(session_).mutable_shutdown_executor();
+    order.mutable_framework_id()->set_value(key.framework.text());
+    order.mutable_executor_id()->set_value(key.executor.text());
+  }
   auto orphans = sort_out_held();
   confirm_held();
   sort_out_missing();

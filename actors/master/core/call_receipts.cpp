@@ -8,6 +8,7 @@ void call_receipts::call_handled(const call_origin& from,
                                  v1::scheduler::Call::Type type, size_t entries,
                                  master_outbox& out) {
   if ((type != v1::scheduler::Call::KILL
+       && type != v1::scheduler::Call::SHUTDOWN
        && type != v1::scheduler::Call::TEARDOWN)
       || !sessions_.contains(from.session))
     return;

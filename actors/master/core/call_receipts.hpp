@@ -11,8 +11,8 @@
 
 namespace agora {
 
-/// Tells a Mesos scheduler when its KILL or TEARDOWN is committed, so that an
-/// HTTP client never gets 202 for a call that a failover can still lose.
+/// Tells a Mesos scheduler when its KILL, SHUTDOWN or TEARDOWN is committed, so
+/// that an HTTP client never gets 202 for a call that a failover can lose.
 class call_receipts {
 public:
   /// Notes a call that the master has handled.

@@ -4,6 +4,7 @@
 #include "actors/master/access/request_access.hpp"
 #include "actors/master/agents/machine_handler.hpp"
 #include "actors/master/core/master_machine.hpp"
+#include "actors/master/tasks/executor_shutdown.hpp"
 #include "actors/master/tasks/usage_relay.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/validation/call_validator.hpp"
@@ -141,6 +142,8 @@ void master_machine::handle_subscribed(const framework_id& framework,
     case wire::WRITE_FILES:
       if (auto bad = offers_.launches().relay(framework, call))
         context_.out.refuse_call(from, call.type(), bad);
+      else if (call.type() == wire::SHUTDOWN)
+        propose_kills_of(context_, framework, call.shutdown());
       return;
     case wire::READ_USAGE:
       return relay_usage_request(context_, framework, call.read_usage());

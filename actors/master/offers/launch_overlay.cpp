@@ -41,6 +41,17 @@ bool launch_overlay::contains(const task_key& key) const {
   return found != tasks_.end() && found->second.contains(key.task);
 }
 
+std::vector<task_id>
+launch_overlay::tasks_of(const agent_id& agent,
+                         const executor_key& executor) const {
+  std::vector<task_id> found;
+  for (auto it = runners_.lower_bound({executor.framework, task_id{}});
+       it != runners_.end() && it->first.framework == executor.framework; ++it)
+    if (it->second.first == agent && it->second.second == executor.executor)
+      found.push_back(it->first.task);
+  return found;
+}
+
 const std::set<std::string>&
 launch_overlay::operations_of(const framework_id& framework) const {
   static const std::set<std::string> none;
@@ -63,6 +74,9 @@ void launch_overlay::add(const cluster::TasksAccepted& entry,
   for_each_task(entry, [&](const cluster::AcceptedTask& task) {
     tasks.insert(id_of<task_id>(task.task_id()));
     ++on_agent.tasks;
+    if (task.has_executor_id())
+      runners_[{framework, id_of<task_id>(task.task_id())}]
+        = {agent, id_of<executor_id>(task.executor_id())};
   });
   for (auto& executor : executors)
     ++executors_[{agent, executor_key{framework, executor}}];
@@ -89,6 +103,8 @@ void launch_overlay::remove(const cluster::TasksAccepted& entry,
   for_each_task(entry, [&](const cluster::AcceptedTask& task) {
     tasks->second.erase(id_of<task_id>(task.task_id()));
     --agent->second.tasks;
+    if (task.has_executor_id())
+      runners_.erase({framework, id_of<task_id>(task.task_id())});
   });
   agent->second.amount -= amount;
   if (--agent->second.entries == 0)

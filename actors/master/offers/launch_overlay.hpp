@@ -11,6 +11,7 @@
 #include <map>
 #include <set>
 #include <utility>
+#include <vector>
 
 namespace agora {
 
@@ -26,6 +27,10 @@ public:
 
   /// Whether a launch of this task is proposed and not yet applied.
   bool contains(const task_key& key) const;
+
+  /// The proposed tasks of a custom executor, or of a group's.
+  std::vector<task_id> tasks_of(const agent_id& agent,
+                                const executor_key& executor) const;
 
   /// The ids of the framework's operations that are proposed.
   const std::set<std::string>&
@@ -64,6 +69,8 @@ private:
   std::map<framework_id, std::set<std::string>> operations_;
   /// How many proposals start each executor.
   std::map<std::pair<agent_id, executor_key>, size_t> executors_;
+  /// Where each task runs, unless it is a command.
+  std::map<task_key, std::pair<agent_id, executor_id>> runners_;
 };
 
 } // namespace agora

@@ -79,8 +79,14 @@ status launch_sender::relay(const framework_id& framework,
   constexpr size_t call_overhead_bytes = 256;
   held_call held{framework, {}};
   auto agent = wrap_call(framework, call, held.message);
-  if (!context_.agents.attached(agent))
+  if (!context_.agents.attached(agent)) {
+    executor_key key{framework,
+                     id_of<executor_id>(call.shutdown().executor_id())};
+    if (call.type() == v1::scheduler::Call::SHUTDOWN
+        && context_.state.find_executor(agent, key) != nullptr)
+      missed_shutdowns_[agent].insert(std::move(key));
     return {};
+  }
   auto& sum = held_bytes_[framework];
   if (sum >= held_bytes_limit)
     return fail(errc::limit_reached, "too many calls wait behind launches");
@@ -140,6 +146,12 @@ void launch_sender::forget(const agent_id& agent) {
     for (const auto& item : queue.mapped())
       if (const auto* call = std::get_if<held_call>(&item))
         discount(*call);
+}
+
+std::set<executor_key>
+launch_sender::take_missed_shutdowns(const agent_id& agent) {
+  auto missed = missed_shutdowns_.extract(agent);
+  return missed ? std::move(missed.mapped()) : std::set<executor_key>{};
 }
 
 void launch_sender::resume(const agent_id& agent) {

@@ -6,6 +6,7 @@
 
 #include <deque>
 #include <map>
+#include <set>
 #include <variant>
 #include <vector>
 
@@ -30,7 +31,8 @@ public:
             std::vector<proposed_launch> launches);
 
   /// Sends a MESSAGE, SHUTDOWN or WRITE_FILES after all launches that were
-  /// accepted for its agent. It is dropped if that agent is not connected.
+  /// accepted for its agent. If that agent is not connected, the SHUTDOWN of a
+  /// known executor waits for it, and other calls are dropped.
   /// @returns errc::limit_reached.
   status relay(const framework_id& framework, v1::scheduler::Call& call);
 
@@ -42,6 +44,9 @@ public:
   void resume(const agent_id& agent);
 
   void forget(const agent_id& agent);
+
+  /// Removes the executors that were shut down while their agent was away.
+  std::set<executor_key> take_missed_shutdowns(const agent_id& agent);
 
 private:
   struct waiting_launch {
@@ -85,6 +90,7 @@ private:
     waiting_;
   std::map<agent_id, uncommitted_calls> uncommitted_;
   std::map<framework_id, size_t> held_bytes_;
+  std::map<agent_id, std::set<executor_key>> missed_shutdowns_;
 };
 
 } // namespace agora

@@ -44,7 +44,8 @@ private:
     auto type = input.call.type();
     if (type == scheduler_call::UPDATE_FRAMEWORK)
       uncommitted_[calls_] = {std::move(input.reply), 200};
-    else if (type == scheduler_call::KILL || type == scheduler_call::TEARDOWN)
+    else if (type == scheduler_call::KILL || type == scheduler_call::SHUTDOWN
+             || type == scheduler_call::TEARDOWN)
       uncommitted_[calls_] = {std::move(input.reply), 202};
     tears_down_ |= type == scheduler_call::TEARDOWN;
     pass(std::move(input.call), std::move(input.reply));

@@ -18,4 +18,5 @@ agora_test(actors_master_test
           usage_test.cpp
           demands_test.cpp gangs_test.cpp
           preemption_test.cpp revocable_test.cpp restored_gangs_test.cpp
+          executor_shutdown_test.cpp
   DEPENDS agora::actors_master_decisions agora::actors_allocator)
