@@ -93,7 +93,8 @@ void driver_machine::session_down(time_point) {
   // What the session did not take any more.
   for (auto& call : std::exchange(calls_, {})) {
     // It keeps its place behind the messages for its executor.
-    if (call.type() == Call::SHUTDOWN)
+    if (call.type() == Call::SHUTDOWN
+        && queue_.size() < options_.limits.queued_calls)
       recent_.forget(call.shutdown().agent_id(), call.shutdown().executor_id());
     if (call.type() != Call::SUBSCRIBE && !is_remembered(call))
       keep(std::move(call));

@@ -26,7 +26,7 @@ void recent_calls::forget(const v1::TaskID& task) {
 
 void recent_calls::forget(const v1::AgentID& agent,
                           const v1::ExecutorID& executor) {
-  if (!current_.empty() || !previous_.empty())
+  if (!agent.value().empty() && (!current_.empty() || !previous_.empty()))
     erase({agent.value(), executor.value()});
 }
 

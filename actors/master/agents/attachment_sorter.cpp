@@ -42,7 +42,10 @@ attachment_sorter::attachment_sorter(master_context& context,
 
 std::vector<session::HeldTask> attachment_sorter::sort_out() {
   // Before the kills of their tasks, which would give them less grace.
-  for (const auto& key : offers_.launches().take_missed_shutdowns(agent_.id)) {
+  const auto missed = context_.open_sessions.contains(session_)
+                        ? offers_.launches().take_missed_shutdowns(agent_.id)
+                        : std::set<executor_key>{};
+  for (const auto& key : missed) {
     auto& order = *context_.out.to_agent(session_).mutable_shutdown_executor();
     order.mutable_framework_id()->set_value(key.framework.text());
     order.mutable_executor_id()->set_value(key.executor.text());

@@ -3,6 +3,7 @@
 #include "tests/unit/actors/master/sharing_fixture.hpp"
 
 #include <algorithm>
+#include <chrono>
 
 namespace agora::test {
 
@@ -62,6 +63,8 @@ TEST_F(ExecutorShutdownTest, WaitsForAnAgentThatIsAwayAndIsSentOnce) {
   bench.lose(agent.session);
   shut_down("e1");
   shut_down("unknown");
+  bench.advance(std::chrono::seconds{75});
+  ASSERT_EQ(find(framework, "t1")->state, v1::TASK_UNREACHABLE);
   EXPECT_EQ(shutdowns_at_return(), 1);
   bench.lose(agent.session);
   EXPECT_EQ(shutdowns_at_return(), 0);

@@ -157,6 +157,12 @@ TEST_F(RepeatedKills, AnUnsentShutdownStaysBehindEarlierCalls) {
   EXPECT_THAT(next_leader(), ElementsAre("SUBSCRIBE", "RECONCILE", "SHUTDOWN"));
 }
 
+TEST_F(RepeatedKills, AnUnsentShutdownSurvivesAFullQueue) {
+  EXPECT_FALSE(machine_.call(calls::reconcile(), leader_time));
+  shut_down("e1");
+  EXPECT_THAT(next_leader(), testing::Contains("SHUTDOWN"));
+}
+
 TEST_F(RepeatedKills, NoneHitsALaterTaskOrExecutorOfTheSameName) {
   kill("t1");
   shut_down("e1");
