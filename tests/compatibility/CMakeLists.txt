@@ -8,7 +8,4 @@ agora_test(compatibility_test INTEGRATION
 target_compile_definitions(compatibility_test PRIVATE
   AGORA_FIXTURES="${CMAKE_CURRENT_SOURCE_DIR}/data"
   AGORA_LASTING_FRAMEWORK="")
-if(CMAKE_CXX_FLAGS MATCHES "sanitize=[^ ]*address")
-  target_compile_definitions(compatibility_test PRIVATE AGORA_ADDRESS_SANITIZER)
-endif()
 add_dependencies(compatibility_test agora agora-shim agorad)

@@ -29,10 +29,6 @@ protected:
     ASSERT_EQ(tar.wait(), 0) << tar.err();
     // The age of a sandbox counts from when the fixture was made.
     agent_flags = {"--sandbox-age", "5000w", "--sandbox-disk-headroom", "0"};
-#ifdef AGORA_ADDRESS_SANITIZER
-    // Such an agorad does not fit into the 128 MiB of a stored tenant.
-    agent_flags.insert(agent_flags.end(), {"--isolation", "none"});
-#endif
     // The stored tenants run this.
     fs::create_symlink(program("agorad"), file("agorad"));
   }

@@ -34,3 +34,10 @@ agora_program(agorad ACTORS
 # like the fetcher.
 add_dependencies(agorad agora-fetch agora-shim)
 target_compile_options(agorad PRIVATE ${AGORA_COLD_CODE})
+# A tenant's scheduler must fit into 128 MiB. With this sanitizer, relocating a
+# position-independent program alone takes 110.
+if(CMAKE_CXX_FLAGS MATCHES "sanitize=[^ ]*address")
+  add_library(address_options OBJECT ../sanitizers/address_options.cpp)
+  target_link_libraries(agorad PRIVATE address_options)
+  target_link_options(agorad PRIVATE -no-pie)
+endif()

@@ -1,0 +1,9 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+
+/// A tenant's scheduler has 128 MiB and no ASAN_OPTIONS, and the sanitizer
+/// would keep 256 MiB of freed memory. The test preset restores that elsewhere.
+// NOLINTNEXTLINE(bugprone-reserved-identifier): the sanitizer looks for this name
+extern "C" const char* __asan_default_options() {
+  return "quarantine_size_mb=4";
+}
