@@ -51,7 +51,7 @@ class ApiTest(JobsTest):
     def test_the_tool_accepts_the_variables_of_a_job(self):
         self.start()
         self.api.deploy(job("/a", cmd=f"{BIN}/agora version",
-                            array={"count": 1}))
+                            array={"count": 1}, mem=256))
         self.assertEqual(self.api.await_workflow(self.api.start("/a", "key")),
                          {"/a": "SUCCEEDED"})
 

@@ -102,6 +102,11 @@ private:
 };
 
 TEST_F(StoreLimits, WaitsForADescriptorAndSaysSo) {
+#ifdef __has_feature
+#  if __has_feature(undefined_behavior_sanitizer)
+  GTEST_SKIP() << "the sanitizer needs a pipe to check an object's type";
+#  endif
+#endif
   rocksdb_settings settings;
   settings.write_buffer_bytes = 64 << 10;
   auto opened = open_rocksdb_store(path_, settings);
