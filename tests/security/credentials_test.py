@@ -135,12 +135,24 @@ class TenantCredentialsTest(CredentialsCase):
         eventually(lambda: self.audit("--refusals", token=self.bravo))
 
     def test_a_tenant_and_strangers_leave_connections_for_others(self):
+        def ping(connection, headers):
+            connection.request("GET", "/ping", None, headers)
+            answer = connection.getresponse()
+            answer.read()
+            return answer.status
+
         def hold(token):
             connection, headers = connect(self.root, bearer(token))
             self.enterContext(contextlib.closing(connection))
-            connection.request("GET", "/ping", None, headers)
-            return connection.getresponse().status
+            if token == self.alpha:
+                # On a slow machine, the first would be closed as idle.
+                if len(held) % 50 == 0:
+                    for earlier in held:
+                        ping(*earlier)
+                held.append((connection, headers))
+            return ping(connection, headers)
 
+        held = []
         _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
         resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
         self.assertIn(503, (hold(self.alpha) for _ in range(520)))

@@ -6,6 +6,7 @@ import contextlib
 import getpass
 import http.client
 import json
+import os
 import subprocess
 import tempfile
 import unittest
@@ -127,6 +128,9 @@ class MigrationTest(unittest.TestCase):
 
 
 class LocalTest(unittest.TestCase):
+    @unittest.skipIf(
+        "ASAN_OPTIONS" in os.environ, "the executor outgrows its 32 MiB"
+    )
     def test_a_native_executor_runs_on_a_secure_local_cluster(self):
         directory = self.enterContext(tempfile.TemporaryDirectory())
         local = self.enterContext(
