@@ -99,7 +99,8 @@ class AgentTest(ApiTest):
         scheduler.call("SHUTDOWN", shutdown)
         # It reaches the agent behind the kill, and keeps its own grace period.
         policy = {"grace_period": {"nanoseconds": 300 * 10**9}}
-        scheduler.call("KILL", {"task_id": {"value": "t"}, "kill_policy": policy})
+        scheduler.call("KILL", {"task_id": {"value": "t"},
+                                "kill_policy": policy})
         events.expect("SHUTDOWN")
         left = events.expect("KILL")["kill_policy"]["grace_period"]
         (self.sandbox() / "end").touch()

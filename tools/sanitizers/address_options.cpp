@@ -3,7 +3,7 @@
 
 /// A tenant's scheduler has 128 MiB and no ASAN_OPTIONS, and the sanitizer
 /// would keep 256 MiB of freed memory. The test preset restores that elsewhere.
-// NOLINTNEXTLINE(bugprone-reserved-identifier): the sanitizer looks for this name
+// NOLINTNEXTLINE(bugprone-reserved-identifier,readability-identifier-naming)
 extern "C" const char* __asan_default_options() {
   return "quarantine_size_mb=4";
 }
