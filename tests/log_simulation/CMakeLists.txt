@@ -16,6 +16,7 @@ if(AGORA_TEST_PATIENCE GREATER 1)
   set(seeds 1-50)
 endif()
 add_test(NAME log_simulation COMMAND log_simulation --seeds ${seeds})
+math(EXPR timeout "300 * ${AGORA_TEST_PATIENCE}")
 set_tests_properties(log_simulation PROPERTIES
-  TIMEOUT 300 LABELS simulation)
+  TIMEOUT ${timeout} LABELS simulation)
 agora_use_pch(log_simulation)
