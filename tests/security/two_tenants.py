@@ -45,8 +45,20 @@ class TwoTenantsTest(SecureTest):
         """Deploys an app or a pod until the test ends."""
         destroy = ["app", "destroy", app["id"], "--force", "--wait"]
         self.addCleanup(self.tool, "--tenant", tenant, *destroy)
-        deploy = ["app", "deploy", "-", *(["--wait"] if wait else [])]
-        self.as_tenant(tenant, *deploy, stdin=json.dumps(app))
+        deploy = ["--tenant", tenant, "app", "deploy", "-"]
+        deploy += ["--wait", "--wait-timeout", "90s"] if wait else []
+        token = self.tokens[tenant]
+        done = self.tool(*deploy, stdin=json.dumps(app), token=token)
+        if done.returncode != 0:
+            self.fail(done.stderr + self.diagnosis(tenant, app["id"]))
+
+    def diagnosis(self, tenant, app_id):
+        why = self.tool("--tenant", tenant, "explain", "app", app_id)
+        logs = (
+            f"== {log.name}\n{log.read_text()[-3000:]}"
+            for log in sorted(self.cluster.directory.glob("*.log"))
+        )
+        return "".join([why.stdout, why.stderr, self.agora("tasks"), *logs])
 
     def api(self, tenant, method, path, body=None):
         """A request to the tenant's Marathon API, through the root."""

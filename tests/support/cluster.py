@@ -99,7 +99,16 @@ class Cluster:
                       *(["--bootstrap"] if i == 0 else []), *master_flags)
         for name in self.agents:
             self._add(name, "agent", "--master", self.master_list,
-                      "--resources", resources, *agent_flags)
+                      "--resources", self._with_ports(name, resources),
+                      *agent_flags)
+
+    def _with_ports(self, agent, resources):
+        """The agents share a host, so they must not offer the same ports."""
+        index = self.agents.index(agent)
+        if index == 0 or "ports" in resources:
+            return resources
+        first = 31000 - 1000 * index
+        return f"{resources};ports:[{first}-{first + 999}]"
 
     def _add(self, name, *arguments):
         self._commands[name] = [
@@ -111,7 +120,8 @@ class Cluster:
         self.agents.append(name)
         self.address[name], self.http[name] = self.reserve(), self.reserve()
         self._add(name, "agent", "--master", self.master_list,
-                  "--resources", "cpus:4;mem:4096", *flags)
+                  "--resources", self._with_ports(name, "cpus:4;mem:4096"),
+                  *flags)
         (self.make_secure if self.secure else self.start)(name)
         eventually(lambda: self.metric("master/slaves_active")
                    == len(self.agents))
