@@ -177,15 +177,22 @@ class FixtureTest(unittest.TestCase):
     def test_a_login_and_a_schedulers_token(self):
         for name in "credentials-1.tar.xz", "credentials-2.tar.xz":
             with self.subTest(name):
-                self.expect_credentials(self.unpack(FIXTURES / name))
+                opened = eventually(lambda: self.list_before_sweep(name))
+                self.expect_credentials(*opened)
 
-    def expect_credentials(self, cluster):
+    def list_before_sweep(self, name):
+        """Recording the master's new certificate sweeps the expired login."""
+        cluster = self.unpack(FIXTURES / name)
         cluster.start("master1")
-        master = cluster.http[cluster.leader()]
+        cluster.leader()
         listed = cluster.agora("token", "list", "--all")
-        # Recording the master's new certificate sweeps the expired login.
         if cluster.master_list not in listed:
-            self.assertIn("sso:a@example.test", listed)
+            return cluster, listed
+        cluster.kill("master1")
+
+    def expect_credentials(self, cluster, listed):
+        master = cluster.http[cluster.leader()]
+        self.assertIn("sso:a@example.test", listed)
         self.assertIn("scheduler/shop", listed)
         for name, text in ("shop", b"frameworks"), ("login", b"has expired"):
             token = self.read(cluster, f"{name}.token")
