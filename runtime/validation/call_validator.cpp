@@ -109,6 +109,10 @@ status check_call(const v1::scheduler::Call& call) {
     return fail(errc::invalid_argument, "READ_USAGE may name "
                                           + std::to_string(usage_tasks_limit)
                                           + " tasks");
+  // On an agent, the empty id names the executor of all command tasks.
+  if (call.type() == Call::SHUTDOWN && call.shutdown().executor_id().has_value()
+      && call.shutdown().executor_id().value().empty())
+    return fail(errc::invalid_argument, "SHUTDOWN: executor_id is empty");
   if (auto bad = check_sandbox_files(call.write_files().files()))
     return bad;
   if (call.type() != v1::scheduler::Call::ACCEPT || !call.has_accept())

@@ -24,11 +24,12 @@ namespace agora {
 /// 13: confined tenants; rotation of the cluster key; single sign-on.
 /// 14: the retained volumes of each agent.
 /// 15: preemptible tasks, gangs, and the highest priority in a policy.
+/// 16: the shutdown of an executor.
 ///
 /// What a version has brought is written only once the cluster's own version
 /// (cluster_state::version) has been raised to it by an entry: until then a
 /// member that is older must be able to follow.
-inline constexpr uint32_t cluster_version = 15;
+inline constexpr uint32_t cluster_version = 16;
 
 /// The oldest format that is still understood: data of an older one is refused.
 inline constexpr uint32_t oldest_cluster_version = 2;
@@ -101,6 +102,9 @@ inline constexpr uint32_t preemption_since_version = 15;
 
 /// From this version on, a state transaction may carry events for the history.
 inline constexpr uint32_t events_since_version = 15;
+
+/// From this version on the shutdown of an executor is logged.
+inline constexpr uint32_t shutdowns_since_version = 16;
 
 /// A longer name of a kill's requester is cut.
 inline constexpr size_t kill_requester_bytes = 64;
@@ -207,6 +211,7 @@ inline constexpr size_t given_status_bytes = 1'536;
 /// if its payload has at most 8 MiB. It follows from the limits above:
 ///  - AgentUnreachable, AgentGone and TasksConfirmed write or erase the small
 ///    records of agent_tasks tasks, never what their frameworks said of them;
+///    TasksConfirmed also writes the records of their executors;
 ///    AgentGone also moves up to ended_tasks of them, of ended_task_bytes each,
 ///    to the history, and erases the agent's executors;
 ///  - FrameworkEnded erases what is large as ranges, and moves no more than

@@ -59,6 +59,14 @@ void agent_record::set_info(const v1::AgentInfo& info) {
   packed_info = info.SerializePartialAsString();
 }
 
+bool task_record::follows_shutdown() const {
+  if (executor.empty())
+    return false;
+  auto found = agent->executors.find({framework->id, executor_name()});
+  return found != agent->executors.end() && !found->second.shutdown.empty()
+         && found->second.shutdown < launch;
+}
+
 executor_key executor_record::key() const {
   return {framework->id, id};
 }

@@ -150,6 +150,9 @@ struct task_record {
     return state == v1::TASK_STAGING && !confirmed && !kill_requested
            && status.empty();
   }
+
+  /// Whether it was launched after a pending shutdown of its executor.
+  bool follows_shutdown() const;
 };
 
 /// A custom executor that holds resources on an agent.
@@ -161,6 +164,9 @@ struct executor_record {
   resources amount;
   /// See describe_executor.
   std::string description;
+  /// The place in the log of its pending shutdown; empty if it has none.
+  launch_id shutdown;
+  bool shutdown_revokes_token = false;
 
   executor_key key() const;
 };

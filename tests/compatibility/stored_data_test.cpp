@@ -49,6 +49,10 @@ protected:
     }
     if (has_cluster_version(15))
       expect_preempted_gang();
+    if (has_cluster_version(16)) {
+      EXPECT_THAT(agora({"task", "ending"}).out,
+                  testing::ContainsRegex("kill:? +requested"));
+    }
     start_agent("agent");
     EXPECT_THAT(contents(file("agent.log")), HasSubstr("-S0 "));
     if (has_volumes())

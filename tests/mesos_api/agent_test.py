@@ -78,10 +78,10 @@ class AgentTest(ApiTest):
         self.assertEqual(scheduler.status("t", "TASK_FINISHED")["data"],
                          message["data"])
 
-    def start_executor(self):
+    def start_executor(self, **info):
         """Launches the task "t". Returns the scheduler, its SHUTDOWN call, and
         the SUBSCRIBE call with which the test speaks for the executor."""
-        scheduler = self.scheduler(checkpoint=True)
+        scheduler = self.scheduler(checkpoint=True, **info)
         ids = {"framework_id": scheduler.id, "executor_id": {"value": "e"}}
         offer = scheduler.launch("t", executor={
             **ids, "command": {"value": "until [ -e end ]; do sleep 0.1; done"},
@@ -92,12 +92,13 @@ class AgentTest(ApiTest):
                 {"agent_id": offer["agent_id"], "executor_id": {"value": "e"}},
                 {"type": "SUBSCRIBE", "subscribe": {}, **ids})
 
-    def test_a_shutdown_is_not_followed_by_a_kill(self):
+    def test_a_kill_with_a_grace_period_passes_during_a_shutdown(self):
         scheduler, shutdown, subscribe = self.start_executor()
         events = self.opened(Stream(self.agent, PATH, subscribe))
         events.expect("LAUNCH")
         scheduler.call("SHUTDOWN", shutdown)
-        # It reaches the agent behind the kill, and keeps its own grace period.
+        # The first would cut the executor's grace period to the task's.
+        scheduler.call("KILL", {"task_id": {"value": "t"}})
         policy = {"grace_period": {"nanoseconds": 300 * 10**9}}
         scheduler.call("KILL", {"task_id": {"value": "t"},
                                 "kill_policy": policy})
@@ -116,6 +117,20 @@ class AgentTest(ApiTest):
         # The executor has not come back, so the SHUTDOWN is a SIGTERM.
         self.assertIn("the executor was shut down",
                       scheduler.status("t", "TASK_KILLED")["message"])
+
+    def test_a_shutdown_outlives_the_leader_that_accepted_it(self):
+        scheduler, shutdown, subscribe = self.start_executor(
+            failover_timeout=600)
+        self.opened(Stream(self.agent, PATH, subscribe)).expect("LAUNCH")
+        self.cluster.kill("agent1")
+        scheduler.call("SHUTDOWN", shutdown)
+        self.cluster.kill("master1")
+        self.cluster.start("master1")
+        self.cluster.leader()
+        self.cluster.start("agent1")
+        eventually(lambda: "the executor was shut down"
+                   in self.cluster.agora("task", "t"))
+        eventually(lambda: self.cluster.metric("master/cpus_used") == 0)
 
     def test_an_executor_on_revocable_resources_ends_with_its_task(self):
         self.cluster.agora("quota", "set", "idle", "--guarantee",

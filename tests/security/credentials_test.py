@@ -9,13 +9,14 @@ import re
 import resource
 import shlex
 import shutil
+import signal
 import ssl
 import subprocess
 import tempfile
 import unittest
 import urllib.request
 
-from client import post, scalars
+from client import post, scalars, task
 from cluster import BIN, connect, eventually, request
 from secure import TOOL, SecureTest, bearer, dial, marathon, open_session
 
@@ -81,7 +82,20 @@ class TenantCredentialsTest(CredentialsCase):
         eventually(lambda: marathon(self.root, "GET", path).status == 200)
 
     def test_an_executor_ends_with_its_token(self):
-        scheduler = self.scheduler(self.alpha, "alpha")
+        self.expect_revocation(contextlib.nullcontext())
+
+    def test_a_revocation_outlives_the_agent_that_did_not_read_it(self):
+        @contextlib.contextmanager
+        def agent_hangs_and_restarts():
+            self.cluster.process("agent1").send_signal(signal.SIGSTOP)
+            yield
+            self.cluster.kill("agent1")
+            self.cluster.start("agent1")
+
+        self.expect_revocation(agent_hangs_and_restarts())
+
+    def expect_revocation(self, meanwhile):
+        scheduler = self.scheduler(self.alpha, "alpha", checkpoint=True)
         executor = {
             "executor_id": {"value": "e"},
             "command": {"value": "echo $AGORA_EXECUTOR_TOKEN >t; "
@@ -93,12 +107,39 @@ class TenantCredentialsTest(CredentialsCase):
         home = self.cluster.directory
         [file] = eventually(lambda: list(home.rglob("e.token")))
         self.assertEqual(self.cluster.metric("master/credentials_executor"), 1)
-        self.agora("token", "revoke", found["id"])
+        self.addCleanup(file.unlink)
+        with meanwhile:
+            self.agora("token", "revoke", found["id"])
         agent = self.cluster.http[file.relative_to(home).parts[0]]
         call = agent, "/api/v1/executor", {}, bearer(file.read_text().strip())
         eventually(lambda: post(*call).status == 401)
         self.assertRefused(post(*call), 401, "was revoked")
         eventually(lambda: not self.listed(name="executor e"), 30)
+
+    def test_a_tenant_shuts_down_only_its_own_executor(self):
+        executor = {
+            "executor_id": {"value": "same"},
+            "command": {"value": "exec sleep 600"},
+            "resources": scalars(cpus=0.1, mem=32),
+        }
+        schedulers = []
+        for tenant, token in ("alpha", self.alpha), ("bravo", self.bravo):
+            scheduler = self.scheduler(token, tenant)
+            schedulers.append(scheduler)
+            offer = scheduler.offer()
+            scheduler.call("SUPPRESS")
+            launch = {"task_infos": [task(offer, tenant, executor=executor)]}
+            scheduler.accept(offer, {"type": "LAUNCH", "launch": launch})
+        eventually(lambda: len(self.listed(name="executor same")) == 2)
+        order = {
+            "agent_id": offer["agent_id"],
+            "executor_id": executor["executor_id"],
+        }
+        schedulers[0].call("SHUTDOWN", order)
+        schedulers[0].status("alpha", "TASK_KILLED")
+        self.assertNotRegex(self.agora("task", "bravo"), "kill")
+        schedulers[1].call("SHUTDOWN", order)
+        schedulers[1].status("bravo", "TASK_KILLED")
 
     def test_only_administrators_list_credentials_over_http(self):
         path = "/agora/credentials?all=true"

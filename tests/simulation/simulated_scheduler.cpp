@@ -111,6 +111,9 @@ std::vector<v1::Offer::Operation> use(self_ptr self, const v1::Offer& offer) {
     *executor.mutable_framework_id() = offer.framework_id();
     *executor.add_resources() = calls::scalar("cpus", 0.1);
     *executor.add_resources() = calls::scalar("mem", 32);
+    for (const auto& task : tasks)
+      state.shutdowns[id_of<task_id>(task.task_id())]
+        = calls::shutdown(offer.agent_id(), executor.executor_id());
     operations.push_back(
       calls::launch_group(std::move(executor), std::move(tasks)));
   }
@@ -217,6 +220,9 @@ void kill_one(self_ptr self) {
   v1::TaskID id;
   id.set_value(chosen.text());
   state.sim->say(state.ledger->character().name + " kills " + id.value());
+  // A task that has outlived a kill is often on an agent that is away.
+  if (state.kills[chosen] == 2 && state.shutdowns.contains(chosen))
+    send(self, state.shutdowns.at(chosen));
   auto call = calls::kill(id);
   if (state.random.chance(0.3))
     call.mutable_kill()

@@ -35,6 +35,8 @@ struct simulated_scheduler_state {
   world::time_point suppressed_until;
   uint64_t ticks = 0;
   std::map<task_id, uint32_t> kills;
+  /// The SHUTDOWN that ends each task of a group.
+  std::map<task_id, v1::scheduler::Call> shutdowns;
   uint64_t groups = 0;
   uint64_t operations = 0;
 };

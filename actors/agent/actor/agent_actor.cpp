@@ -151,10 +151,7 @@ void obey(agent_ptr self, session::MasterMessage& what) {
       return machine.shut_down(
         id_of<framework_id>(what.shutdown_framework().framework_id()), now);
     case message::kShutdownExecutor:
-      if (what.shutdown_executor().revokes_token())
-        machine.revoke_token(executor_named_in(what.shutdown_executor()));
-      return machine.shut_down(executor_named_in(what.shutdown_executor()),
-                               now);
+      return machine.shut_down(what.shutdown_executor(), now);
     case message::kAdoptTask:
       return machine.adopt(task_named_in(what.adopt_task()));
     case message::kIdentityProbe: {

@@ -104,6 +104,21 @@ void agent_machine::revoke_token(const executor_key& key) {
   books_.options.guard->revoke_executor(executor->container.text());
 }
 
+void agent_machine::shut_down(const session::ShutdownExecutor& order,
+                              moment now) {
+  const executor_key key{id_of<framework_id>(order.framework_id()),
+                         id_of<executor_id>(order.executor_id())};
+  // An attachment does not list a launch that is still being stored, so the
+  // master may repeat an order that was for this executor's predecessor.
+  if (order.has_position())
+    for (const auto* task : books_.tasks.of_executor(key))
+      if (launch_id_of(order.position()) < task->launch)
+        return;
+  if (order.revokes_token())
+    revoke_token(key);
+  shut_down(key, now);
+}
+
 void agent_machine::shut_down(const executor_key& key, moment now) {
   // A postponed launch would otherwise start the executor again.
   for (const auto& task : books_.postponed.tasks_of(key)) {

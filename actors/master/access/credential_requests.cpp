@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/access/credential_listing.hpp"
 #include "actors/master/operator/tool_desk.hpp"
+#include "actors/master/tasks/executor_shutdown.hpp"
 #include "runtime/resources/role_name.hpp"
 
 namespace agora {
@@ -76,10 +77,10 @@ status tool_desk::revoke_of_tasks(const std::string& name,
     return fail(errc::conflict, "the executor's agent is not connected");
   // Its token is bound to its container. A successor has the same id.
   change.Clear();
-  auto& order = *context_.out.to_agent(*agent).mutable_shutdown_executor();
-  order.mutable_framework_id()->set_value(executor->framework->id.text());
-  order.mutable_executor_id()->set_value(executor->id.text());
-  order.set_revokes_token(true);
+  const shutdown_order order{executor->agent->id, executor->key(), true};
+  // It must not wait behind launches, and the log has it in case it is lost.
+  context_.out.to_agent(*agent) = order.message();
+  propose_shutdown(context_, order);
   return {};
 }
 

@@ -455,9 +455,6 @@ void agent_desk::change_applied(const agent_change& change) {
                                       "the agent was marked unreachable or "
                                       "gone"));
   }
-  // An unreachable agent may return with its executors.
-  if (change.what == agent_change::kind::gone)
-    offers_.launches().take_missed_shutdowns(change.agent);
   context_.agents.awaited.erase(change.agent);
   context_.agents.count_losses(context_.now);
   context_.out.allocate(agent_removed{change.agent});

@@ -41,15 +41,6 @@ attachment_sorter::attachment_sorter(master_context& context,
 }
 
 std::vector<session::HeldTask> attachment_sorter::sort_out() {
-  // Before the kills of their tasks, which would give them less grace.
-  const auto missed = context_.open_sessions.contains(session_)
-                        ? offers_.launches().take_missed_shutdowns(agent_.id)
-                        : std::set<executor_key>{};
-  for (const auto& key : missed) {
-    auto& order = *context_.out.to_agent(session_).mutable_shutdown_executor();
-    order.mutable_framework_id()->set_value(key.framework.text());
-    order.mutable_executor_id()->set_value(key.executor.text());
-  }
   auto orphans = sort_out_held();
   confirm_held();
   sort_out_missing();
@@ -155,7 +146,11 @@ void attachment_sorter::catch_up(const task_record& task,
       && !task.terminal())
     take_over(task, held);
   // A copy of this agent may have reported its end.
-  if (task.is_kill_due() || task.terminal())
+  if (!task.is_kill_due() && !task.terminal())
+    return;
+  if (precedes_shutdown(task))
+    kills_after_shutdown_.push_back(&task);
+  else
     send_kill(context_.out, session_, task.key(), task.kill_policy.get());
 }
 
@@ -169,6 +164,7 @@ void attachment_sorter::acknowledge(const session::HeldTask& held) {
 void attachment_sorter::sort_out_missing() {
   // What goes back to the agent, by framework; groups stay together.
   std::map<framework_id, std::vector<proposed_launch>> again;
+  std::map<framework_id, std::vector<proposed_launch>> after_shutdown;
   std::map<const task_group*, std::pair<framework_id, size_t>> groups;
   for (auto* task : agent_.tasks) {
     if (task->terminal() || held_.contains(task->key()))
@@ -189,7 +185,8 @@ void attachment_sorter::sort_out_missing() {
     v1::TaskInfo info;
     if (!info.ParseFromString(task->task_info))
       continue; // Checked when it was accepted.
-    auto& launches = again[task->framework->id];
+    auto& batch = task->follows_shutdown() ? after_shutdown : again;
+    auto& launches = batch[task->framework->id];
     if (task->group) {
       auto [found, first] = groups.try_emplace(
         task->group.get(), task->framework->id, launches.size());
@@ -207,12 +204,44 @@ void attachment_sorter::sort_out_missing() {
   }
   for (auto& [framework, launches] : again)
     offers_.launches().send(agent_.id, framework, std::move(launches));
+  repeat_shutdowns();
+  for (const auto* task : kills_after_shutdown_)
+    send_kill(context_.out, session_, task->key(), task->kill_policy.get());
+  for (auto& [framework, launches] : after_shutdown)
+    offers_.launches().send(agent_.id, framework, std::move(launches));
   // After what it is to end: the agent may have got neither.
   for (auto* task : agent_.tasks) {
     if (task->terminal() || held_.contains(task->key()) || task->confirmed
         || !task->is_kill_due())
       continue;
     send_kill(context_.out, session_, task->key(), task->kill_policy.get());
+  }
+}
+
+void attachment_sorter::repeat_shutdowns() {
+  if (agent_.executors.empty())
+    return;
+  std::set<executor_key> with_earlier_task;
+  std::set<executor_key> with_later_task;
+  for (const auto& held : request_.tasks()) {
+    const auto* task = context_.state.find_task(key_of(held));
+    if (task == nullptr || task->agent->id != agent_.id || !means(*task, held))
+      continue;
+    if (task->follows_shutdown())
+      with_later_task.insert({task->framework->id, task->executor_name()});
+    else if (precedes_shutdown(*task)
+             && !is_terminal(held.latest_status().state()))
+      with_earlier_task.insert({task->framework->id, task->executor_name()});
+  }
+  for (const auto& [key, executor] : agent_.executors) {
+    // An agent that holds a later launch got the order before it.
+    if (executor.shutdown.empty() || with_later_task.contains(key))
+      continue;
+    // After a restore, the id may name an executor that the backup never saw.
+    if (executor.shutdown.generation == context_.own_epoch.generation
+        || with_earlier_task.contains(key))
+      offers_.launches().send(
+        {agent_.id, key, executor.shutdown_revokes_token, executor.shutdown});
   }
 }
 

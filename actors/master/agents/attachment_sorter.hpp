@@ -51,6 +51,10 @@ private:
   /// confirmed it, otherwise ended by the field's rules.
   void sort_out_missing();
 
+  /// Sends the pending shutdowns. They follow the launches that they are to
+  /// end, and precede later ones.
+  void repeat_shutdowns();
+
   void sort_out_executors();
 
   master_context& context_;
@@ -60,6 +64,8 @@ private:
   const session::AttachAgent& request_;
   /// Tasks that both have.
   std::set<task_key> held_;
+  /// Sent earlier, these would give their tasks less grace.
+  std::vector<const task_record*> kills_after_shutdown_;
   /// Frameworks with tasks there that run, and that the log never had.
   std::set<framework_id> orphaned_;
 };

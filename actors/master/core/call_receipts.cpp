@@ -24,7 +24,7 @@ void call_receipts::own_entry_applied(const status& rejected,
   if (waiting_.empty() || waiting_.front().due > applied_)
     return;
   const auto& done = waiting_.front();
-  // A kill is rejected if its task has ended, which is what the caller wants.
+  // A kill or shutdown is rejected if its target has ended already.
   if (rejected && done.type == v1::scheduler::Call::TEARDOWN)
     out.refuse_call(done.from, done.type, rejected);
   else

@@ -12,7 +12,7 @@
 namespace agora {
 
 /// Tells a Mesos scheduler when its KILL, SHUTDOWN or TEARDOWN is committed, so
-/// that an HTTP client never gets 202 for a kill that a failover can lose.
+/// that an HTTP client never gets 202 for a call that a failover can lose.
 class call_receipts {
 public:
   /// Notes a call that the master has handled.

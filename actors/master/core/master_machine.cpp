@@ -368,6 +368,10 @@ void master_machine::spread(const applied_entry& applied,
   }
   if (applied.kill)
     tasks_.kill_applied(*applied.kill);
+  if (entry.has_shutdown_requested())
+    offers_.launches().send(
+      order_in(entry.shutdown_requested(),
+               {context_.state.current_epoch().generation, applied.index}));
   if (applied.agent_changed) {
     agents_.change_applied(*applied.agent_changed);
     if (applied.agent_changed->what != agent_change::kind::detached)

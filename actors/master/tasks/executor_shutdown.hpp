@@ -6,10 +6,32 @@
 
 namespace agora {
 
-/// Logs the kills that a scheduler's SHUTDOWN implies. The order itself is only
-/// relayed, so without them a failover or a disconnected agent would leave the
-/// executor's tasks running.
+/// Tells an agent to end an executor with its tasks.
+struct shutdown_order {
+  agent_id agent;
+  executor_key executor;
+  bool revokes_token = false;
+  /// Its place in the log; empty unless it was applied.
+  launch_id position = {};
+
+  session::MasterMessage message() const;
+};
+
+/// The order of an entry that was applied at `position`.
+shutdown_order order_in(const cluster::ShutdownRequested& entry,
+                        const launch_id& position);
+
+/// Logs the order, which is sent to the agent when it is applied.
+/// @returns false if the log does not know the executor, or the cluster's
+///          version is below 16.
+bool propose_shutdown(master_context& context, const shutdown_order& order);
+
+/// Logs the kills that a scheduler's SHUTDOWN implies, so that discovery and
+/// the history see its tasks as ending.
 void propose_kills_of(master_context& context, const framework_id& framework,
                       const v1::scheduler::Call::Shutdown& call);
+
+/// Whether it was launched before a pending shutdown of its executor.
+bool precedes_shutdown(const task_record& task);
 
 } // namespace agora

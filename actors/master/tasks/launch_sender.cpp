@@ -25,6 +25,12 @@ void drop_foreign_confinement(const task_record* record, v1::TaskInfo& task) {
       return task.clear_confinement();
 }
 
+shutdown_order order_in(const framework_id& framework,
+                        const v1::scheduler::Call::Shutdown& call) {
+  return {id_of<agent_id>(call.agent_id()),
+          {framework, id_of<executor_id>(call.executor_id())}};
+}
+
 /// Moves a relayed call into the message for its agent, and returns that agent.
 agent_id wrap_call(const framework_id& framework, v1::scheduler::Call& call,
                    session::MasterMessage& into) {
@@ -36,10 +42,9 @@ agent_id wrap_call(const framework_id& framework, v1::scheduler::Call& call,
     return id_of<agent_id>(call.message().agent_id());
   }
   if (call.type() == v1::scheduler::Call::SHUTDOWN) {
-    auto& order = *into.mutable_shutdown_executor();
-    order.mutable_framework_id()->set_value(framework.text());
-    *order.mutable_executor_id() = call.shutdown().executor_id();
-    return id_of<agent_id>(call.shutdown().agent_id());
+    auto order = order_in(framework, call.shutdown());
+    into = order.message();
+    return order.agent;
   }
   auto& request = *into.mutable_write_files();
   request.mutable_framework_id()->set_value(framework.text());
@@ -76,22 +81,19 @@ void launch_sender::send(const agent_id& agent, const framework_id& framework,
 
 status launch_sender::relay(const framework_id& framework,
                             v1::scheduler::Call& call) {
-  constexpr size_t call_overhead_bytes = 256;
   held_call held{framework, {}};
   auto agent = wrap_call(framework, call, held.message);
-  if (!context_.agents.attached(agent)) {
-    executor_key key{framework,
-                     id_of<executor_id>(call.shutdown().executor_id())};
-    if (call.type() == v1::scheduler::Call::SHUTDOWN
-        && context_.state.find_executor(agent, key) != nullptr)
-      missed_shutdowns_[agent].insert(std::move(key));
-    return {};
-  }
-  auto& sum = held_bytes_[framework];
-  if (sum >= held_bytes_limit)
+  auto is_attached = context_.agents.attached(agent);
+  if (auto sum = held_bytes_.find(framework);
+      is_attached && sum != held_bytes_.end()
+      && sum->second >= held_bytes_limit)
     return fail(errc::limit_reached, "too many calls wait behind launches");
-  held.bytes = call_overhead_bytes + held.message.ByteSizeLong();
-  sum += held.bytes;
+  auto is_logged
+    = call.type() == v1::scheduler::Call::SHUTDOWN
+      && propose_shutdown(context_, order_in(framework, call.shutdown()));
+  if (is_logged || !is_attached)
+    return {};
+  count(held);
   if (auto ahead = context_.overlay.pending(framework, agent).agent_tasks) {
     auto& queue = uncommitted_[agent];
     held.after_tasks = queue.applied_tasks + ahead;
@@ -100,6 +102,15 @@ status launch_sender::relay(const framework_id& framework,
     send_call(agent, std::move(held));
   }
   return {};
+}
+
+void launch_sender::send(const shutdown_order& order) {
+  auto session = context_.agents.session_of(order.agent);
+  if (!session || !context_.open_sessions.contains(*session))
+    return;
+  held_call held{order.executor.framework, order.message()};
+  count(held);
+  send_call(order.agent, std::move(held));
 }
 
 void launch_sender::release_calls(const cluster::TasksAccepted& entry) {
@@ -131,6 +142,12 @@ void launch_sender::send_waiting(session_number session, held_call& call) {
   context_.out.to_agent(session) = std::move(call.message);
 }
 
+void launch_sender::count(held_call& call) {
+  constexpr size_t call_overhead_bytes = 256;
+  call.bytes = call_overhead_bytes + call.message.ByteSizeLong();
+  held_bytes_[call.framework] += call.bytes;
+}
+
 void launch_sender::discount(const held_call& call) {
   auto& sum = held_bytes_.at(call.framework);
   sum -= call.bytes;
@@ -146,12 +163,6 @@ void launch_sender::forget(const agent_id& agent) {
     for (const auto& item : queue.mapped())
       if (const auto* call = std::get_if<held_call>(&item))
         discount(*call);
-}
-
-std::set<executor_key>
-launch_sender::take_missed_shutdowns(const agent_id& agent) {
-  auto missed = missed_shutdowns_.extract(agent);
-  return missed ? std::move(missed.mapped()) : std::set<executor_key>{};
 }
 
 void launch_sender::resume(const agent_id& agent) {

@@ -3,10 +3,10 @@
 #pragma once
 
 #include "actors/master/core/master_context.hpp"
+#include "actors/master/tasks/executor_shutdown.hpp"
 
 #include <deque>
 #include <map>
-#include <set>
 #include <variant>
 #include <vector>
 
@@ -31,10 +31,13 @@ public:
             std::vector<proposed_launch> launches);
 
   /// Sends a MESSAGE, SHUTDOWN or WRITE_FILES after all launches that were
-  /// accepted for its agent. If that agent is not connected, the SHUTDOWN of a
-  /// known executor waits for it, and other calls are dropped.
+  /// accepted for its agent. It is dropped if that agent is not connected,
+  /// unless it is a SHUTDOWN that is logged.
   /// @returns errc::limit_reached.
   status relay(const framework_id& framework, v1::scheduler::Call& call);
+
+  /// Sends a logged order after the launches that were applied before it.
+  void send(const shutdown_order& order);
 
   /// Sends the calls that have waited for `entry`, once its launches were sent
   /// or rejected.
@@ -44,9 +47,6 @@ public:
   void resume(const agent_id& agent);
 
   void forget(const agent_id& agent);
-
-  /// Removes the executors that were shut down while their agent was away.
-  std::set<executor_key> take_missed_shutdowns(const agent_id& agent);
 
 private:
   struct waiting_launch {
@@ -75,6 +75,7 @@ private:
   /// Sends the call, or queues it behind the agent's waiting launches.
   void send_call(const agent_id& agent, held_call call);
 
+  void count(held_call& call);
   void discount(const held_call& call);
 
   /// @returns its bytes.
@@ -90,7 +91,6 @@ private:
     waiting_;
   std::map<agent_id, uncommitted_calls> uncommitted_;
   std::map<framework_id, size_t> held_bytes_;
-  std::map<agent_id, std::set<executor_key>> missed_shutdowns_;
 };
 
 } // namespace agora

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/tasks/task_desk.hpp"
 
+#include "actors/master/tasks/executor_shutdown.hpp"
 #include "actors/master/tasks/task_kills.hpp"
 #include "actors/master/nesting/framework_reports.hpp"
 #include "actors/master/tasks/task_statuses.hpp"
@@ -482,6 +483,9 @@ void task_desk::kill_applied(const kill_requested& kill) {
   const auto& cause = task.kill_cause;
   if (kill.is_first)
     ++context_.kills.at(cause ? cause->kind() : session::KillCause::UNKNOWN);
+  // The SHUTDOWN ends it. A kill could overtake that, and give it less grace.
+  if (kill.is_first && !kill.policy && precedes_shutdown(task))
+    return;
   if (task.is_kill_due())
     kill_on_agent(kill.agent, kill.key, kill.policy ? &*kill.policy : nullptr);
 }

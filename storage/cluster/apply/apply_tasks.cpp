@@ -8,6 +8,8 @@
 #include "storage/cluster/record_links.hpp"
 #include "runtime/validation/kept_ends.hpp"
 
+#include <utility>
+
 // What happens to tasks and executors that exist.
 
 namespace agora {
@@ -95,6 +97,18 @@ void cluster_applier::change_state(task_record& task, v1::TaskStatus news) {
     review_gang(task);
 }
 
+void cluster_applier::confirm(task_record& task) {
+  if (std::exchange(task.confirmed, true) || !task.follows_shutdown())
+    return;
+  // The agent got the order before this launch. Sent again, it would end the
+  // executor's successor.
+  auto& executor
+    = task.agent->executors.at({task.framework->id, task.executor_name()});
+  executor.shutdown = {};
+  executor.shutdown_revokes_token = false;
+  store(executor);
+}
+
 status cluster_applier::on(const cluster::TasksConfirmedEntry& what) {
   auto place = id_of<agent_id>(what.agent_id());
   if (auto err
@@ -104,7 +118,7 @@ status cluster_applier::on(const cluster::TasksConfirmedEntry& what) {
     auto* task = find_task(what.framework_id(), id);
     if (task == nullptr || task->confirmed || task->agent->id != place)
       continue;
-    task->confirmed = true;
+    confirm(*task);
     out_.confirmed.push_back(task->key());
     store_state(*task);
   }
@@ -118,7 +132,7 @@ status cluster_applier::on(const cluster::TaskStatusLogged& what) {
   AGORA_CHECK(task != nullptr);
   // What the agent speaks of, it has stored.
   if (what.has_agent_incarnation())
-    task->confirmed = true;
+    confirm(*task);
   auto news = what.status();
   if (is_terminal(news.state()) && news.uuid().empty() && keeps_end_of(*task))
     news.set_uuid(made_uuid(0));
@@ -175,6 +189,22 @@ status cluster_applier::on(const cluster::KillRequested& what) {
   if (task->kill_policy)
     out_.kill->policy = *task->kill_policy;
   store_state(*task);
+  return {};
+}
+
+status cluster_applier::on(const cluster::ShutdownRequested& what) {
+  const executor_key key{id_of<framework_id>(what.framework_id()),
+                         id_of<executor_id>(what.executor_id())};
+  if (state_.find_executor(id_of<agent_id>(what.agent_id()), key) == nullptr)
+    return fail(errc::not_found, "the executor is not known");
+  auto& executor = agent(what.agent_id()).executors.at(key);
+  // An order from before a restore may have been for a predecessor.
+  if (executor.shutdown.generation != state_.epoch_.generation)
+    executor.shutdown_revokes_token = false;
+  executor.shutdown = {state_.epoch_.generation, out_.index};
+  if (what.revokes_token())
+    executor.shutdown_revokes_token = true;
+  store(executor);
   return {};
 }
 

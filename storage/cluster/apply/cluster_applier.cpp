@@ -117,6 +117,8 @@ status cluster_applier::dispatch(const cluster::Entry& entry) {
       return on(entry.kill_requested());
     case cluster::Entry::kTaskAdopted:
       return on(entry.task_adopted());
+    case cluster::Entry::kShutdownRequested:
+      return on(entry.shutdown_requested());
     case cluster::Entry::kExecutorEnded:
       return on(entry.executor_ended());
     case cluster::Entry::kClusterVersionRaised:

@@ -60,6 +60,7 @@ private:
   status on(const cluster::TaskStatusLogged& what);
   status on(const cluster::StatusAcknowledged& what);
   status on(const cluster::KillRequested& what);
+  status on(const cluster::ShutdownRequested& what);
   status on(const cluster::ExecutorEndedEntry& what);
   status on(const cluster::FrameworkStateChanged& what);
   status on(const session::SetWeight& what);
@@ -138,6 +139,8 @@ private:
               const cluster::TasksAccepted& what, int index);
   void refuse(const cluster::TasksAccepted& what, int index,
               const status& reason);
+  /// Notes that its agent has stored the task.
+  void confirm(task_record& task);
   void end_executor(executor_record& which,
                     stored_form form = stored_form::there);
 

@@ -436,6 +436,8 @@ private:
     executor.agent = place;
     executor.id = key.executor;
     executor.description = from.description();
+    executor.shutdown = launch_id_of(from.shutdown());
+    executor.shutdown_revokes_token = from.shutdown_revokes_token();
     executor.role = state_.strings_->intern(from.role());
     executor.amount = std::move(*amount);
     owner->executors.emplace(std::pair{place->id, key.executor}, &executor);

@@ -208,6 +208,10 @@ cluster::ExecutorRecord to_stored(const executor_record& executor) {
   to.set_role(executor.role.text());
   if (!executor.description.empty())
     to.set_description(executor.description);
+  if (!executor.shutdown.empty())
+    set_wire(to.mutable_shutdown(), executor.shutdown);
+  if (executor.shutdown_revokes_token)
+    to.set_shutdown_revokes_token(true);
   return to;
 }
 

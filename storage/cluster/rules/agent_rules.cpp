@@ -79,6 +79,8 @@ uint32_t since_version(cluster::Entry::EntryCase type) {
       return mesos_since_version;
     case cluster::Entry::kAccessChanged:
       return security_since_version;
+    case cluster::Entry::kShutdownRequested:
+      return shutdowns_since_version;
     case cluster::Entry::kGangAccepted:
       return preemption_since_version;
     case cluster::Entry::kRetainedReported:

@@ -432,6 +432,18 @@ TEST_F(RelaunchTest, AMessageWaitsForThePostponedLaunch) {
             (std::vector{Event::ACKNOWLEDGED, Event::LAUNCH, Event::MESSAGE}));
 }
 
+TEST_F(RelaunchTest, AShutdownFromBeforeTheExecutorsLaunchIsIgnored) {
+  session::MasterMessage down;
+  auto& order = *down.mutable_shutdown_executor();
+  order.mutable_framework_id()->set_value("f1");
+  order.mutable_executor_id()->set_value("e1");
+  set_wire(order.mutable_position(), launch_id{1, 1});
+  relaunch_before(down);
+  say(update("t1", v1::TASK_KILLED, "u1"));
+  run();
+  EXPECT_EQ(heard_types(), (std::vector{Event::ACKNOWLEDGED, Event::LAUNCH}));
+}
+
 TEST_F(RelaunchTest, AShutdownEndsThePostponedLaunch) {
   session::MasterMessage down;
   down.mutable_shutdown_executor()->mutable_framework_id()->set_value("f1");

@@ -74,7 +74,7 @@ public:
                                       : std::to_string(below(5)));
       }
       case 19:
-        return f::kill(task());
+        return below(3) == 0 ? shutdown() : f::kill(task());
       case 20:
         return f::adopted(agent(), task(), 0.5);
       case 21:
@@ -88,6 +88,18 @@ public:
   }
 
 private:
+  cluster::Entry shutdown() {
+    auto entry = cluster_fixture::executor_ended(
+      agent(), {framework(), executor_id{std::to_string(below(3))}});
+    auto target = entry.executor_ended();
+    auto& order = *entry.mutable_shutdown_requested();
+    *order.mutable_framework_id() = target.framework_id();
+    *order.mutable_agent_id() = target.agent_id();
+    *order.mutable_executor_id() = target.executor_id();
+    order.set_revokes_token(below(2) == 0);
+    return entry;
+  }
+
   agent_id agent() {
     return agent_id{"c0ffee00-S" + std::to_string(below(7))};
   }

@@ -1,16 +1,25 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "tests/unit/actors/master/sharing_fixture.hpp"
+#include "tests/unit/actors/master/master_fixture.hpp"
 
-#include <algorithm>
 #include <chrono>
+#include <string>
+#include <utility>
+#include <vector>
 
 namespace agora::test {
 
 namespace {
 
-class ExecutorShutdownTest : public SharingTest {
+using testing::ElementsAre;
+using testing::IsEmpty;
+
+class ExecutorShutdownTest : public master_test {
 protected:
+  explicit ExecutorShutdownTest(uint32_t version = cluster_version)
+    : master_test({}, version) {
+  }
+
   void shut_down(const std::string& executor) {
     auto stop = call_of(call::SHUTDOWN, framework.id);
     stop.mutable_shutdown()->mutable_agent_id()->set_value(agent.id);
@@ -18,8 +27,48 @@ protected:
     bench.call(framework.session, stop);
   }
 
-  peer agent = attach("a1", "cpus:100;mem:10000");
-  peer framework = subscribe();
+  /// Launches a task on the executor "e", and returns it as its agent holds it.
+  session::HeldTask run(const std::string& task) {
+    launch(framework, {executor_task(task, "", "e")});
+    session::HeldTask held;
+    held.mutable_framework_id()->set_value(framework.id);
+    held.mutable_task_id()->set_value(task);
+    held.mutable_latest_status()->set_state(v1::TASK_STAGING);
+    if (const auto* logged = find(framework, task))
+      set_wire(held.mutable_launch_id(), logged->launch);
+    return held;
+  }
+
+  /// The launches and shutdowns that the agent was sent since the last call.
+  std::vector<std::string> sent() {
+    std::vector<std::string> words;
+    for (const auto& got : bench.take_agent(agent.session)) {
+      for (const auto& one : got.run_tasks().launches())
+        words.push_back("run " + one.tasks(0).task_id().value());
+      if (got.has_shutdown_executor())
+        words.push_back("end " + got.shutdown_executor().executor_id().value());
+      if (got.has_kill_task())
+        words.emplace_back("kill");
+    }
+    return words;
+  }
+
+  /// The same when it attaches to a new leader, with the executor "e".
+  std::vector<std::string>
+  sent_after_failover(const std::vector<session::HeldTask>& held) {
+    bench.restart();
+    auto request = message("a1", total, 1, held);
+    auto& executor = *request.mutable_attach()->add_executors();
+    executor.mutable_framework_id()->set_value(framework.id);
+    executor.mutable_info()->mutable_executor_id()->set_value("e");
+    agent.session = bench.open();
+    bench.from_agent(agent.session, request);
+    return sent();
+  }
+
+  const std::string total = "cpus:100;mem:10000";
+  peer agent = attach("a1", total);
+  peer framework = subscribe({.failover_timeout = 3600});
 };
 
 TEST_F(ExecutorShutdownTest, LogsAKillForEachTaskOfThatExecutorOnly) {
@@ -33,41 +82,104 @@ TEST_F(ExecutorShutdownTest, LogsAKillForEachTaskOfThatExecutorOnly) {
   EXPECT_FALSE(find(framework, "e1")->kill_requested);
 }
 
-TEST_F(ExecutorShutdownTest, SparesAnotherFrameworksExecutorOfTheSameName) {
-  launch(framework, {executor_task("t1", "", "e1")});
-  auto other = std::exchange(framework, subscribe());
-  shut_down("e1");
-  EXPECT_FALSE(find(other, "t1")->kill_requested);
+TEST_F(ExecutorShutdownTest, IsSentAtEachAttachmentUntilTheExecutorHasEnded) {
+  auto task = run("t");
+  shut_down("e");
+  EXPECT_THAT(sent(), ElementsAre("run t", "end e"));
+  EXPECT_THAT(sent_after_failover({task}), ElementsAre("end e", "kill"));
+  EXPECT_THAT(sent_after_failover({task}), ElementsAre("end e", "kill"));
+  bench.from_agent(agent.session, executor_ended_message(framework.id, "e"));
+  EXPECT_THAT(sent_after_failover({task}), ElementsAre("kill"));
 }
 
-TEST_F(ExecutorShutdownTest, KillsATaskWhoseLaunchIsNotCommittedYet) {
-  auto offer = offer_of(framework);
-  bench.hold_log = true;
-  launch_on(offer, framework,
-            {executor_task("t1", "", "e1"), executor_task("t2", "", "e2")});
-  shut_down("e1");
-  bench.commit();
-  bench.commit();
-  EXPECT_TRUE(find(framework, "t1")->kill_requested);
-  EXPECT_FALSE(find(framework, "t2")->kill_requested);
-}
-
-TEST_F(ExecutorShutdownTest, WaitsForAnAgentThatIsAwayAndIsSentOnce) {
-  launch(framework, {executor_task("t1", "", "e1")});
-  auto shutdowns_at_return = [this] {
-    told.clear();
-    agent = attach("a1", "cpus:100;mem:10000");
-    return std::ranges::count_if(
-      told, &session::MasterMessage::has_shutdown_executor);
-  };
+TEST_F(ExecutorShutdownTest, WaitsForAnUnreachableAgent) {
+  auto task = run("t");
   bench.lose(agent.session);
-  shut_down("e1");
-  shut_down("unknown");
   bench.advance(std::chrono::seconds{75});
-  ASSERT_EQ(find(framework, "t1")->state, v1::TASK_UNREACHABLE);
-  EXPECT_EQ(shutdowns_at_return(), 1);
-  bench.lose(agent.session);
-  EXPECT_EQ(shutdowns_at_return(), 0);
+  ASSERT_EQ(find(framework, "t")->state, v1::TASK_UNREACHABLE);
+  shut_down("e");
+  shut_down("unknown");
+  EXPECT_THAT(sent_after_failover({task}), ElementsAre("end e", "kill"));
+}
+
+TEST_F(ExecutorShutdownTest, SparesAnotherFrameworksExecutorOfTheSameName) {
+  auto task = run("t");
+  auto owner = std::exchange(framework, subscribe());
+  shut_down("e");
+  framework = owner;
+  EXPECT_THAT(sent_after_failover({task}), IsEmpty());
+}
+
+TEST_F(ExecutorShutdownTest, FollowsALaunchThatIsNotCommittedYet) {
+  bench.hold_log = true;
+  auto task = run("t");
+  shut_down("e");
+  bench.commit();
+  EXPECT_THAT(sent(), ElementsAre("run t"));
+  bench.commit();
+  EXPECT_THAT(sent(), ElementsAre("end e"));
+  bench.hold_log = false;
+  EXPECT_THAT(sent_after_failover({task}), ElementsAre("end e", "kill"));
+}
+
+TEST_F(ExecutorShutdownTest, IsLoggedForASuccessorWhoseLaunchIsUnderWay) {
+  run("first");
+  report(agent, framework, "first", v1::TASK_FINISHED, "u");
+  bench.hold_log = true;
+  bench.from_agent(agent.session, executor_ended_message(framework.id, "e"));
+  run("second");
+  bench.commit();
+  shut_down("e");
+  bench.hold_log = false;
+  bench.commit_all();
+  EXPECT_THAT(sent_after_failover({}),
+              ElementsAre("run second", "end e", "kill"));
+}
+
+TEST_F(ExecutorShutdownTest, KeepsItsPlaceAmongLaunchesThatWereLost) {
+  run("before");
+  shut_down("e");
+  run("after");
+  EXPECT_THAT(sent_after_failover({}),
+              ElementsAre("run before", "end e", "run after", "kill"));
+}
+
+TEST_F(ExecutorShutdownTest, SparesTheExecutorOfALaterLaunch) {
+  auto before = run("before");
+  shut_down("e");
+  auto after = run("after");
+  EXPECT_THAT(sent_after_failover({before, after}), ElementsAre("kill"));
+  // Also once the agent has forgotten that launch.
+  EXPECT_THAT(sent_after_failover({before}), ElementsAre("kill"));
+}
+
+TEST_F(ExecutorShutdownTest, AfterARestoreOnlyEndsTheExecutorOfItsTasks) {
+  auto task = run("t");
+  shut_down("e");
+  ++bench.generation;
+  EXPECT_THAT(sent_after_failover({task}), ElementsAre("end e", "kill"));
+  task.mutable_latest_status()->set_state(v1::TASK_KILLED);
+  EXPECT_THAT(sent_after_failover({task}), IsEmpty());
+}
+
+TEST_F(ExecutorShutdownTest, AnEmptyIdDoesNotNameTheCommandTasks) {
+  launch(framework, "t");
+  shut_down("");
+  EXPECT_THAT(bench.take_refused(framework.session), testing::SizeIs(1));
+  EXPECT_THAT(sent(), ElementsAre("run t"));
+}
+
+class UnloggedShutdownTest : public ExecutorShutdownTest {
+protected:
+  UnloggedShutdownTest() : ExecutorShutdownTest(shutdowns_since_version - 1) {
+  }
+};
+
+TEST_F(UnloggedShutdownTest, OnlyItsKillsAreLoggedWhileAnOlderMasterMayFollow) {
+  auto task = run("t");
+  shut_down("e");
+  EXPECT_THAT(sent(), ElementsAre("run t", "end e", "kill"));
+  EXPECT_THAT(sent_after_failover({task}), ElementsAre("kill"));
 }
 
 } // namespace
