@@ -122,19 +122,18 @@ class TenantCredentialsTest(CredentialsCase):
             "command": {"value": "exec sleep 600"},
             "resources": scalars(cpus=0.1, mem=32),
         }
-        schedulers = []
+        schedulers, agents = [], []
         for tenant, token in ("alpha", self.alpha), ("bravo", self.bravo):
             scheduler = self.scheduler(token, tenant)
             schedulers.append(scheduler)
             offer = scheduler.offer()
+            agents.append(offer["agent_id"])
             scheduler.call("SUPPRESS")
             launch = {"task_infos": [task(offer, tenant, executor=executor)]}
             scheduler.accept(offer, {"type": "LAUNCH", "launch": launch})
         eventually(lambda: len(self.listed(name="executor same")) == 2)
-        order = {
-            "agent_id": offer["agent_id"],
-            "executor_id": executor["executor_id"],
-        }
+        self.assertEqual(*agents)
+        order = {"agent_id": agents[0], "executor_id": executor["executor_id"]}
         schedulers[0].call("SHUTDOWN", order)
         schedulers[0].status("alpha", "TASK_KILLED")
         self.assertNotRegex(self.agora("task", "bravo"), "kill")

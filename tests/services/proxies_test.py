@@ -67,8 +67,10 @@ class ProxiesTest(ServicesTest):
             ports = [port_of(cluster.reserve()) for _ in range(3)]
             self.agent_at.update(dict.fromkeys(ports, agent))
             command = cluster._commands[agent]
-            command[command.index("--resources") + 1] += ";ports:[{}]".format(
-                ",".join(f"{port}-{port}" for port in ports))
+            old = command[command.index("--resources") + 1]
+            cluster.change_flag(agent, "--resources", "{};ports:[{}]".format(
+                old.partition(";ports:")[0],
+                ",".join(f"{port}-{port}" for port in ports)))
             command += ["--attributes", f"name:{agent}"]
         self.enterContext(cluster)
         self.services = cluster.start_services(*services_flags)

@@ -107,7 +107,8 @@ class Cluster:
         index = self.agents.index(agent)
         if index == 0 or "ports" in resources:
             return resources
-        first = 31000 - 1000 * index
+        # Suites that need ports of their own take them above 20000.
+        first = 20000 - 1000 * index
         return f"{resources};ports:[{first}-{first + 999}]"
 
     def _add(self, name, *arguments):

@@ -78,7 +78,7 @@ status tool_desk::revoke_of_tasks(const std::string& name,
   // Its token is bound to its container. A successor has the same id.
   change.Clear();
   const shutdown_order order{executor->agent->id, executor->key(), true};
-  // It must not wait behind launches, and the log has it in case it is lost.
+  // The order is sent ahead of waiting launches, and logged in case it is lost.
   context_.out.to_agent(*agent) = order.message();
   propose_shutdown(context_, order);
   return {};

@@ -31,7 +31,7 @@ shutdown_order order_in(const cluster::ShutdownRequested& entry,
 
 bool propose_shutdown(master_context& context, const shutdown_order& order) {
   const auto& [framework, executor] = order.executor;
-  // A launch that is under way is applied before the order is.
+  // A launch in flight is applied before the order is.
   if (context.state.version() < shutdowns_since_version
       || (context.state.find_executor(order.agent, order.executor) == nullptr
           && context.overlay.tasks_of(order.agent, order.executor).empty()))
@@ -54,7 +54,7 @@ void propose_kills_of(master_context& context, const framework_id& framework,
   if (agent == nullptr)
     return;
   const auto executor = id_of<executor_id>(call.executor_id());
-  // A launch that is under way is applied before its kill is.
+  // A launch in flight is applied before its kill is.
   auto tasks = context.overlay.tasks_of(agent->id, {framework, executor});
   for (const auto* task : agent->tasks)
     if (task->framework->id == framework && !task->executor.empty()

@@ -483,8 +483,10 @@ void task_desk::kill_applied(const kill_requested& kill) {
   const auto& cause = task.kill_cause;
   if (kill.is_first)
     ++context_.kills.at(cause ? cause->kind() : session::KillCause::UNKNOWN);
-  // The SHUTDOWN ends it. A kill could overtake that, and give it less grace.
-  if (kill.is_first && !kill.policy && precedes_shutdown(task))
+  // A kill could overtake the SHUTDOWN, and give the task less grace. An order
+  // from before a restore may not be sent.
+  if (kill.is_first && !kill.policy && precedes_shutdown(task)
+      && task.launch.generation == context_.own_epoch.generation)
     return;
   if (task.is_kill_due())
     kill_on_agent(kill.agent, kill.key, kill.policy ? &*kill.policy : nullptr);

@@ -29,7 +29,8 @@ protected:
 
   /// Launches a task on the executor "e", and returns it as its agent holds it.
   session::HeldTask run(const std::string& task) {
-    launch(framework, {executor_task(task, "", "e")});
+    launch_on(offers_of(framework).at(0), framework,
+              {executor_task(task, "", "e")});
     session::HeldTask held;
     held.mutable_framework_id()->set_value(framework.id);
     held.mutable_task_id()->set_value(task);
@@ -119,10 +120,11 @@ TEST_F(ExecutorShutdownTest, FollowsALaunchThatIsNotCommittedYet) {
   bench.commit();
   EXPECT_THAT(sent(), ElementsAre("end e"));
   bench.hold_log = false;
-  EXPECT_THAT(sent_after_failover({task}), ElementsAre("end e", "kill"));
+  // The kill is lost with the leader.
+  EXPECT_THAT(sent_after_failover({task}), ElementsAre("end e"));
 }
 
-TEST_F(ExecutorShutdownTest, IsLoggedForASuccessorWhoseLaunchIsUnderWay) {
+TEST_F(ExecutorShutdownTest, IsLoggedForASuccessorWhoseLaunchIsInFlight) {
   run("first");
   report(agent, framework, "first", v1::TASK_FINISHED, "u");
   bench.hold_log = true;
@@ -160,6 +162,21 @@ TEST_F(ExecutorShutdownTest, AfterARestoreOnlyEndsTheExecutorOfItsTasks) {
   EXPECT_THAT(sent_after_failover({task}), ElementsAre("end e", "kill"));
   task.mutable_latest_status()->set_state(v1::TASK_KILLED);
   EXPECT_THAT(sent_after_failover({task}), IsEmpty());
+}
+
+TEST_F(ExecutorShutdownTest, AnOrderFromBeforeARestoreHoldsBackNoKill) {
+  bench.hold_log = true;
+  run("t");
+  shut_down("e");
+  bench.commit(2);
+  bench.hold_log = false;
+  ++bench.generation;
+  ASSERT_THAT(sent_after_failover({}), ElementsAre("run t"));
+  framework = subscribe({.id = framework.id, .failover_timeout = 3600});
+  auto kill = call_of(call::KILL, framework.id);
+  kill.mutable_kill()->mutable_task_id()->set_value("t");
+  bench.call(framework.session, kill);
+  EXPECT_THAT(sent(), ElementsAre("kill"));
 }
 
 TEST_F(ExecutorShutdownTest, AnEmptyIdDoesNotNameTheCommandTasks) {
