@@ -101,7 +101,9 @@ function onError(error) {
   const message = error.message || error;
   // A dead master, an election, and the end of the stream after TEARDOWN.
   const expected = /problem with the|code: 503|was closed/;
-  if (!expected.test(message)) {
+  // Each call has its own connection, so TEARDOWN can overtake earlier ones.
+  const isLate = finished.size === 2 && /cannot be found/.test(message);
+  if (!expected.test(message) && !isLate) {
     fail(`${message}\n${error.stack || ""}`);
   }
 }
