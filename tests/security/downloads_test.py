@@ -10,6 +10,7 @@ import http.server
 import itertools
 import json
 import lzma
+import os
 import pathlib
 import re
 import shutil
@@ -269,7 +270,9 @@ class DownloadsTest(TwoTenantsTest):
         (self.files / "wide.txz").write_bytes(archive)
         app = {"cmd": "ls zeros", "uris": [f"http://{self.web}/wide.txz"]}
         self.expect("alpha", app, "needs more memory than the task has")
-        self.expect("alpha", {**app, "mem": 256}, "<zeros>")
+        # The thread sanitizer's shadow memory counts too.
+        enough = 1536 if "TSAN_OPTIONS" in os.environ else 256
+        self.expect("alpha", {**app, "mem": enough}, "<zeros>")
 
     def test_private_image_is_not_served_from_the_cache(self):
         name = self.push("private")

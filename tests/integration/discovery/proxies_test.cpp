@@ -194,7 +194,13 @@ TEST_P(ProxyTest, BambooRulesRouteAndSurviveAFailover) {
     return send("GET", "/api/state").body.find("path_beg -i /shop")
            != std::string::npos;
   }));
-  EXPECT_EQ(send("DELETE", "/api/services//shop/web").body, "null");
+  // Until discovery follows the new scheduler, it may try the old one again.
+  http_response deleted;
+  EXPECT_TRUE(eventually([&] {
+    deleted = send("DELETE", "/api/services//shop/web");
+    return deleted.status != 503;
+  }));
+  EXPECT_EQ(deleted.body, "null");
   EXPECT_TRUE(eventually([&] {
     return fetch(http.text(), "/shop", "any.example").status == 503;
   }));
