@@ -39,7 +39,12 @@ class TokensTest(SecureTest):
     def setUpClass(cls):
         super().setUpClass()
         cls.services = cls.cluster.start_services()
-        cls.port = cls.cluster.address[cls.cluster.leader()]
+
+    def setUp(self):
+        # A busy machine may have caused an election since the last test.
+        leader = self.cluster.leader()
+        self.master = self.cluster.http[leader]
+        self.port = self.cluster.address[leader]
 
     def everywhere(self, headers):
         """The responses of the leader, an agent and the service framework."""

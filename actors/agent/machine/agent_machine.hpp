@@ -54,6 +54,7 @@ public:
   void adopt(const task_key& key);
   /// Refuses a custom executor's token from now on.
   void revoke_token(const executor_key& key);
+  /// Ignores an order that is older than one of the executor's launches.
   void shut_down(const session::ShutdownExecutor& order, moment now);
   void shut_down(const executor_key& key, moment now);
   void shut_down(const framework_id& framework, moment now);

@@ -64,7 +64,7 @@ private:
   const session::AttachAgent& request_;
   /// Tasks that both have.
   std::set<task_key> held_;
-  /// Sent earlier, these would give their tasks less grace.
+  /// A kill ahead of its executor's shutdown would give the task less grace.
   std::vector<const task_record*> kills_after_shutdown_;
   /// Frameworks with tasks there that run, and that the log never had.
   std::set<framework_id> orphaned_;

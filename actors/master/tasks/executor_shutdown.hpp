@@ -27,11 +27,11 @@ shutdown_order order_in(const cluster::ShutdownRequested& entry,
 bool propose_shutdown(master_context& context, const shutdown_order& order);
 
 /// Logs the kills that a scheduler's SHUTDOWN implies, so that discovery and
-/// the history see its tasks as ending.
+/// the history see the tasks as ending.
 void propose_kills_of(master_context& context, const framework_id& framework,
                       const v1::scheduler::Call::Shutdown& call);
 
-/// Whether it was launched before a pending shutdown of its executor.
+/// Whether the task was launched before a pending shutdown of its executor.
 bool precedes_shutdown(const task_record& task);
 
 } // namespace agora
