@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/unit/actors/master/master_fixture.hpp"
 
+#include <gmock/gmock.h>
+
 #include <chrono>
 #include <string>
 #include <utility>
