@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/agents/drain_handler.hpp"
 
+#include "actors/master/tasks/executor_shutdown.hpp"
 #include "actors/master/tasks/task_kills.hpp"
 #include "storage/cluster/record_links.hpp"
 
@@ -154,12 +155,8 @@ void drain_handler::advance(const agent_id& id) {
       || context_.agents.changing.contains(id))
     return;
   if (auto session = context_.agents.session_of(id)) {
-    for (const auto& [key, executor] : agent->executors) {
-      auto& order
-        = *context_.out.to_agent(*session).mutable_shutdown_executor();
-      order.mutable_framework_id()->set_value(key.framework.text());
-      order.mutable_executor_id()->set_value(key.executor.text());
-    }
+    for (const auto& [key, executor] : agent->executors)
+      context_.out.to_agent(*session) = shutdown_order{id, key}.message();
   }
   if (!agent->idle())
     return;

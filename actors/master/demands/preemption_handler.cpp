@@ -3,6 +3,7 @@
 #include "actors/master/demands/preemption_handler.hpp"
 
 #include "actors/master/demands/preemptible_tasks.hpp"
+#include "actors/master/tasks/executor_shutdown.hpp"
 #include "actors/master/tasks/task_kills.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "runtime/validation/demand_limits.hpp"
@@ -169,10 +170,9 @@ void preemption_handler::end_overdue() {
       continue;
     }
     if (auto session = context_.agents.session_of(task.agent->id)) {
-      auto& order
-        = *context_.out.to_agent(*session).mutable_shutdown_executor();
-      order.mutable_framework_id()->set_value(key.framework.text());
-      order.mutable_executor_id()->set_value(task.executor.text());
+      const shutdown_order order{task.agent->id,
+                                 {key.framework, task.executor_name()}};
+      context_.out.to_agent(*session) = order.message();
     }
     watch(task);
   }
