@@ -59,12 +59,25 @@ void agent_record::set_info(const v1::AgentInfo& info) {
   packed_info = info.SerializePartialAsString();
 }
 
+namespace {
+
+launch_id pending_shutdown(const task_record& task) {
+  if (task.executor.empty())
+    return {};
+  const auto& executors = task.agent->executors;
+  auto found = executors.find({task.framework->id, task.executor_name()});
+  return found == executors.end() ? launch_id{} : found->second.shutdown;
+}
+
+} // namespace
+
+bool task_record::precedes_shutdown() const {
+  return launch < pending_shutdown(*this);
+}
+
 bool task_record::follows_shutdown() const {
-  if (executor.empty())
-    return false;
-  auto found = agent->executors.find({framework->id, executor_name()});
-  return found != agent->executors.end() && !found->second.shutdown.empty()
-         && found->second.shutdown < launch;
+  auto shutdown = pending_shutdown(*this);
+  return !shutdown.empty() && shutdown < launch;
 }
 
 executor_key executor_record::key() const {

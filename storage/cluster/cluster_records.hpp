@@ -151,7 +151,9 @@ struct task_record {
            && status.empty();
   }
 
-  /// Whether it was launched after a pending shutdown of its executor.
+  /// Whether it was launched before, or after, a pending shutdown of its
+  /// executor.
+  bool precedes_shutdown() const;
   bool follows_shutdown() const;
 };
 

@@ -132,6 +132,26 @@ class AgentTest(ApiTest):
                    in self.cluster.agora("task", "t"))
         eventually(lambda: self.cluster.metric("master/cpus_used") == 0)
 
+    def test_a_restored_shutdown_reaches_an_executor_without_tasks(self):
+        scheduler, shutdown, subscribe = self.start_executor(
+            failover_timeout=600)
+        self.opened(Stream(self.agent, PATH, subscribe)).expect("LAUNCH")
+        post(self.agent, PATH, {**subscribe, "type": "UPDATE", "update": {
+            "status": {"task_id": {"value": "t"}, "state": "TASK_FINISHED",
+                       "source": "SOURCE_EXECUTOR",
+                       "uuid": encoded(os.urandom(16))}}})
+        scheduler.status("t", "TASK_FINISHED")
+        sandbox = self.sandbox()
+        self.cluster.kill("agent1")
+        scheduler.call("SHUTDOWN", shutdown)
+        self.cluster.agora("backup", self.cluster.directory / "backup")
+        self.cluster.restore(self.cluster.directory / "backup")
+        self.cluster.start("agent1", more=[
+            "--executor-reregistration-timeout", "10m"])
+        # The executor has not come back, so the SHUTDOWN is a SIGTERM.
+        self.addCleanup((sandbox / "end").touch)
+        eventually(lambda: not self.operate("GET_EXECUTORS").get("executors"))
+
     def test_an_executor_on_revocable_resources_ends_with_its_task(self):
         self.cluster.agora("quota", "set", "idle", "--guarantee",
                            "cpus:4;mem:4096")

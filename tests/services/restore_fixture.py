@@ -4,11 +4,9 @@
 import contextlib
 import getpass
 import json
-import shutil
-import subprocess
 import threading
 
-from cluster import BIN, Cluster, eventually, request
+from cluster import Cluster, eventually, request
 from fixture import ServicesTest
 
 
@@ -50,18 +48,7 @@ class RestoreTest(ServicesTest):
                        "deploy", file, *(["--wait"] if wait else []))
 
     def restore_master(self):
-        cluster = self.cluster
-        cluster.kill("master1")
-        data = cluster.directory / "master1/data"
-        shutil.rmtree(data)
-        key = ["--key-file", data.with_name("security") / "cluster.key"]
-        subprocess.run(
-            [BIN / "agorad", "restore", self.backup, "--data", data,
-             "--advertise", cluster.master_list,
-             *(key if cluster.secure else [])],
-            check=True, stdout=subprocess.DEVNULL)
-        cluster.start("master1")
-        cluster.leader()
+        self.cluster.restore(self.backup)
 
     def restore(self, late=None):
         """The schedulers meet the restored master before any agent does."""

@@ -12,6 +12,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import socket
 import ssl
 import subprocess
@@ -230,6 +231,19 @@ class Cluster:
                 [BIN / "agorad", *arguments, *more, "--end-with-parent",
                  str(os.getpid())], stdout=log, stderr=log,
                 env={**os.environ, **self.environment})
+
+    def restore(self, backup):
+        """Replaces the data of the only master, and starts it again."""
+        self.kill("master1")
+        data = self.directory / "master1/data"
+        shutil.rmtree(data)
+        key = ["--key-file", data.with_name("security") / "cluster.key"]
+        subprocess.run(
+            [BIN / "agorad", "restore", backup, "--data", data,
+             "--advertise", self.master_list, *(key if self.secure else [])],
+            check=True, stdout=subprocess.DEVNULL)
+        self.start("master1")
+        self.leader()
 
     def change_flag(self, name, flag, value):
         """Takes effect at the node's next start."""

@@ -10,8 +10,8 @@
 namespace agora {
 
 size_t held_executor::attach_bytes() const {
-  // The lengths of its entry's parts.
-  constexpr size_t entry_bytes = 32;
+  // Its first launch, and the lengths of its entry's parts.
+  constexpr size_t entry_bytes = 56;
   return entry_bytes + key.framework.text().size() + key.executor.text().size();
 }
 
@@ -24,6 +24,8 @@ checkpoint::ExecutorCheckpoint held_executor::to_checkpoint() const {
   if (shutdown_requested_ns != 0)
     record.set_shutdown_requested_ns(shutdown_requested_ns);
   record.set_used(used);
+  if (!first_launch.empty())
+    set_wire(record.mutable_first_launch(), first_launch);
   if (has_token)
     record.set_has_token(true);
   if (is_token_revoked)

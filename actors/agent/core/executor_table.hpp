@@ -5,6 +5,7 @@
 #include "actors/agent_messages.hpp"
 #include "actors/local_messages.hpp"
 #include "runtime/base/ids.hpp"
+#include "runtime/base/launch_id.hpp"
 
 #include "agora/checkpoint/records.pb.h"
 #include "agora/session/agent.pb.h"
@@ -76,6 +77,7 @@ struct held_executor {
   /// Its process was started by an earlier agent process.
   bool recovered = false;
   /// As in ExecutorCheckpoint.
+  launch_id first_launch;
   std::optional<bool> wants_isolation;
   std::optional<uint64_t> memory_limit;
   uint64_t disk_limit = 0;

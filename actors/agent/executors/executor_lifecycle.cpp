@@ -58,12 +58,21 @@ void resize_executor(agent_books& books, held_executor& executor,
 
 held_executor& ensure_executor(agent_books& books, const executor_key& key,
                                executor_kind kind, const v1::ExecutorInfo* info,
-                               const secrets_ptr& secrets, agent_effects& out) {
-  if (auto known = books.executors.find(key))
+                               const secrets_ptr& secrets,
+                               const launch_id& launch, agent_effects& out) {
+  if (auto known = books.executors.find(key)) {
+    // An earlier launch may have been killed before it started the executor.
+    if (!known->asked && known->first_launch < launch) {
+      known->first_launch = launch;
+      if (known->kind != executor_kind::command)
+        books.store(*known, out);
+    }
     return *known;
+  }
   held_executor fresh;
   fresh.key = key;
   fresh.kind = kind;
+  fresh.first_launch = launch;
   if (info != nullptr)
     fresh.info = *info;
   fresh.info.mutable_framework_id()->set_value(key.framework.text());

@@ -21,7 +21,8 @@ enum class executor_outcome : uint8_t {
 /// Finds the executor, or adds it. `info` is null for plain commands.
 held_executor& ensure_executor(agent_books& books, const executor_key& key,
                                executor_kind kind, const v1::ExecutorInfo* info,
-                               const secrets_ptr& secrets, agent_effects& out);
+                               const secrets_ptr& secrets,
+                               const launch_id& launch, agent_effects& out);
 
 /// Starts its actor or its process, once.
 void start_executor(agent_books& books, held_executor& executor,

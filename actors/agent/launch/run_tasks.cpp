@@ -220,7 +220,7 @@ bool take_launch(agent_books& books, const v1::FrameworkInfo& framework,
   auto is_first = books.executors.find(key) == nullptr;
   if (!judged.refused)
     executor = &ensure_executor(books, key, judged.kind, judged.executor,
-                                secrets, out);
+                                secrets, launch_id_of(launch.launch_id()), out);
   if (executor != nullptr)
     books.ports.release(executor->info.resources());
   if (executor != nullptr && is_first && !executor->built_in()

@@ -109,7 +109,7 @@ void agent_machine::shut_down(const session::ShutdownExecutor& order,
   const executor_key key{id_of<framework_id>(order.framework_id()),
                          id_of<executor_id>(order.executor_id())};
   // An attachment does not list a launch that is still being stored, so the
-  // master may repeat an order that was for this executor's predecessor.
+  // master may repeat an order that is older than that launch.
   if (order.has_position())
     for (const auto* task : books_.tasks.of_executor(key))
       if (launch_id_of(order.position()) < task->launch)

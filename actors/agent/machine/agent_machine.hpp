@@ -52,8 +52,6 @@ public:
   bool kill(const session::KillTask& request, moment now);
   /// An orphan belongs to its framework again.
   void adopt(const task_key& key);
-  /// Refuses a custom executor's token from now on.
-  void revoke_token(const executor_key& key);
   /// Ignores an order that is older than one of the executor's launches.
   void shut_down(const session::ShutdownExecutor& order, moment now);
   void shut_down(const executor_key& key, moment now);
@@ -78,6 +76,9 @@ public:
   void tick(moment now);
 
 private:
+  /// Refuses a custom executor's token from now on.
+  void revoke_token(const executor_key& key);
+
   void route(held_executor& executor, executor_outcome outcome, moment now);
   void forget(const task_key& key);
 

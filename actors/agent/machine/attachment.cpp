@@ -141,6 +141,8 @@ session::AttachAgent make_attach(const agent_books& books) {
     held->mutable_framework_id()->set_value(key.framework.text());
     // Masters know the rest, or do not care.
     held->mutable_info()->mutable_executor_id()->set_value(key.executor.text());
+    if (!executor.first_launch.empty())
+      set_wire(held->mutable_first_launch(), executor.first_launch);
   }
   return attach;
 }

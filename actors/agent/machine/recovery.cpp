@@ -43,6 +43,7 @@ void recover_executors(agent_books& books,
                                                : executor_kind::custom;
     executor.gpus = {record.gpus().begin(), record.gpus().end()};
     executor.takes_gpus = record.takes_gpus();
+    executor.first_launch = launch_id_of(record.first_launch());
     if (record.is_token_revoked() && books.options.guard)
       books.options.guard->revoke_executor(executor.container.text());
     if (executor.kind == executor_kind::group) {
@@ -109,7 +110,7 @@ std::chrono::nanoseconds time_since(const held_task& task, moment now) {
 void resume_in_built_in(agent_books& books, held_task& task, moment now,
                         agent_effects& out) {
   auto& executor = ensure_executor(books, task.executor, executor_kind::command,
-                                   nullptr, {}, out);
+                                   nullptr, {}, task.launch, out);
   start_executor(books, executor, out);
   task.phase = task_phase::waiting;
   task.ran_before = time_since(task, now);

@@ -24,6 +24,11 @@ task_key key_of(const session::HeldTask& held) {
           id_of<task_id>(held.task_id())};
 }
 
+executor_key key_of(const session::HeldExecutor& held) {
+  return {id_of<framework_id>(held.framework_id()),
+          id_of<executor_id>(held.info().executor_id())};
+}
+
 } // namespace
 
 attachment_sorter::attachment_sorter(master_context& context,
@@ -148,7 +153,7 @@ void attachment_sorter::catch_up(const task_record& task,
   // A copy of this agent may have reported its end.
   if (!task.is_kill_due() && !task.terminal())
     return;
-  if (precedes_shutdown(task))
+  if (task.precedes_shutdown())
     kills_after_shutdown_.push_back(&task);
   else
     send_kill(context_.out, session_, task.key(), task.kill_policy.get());
@@ -206,7 +211,7 @@ void attachment_sorter::sort_out_missing() {
     offers_.launches().send(agent_.id, framework, std::move(launches));
   repeat_shutdowns();
   for (const auto* task : kills_after_shutdown_)
-    send_kill(context_.out, session_, task->key(), task->kill_policy.get());
+    offers_.launches().repeat_kill(session_, *task);
   for (auto& [framework, launches] : after_shutdown)
     offers_.launches().send(agent_.id, framework, std::move(launches));
   // After what it is to end: the agent may have got neither.
@@ -229,27 +234,35 @@ void attachment_sorter::repeat_shutdowns() {
       continue;
     if (task->follows_shutdown())
       with_later_task.insert({task->framework->id, task->executor_name()});
-    else if (precedes_shutdown(*task)
+    else if (task->precedes_shutdown()
              && !is_terminal(held.latest_status().state()))
       with_earlier_task.insert({task->framework->id, task->executor_name()});
   }
-  for (const auto& [key, executor] : agent_.executors) {
+  std::map<executor_key, launch_id> first_launches;
+  for (const auto& held : request_.executors())
+    first_launches[key_of(held)] = launch_id_of(held.first_launch());
+  // After a restore, the id may name an executor that the backup never saw.
+  auto may_be_successor = [&](const executor_key& key, const launch_id& order) {
+    auto first = first_launches.find(key);
+    if (first == first_launches.end())
+      return false;
+    if (!first->second.empty())
+      return order < first->second;
+    return order.generation != context_.own_epoch.generation
+           && !with_earlier_task.contains(key);
+  };
+  for (const auto& [key, executor] : agent_.executors)
     // An agent that holds a later launch got the order before it.
-    if (executor.shutdown.empty() || with_later_task.contains(key))
-      continue;
-    // After a restore, the id may name an executor that the backup never saw.
-    if (executor.shutdown.generation == context_.own_epoch.generation
-        || with_earlier_task.contains(key))
+    if (!executor.shutdown.empty() && !with_later_task.contains(key)
+        && !may_be_successor(key, executor.shutdown))
       offers_.launches().send(
         {agent_.id, key, executor.shutdown_revokes_token, executor.shutdown});
-  }
 }
 
 void attachment_sorter::sort_out_executors() {
   std::set<executor_key> held;
   for (auto& executor : request_.executors()) {
-    executor_key key{id_of<framework_id>(executor.framework_id()),
-                     id_of<executor_id>(executor.info().executor_id())};
+    auto key = key_of(executor);
     auto* framework = context_.state.find_framework(key.framework);
     // One that is not known has ended long ago, unless its tasks are orphans:
     // then the log has lost it.

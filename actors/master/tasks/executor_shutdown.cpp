@@ -68,12 +68,4 @@ void propose_kills_of(master_context& context, const framework_id& framework,
                   context.state.find_framework(framework)->info.name()});
 }
 
-bool precedes_shutdown(const task_record& task) {
-  if (task.executor.empty())
-    return false;
-  const auto& executors = task.agent->executors;
-  auto found = executors.find({task.framework->id, task.executor_name()});
-  return found != executors.end() && task.launch < found->second.shutdown;
-}
-
 } // namespace agora

@@ -31,7 +31,4 @@ bool propose_shutdown(master_context& context, const shutdown_order& order);
 void propose_kills_of(master_context& context, const framework_id& framework,
                       const v1::scheduler::Call::Shutdown& call);
 
-/// Whether the task was launched before a pending shutdown of its executor.
-bool precedes_shutdown(const task_record& task);
-
 } // namespace agora

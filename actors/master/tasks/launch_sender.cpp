@@ -105,12 +105,25 @@ status launch_sender::relay(const framework_id& framework,
 }
 
 void launch_sender::send(const shutdown_order& order) {
-  auto session = context_.agents.session_of(order.agent);
+  send_logged(order.agent, {order.executor.framework, order.message()});
+}
+
+void launch_sender::repeat_kill(session_number session,
+                                const task_record& task) {
+  auto kill = kill_message(task.key(), task.kill_policy.get());
+  if (!task.kill_policy && task.precedes_shutdown()
+      && waiting_.contains(task.agent->id))
+    send_logged(task.agent->id, {task.framework->id, std::move(kill)});
+  else
+    context_.out.to_agent(session) = std::move(kill);
+}
+
+void launch_sender::send_logged(const agent_id& agent, held_call call) {
+  auto session = context_.agents.session_of(agent);
   if (!session || !context_.open_sessions.contains(*session))
     return;
-  held_call held{order.executor.framework, order.message()};
-  count(held);
-  send_call(order.agent, std::move(held));
+  count(call);
+  send_call(agent, std::move(call));
 }
 
 void launch_sender::release_calls(const cluster::TasksAccepted& entry) {

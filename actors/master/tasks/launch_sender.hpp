@@ -39,6 +39,10 @@ public:
   /// Sends a logged order after the launches that were applied before it.
   void send(const shutdown_order& order);
 
+  /// Sends a logged kill. If the task's executor is to be shut down, the kill
+  /// stays behind that order, or else the task would get less grace.
+  void repeat_kill(session_number session, const task_record& task);
+
   /// Sends the calls that have waited for `entry`, once its launches were sent
   /// or rejected.
   void release_calls(const cluster::TasksAccepted& entry);
@@ -71,6 +75,9 @@ private:
 
   void send_waiting(session_number session, const waiting_launch& what);
   void send_waiting(session_number session, held_call& call);
+
+  /// The same as send_call, for what the log holds and an attachment repeats.
+  void send_logged(const agent_id& agent, held_call call);
 
   /// Sends the call, or queues it behind the agent's waiting launches.
   void send_call(const agent_id& agent, held_call call);

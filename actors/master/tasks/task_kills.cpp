@@ -108,13 +108,20 @@ void propose_kill(master_context& context, const kill_order& order,
   context.out.propose(std::move(entry), std::move(why));
 }
 
-void send_kill(master_outbox& out, session_number agent, const task_key& task,
-               const v1::KillPolicy* policy) {
-  auto& kill = *out.to_agent(agent).mutable_kill_task();
+session::MasterMessage kill_message(const task_key& task,
+                                    const v1::KillPolicy* policy) {
+  session::MasterMessage made;
+  auto& kill = *made.mutable_kill_task();
   kill.mutable_framework_id()->set_value(task.framework.text());
   kill.mutable_task_id()->set_value(task.task.text());
   if (policy != nullptr)
     *kill.mutable_kill_policy() = *policy;
+  return made;
+}
+
+void send_kill(master_outbox& out, session_number agent, const task_key& task,
+               const v1::KillPolicy* policy) {
+  out.to_agent(agent) = kill_message(task, policy);
 }
 
 void explain_kill(const task_record& task, v1::TaskStatus& update) {

@@ -33,8 +33,12 @@ std::chrono::nanoseconds grace_of(const task_record& task);
 void propose_kill(master_context& context, const kill_order& order,
                   proposal_context why = {});
 
+/// `policy` may be null.
+session::MasterMessage kill_message(const task_key& task,
+                                    const v1::KillPolicy* policy);
+
 /// Tells an agent to kill a task: one whose kill is in the log, or one that
-/// must not run according to the log. `policy` may be null.
+/// must not run according to the log.
 void send_kill(master_outbox& out, session_number agent, const task_key& task,
                const v1::KillPolicy* policy);
 

@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 
 #include <chrono>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,8 +14,10 @@ namespace agora::test {
 
 namespace {
 
+using testing::Each;
 using testing::ElementsAre;
 using testing::IsEmpty;
+using testing::StartsWith;
 
 class ExecutorShutdownTest : public master_test {
 protected:
@@ -56,19 +59,24 @@ protected:
     return words;
   }
 
-  /// The same when it attaches to a new leader, with the executor "e".
+  /// The same when it attaches to a new leader.
   std::vector<std::string>
   sent_after_failover(const std::vector<session::HeldTask>& held) {
     bench.restart();
     auto request = message("a1", total, 1, held);
-    auto& executor = *request.mutable_attach()->add_executors();
-    executor.mutable_framework_id()->set_value(framework.id);
-    executor.mutable_info()->mutable_executor_id()->set_value("e");
+    if (first_launch) {
+      auto& executor = *request.mutable_attach()->add_executors();
+      executor.mutable_framework_id()->set_value(framework.id);
+      executor.mutable_info()->mutable_executor_id()->set_value("e");
+      set_wire(executor.mutable_first_launch(), *first_launch);
+    }
     agent.session = bench.open();
     bench.from_agent(agent.session, request);
     return sent();
   }
 
+  /// Of the executor "e", if the agent holds it. An older agent's is empty.
+  std::optional<launch_id> first_launch = launch_id{};
   const std::string total = "cpus:100;mem:10000";
   peer agent = attach("a1", total);
   peer framework = subscribe({.failover_timeout = 3600});
@@ -157,13 +165,65 @@ TEST_F(ExecutorShutdownTest, SparesTheExecutorOfALaterLaunch) {
   EXPECT_THAT(sent_after_failover({before}), ElementsAre("kill"));
 }
 
-TEST_F(ExecutorShutdownTest, AfterARestoreOnlyEndsTheExecutorOfItsTasks) {
+TEST_F(ExecutorShutdownTest, KillsStayBehindItWhileTheSessionIsFull) {
+  auto held = run("held");
+  for (int i = 0; i < 10; ++i) {
+    auto large = command_task("large" + std::to_string(i), "");
+    large.set_data(std::string(1'000'000, 'x'));
+    launch_on(offers_of(framework).at(0), framework, {large});
+  }
+  shut_down("e");
+  bench.hold_sessions = true;
+  EXPECT_THAT(sent_after_failover({held}), Each(StartsWith("run large")));
+  bench.drain();
+  auto rest = sent();
+  std::erase_if(rest, [](const auto& word) {
+    return word.starts_with("run large");
+  });
+  EXPECT_THAT(rest, ElementsAre("end e", "kill"));
+}
+
+TEST_F(ExecutorShutdownTest, AfterARestoreEndsAnExecutorWithoutTasks) {
+  first_launch = launch_id_of(run("t").launch_id());
+  report(agent, framework, "t", v1::TASK_FINISHED, "u");
+  shut_down("e");
+  ++bench.generation;
+  EXPECT_THAT(sent_after_failover({}), ElementsAre("end e"));
+}
+
+TEST_F(ExecutorShutdownTest, AfterARestoreSparesASuccessor) {
+  first_launch = launch_id_of(run("t").launch_id());
+  report(agent, framework, "t", v1::TASK_FINISHED, "u");
+  shut_down("e");
+  first_launch->index += 1'000;
+  ++bench.generation;
+  EXPECT_THAT(sent_after_failover({}), IsEmpty());
+}
+
+TEST_F(ExecutorShutdownTest, AfterARestoreFollowsALaunchThatWasLost) {
+  run("t");
+  shut_down("e");
+  first_launch.reset();
+  ++bench.generation;
+  EXPECT_THAT(sent_after_failover({}), ElementsAre("run t", "end e", "kill"));
+}
+
+TEST_F(ExecutorShutdownTest, AfterARestoreAnOlderAgentMustRunOneOfItsTasks) {
   auto task = run("t");
   shut_down("e");
   ++bench.generation;
   EXPECT_THAT(sent_after_failover({task}), ElementsAre("end e", "kill"));
   task.mutable_latest_status()->set_state(v1::TASK_KILLED);
   EXPECT_THAT(sent_after_failover({task}), IsEmpty());
+}
+
+TEST_F(ExecutorShutdownTest, NoKillCutsTheGraceOfATaskFromBeforeARestore) {
+  auto task = run("t");
+  ++bench.generation;
+  ASSERT_THAT(sent_after_failover({task}), IsEmpty());
+  framework = subscribe({.id = framework.id, .failover_timeout = 3600});
+  shut_down("e");
+  EXPECT_THAT(sent(), ElementsAre("end e"));
 }
 
 TEST_F(ExecutorShutdownTest, AnOrderFromBeforeARestoreHoldsBackNoKill) {
