@@ -108,12 +108,15 @@ void load_book::update(const v1::TaskStatus& status, time_point now) {
 
 void load_book::task_ended(const v1::TaskStatus& status, task& which,
                            time_point now) {
+  // Its launch was lost with a leader or a session.
+  auto is_unlogged = which.at == phase::launched
+                     && status.reason() == v1::TaskStatus::REASON_TASK_UNKNOWN;
   which.at = phase::ended;
   if (which.number >= first_of_share_)
     --in_flight_;
   if (status.state() == v1::TASK_FINISHED)
     return totals_->finished(now);
-  if (never_ran(status)) {
+  if (never_ran(status) || is_unlogged) {
     ++wanted_;
     return totals_->dropped();
   }

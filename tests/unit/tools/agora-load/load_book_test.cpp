@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include <optional>
 #include <set>
 
 namespace agora::load {
@@ -33,12 +34,15 @@ protected:
     return book_.receive(event, now_);
   }
 
-  calls update(const std::string& task, v1::TaskState state) {
+  calls update(const std::string& task, v1::TaskState state,
+               std::optional<v1::TaskStatus::Reason> reason = {}) {
     Event event;
     event.set_type(Event::UPDATE);
     auto& what = *event.mutable_update()->mutable_status();
     what.mutable_task_id()->set_value(task);
     what.set_state(state);
+    if (reason)
+      what.set_reason(*reason);
     return book_.receive(event, now_);
   }
 
@@ -68,6 +72,17 @@ TEST_F(load_book_test, wants_no_offers_until_it_has_tasks) {
   auto wanted = book_.launch({3, "true", 0, 0}, now_);
   ASSERT_EQ(wanted.size(), 1u);
   EXPECT_EQ(wanted[0].type(), Call::REVIVE);
+}
+
+TEST_F(load_book_test, replaces_a_lost_launch_but_not_a_lost_task) {
+  book_.launch({2, "true", 0, 0}, now_);
+  offer("o1", 4);
+  update("1", v1::TASK_RUNNING);
+  for (const auto* task : {"0", "1"})
+    update(task, v1::TASK_GONE, v1::TaskStatus::REASON_TASK_UNKNOWN);
+  EXPECT_EQ(counts().tasks_dropped(), 1u);
+  EXPECT_EQ(counts().tasks_failed(), 1u);
+  EXPECT_EQ(tasks_of(offer("o2", 4).at(0)).size(), 1u);
 }
 
 TEST_F(load_book_test, takes_as_many_as_fit_and_suppresses_after_the_last) {
