@@ -48,6 +48,7 @@ if(AGORA_TEST_PATIENCE GREATER 1)
   set(seeds 1-10)
   set(tenant_seeds 1-4)
 endif()
+math(EXPR timeout "900 * ${AGORA_TEST_PATIENCE}")
 add_test(NAME cluster_simulation
   COMMAND cluster_simulation --seeds ${seeds})
 add_test(NAME cluster_simulation.demands
@@ -72,13 +73,13 @@ foreach(case frozen_agent_on_trial:243 daemon_without_agents:299
   add_test(NAME service_simulation.${name}
     COMMAND service_simulation --profile serving --seeds ${seed})
   set_tests_properties(service_simulation.${name} PROPERTIES
-    TIMEOUT 900 LABELS simulation)
+    TIMEOUT ${timeout} LABELS simulation)
 endforeach()
 set_tests_properties(cluster_simulation service_simulation
   cluster_simulation.demands history_simulation
   service_simulation.networks service_simulation.releases
   service_simulation.serving service_simulation.tenants PROPERTIES
-  TIMEOUT 900 LABELS simulation)
+  TIMEOUT ${timeout} LABELS simulation)
 
 # One master, three masters, and faults of all kinds. Sanitizers have nothing to
 # look for in the second run.
@@ -87,7 +88,7 @@ if(NOT AGORA_TEST_PATIENCE GREATER 1)
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_repeats
             $<TARGET_FILE:cluster_simulation> 3-10)
   set_tests_properties(cluster_simulation.plays_a_seed_the_same_again PROPERTIES
-    TIMEOUT 900 LABELS simulation)
+    TIMEOUT ${timeout} LABELS simulation)
 endif()
 
 add_subdirectory(jobs)
