@@ -99,8 +99,11 @@ void load_book::update(const v1::TaskStatus& status, time_point now) {
     return;
   if (agora::calls::is_terminal(status.state())) {
     task_ended(status, *which, now);
-  } else if (status.state() == v1::TASK_RUNNING
+  } else if (status.state() == v1::TASK_STARTING
              && which->at == phase::launched) {
+    which->at = phase::starting;
+  } else if (status.state() == v1::TASK_RUNNING
+             && which->at != phase::running) {
     which->at = phase::running;
     totals_->running(now - which->accepted);
   }

@@ -56,7 +56,7 @@ public:
   calls receive(v1::scheduler::Event& event, time_point now);
 
 private:
-  enum class phase : uint8_t { launched, running, ended };
+  enum class phase : uint8_t { launched, starting, running, ended };
 
   struct task {
     size_t number = 0;

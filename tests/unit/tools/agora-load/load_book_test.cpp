@@ -75,13 +75,14 @@ TEST_F(load_book_test, wants_no_offers_until_it_has_tasks) {
 }
 
 TEST_F(load_book_test, replaces_a_lost_launch_but_not_a_lost_task) {
-  book_.launch({2, "true", 0, 0}, now_);
+  book_.launch({3, "true", 0, 0}, now_);
   offer("o1", 4);
-  update("1", v1::TASK_RUNNING);
-  for (const auto* task : {"0", "1"})
+  update("1", v1::TASK_STARTING);
+  update("2", v1::TASK_RUNNING);
+  for (const auto* task : {"0", "1", "2"})
     update(task, v1::TASK_GONE, v1::TaskStatus::REASON_TASK_UNKNOWN);
   EXPECT_EQ(counts().tasks_dropped(), 1u);
-  EXPECT_EQ(counts().tasks_failed(), 1u);
+  EXPECT_EQ(counts().tasks_failed(), 2u);
   EXPECT_EQ(tasks_of(offer("o2", 4).at(0)).size(), 1u);
 }
 
