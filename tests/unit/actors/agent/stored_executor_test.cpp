@@ -30,5 +30,28 @@ TEST(StoredExecutorTest, NamesNoLaunchIfAnOlderAgentStartedIt) {
   EXPECT_FALSE(attached_with("gpu-executor-1.record").has_first_launch());
 }
 
+TEST(StoredExecutorTest, NamesTheNewestLaunchFromBeforeItsStart) {
+  agent_machine machine{{}, std::string(16, 'r')};
+  machine.recover({}, std::string(16, 'u'), "boot", {});
+  auto launch = [&](uint64_t index) {
+    session::RunTasks request;
+    request.mutable_framework()->mutable_id()->set_value("f");
+    auto& one = *request.add_launches();
+    set_wire(one.mutable_launch_id(), launch_id{1, index});
+    auto& task = *one.add_tasks();
+    task.mutable_task_id()->set_value(std::to_string(index));
+    task.mutable_executor()->mutable_executor_id()->set_value("e");
+    task.mutable_executor()->mutable_command()->set_value("./run");
+    machine.run(request, {});
+  };
+  launch(5);
+  launch(7);
+  machine.stored({{task_key{framework_id{"f"}, task_id{"7"}}}}, {});
+  launch(9);
+  auto attach = make_attach(machine.books());
+  EXPECT_EQ(launch_id_of(attach.executors().at(0).first_launch()),
+            (launch_id{1, 7}));
+}
+
 } // namespace
 } // namespace agora
