@@ -22,8 +22,12 @@ namespace agora::seeds {
 
 namespace {
 
-/// For one seed, of real time.
+/// For one seed, of real time. Unoptimized builds take a minute or more.
+#ifdef __OPTIMIZE__
 constexpr unsigned seed_limit_seconds = 300;
+#else
+constexpr unsigned seed_limit_seconds = 3'000;
+#endif
 
 struct program_options {
   std::string seeds = "1-100";
