@@ -59,24 +59,19 @@ void agent_record::set_info(const v1::AgentInfo& info) {
   packed_info = info.SerializePartialAsString();
 }
 
-namespace {
-
-launch_id pending_shutdown(const task_record& task) {
-  if (task.executor.empty())
+launch_id task_record::pending_shutdown() const {
+  if (executor.empty())
     return {};
-  const auto& executors = task.agent->executors;
-  auto found = executors.find({task.framework->id, task.executor_name()});
-  return found == executors.end() ? launch_id{} : found->second.shutdown;
+  auto found = agent->executors.find({framework->id, executor_name()});
+  return found == agent->executors.end() ? launch_id{} : found->second.shutdown;
 }
 
-} // namespace
-
 bool task_record::precedes_shutdown() const {
-  return launch < pending_shutdown(*this);
+  return launch < pending_shutdown();
 }
 
 bool task_record::follows_shutdown() const {
-  auto shutdown = pending_shutdown(*this);
+  auto shutdown = pending_shutdown();
   return !shutdown.empty() && shutdown < launch;
 }
 

@@ -151,8 +151,10 @@ struct task_record {
            && status.empty();
   }
 
-  /// Whether it was launched before, or after, a pending shutdown of its
-  /// executor.
+  /// The place in the log of its executor's pending shutdown; empty for none.
+  launch_id pending_shutdown() const;
+
+  /// Whether it was launched before, or after, that shutdown.
   bool precedes_shutdown() const;
   bool follows_shutdown() const;
 };

@@ -148,8 +148,8 @@ class AgentTest(ApiTest):
         self.cluster.restore(self.cluster.directory / "backup")
         self.cluster.start("agent1", more=[
             "--executor-reregistration-timeout", "10m"])
-        # The executor has not come back, so the SHUTDOWN is a SIGTERM.
         self.addCleanup((sandbox / "end").touch)
+        # The executor has not come back, so the SHUTDOWN is a SIGTERM.
         eventually(lambda: not self.operate("GET_EXECUTORS").get("executors"))
 
     def test_an_executor_on_revocable_resources_ends_with_its_task(self):

@@ -486,9 +486,7 @@ void task_desk::kill_applied(const kill_requested& kill) {
   // A kill could overtake the SHUTDOWN, and give the task less grace. An order
   // from before a restore may not be sent.
   if (kill.is_first && !kill.policy && task.precedes_shutdown()
-      && task.agent->executors.at({task.framework->id, task.executor_name()})
-             .shutdown.generation
-           == context_.own_epoch.generation)
+      && task.pending_shutdown().generation == context_.own_epoch.generation)
     return;
   if (task.is_kill_due())
     kill_on_agent(kill.agent, kill.key, kill.policy ? &*kill.policy : nullptr);
