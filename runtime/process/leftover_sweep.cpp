@@ -4,6 +4,7 @@
 
 #include "runtime/process/launcher.hpp"
 #include "runtime/process/shim_protocol.hpp"
+#include "runtime/process/shim_record.hpp"
 #include "runtime/process/unique_fd.hpp"
 
 #include <sys/syscall.h>
@@ -14,6 +15,7 @@
 #include <cstring>
 #include <dirent.h>
 #include <fcntl.h>
+#include <filesystem>
 #include <memory>
 #include <unistd.h>
 #include <unordered_map>
@@ -54,6 +56,18 @@ bool kill_exactly(const process_stat& seen, int signal) {
 
 bool is_over(const process_stat& process) {
   return process.state == 'Z' || process.state == 'X';
+}
+
+/// Whether the process `shim` has the record of `key` open, deleted or not.
+bool holds_record(pid_t shim, const std::string& key) {
+  namespace fs = std::filesystem;
+  auto name = shim_record_path({}, key).string();
+  std::error_code error;
+  fs::directory_iterator fd{"/proc/" + std::to_string(shim) + "/fd", error};
+  for (; fd != fs::directory_iterator{}; fd.increment(error))
+    if (fs::read_symlink(*fd, error).filename().string().starts_with(name))
+      return true;
+  return false;
 }
 
 /// Whether the session numbered like the first process of `task` is the task's.
@@ -118,8 +132,10 @@ std::string_view task_key_in(std::string_view environment) {
 }
 
 void kill_leftovers(std::vector<leftover_task>& tasks) {
-  for (auto& task : tasks)
+  for (auto& task : tasks) {
     task.killed = 0;
+    task.was_started = false;
+  }
   owner_index owners{tasks};
   std::unique_ptr<DIR, int (*)(DIR*)> processes{::opendir("/proc"), ::closedir};
   if (processes == nullptr)
@@ -136,10 +152,14 @@ void kill_leftovers(std::vector<leftover_task>& tasks) {
       continue;
     // A shim whose record is lost knows all processes of its task.
     auto owner = owners.find_by_shim(*seen);
-    auto signal = owner != nullptr ? shim::kill_signal : SIGKILL;
-    if (owner == nullptr)
+    auto is_shim = owner != nullptr;
+    if (!is_shim)
       owner = owners.find(*seen);
-    if (owner != nullptr && kill_exactly(*seen, signal))
+    if (owner == nullptr)
+      continue;
+    if (!is_shim || holds_record(pid, owner->key))
+      owner->was_started = true;
+    if (kill_exactly(*seen, is_shim ? shim::kill_signal : SIGKILL))
       ++owner->killed;
   }
 }

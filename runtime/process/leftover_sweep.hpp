@@ -26,6 +26,10 @@ struct leftover_task {
 
   /// Set by `kill_leftovers`: how many processes it has just killed.
   size_t killed = 0;
+
+  /// Set by `kill_leftovers`: whether one of them shows that the task was
+  /// started. A shim without an open record has started nothing.
+  bool was_started = false;
 };
 
 /// The key of the task to which a process with the environment `environment`

@@ -90,8 +90,7 @@ private:
     bool died_watched = false;
     exit_status verdict; // once the sweep is done
     int sweeps = 0;
-    /// It has no record: either it was never started, or the record was
-    /// deleted.
+    /// It has no record, and no sweep has shown that it was started.
     bool unrecorded = false;
   };
 

@@ -213,13 +213,15 @@ void shim_watcher::sweep() {
     auto& target = swept_[i];
     auto in_cgroup
       = options_.destroy_cgroups && !options_.destroy_cgroups(target->key);
+    if (tasks[i].was_started || in_cgroup)
+      target->unrecorded = false;
     auto alive
       = (tasks[i].killed > 0 || in_cgroup) && ++target->sweeps < max_sweeps;
     (alive ? again : done).push_back(std::move(target));
   }
   swept_ = std::move(again);
   for (auto& target : done) {
-    if (target->unrecorded && target->sweeps == 0)
+    if (target->unrecorded)
       tell_failed(*target, "launch", 0,
                   "the agent ended before it had started the task");
     else if (target->reattached || target->told_started)

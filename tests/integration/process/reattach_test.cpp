@@ -193,6 +193,33 @@ TEST_F(ReattachTest, WhatWasNeverStartedNeverWillBe) {
   EXPECT_FALSE(std::filesystem::exists(spec.sandbox / "ran"));
 }
 
+// The last launcher has started a shim, which has not created its record yet.
+TEST_F(ReattachTest, ShimThatComesTooLateIsEndedAndItsTaskWasNeverStarted) {
+  auto key = new_key();
+  // A stand-in with a shim's command line, which waits on the pipe `key`.
+  named_pipe wait{scratch_.file(key)};
+  auto stand_in = program({"/bin/bash", "-c",
+                           "cd " + scratch_.file("")
+                             + "; exec -a agora-shim /bin/sh " + key});
+  wait.write_line("echo up > " + up_.path());
+  process_handle late{launch(stand_in).task.pid};
+  reattach(key);
+  EXPECT_EQ(events_.failure_of(key).step, "launch");
+  EXPECT_TRUE(late.ended());
+}
+
+TEST_F(ReattachTest, TaskWhoseRecordWasDeletedIsKnownToHaveRun) {
+  // Without its key in the environment, only its shim leads to it.
+  auto spec = shell("exec env -i /bin/sh -c '" + gated().command + "'");
+  process_handle task{launch(spec).task.pid};
+  restart_launcher();
+  std::filesystem::remove(record_of(spec.task_key));
+  reattach(spec.task_key);
+  EXPECT_EQ(events_.exit_of(spec.task_key),
+            exit_status::make_unknown(exit_status::cause::record_lost));
+  EXPECT_TRUE(task.ended());
+}
+
 TEST_F(ReattachTest, DamagedRecordIsReportedAndLeftoversEnded) {
   auto spec = gated();
   auto before = launch(spec);
