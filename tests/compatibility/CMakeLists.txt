@@ -3,7 +3,7 @@
 # What earlier releases wrote, and what was written against them: see README.md.
 agora_test(compatibility_test INTEGRATION
   SOURCES stored_data_test.cpp
-  DEPENDS agora::runtime_messaging
+  DEPENDS agora::runtime_messaging agora::storage_cluster agora::storage_log
   TIMEOUT 120)
 target_compile_definitions(compatibility_test PRIVATE
   AGORA_FIXTURES="${CMAKE_CURRENT_SOURCE_DIR}/data"

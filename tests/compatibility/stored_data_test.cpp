@@ -1,5 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "storage/cluster/cluster_state.hpp"
+#include "storage/log/backup_file.hpp"
 #include "tests/integration/cluster/cluster_fixture.hpp"
 
 #include <gmock/gmock.h>
@@ -49,10 +51,8 @@ protected:
     }
     if (has_cluster_version(15))
       expect_preempted_gang();
-    if (has_cluster_version(16)) {
-      EXPECT_THAT(agora({"task", "ending"}).out,
-                  testing::ContainsRegex("kill:? +requested"));
-    }
+    if (has_cluster_version(16))
+      expect_pending_shutdown();
     start_agent("agent");
     EXPECT_THAT(contents(file("agent.log")), HasSubstr("-S0 "));
     if (has_volumes())
@@ -83,6 +83,27 @@ protected:
                        "--", "true"})
                   .err,
                 HasSubstr("up to 7"));
+  }
+
+  /// No command shows the order, and its executor has ended long ago. So it is
+  /// read from a backup of the running master.
+  void expect_pending_shutdown() {
+    EXPECT_THAT(agora({"task", "ending"}).out,
+                testing::ContainsRegex("kill:? +requested"));
+    ASSERT_EQ(agora({"backup", file("now")}).code, 0);
+    auto state = cluster_state::load([&](const auto& visitor) {
+      auto counts = read_backup_file(file("now"), {{}, visitor});
+      return counts ? status{} : counts.error();
+    });
+    ASSERT_TRUE(state) << describe(state.error());
+    std::vector<std::string> ending;
+    state->for_each_agent([&](const agent_record& agent) {
+      for (const auto& [key, executor] : agent.executors)
+        if (!executor.shutdown.empty())
+          ending.push_back(executor.id.text());
+      return true;
+    });
+    EXPECT_THAT(ending, testing::ElementsAre("e"));
   }
 
   bool has_volumes() const {

@@ -2,8 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Listing and revoking credentials, and what tenants share of a node."""
 
+import base64
 import contextlib
 import json
+import os
 import pathlib
 import re
 import resource
@@ -16,7 +18,7 @@ import tempfile
 import unittest
 import urllib.request
 
-from client import post, scalars, task
+from client import Stream, post, scalars, task
 from cluster import BIN, connect, eventually, request
 from secure import TOOL, SecureTest, bearer, dial, marathon, open_session
 
@@ -216,6 +218,44 @@ class TenantCredentialsTest(CredentialsCase):
         log = (self.cluster.directory / "master1.log").read_text()
         [line] = re.findall('audit .*target="x.*', log)
         self.assertIn("target=" + name, shlex.split(line))
+
+
+class RestoredCredentialsTest(CredentialsCase):
+    def test_a_restored_revocation_reaches_an_executor_without_tasks(self):
+        cluster, path = self.cluster, "/api/v1/executor"
+        scheduler = self.scheduler(
+            cluster.token, "any", checkpoint=True, failover_timeout=600
+        )
+        ids = {"framework_id": scheduler.id, "executor_id": {"value": "e"}}
+        command = {"value": "echo $AGORA_EXECUTOR_TOKEN; exec sleep 600"}
+        scheduler.launch("t", executor={**ids, "command": command})
+        printed = eventually(lambda: self.tool("logs", "t").stdout)
+        token = bearer(printed.strip())
+        subscribe = {**ids, "type": "SUBSCRIBE", "subscribe": {}}
+        stream = Stream(self.agent, path, subscribe, token)
+        self.enterContext(contextlib.closing(stream)).expect("LAUNCH")
+        status = {
+            "task_id": {"value": "t"},
+            "state": "TASK_FINISHED",
+            "source": "SOURCE_EXECUTOR",
+            "uuid": base64.b64encode(os.urandom(16)).decode(),
+        }
+        update = {**ids, "type": "UPDATE", "update": {"status": status}}
+        post(self.agent, path, update, token)
+        scheduler.status("t", "TASK_FINISHED")
+        [found] = self.listed(name="executor e")
+
+        cluster.process("agent1").send_signal(signal.SIGSTOP)
+        self.agora("token", "revoke", found["id"])
+        cluster.kill("agent1")
+        self.agora("backup", cluster.directory / "backup")
+        cluster.restore(cluster.directory / "backup")
+        cluster.start(
+            "agent1", more=["--executor-reregistration-timeout", "10m"]
+        )
+        call = cluster.http["agent1"], path, {}, token
+        eventually(lambda: post(*call).status == 401)
+        self.assertRefused(post(*call), 401, "was revoked")
 
 
 class ServerCertificatesTest(CredentialsCase):
