@@ -213,11 +213,12 @@ void shim_watcher::sweep() {
     auto& target = swept_[i];
     auto in_cgroup
       = options_.destroy_cgroups && !options_.destroy_cgroups(target->key);
-    if (tasks[i].was_started || in_cgroup)
+    auto alive = tasks[i].killed > 0 || in_cgroup;
+    auto gives_up = alive && ++target->sweeps >= max_sweeps;
+    // A late shim that hangs may still start the task once it is forgotten.
+    if (tasks[i].was_started || in_cgroup || gives_up)
       target->unrecorded = false;
-    auto alive
-      = (tasks[i].killed > 0 || in_cgroup) && ++target->sweeps < max_sweeps;
-    (alive ? again : done).push_back(std::move(target));
+    (alive && !gives_up ? again : done).push_back(std::move(target));
   }
   swept_ = std::move(again);
   for (auto& target : done) {

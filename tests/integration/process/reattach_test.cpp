@@ -59,6 +59,16 @@ protected:
     return events_.started(spec.task_key);
   }
 
+  /// Stands in for a shim that has not created its record yet: a shell with a
+  /// shim's command line, which reads `script`, the pipe named `key`.
+  process_handle start_late_shim(const std::string& key, named_pipe& script) {
+    script.write_line("echo up > " + up_.path());
+    auto command
+      = "cd " + scratch_.file("") + "; exec -a agora-shim /bin/sh " + key;
+    return process_handle{
+      launch(program({"/bin/bash", "-c", command})).task.pid};
+  }
+
   named_pipe up_{scratch_.file("up")};
   named_pipe gate_{scratch_.file("gate")};
 };
@@ -193,19 +203,26 @@ TEST_F(ReattachTest, WhatWasNeverStartedNeverWillBe) {
   EXPECT_FALSE(std::filesystem::exists(spec.sandbox / "ran"));
 }
 
-// The last launcher has started a shim, which has not created its record yet.
-TEST_F(ReattachTest, ShimThatComesTooLateIsEndedAndItsTaskWasNeverStarted) {
+TEST_F(ReattachTest, TaskOfAShimThatComesTooLateWasNeverStarted) {
   auto key = new_key();
-  // A stand-in with a shim's command line, which waits on the pipe `key`.
-  named_pipe wait{scratch_.file(key)};
-  auto stand_in = program({"/bin/bash", "-c",
-                           "cd " + scratch_.file("")
-                             + "; exec -a agora-shim /bin/sh " + key});
-  wait.write_line("echo up > " + up_.path());
-  process_handle late{launch(stand_in).task.pid};
+  named_pipe script{scratch_.file(key)};
+  auto late = start_late_shim(key, script);
   reattach(key);
   EXPECT_EQ(events_.failure_of(key).step, "launch");
-  EXPECT_TRUE(late.ended());
+  EXPECT_TRUE(late.wait());
+}
+
+// "Never started" would let the agent start the task a second time.
+TEST_F(ReattachTest, TaskOfALateShimThatHangsMayHaveRun) {
+  auto key = new_key();
+  named_pipe script{scratch_.file(key)};
+  script.write_line("trap '' USR1");
+  auto late = start_late_shim(key, script);
+  reattach(key);
+  EXPECT_EQ(events_.exit_of(key),
+            exit_status::make_unknown(exit_status::cause::record_lost));
+  script.write_line("exit");
+  EXPECT_TRUE(late.wait());
 }
 
 TEST_F(ReattachTest, TaskWhoseRecordWasDeletedIsKnownToHaveRun) {
