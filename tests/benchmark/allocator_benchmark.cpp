@@ -249,7 +249,11 @@ void waiting_demands(benchmark::State& state) {
 BENCHMARK(waiting_demands)
   ->ArgNames({"demands", "gangs"})
   ->ArgsProduct({{1'000, 5'000}, {0, 1}})
+#ifdef __OPTIMIZE__
   ->Iterations(1'500)
+#else // Under a sanitizer, that many take ten minutes.
+  ->Iterations(15)
+#endif
   ->Unit(benchmark::kMillisecond);
 
 } // namespace
