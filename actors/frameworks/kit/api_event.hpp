@@ -14,6 +14,19 @@ std::string format_time(timestamp time);
 /// Adds `eventType` and `timestamp` to `fields`.
 api_event make_event(const event_kind& kind, json_object fields, timestamp now);
 
+/// The same for a frequent event, which usually no client reads.
+/// @param field_bytes The size of the fields as JSON, or a little more.
+/// @param fields Returns a json_object, and must own all that it reads.
+template <class Fields>
+api_event make_lazy_event(const event_kind& kind, size_t field_bytes,
+                          Fields fields, timestamp now) {
+  constexpr size_t added_bytes = 56;
+  return {std::string{kind.type}, field_bytes + kind.type.size() + added_bytes,
+          [kind, fields = std::move(fields), now] {
+            return make_event(kind, fields(), now).json();
+          }};
+}
+
 using event_details = std::map<std::string, std::string>;
 
 /// Queues an event for the streams, the history or both, as `kind` says. An

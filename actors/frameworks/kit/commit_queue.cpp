@@ -25,6 +25,12 @@ ptrdiff_t count_fitting(const std::vector<std::string>& notes) {
 
 } // namespace
 
+const std::string& api_event::json() const {
+  if (render_)
+    json_ = std::exchange(render_, nullptr)();
+  return json_;
+}
+
 commit& commit_queue::open(size_t bytes) {
   // An atomic change may add 5.5 MiB and 45,000 writes to these.
   constexpr size_t commit_bytes = size_t{256} << 10;
@@ -69,7 +75,7 @@ void commit_queue::call(v1::scheduler::Call call) {
 }
 
 void commit_queue::publish(api_event event) {
-  open(event.json.size()).events.push_back(std::move(event));
+  open(event.bytes()).events.push_back(std::move(event));
 }
 
 void commit_queue::reply(std::function<void()> send) {

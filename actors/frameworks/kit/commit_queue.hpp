@@ -14,9 +14,37 @@
 namespace agora::kit {
 
 /// An event for the clients of the API.
-struct api_event {
+class api_event {
+public:
+  api_event(std::string event_type, std::string text)
+    : type(std::move(event_type)), bytes_(text.size()), json_(std::move(text)) {
+    // nop
+  }
+
+  /// An event that is rendered only if a client reads it.
+  /// @param most_bytes The size of its JSON, or a little more.
+  /// @param render Must own all that it reads.
+  api_event(std::string event_type, size_t most_bytes,
+            std::function<std::string()> render)
+    : type(std::move(event_type)),
+      bytes_(most_bytes),
+      render_(std::move(render)) {
+    // nop
+  }
+
+  const std::string& json() const;
+
+  /// What it counts against the limits of queues. Rendering does not change it.
+  size_t bytes() const {
+    return bytes_;
+  }
+
   std::string type;
-  std::string json;
+
+private:
+  size_t bytes_;
+  mutable std::string json_;
+  mutable std::function<std::string()> render_;
 };
 
 /// An event for the cluster's history. Viewers read it for weeks, so it must

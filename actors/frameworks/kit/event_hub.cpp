@@ -20,6 +20,11 @@ std::set<std::string> event_types_of(const api_call& call) {
   return types;
 }
 
+size_t frame_bytes(const api_event& event) {
+  constexpr size_t labels_and_id_bytes = 44;
+  return event.type.size() + event.bytes() + labels_and_id_bytes;
+}
+
 } // namespace
 
 std::shared_ptr<const std::string>
@@ -29,7 +34,15 @@ event_hub::newest(size_t count, const std::set<std::string>& types) const {
     if (types.empty()
           ? !is_opt_in_event(kept_[i].type)
           : types.contains(kept_[i].type) || types.contains(any_event_type))
-      text += kept_[i].text;
+      text.append("event: ")
+        .append(kept_[i].type)
+        .append("\r\ndata: ")
+        .append(kept_[i].json())
+        .append("\r\nid: ")
+        .append(epoch_)
+        .append("-")
+        .append(std::to_string(published_ - kept_.size() + i + 1))
+        .append("\r\n\r\n");
   return std::make_shared<const std::string>(std::move(text));
 }
 
@@ -70,14 +83,10 @@ route_result event_hub::list_recent(const api_call& call) const {
                         *newest(kept_.size(), event_types_of(call))}};
 }
 
-void event_hub::publish(const std::vector<api_event>& events) {
-  for (const auto& event : events) {
-    kept_.push_back(
-      {event.type, "event: " + event.type + "\r\ndata: " + event.json
-                     + "\r\nid: " + epoch_ + "-" + std::to_string(++published_)
-                     + "\r\n\r\n"});
-    kept_bytes_ += kept_.back().text.size();
-  }
+void event_hub::publish(std::vector<api_event> events) {
+  published_ += events.size();
+  for (auto& event : events)
+    kept_bytes_ += frame_bytes(kept_.emplace_back(std::move(event)));
   // Streams with the same types share one text.
   std::map<std::set<std::string>, std::shared_ptr<const std::string>> texts;
   for (const auto& one : streams_) {
@@ -88,7 +97,7 @@ void event_hub::publish(const std::vector<api_event>& events) {
       one.reply->write(text);
   }
   for (; kept_bytes_ > replay_bytes; kept_.pop_front())
-    kept_bytes_ -= kept_.front().text.size();
+    kept_bytes_ -= frame_bytes(kept_.front());
 }
 
 void event_hub::keep_alive() {

@@ -43,7 +43,7 @@ public:
     return missed_after(last_id) <= kept_.size();
   }
 
-  void publish(const std::vector<api_event>& events);
+  void publish(std::vector<api_event> events);
 
   /// The route that subscribes, with `event_type` and Last-Event-ID.
   route_result open_stream(const api_call& call);
@@ -74,15 +74,10 @@ private:
     std::string peer;
   };
 
-  struct frame {
-    std::string type;
-    std::string text;
-  };
-
   /// The number of events after `last_id`; UINT64_MAX for an unknown id.
   uint64_t missed_after(std::string_view last_id) const;
 
-  /// The newest `count` frames, as far as they are of `types`.
+  /// The frames of the newest `count` events, as far as they are of `types`.
   std::shared_ptr<const std::string>
   newest(size_t count, const std::set<std::string>& types) const;
 
@@ -91,7 +86,7 @@ private:
   std::string epoch_;
   detach_handler on_detach_;
   uint64_t published_ = 0;
-  std::deque<frame> kept_;
+  std::deque<api_event> kept_;
   size_t kept_bytes_ = 0;
   std::vector<stream> streams_;
 };

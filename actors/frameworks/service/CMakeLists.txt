@@ -27,7 +27,7 @@ agora_library(actors/frameworks/service_decisions ACTORS
           deployment/port_assigner.cpp deployment/rollout_planner.cpp
           deployment/scope_rules.cpp deployment/service_change.cpp
           deployment/restore_planner.cpp state/deleted_table.cpp
-          deployment/step_planner.cpp
+          deployment/step_planner.cpp deployment/state_events.cpp
           placement/agent_directory.cpp
           placement/launch_queue.cpp
           placement/placement_round.cpp placement/unable_agents.cpp

@@ -68,6 +68,7 @@ private:
   }
 
   status create_apps(uint32_t first, uint32_t end) {
+    auto wanted = uint64_t{end} * settings_.instances;
     for (auto next = first; next < end;) {
       json_array apps;
       for (; next < end && apps.size() < apps_per_request; ++next)
@@ -88,10 +89,13 @@ private:
         return answer.error();
     }
     return cluster_.wait([&]() -> std::optional<std::string> {
-      // Counting takes the scheduler some milliseconds.
+      // Counting takes the scheduler some milliseconds, so the agents are asked
+      // first.
+      if (auto started = cluster_.totals().tasks_started(); started < wanted)
+        return std::to_string(started) + " tasks have started";
       std::this_thread::sleep_for(100ms);
       auto running = active_.gauge("instances_running");
-      if (running >= static_cast<double>(end) * settings_.instances)
+      if (running >= static_cast<double>(wanted))
         return std::nullopt;
       return to_json(running) + " instances run";
     });

@@ -57,7 +57,7 @@ kit::route_result job_api::metrics(const kit::api_call& /*call*/) const {
 }
 
 void job_api::publish(std::vector<kit::api_event>&& events) {
-  events_.publish(events);
+  events_.publish(std::move(events));
 }
 
 void job_api::keep_streams_alive() {

@@ -7,6 +7,7 @@
 
 #include <set>
 #include <tuple>
+#include <unordered_map>
 
 namespace agora::kit {
 
@@ -107,7 +108,7 @@ private:
   describer describe_;
   bool is_supported_ = false;
   uint64_t last_number_ = 0;
-  std::map<std::string, entry> entries_;
+  std::unordered_map<std::string, entry> entries_;
   std::map<std::string, size_t> ordinary_roles_;
   std::map<std::pair<timestamp, uint64_t>, entry*> delayed_;
   std::map<queue_position, entry*> queued_;

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/callback_sender.hpp"
 
+#include "actors/frameworks/kit/event_hub.hpp"
+
 #include <algorithm>
 
 namespace agora::service {
@@ -15,7 +17,9 @@ void callback_sender::publish(const CallbackRecord& callbacks,
   if (callbacks.urls().empty())
     return;
   for (const auto& event : events) {
-    auto body = std::make_shared<const std::string>(event.json);
+    if (kit::is_opt_in_event(event.type))
+      continue;
+    auto body = std::make_shared<const std::string>(event.json());
     for (const auto& url : callbacks.urls()) {
       auto& to = receivers_[url];
       if (to.bytes > queue_bytes) {

@@ -131,11 +131,8 @@ void service_api::publish(std::vector<kit::api_event>&& events) {
       });
   catalog_events_.publish({changes, events.end()});
   events.erase(changes, events.end());
-  events_.publish(events);
-  std::erase_if(events, [](const auto& one) {
-    return kit::is_opt_in_event(one.type);
-  });
   callbacks_.publish(machine_.view().context.table.callbacks, events);
+  events_.publish(std::move(events));
 }
 
 kit::route_result service_api::metrics(const kit::api_call& call) const {

@@ -5,6 +5,7 @@
 #include "actors/frameworks/kit/task_end.hpp"
 #include "actors/frameworks/service/codec/app_codec.hpp"
 #include "actors/frameworks/service/deployment/crash_watch.hpp"
+#include "actors/frameworks/service/deployment/state_events.hpp"
 #include "actors/frameworks/service/model/instance_network.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/validation/agent_needs.hpp"
@@ -33,15 +34,6 @@ bool steps_back(v1::TaskState from, v1::TaskState to) {
   const auto* before = std::ranges::find(order, from);
   return has_ended(from)
          || (before != order.end() && std::ranges::find(order, to) < before);
-}
-
-/// Marathon's name of an instance's condition: "Running" for TASK_RUNNING.
-std::string condition_name(v1::TaskState state) {
-  if (state == v1::TASK_LOST || state == v1::TASK_GONE_BY_OPERATOR)
-    return "Gone";
-  auto name = v1::TaskState_Name(state).substr(5);
-  std::transform(name.begin() + 1, name.end(), name.begin() + 1, ::tolower);
-  return name;
 }
 
 std::string short_message(const std::string& text) {
@@ -177,11 +169,11 @@ void instance_tracker::apply(service_entry& service, const task_name& name,
                              instance& which, InstanceRecord::Task& task,
                              const v1::TaskStatus& update) {
   auto& record = which.record;
-  auto before = record.SerializeAsString();
   auto health_before = std::pair{task.has_healthy(), task.healthy()};
   auto was_unreachable = which.is_unreachable();
   auto state = update.state();
   auto moves = state != task.state() && !steps_back(task.state(), state);
+  auto before = moves ? std::string{} : record.SerializeAsString();
   take_check_results(record, task, update, context_.now);
   take_wait(task, update);
   take_addresses(update, record);
@@ -195,7 +187,8 @@ void instance_tracker::apply(service_entry& service, const task_name& name,
       record.clear_unreachable_at();
     else if (!which.is_unreachable())
       record.set_unreachable_at(context_.now);
-    publish_state(name, record, state, update.message());
+    publish_task_state(context_, name, record, state,
+                       short_message(update.message()));
   }
   if (health_before != std::pair{task.has_healthy(), task.healthy()})
     publish_health(service, name, which, task);
@@ -215,41 +208,10 @@ void instance_tracker::apply(service_entry& service, const task_name& name,
     return context_.table.erase_instance(service, name.instance);
   }
 
-  if (record.SerializeAsString() != before)
+  if (moves || record.SerializeAsString() != before)
     context_.table.save_instance(name.instance, which);
   if (resend_kill)
     kill_tasks(name.instance, record);
-}
-
-void instance_tracker::publish_state(const task_name& name,
-                                     const InstanceRecord& record,
-                                     v1::TaskState state,
-                                     const std::string& message) {
-  auto version = format_time(record.version());
-  context_.publish(events::status_update,
-                   {{"slaveId", record.agent_id()},
-                    {"taskId", name.instance + "." + name.task},
-                    {"taskStatus", v1::TaskState_Name(state)},
-                    {"message", short_message(message)},
-                    {"appId", name.service},
-                    {"host", record.host()},
-                    {"ipAddresses", ip_addresses_view(record)},
-                    {"ports", host_ports_view(record)},
-                    {"version", version}});
-  // A pod is running, or has ended, when all of its containers are or have.
-  auto is_shared = [&](const InstanceRecord::Task& task) {
-    return has_ended(state)
-             ? has_ended(task.state())
-             : task.state() == state || task.state() == v1::TASK_FINISHED;
-  };
-  if (std::ranges::all_of(record.tasks(), is_shared))
-    context_.publish(events::instance_changed,
-                     {{"instanceId", name.instance},
-                      {"condition", condition_name(state)},
-                      {"runSpecId", name.service},
-                      {"agentId", record.agent_id()},
-                      {"host", record.host()},
-                      {"runSpecVersion", version}});
 }
 
 void instance_tracker::publish_health(const service_entry& service,
@@ -402,8 +364,9 @@ void instance_tracker::announce(const service_entry& service) {
   for (const auto& [id, one] : service.instances)
     if (one.record.config() == service.record.target().config()
         && one.is_available())
-      publish_state(parse_task_id(task_id_of(id, one.record.tasks(0))),
-                    one.record, v1::TASK_RUNNING, "");
+      publish_task_state(context_,
+                         parse_task_id(task_id_of(id, one.record.tasks(0))),
+                         one.record, v1::TASK_RUNNING, "");
 }
 
 void instance_tracker::abandon(service_entry& service, const std::string& id) {
@@ -423,7 +386,8 @@ void instance_tracker::expunge(service_entry& service, const std::string& id) {
   for (auto& task : *record.mutable_tasks()) {
     name.task = task.name();
     task.set_state(v1::TASK_GONE);
-    publish_state(name, record, v1::TASK_GONE, "expunged while unreachable");
+    publish_task_state(context_, name, record, v1::TASK_GONE,
+                       "expunged while unreachable");
   }
 }
 

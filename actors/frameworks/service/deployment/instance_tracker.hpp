@@ -62,8 +62,6 @@ private:
   bool apply(const v1::TaskStatus& update) override;
   void apply(service_entry& service, const task_name& name, instance& which,
              InstanceRecord::Task& task, const v1::TaskStatus& update);
-  void publish_state(const task_name& name, const InstanceRecord& record,
-                     v1::TaskState state, const std::string& message);
   void publish_health(const service_entry& service, const task_name& name,
                       const instance& which, const InstanceRecord::Task& task);
   void note_failure(service_entry& service, const task_name& name,

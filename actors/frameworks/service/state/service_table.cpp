@@ -110,13 +110,13 @@ status service_table::load(const std::string& key, const std::string& value) {
   google::protobuf::Message* record = nullptr;
   Spec version;
   if (kind == "service")
-    record = &services[id].record;
+    record = &find_or_add(id).record;
   else if (kind == "version")
     record = &version;
   else if (kind == "failure")
-    record = &services[id].failure;
+    record = &find_or_add(id).failure;
   else if (kind == "instance")
-    record = &services[parse_task_id(id.substr(1)).service]
+    record = &find_or_add(parse_task_id(id.substr(1)).service)
                 .instances[id.substr(1)]
                 .record;
   else if (kind == "group")
@@ -139,7 +139,7 @@ status service_table::load(const std::string& key, const std::string& value) {
   if (!record->ParseFromString(value))
     return fail(errc::store_corrupt, "key \"" + key + "\" cannot be parsed");
   if (kind == "version")
-    services[parent_of(id)].history.emplace(version.version(), version);
+    find_or_add(parent_of(id)).history.emplace(version.version(), version);
   return {};
 }
 
@@ -183,14 +183,22 @@ std::set<std::string> service_entry::vacant_agents() const {
   return vacant;
 }
 
+service_entry& service_table::find_or_add(const std::string& id) {
+  if (auto* known = find(id))
+    return *known;
+  auto& [key, added] = *services.try_emplace(id).first;
+  index_.emplace(key, &added);
+  return added;
+}
+
 service_entry* service_table::find(const std::string& id) {
-  auto found = services.find(id);
-  return found != services.end() ? &found->second : nullptr;
+  auto found = index_.find(id);
+  return found != index_.end() ? found->second : nullptr;
 }
 
 const service_entry* service_table::find(const std::string& id) const {
-  auto found = services.find(id);
-  return found != services.end() ? &found->second : nullptr;
+  auto found = index_.find(id);
+  return found != index_.end() ? found->second : nullptr;
 }
 
 const Spec* service_table::target_of(const std::string& id) const {
@@ -249,7 +257,7 @@ void service_table::account(const service_entry& service, int sign) {
 void service_table::retarget(const std::string& id, std::optional<Spec> target,
                              const std::string& deployment_id, uint32_t step,
                              bool interrupted) {
-  auto& service = services[id];
+  auto& service = find_or_add(id);
   auto& record = service.record;
   account(service, -1);
   interrupted = interrupted || service.has_canary();
@@ -301,7 +309,7 @@ void service_table::set_accounted_instances(service_entry& service,
 }
 
 void service_table::add_version(const Spec& spec) {
-  auto& service = services[spec.app().id()];
+  auto& service = find_or_add(spec.app().id());
   service.id = spec.app().id();
   // A task from after a promotion knows better than the canaries.
   if (auto known = service.history.find(spec.version());
@@ -343,6 +351,7 @@ void service_table::save_service(const service_entry& service) {
 
 void service_table::erase_service(const std::string& id) {
   requirements.note(id, {});
+  index_.erase(id);
   auto removed = services.extract(id);
   account(removed.mapped(), -1);
   for (const auto& entry : removed.mapped().history)

@@ -16,6 +16,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 namespace agora::service {
@@ -157,6 +158,8 @@ auto entries_below(Map& by_id, const std::string& group) {
 class service_table {
 public:
   explicit service_table(kit::commit_queue& commits);
+  service_table(const service_table&) = delete;
+  service_table& operator=(const service_table&) = delete;
 
   /// Takes in one key of the framework's state.
   /// @returns errc::store_corrupt, or errc::version_mismatch for an unknown
@@ -253,6 +256,7 @@ public:
     return total_;
   }
 
+  /// Only the table adds and erases entries, because find() has an index.
   std::map<std::string, service_entry> services;
   std::map<std::string, GroupRecord> groups;
   std::map<std::string, deployment> deployments;
@@ -279,10 +283,14 @@ public:
   std::map<std::string, catalog::Service> discovered;
 
 private:
+  service_entry& find_or_add(const std::string& id);
+
   /// @param sign 1 adds the service to the totals, -1 takes it out.
   void account(const service_entry& service, int sign);
 
   kit::commit_queue& commits_;
+  /// Refers to `services`. Ids share long prefixes, so comparing them is slow.
+  std::unordered_map<std::string_view, service_entry*> index_;
   std::set<std::pair<timestamp, std::string>> ended_order_;
   std::vector<uint32_t> port_users_;
   std::map<std::string, size_t> role_users_;

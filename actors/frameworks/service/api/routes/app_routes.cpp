@@ -97,7 +97,8 @@ std::optional<http_response> add_update(api_call& call, service_change& change,
 
 void publish_check_changes(const api_call& call, const service_entry& service) {
   auto checks_of = [](const Spec& spec) {
-    return write_app(spec)["healthChecks"];
+    return spec.app().health_checks().empty() ? json_array{}
+                                              : write_app(spec)["healthChecks"];
   };
   const auto& record = service.record;
   auto before = checks_of(record.original());

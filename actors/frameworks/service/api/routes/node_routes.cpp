@@ -19,7 +19,7 @@ http_response change_callback(const api_call& call, const std::string& url,
   call.commands.set_callback(url, is_subscribed);
   call.commands.publish(kind, fields);
   auto response = json_response({});
-  response.body = kit::make_event(kind, fields, call.now()).json;
+  response.body = kit::make_event(kind, fields, call.now()).json();
   return response;
 }
 

@@ -21,7 +21,7 @@ TEST_F(JobMachineTest, StartsOnTimeAndWantsOffersOnlyThen) {
   EXPECT_THAT(values({task}, "AGORA_JOB_PLANNED_AT"),
               ElementsAre("2027-01-01T00:01:00.000Z"));
   finish(task);
-  EXPECT_THAT(events.back().json, HasSubstr("SUCCEEDED"));
+  EXPECT_THAT(events.back().json(), HasSubstr("SUCCEEDED"));
   fail_over();
   EXPECT_EQ(history("/a"), "SUCCEEDED");
   EXPECT_EQ(machine->next_deadline(), now + one_minute);

@@ -282,6 +282,38 @@ TEST(EventHub, ResumesAfterTheLastIdOrSaysThatItCannot) {
   EXPECT_EQ(open("e-1")->resumed, "false");
 }
 
+TEST(EventHub, RendersAnEventOnceAndOnlyForAReader) {
+  kit::event_hub hub{"e"};
+  int renders = 0;
+  auto render = [&] {
+    return std::to_string(++renders);
+  };
+  hub.publish({{"a", 1, render}, {"b", 1, render}});
+  for (int reader = 0; reader < 2; ++reader) {
+    auto stream = std::make_shared<recorded_stream>();
+    hub.subscribe(stream, {"b"}, "e-0", "peer");
+    EXPECT_EQ(stream->text, "event: b\r\ndata: 1\r\nid: e-2\r\n\r\n");
+  }
+  hub.publish({{"a", kit::event_hub::replay_bytes, render}});
+  EXPECT_FALSE(hub.resumes_after("e-1"));
+  EXPECT_EQ(renders, 1);
+}
+
+TEST_F(ServiceTest, StatusEventShowsItsOwnTimeAfterTheAppIsGone) {
+  put("/web", "'cmd':'x'");
+  auto task = offer().at(0);
+  auto time = format_time(now);
+  update(task, v1::TASK_FAILED, [](auto& news) {
+    news.set_message(std::string(500, '\1'));
+  });
+  pass(1'000);
+  request("DELETE", "/v2/apps/web?force=true");
+  auto text
+    = request("GET", "/agora/events?event_type=status_update_event").raw.body;
+  EXPECT_THAT(text, HasSubstr(task + R"(","taskStatus":"TASK_FAILED")"));
+  EXPECT_THAT(text, HasSubstr(R"("timestamp":")" + time));
+}
+
 TEST_F(ServiceTest, BridgedAppKeepsItsMappingsThroughUpdates) {
   put("/web", "'args':['-v'],'healthChecks':[{'protocol':'TCP'}],'container':{'"
               "docker':{'image':'i',"

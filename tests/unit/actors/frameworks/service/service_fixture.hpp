@@ -306,8 +306,12 @@ private:
         take_call(call);
       for (const auto& event : next->events) {
         events.push_back(event.type);
+        // A copy, so that the event itself is rendered as late as in a
+        // scheduler.
+        EXPECT_LE(kit::api_event{event}.json().size(), event.bytes())
+          << event.type;
         if (event.type == catalog_event_type)
-          from_json(event.json, catalog_changes.emplace_back());
+          from_json(event.json(), catalog_changes.emplace_back());
       }
       // Callbacks would be sent over the network.
       if (machine->view().context.table.callbacks.urls().empty())
