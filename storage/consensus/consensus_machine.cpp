@@ -168,6 +168,16 @@ void consensus_machine::compact_to(uint64_t index) {
   log_.compact_to(index);
 }
 
+void consensus_machine::release_to(uint64_t applied) {
+  if (!leadership_)
+    return;
+  auto until = applied;
+  for (auto& member : log_.members().members())
+    if (auto* progress = leadership_->progress_of(member.uid))
+      until = std::min(until, progress->match());
+  log_.release_to(until);
+}
+
 result<uint64_t> consensus_machine::propose(std::vector<std::string> payloads) {
   if (!leadership_)
     return follows(leader_);

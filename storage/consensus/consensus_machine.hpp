@@ -102,6 +102,11 @@ public:
   /// @pre index <= what is applied.
   void compact_to(uint64_t index);
 
+  /// A leader frees the memory of the entries up to `applied` that all
+  /// members have. A follower keeps its tail, because it cannot know what the
+  /// others will lack after a failover.
+  void release_to(uint64_t applied);
+
   /// Appends commands; together or not at all.
   /// @returns the index of the first. errc::not_leader, and as
   ///          leadership::propose.

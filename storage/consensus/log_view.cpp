@@ -168,9 +168,10 @@ std::vector<entry_ptr> log_view::take_new(uint64_t until) {
   return result;
 }
 
-void log_view::let_go() {
+void log_view::release_to(uint64_t index) {
   auto until = std::min({commit_, persisted_, handed_out_});
-  while (tail_bytes_ > tail_limit_ && !tail_.empty() && tail_first() <= until) {
+  while ((tail_bytes_ > tail_limit_ || tail_first() <= index) && !tail_.empty()
+         && tail_first() <= until) {
     tail_bytes_ -= tail_.front()->payload.size();
     tail_.pop_front();
   }

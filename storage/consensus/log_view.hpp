@@ -140,6 +140,10 @@ public:
   /// @pre index <= commit_index(), index <= persisted_index()
   void compact_to(uint64_t index);
 
+  /// Frees the memory of the entries up to `index`, as far as they are
+  /// committed and on disk.
+  void release_to(uint64_t index);
+
   /// The log is nothing but a snapshot from now on.
   /// @pre commit_index() < base.index
   void reset(const log_position& base, configuration members);
@@ -151,7 +155,9 @@ public:
 private:
   friend class consensus_invariants;
 
-  void let_go();
+  void let_go() {
+    release_to(0);
+  }
 
   size_t tail_limit_;
   log_position base_;

@@ -147,6 +147,7 @@ void replicated_log::adopt_cluster(std::string id, uint64_t branch) {
 
 void replicated_log::tick() {
   machine_->tick();
+  machine_->release_to(applied_);
   watch_commits();
   reads_.tick(is_stalled());
   if (++gathered_ticks_ >= settings_.gathered_ticks) {

@@ -165,6 +165,21 @@ TEST(ReplicatedLogMembers, AMemberThatLagsIsServedFromTheDisk) {
   all.expect_all_equal();
 }
 
+TEST(ReplicatedLogMembers, LeaderFreesEntriesOnceAllMembersHaveThem) {
+  log_members all{3};
+  all.elect(1);
+  all.crash(3);
+  all.propose(1, {"a"});
+  all.tick_all(4);
+  auto last = all.view(1).last_index();
+  EXPECT_NE(all.view(1).find(last), nullptr);
+  all.start(3);
+  all.tick_all(8);
+  EXPECT_EQ(all.view(1).find(last), nullptr);
+  EXPECT_NE(all.view(2).find(last), nullptr);
+  EXPECT_EQ(all.log(1).read(last, 1, 100)->at(0)->payload, "a");
+}
+
 // Entries are read from the disk for whom needs them; damage of the leader's
 // disk ends the leader, and does not travel.
 TEST(ReplicatedLogMembers, ADamagedEntryIsNotSent) {
