@@ -2,7 +2,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/state/agent_book.hpp"
 
+#include "storage/cluster/format/record_codec.hpp"
+
 namespace agora {
+
+agent_book::shared_isolation
+agent_book::share(const session::IsolationSupport& report) {
+  constexpr size_t reports_limit = 32;
+  if (reports_.size() == reports_limit)
+    reports_.clear();
+  auto& known = reports_[stable_bytes(report)];
+  if (!known)
+    known = std::make_shared<session::IsolationSupport>(report);
+  return known;
+}
 
 void agent_book::attach(const agent_id& agent, session_number session,
                         uint64_t incarnation,
@@ -20,8 +33,7 @@ void agent_book::attach(const agent_id& agent, session_number session,
   made.confines = request.confines();
   made.http_port = request.http_port();
   if (request.has_isolation())
-    made.isolation
-      = std::make_shared<session::IsolationSupport>(request.isolation());
+    made.isolation = share(request.isolation());
 }
 
 const attached_agent& agent_book::of(const agent_id& agent) const {

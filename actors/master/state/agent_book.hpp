@@ -136,6 +136,13 @@ public:
   size_t orphan_count() const;
 
 private:
+  using shared_isolation = std::shared_ptr<const session::IsolationSupport>;
+
+  /// Most agents send equal reports, so those share one copy.
+  shared_isolation share(const session::IsolationSupport& report);
+
+  /// Recent reports, by their bytes.
+  std::map<std::string, shared_isolation> reports_;
   uint64_t last_attachment_ = 0;
   std::map<agent_id, attached_agent> attached_;
   std::map<session_number, agent_id> by_session_;
