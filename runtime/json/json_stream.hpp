@@ -29,10 +29,19 @@ public:
     return text(name);
   }
 
+  /// A literal is not searched for characters to escape, and must have none.
+  template <size_t Size>
+  json_stream& key(const char (&name)[Size]) { // NOLINT(*-avoid-c-arrays)
+    return quoted(name);
+  }
+
   json_stream& text(std::string_view value);
   json_stream& number(double value);
   json_stream& integer(int64_t value);
   json_stream& boolean(bool value);
+
+  /// Writes a value that another stream has rendered.
+  json_stream& raw(std::string_view json);
 
   /// An array with the text that `text_of_item` gives for each item.
   template <class List, class Text = std::identity>
@@ -64,6 +73,8 @@ public:
   std::string take();
 
 private:
+  json_stream& quoted(std::string_view plain);
+
   struct state;
   std::unique_ptr<state> state_;
 };

@@ -13,6 +13,7 @@
 #include <rapidjson/writer.h>
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <vector>
 
@@ -22,6 +23,19 @@ namespace {
 
 namespace pb = google::protobuf;
 using pb::FieldDescriptor;
+
+/// Whether `text` needs neither escapes nor repairs.
+bool is_plain_ascii(std::string_view text) {
+  static constexpr auto plain = [] {
+    std::array<bool, 256> table{};
+    for (size_t c = ' '; c < 0x80; ++c)
+      table[c] = c != '"' && c != '\\';
+    return table;
+  }();
+  return std::all_of(text.begin(), text.end(), [](unsigned char c) {
+    return plain[c];
+  });
+}
 
 template <class Writer>
 class message_writer {
@@ -221,6 +235,13 @@ struct json_stream::state {
   rapidjson::Writer<rapidjson::StringBuffer> out{buffer};
   /// For each open level, whether it is an array.
   std::vector<bool> levels;
+
+  /// Returns room for the next key or value, which the caller fills at once.
+  /// RapidJSON would copy it byte by byte.
+  char* append(size_t bytes) {
+    out.RawValue("", 0, rapidjson::kStringType);
+    return buffer.Push(bytes);
+  }
 };
 
 json_stream::json_stream() : state_(std::make_unique<state>()) {
@@ -250,14 +271,24 @@ json_stream& json_stream::end() {
   return *this;
 }
 
+json_stream& json_stream::quoted(std::string_view plain) {
+  auto* at = state_->append(plain.size() + 2);
+  at[0] = at[plain.size() + 1] = '"';
+  plain.copy(at + 1, plain.size());
+  return *this;
+}
+
 json_stream& json_stream::text(std::string_view value) {
-  std::string repaired;
-  if (std::any_of(value.begin(), value.end(), [](unsigned char c) {
-        return c >= 0x80;
-      }))
-    value = repaired = valid_utf8(value);
-  state_->out.String(value.empty() ? "" : value.data(),
-                     static_cast<rapidjson::SizeType>(value.size()));
+  if (is_plain_ascii(value))
+    return quoted(value);
+  auto repaired = valid_utf8(value);
+  state_->out.String(repaired.data(),
+                     static_cast<rapidjson::SizeType>(repaired.size()));
+  return *this;
+}
+
+json_stream& json_stream::raw(std::string_view json) {
+  json.copy(state_->append(json.size()), json.size());
   return *this;
 }
 
