@@ -8,6 +8,12 @@ agora_library(runtime/http_client
   SOURCES download.cpp http_client.cpp http_message.cpp
   DEPENDS agora::runtime_base CURL::libcurl Threads::Threads)
 
+add_library(agora_lazy_curl OBJECT lazy_curl.cpp)
+target_link_libraries(agora_lazy_curl PRIVATE agora_compile_options
+                      ${CMAKE_DL_LIBS})
+target_include_directories(agora_lazy_curl SYSTEM PRIVATE ${CURL_INCLUDE_DIRS})
+set_target_properties(agora_lazy_curl PROPERTIES CXX_VISIBILITY_PRESET hidden)
+
 agora_library(runtime/http_server
   SOURCES connection_authentication.cpp http_connection.cpp http_proxy.cpp
           http_server.cpp request_authentication.cpp request_guard.cpp

@@ -117,6 +117,30 @@ struct command::state {
   std::string config_path;
   bool takes_config = false;
   bool flags_only = false;
+  /// The calls to CLI11 that this subcommand still needs. For all commands of
+  /// the admin tool, they would take a quarter of its start.
+  std::vector<std::function<void()>> deferred;
+
+  void defer(std::function<void()> call) {
+    if (owned)
+      call();
+    else
+      deferred.push_back(std::move(call));
+  }
+
+  /// Completes this command, and those below it that `words` may choose.
+  void build(const std::vector<std::string>& words) {
+    for (const auto& call : std::exchange(deferred, {}))
+      call();
+    for (auto& child : children)
+      // Later versions of CLI11 also accept "command.subcommand".
+      if (std::ranges::any_of(words, [&](const std::string& word) {
+            return word.find(child->state_->app->get_name()) != word.npos;
+          }))
+        child->state_->build(words);
+  }
+
+  CLI::Option* add_option(const declaration& what) const;
 
   void collect_variables(std::set<std::string>& into) const {
     for (const auto& entry : settings)
@@ -172,10 +196,12 @@ command::~command() = default;
 
 command& command::subcommand(const std::string& name, const std::string& help) {
   auto impl = std::make_unique<state>();
-  impl->app = state_->app->add_subcommand(name, help);
-  // Flags of the program may also stand after the subcommand's name.
-  impl->app->fallthrough();
-  state_->app->require_subcommand(0, 1);
+  state_->defer([this, child = impl.get(), name, help] {
+    child->app = state_->app->add_subcommand(name, help);
+    // Flags of the program may also stand after the subcommand's name.
+    child->app->fallthrough();
+    state_->app->require_subcommand(0, 1);
+  });
   state_->children.emplace_back(new command(std::move(impl)));
   return *state_->children.back();
 }
@@ -190,7 +216,17 @@ void command::add(declaration what) {
   auto variable = has_variable ? variable_of(name) : std::string{};
   if (!next_variable_.empty())
     variable = std::exchange(next_variable_, {});
-  auto help = variable.empty() ? what.help : what.help + " [" + variable + "]";
+  if (!variable.empty())
+    what.help += " [" + variable + "]";
+  auto at = state_->settings.size();
+  state_->settings.push_back({name.empty() ? what.flags : name, variable,
+                              nullptr, std::move(what.store)});
+  state_->defer([this, at, option = std::move(what)] {
+    state_->settings[at].handle = state_->add_option(option);
+  });
+}
+
+CLI::Option* command::state::add_option(const declaration& what) const {
   // CLI11 only collects; parse() stores, in order of precedence, so that a
   // wrong value is found even where a stronger one covers it.
   CLI::callback_t collect = [](const CLI::results_t&) {
@@ -198,10 +234,10 @@ void command::add(declaration what) {
   };
   CLI::Option* handle = nullptr;
   if (what.is_switch) {
-    handle = state_->app->add_flag(what.flags);
-    handle->description(help);
+    handle = app->add_flag(what.flags);
+    handle->description(what.help);
   } else {
-    handle = state_->app->add_option(what.flags, collect, help);
+    handle = app->add_option(what.flags, collect, what.help);
     auto shown = what.value_name;
     if (!what.default_text.empty())
       shown += " (" + what.default_text + ")";
@@ -211,15 +247,16 @@ void command::add(declaration what) {
     if (what.is_repeated || what.is_list)
       handle->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
   }
-  state_->settings.push_back({name.empty() ? what.flags : name, variable,
-                              handle, std::move(what.store)});
+  return handle;
 }
 
 void command::rest(const std::string& name, std::vector<std::string>& target,
                    const std::string& help) {
   state_->rest = &target;
   state_->rest_name = name;
-  state_->app->footer("After the options, -- and then " + name + ": " + help);
+  state_->defer([this, name, help] {
+    state_->app->footer("After the options, -- and then " + name + ": " + help);
+  });
 }
 
 void command::flags_only() {
@@ -347,6 +384,7 @@ command_line::parse(const std::vector<std::string>& words,
                                 arguments.rend()};
   for (auto& word : head)
     state_->respell(word);
+  state_->build(head);
   std::vector<state*> chosen;
   try {
     try {

@@ -9,4 +9,8 @@ agora_library(storage/store
           store_limits.cpp stored_journal.cpp recovery/torn_write.cpp
           recovery/wal_verifier.cpp write_batch.cpp write_order.cpp
           bulk_store.cpp
-  DEPENDS agora::runtime_base agora::storage_journal RocksDB::rocksdb-shared)
+  DEPENDS agora::runtime_base agora::storage_journal)
+# The program that links the store chooses: see tools/agora.
+set(is_static $<BOOL:$<TARGET_PROPERTY:AGORA_STATIC_ROCKSDB>>)
+target_link_libraries(agora_storage_store PUBLIC
+  $<IF:${is_static},RocksDB::rocksdb,RocksDB::rocksdb-shared>)

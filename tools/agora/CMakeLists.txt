@@ -103,7 +103,12 @@ agora_library(tools/agora_template
 target_link_libraries(agora_tools_agora_commands PRIVATE agora::tools_agora_template)
 
 agora_program(agora SOURCES main.cpp
-  DEPENDS agora::tools_agora_commands agora_version)
+  DEPENDS agora::tools_agora_commands agora_lazy_curl agora_version)
+# Only `agora log --data` needs RocksDB, but every command would wait for the
+# dynamic linker to bind its symbols.
+if(TARGET RocksDB::rocksdb)
+  set_target_properties(agora PROPERTIES AGORA_STATIC_ROCKSDB ON)
+endif()
 
 foreach(cold agora agora_tools_agora_client agora_tools_agora_commands
              agora_tools_agora_import
