@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/node/command_line.hpp"
+#include "tools/agora-load/cluster/child_program.hpp"
 #include "tools/agora-load/emulation/emulate.hpp"
 #include "tools/agora-load/log/log_member.hpp"
 #include "tools/agora-load/log/log_run.hpp"
@@ -98,7 +99,10 @@ int main(int argc, char** argv) {
   launch_command.flag("--real", launch.real,
                       "real agents and processes instead of emulated ones");
   launch_command.option("--command", launch.command,
-                        "what each task runs, for the shell");
+                        "what each task runs, for the shell; an emulated one "
+                        "ends at once, unless it is `sleep SECONDS`");
+  launch_command.flag("--profiled", child_program::is_profiled,
+                      "end the processes so that Valgrind writes its counts");
   launch_command.on_run([&] {
     return run_launch(launch);
   });

@@ -59,7 +59,7 @@ child_program::start(std::string name, const std::string& program,
 void child_program::kill() {
   if (pid_ <= 0)
     return;
-  ::kill(pid_, SIGKILL);
+  ::kill(pid_, is_profiled ? SIGPROF : SIGKILL);
   while (::waitpid(pid_, nullptr, 0) < 0 && errno == EINTR) {
     // nop
   }

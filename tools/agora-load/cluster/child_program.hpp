@@ -36,6 +36,10 @@ public:
     return pid_;
   }
 
+  /// Whether `kill` sends SIGPROF. That ends a process as SIGKILL does, but
+  /// lets Valgrind write its counts first.
+  static inline bool is_profiled = false;
+
   /// Kills it at once, and waits until it is gone.
   void kill();
 

@@ -4,6 +4,8 @@
 
 #include "runtime/base/check.hpp"
 
+#include <algorithm>
+#include <cstdlib>
 #include <unistd.h>
 #include <utility>
 
@@ -18,6 +20,17 @@ std::string task_of(const launch_spec& spec) {
     if (name == "AGORA_FRAMEWORK_ID" || name == "AGORA_TASK_ID")
       task.append(value).push_back('\0');
   return task;
+}
+
+/// How long `sleep SECONDS` takes; zero for any other command.
+std::chrono::microseconds sleep_of(const std::string& command) {
+  constexpr std::string_view prefix = "sleep ";
+  constexpr double seconds_limit = 1e9;
+  auto seconds = command.starts_with(prefix)
+                   ? std::strtod(command.c_str() + prefix.size(), nullptr)
+                   : 0;
+  return std::chrono::microseconds{static_cast<int64_t>(
+    seconds > 0 ? std::min(seconds, seconds_limit) * 1e6 : 0)};
 }
 
 } // namespace
@@ -42,7 +55,8 @@ public:
   status launch(launch_spec spec) override {
     if (auto err = check_launch_spec(spec))
       return err;
-    auto held = spec.command.starts_with(held_command);
+    auto life = sleep_of(spec.command);
+    auto held = life.count() > 0;
     auto now = held ? phase::running : phase::over;
     process_identity nobody{"emulated", ::getpid(), 1};
     std::lock_guard guard{owner_.mutex_};
@@ -51,6 +65,9 @@ public:
                   "task key " + spec.task_key + " is in use");
     owner_.count_start(spec);
     tell(process_started{spec.task_key, nobody, nobody, false});
+    if (held && !spec.command.starts_with(held_command))
+      owner_.sleepers_.emplace(clock::now() + life,
+                               sleeper{this, spec.task_key});
     if (!held)
       tell(
         process_exited{std::move(spec.task_key), exit_status::make_exited(0)});
@@ -87,10 +104,17 @@ public:
   }
 
   /// @pre The owner's mutex is held.
+  void finish(const std::string& key) {
+    if (auto found = keys_.find(key);
+        found != keys_.end()
+        && std::exchange(found->second, phase::over) == phase::running)
+      tell(process_exited{key, exit_status::make_exited(0)});
+  }
+
+  /// @pre The owner's mutex is held.
   void finish_all() {
     for (auto& [key, at] : keys_)
-      if (std::exchange(at, phase::over) == phase::running)
-        tell(process_exited{key, exit_status::make_exited(0)});
+      finish(key);
   }
 
   const listener& listens() const {
@@ -133,14 +157,27 @@ emulated_processes::make_launcher(launcher::listener listener) {
   return std::make_unique<emulated_launcher>(*this, std::move(listener));
 }
 
+void emulated_processes::wake_sleepers() {
+  while (!sleepers_.empty() && sleepers_.begin()->first <= clock::now()) {
+    auto due = sleepers_.extract(sleepers_.begin());
+    if (launchers_.contains(due.mapped().of))
+      due.mapped().of->finish(due.mapped().key);
+  }
+}
+
 void emulated_processes::run() {
   std::unique_lock guard{mutex_};
   for (;;) {
-    news_.wait(guard, [this] {
+    auto has_work = [this] {
       return ending_ || !queue_.empty();
-    });
+    };
+    if (sleepers_.empty())
+      news_.wait(guard, has_work);
+    else
+      news_.wait_until(guard, sleepers_.begin()->first, has_work);
     if (ending_)
       return;
+    wake_sleepers();
     while (!queue_.empty()) {
       auto next = std::move(queue_.front());
       queue_.pop_front();

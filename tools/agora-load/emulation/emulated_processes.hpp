@@ -4,11 +4,13 @@
 
 #include "runtime/process/launcher.hpp"
 
+#include <chrono>
 #include <condition_variable>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -20,7 +22,8 @@ namespace agora::load {
 
 /// Processes that do not exist, for all emulated agents of this process: a
 /// command starts at once and exits with 0 at once, unless it begins with
-/// `held_command`; then it runs until it is told to end.
+/// `held_command`; then it runs until it is told to end. `sleep SECONDS` runs
+/// for that long.
 ///
 /// One thread tells the listeners of all launchers what becomes of them.
 class emulated_processes {
@@ -52,6 +55,16 @@ private:
     process_event event;
   };
 
+  using clock = std::chrono::steady_clock;
+
+  struct sleeper {
+    emulated_launcher* of;
+    std::string key;
+  };
+
+  /// Ends the processes whose time is over. @pre The mutex is held.
+  void wake_sleepers();
+
   /// Tells listeners until the end.
   void run();
 
@@ -63,6 +76,7 @@ private:
   /// When nothing of a launcher that ends is being told.
   std::condition_variable told_;
   std::deque<happening> queue_;
+  std::multimap<clock::time_point, sleeper> sleepers_;
   std::unordered_set<emulated_launcher*> launchers_;
   emulated_launcher* telling_ = nullptr;
   /// Framework and task.

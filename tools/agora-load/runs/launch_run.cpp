@@ -25,6 +25,7 @@ struct usage_mark {
   /// Of shims and tasks that have come to this process to be waited for.
   std::chrono::microseconds orphans{0};
   uint64_t messages = 0;
+  uint64_t log_entries = 0;
 };
 
 result<usage_mark> mark_usage(load_cluster& cluster) {
@@ -42,6 +43,10 @@ result<usage_mark> mark_usage(load_cluster& cluster) {
       return used.error();
     mark.master = used->cpu;
   }
+  auto log = cluster.ask_status();
+  if (!log)
+    return log.error();
+  mark.log_entries = log->applied_index();
   return mark;
 }
 
@@ -109,6 +114,9 @@ status measure(load_cluster& cluster, LaunchFigures& figures) {
     figures.set_messages_per_task(
       rounded(static_cast<double>(after->messages - before->messages)
               / static_cast<double>(tasks)));
+  figures.set_log_entries_per_task(
+    rounded(static_cast<double>(after->log_entries - before->log_entries)
+            / static_cast<double>(tasks)));
   figures.set_tasks_dropped(counted.tasks_dropped());
   figures.set_tasks_lost(tasks - std::min(tasks, counted.tasks_finished()));
   if (!settings.real)

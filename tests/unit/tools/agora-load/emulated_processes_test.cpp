@@ -80,6 +80,12 @@ TEST_F(emulated_processes_test, a_held_one_runs_until_it_is_told_to_end) {
   EXPECT_EQ(std::get<process_started>(heard_.wait(5)[4]).key, "c");
 }
 
+TEST_F(emulated_processes_test, SleepEndsAfterItsTime) {
+  ASSERT_FALSE(one_->launch(spec("long", "sleep 3600 # 1", "t1")));
+  ASSERT_FALSE(one_->launch(spec("short", "sleep 0.001 # 2", "t2")));
+  EXPECT_EQ(std::get<process_exited>(heard_.wait(3)[2]).key, "short");
+}
+
 TEST_F(emulated_processes_test, refuses_what_a_real_launcher_refuses) {
   EXPECT_EQ(code_of(one_->launch(spec("", "true"))), errc::invalid_argument);
   ASSERT_FALSE(one_->launch(spec("a", "true")));
