@@ -39,6 +39,17 @@ result<process_usage> load_cluster::master_usage() {
   return read_usage(own_->pid(*leads));
 }
 
+status load_cluster::await_shims() {
+  return wait([this]() -> std::optional<std::string> {
+    size_t left = 0;
+    for (const auto& agent : real_agents_)
+      left += count_children(agent.pid());
+    if (left == 0)
+      return std::nullopt;
+    return std::to_string(left) + " shims still run";
+  });
+}
+
 std::chrono::microseconds load_cluster::agents_cpu() const {
   std::chrono::microseconds sum{0};
   for (const auto& worker : agents_)

@@ -113,6 +113,9 @@ public:
   bool has_own_master() const;
   /// CPU and memory of the own master that leads. @pre has_own_master().
   result<process_usage> master_usage();
+  /// Waits until the idle shims of real agents have exited. Until then,
+  /// `agents_cpu` lacks their CPU and that of all their tasks.
+  status await_shims();
   /// CPU of all agents; of real ones with their tasks.
   std::chrono::microseconds agents_cpu() const;
   std::chrono::microseconds frameworks_cpu() const;

@@ -39,6 +39,18 @@ std::chrono::microseconds from_ticks(int64_t ticks) {
 
 } // namespace
 
+size_t count_children(pid_t pid) {
+  size_t count = 0;
+  std::error_code gone;
+  for (const auto& thread : std::filesystem::directory_iterator{
+         "/proc/" + std::to_string(pid) + "/task", gone}) {
+    std::ifstream list{thread.path() / "children"};
+    for (pid_t child = 0; list >> child;)
+      ++count;
+  }
+  return count;
+}
+
 uint32_t count_sockets(pid_t pid) {
   uint32_t count = 0;
   std::error_code gone;

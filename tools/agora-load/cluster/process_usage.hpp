@@ -24,6 +24,9 @@ struct process_usage {
 /// Fails: errc::not_found if there is no such process.
 result<process_usage> read_usage(pid_t pid);
 
+/// The children that a process has not waited for yet.
+size_t count_children(pid_t pid);
+
 /// The sockets that a process has open.
 uint32_t count_sockets(pid_t pid);
 

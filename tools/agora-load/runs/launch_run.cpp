@@ -86,6 +86,8 @@ status measure(load_cluster& cluster, LaunchFigures& figures) {
     return err;
   if (auto err = cluster.settle())
     return err;
+  if (auto err = cluster.await_shims())
+    return err;
   auto after = mark_usage(cluster);
   if (!after)
     return after.error();
