@@ -22,6 +22,7 @@ decltype(Function) load_from_curl(const char* name) {
     auto* library = ::dlopen("libcurl.so.4", RTLD_LAZY);
     auto* found = library != nullptr ? ::dlsym(library, name) : nullptr;
     if (found == nullptr) {
+      // NOLINTNEXTLINE(concurrency-mt-unsafe): each thread has its own error.
       std::fprintf(stderr, "cannot load libcurl: %s\n", ::dlerror());
       std::_Exit(exit_not_found);
     }
