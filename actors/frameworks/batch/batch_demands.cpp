@@ -31,10 +31,17 @@ count_requests(const job_table& table, size_t parallelism, size_t lookahead,
   std::map<task_request, size_t> counts;
   std::set<task_request> hopeless;
   auto slots = free_slots(table, parallelism);
+  // Neighbours mostly ask for the same, and this runs after every job.
+  auto last = counts.end();
   for (auto index : table.waiting()) {
     if (lookahead-- == 0)
       break;
     auto request = request_of(table.at(index), now);
+    if (last != counts.end() && slots > 0 && last->first == request) {
+      ++last->second;
+      --slots;
+      continue;
+    }
     if (!counts.contains(request)) {
       if (counts.size() == batch_demands_limit)
         continue;
@@ -49,7 +56,8 @@ count_requests(const job_table& table, size_t parallelism, size_t lookahead,
     } else if (slots == 0) {
       break;
     } else {
-      ++counts[request];
+      last = counts.try_emplace(request).first;
+      ++last->second;
       --slots;
     }
   }

@@ -6,7 +6,7 @@
 
 #include <cmath>
 #include <limits>
-#include <set>
+#include <list>
 
 namespace agora {
 
@@ -77,7 +77,10 @@ std::vector<batch_plan> plan_batch(const std::vector<v1::Offer>& offers,
                                    std::optional<job_table::time_point> now, const demand_book& stated) {
   auto slots = free_slots(table, parallelism);
   auto awaited = awaited_priority(table, stated, now);
-  auto waiting = table.waiting();
+  const auto& waiting = table.waiting();
+  // The jobs from `unseen` on are unplanned, and so are the `passed` before it.
+  auto unseen = waiting.begin();
+  std::list<size_t> passed;
   std::vector<batch_plan> plans;
   for (auto& offer : offers) {
     auto& plan = plans.emplace_back();
@@ -85,9 +88,13 @@ std::vector<batch_plan> plan_batch(const std::vector<v1::Offer>& offers,
     auto room = room_of(offer);
     size_t skipped = 0;
     size_t bytes = 0;
-    for (auto at = waiting.begin();
-         at != waiting.end() && slots > 0 && skipped < planner_lookahead
+    for (auto at = passed.begin();
+         slots > 0 && skipped < planner_lookahead
          && room.cpus_milli > 0 && room.mem_mib_milli > 0;) {
+      if (at == passed.end() && unseen == waiting.end())
+        break;
+      if (at == passed.end())
+        at = passed.insert(at, *unseen++);
       auto& what = table.at(*at).what;
       if (!offer.has_demand() && what.precedence.priority < awaited)
         break;
@@ -106,7 +113,7 @@ std::vector<batch_plan> plan_batch(const std::vector<v1::Offer>& offers,
       room.mem_mib_milli -= size.mem_mib_milli;
       room.gpus -= size.gpus;
       plan.jobs.push_back(*at);
-      at = waiting.erase(at);
+      at = passed.erase(at);
       --slots;
     }
   }

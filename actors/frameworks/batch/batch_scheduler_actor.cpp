@@ -75,7 +75,7 @@ struct fetched_output {
   task_id task;
   capture_ptr out;
   capture_ptr err;
-  size_t left = 2;
+  size_t left = 0;
 };
 
 std::chrono::milliseconds elapsed(batch_self self) {
@@ -231,6 +231,7 @@ void fetch_stream(batch_self self, size_t index, const std::string& stream,
                   const std::shared_ptr<fetched_output>& output) {
   auto& state = self->state;
   auto& entry = state.table->at(index);
+  ++output->left;
   read_sandbox what;
   what.agent = entry.agent;
   what.file.framework = state.framework;
@@ -424,13 +425,19 @@ void batch_steps::job_ended(batch_self self, size_t index) {
   auto wanted = !state.options.json || !state.options.output_folder.empty();
   if (!ran || !wanted || !state.reader)
     return report_end(self, index);
-  state.fetching.insert(index);
   auto output = std::make_shared<fetched_output>();
   output->task = entry.task;
   output->out = open_capture(self, entry.what.name, ".out");
   output->err = open_capture(self, entry.what.name, ".err");
-  fetch_stream(self, index, "stdout", output->out, output);
-  fetch_stream(self, index, "stderr", output->err, output);
+  // An older or a restarted agent tells no sizes.
+  const auto& end = entry.last;
+  if (!end.has_stdout_bytes() || end.stdout_bytes() > 0)
+    fetch_stream(self, index, "stdout", output->out, output);
+  if (!end.has_stderr_bytes() || end.stderr_bytes() > 0)
+    fetch_stream(self, index, "stderr", output->err, output);
+  if (output->left == 0)
+    return report_end(self, index);
+  state.fetching.insert(index);
 }
 
 void batch_steps::job_retried(batch_self self, size_t index) {
