@@ -65,6 +65,9 @@ resources_of(const v1::ExecutorInfo& executor,
 ranges host_ports_of(const v1::ExecutorInfo& executor,
                      const std::vector<const v1::TaskInfo*>& tasks) {
   auto ports_in = [](const wire_resources& list) {
+    if (std::ranges::count(list, std::string_view{"ports"}, &v1::Resource::name)
+        == 0)
+      return ranges{};
     auto amount = resources_from_wire(list);
     return amount ? amount->ports() : ranges{};
   };
@@ -97,7 +100,7 @@ bool isolates_all(const v1::FrameworkInfo& framework) {
 /// `Info` is the task or the executor that has the command.
 template <class Info>
 container_start configure(const v1::FrameworkInfo& framework, const Info& info,
-                          container_config config, const std::string& agent,
+                          container_config&& config, const std::string& agent,
                           const container_id& container,
                           const std::filesystem::path& sandbox) {
   container_start start;
@@ -111,13 +114,14 @@ container_start configure(const v1::FrameworkInfo& framework, const Info& info,
   start.volumes = volumes_in(info.resources());
   for (const auto& tag : start.volumes)
     config.needs_namespaces |= tag.volume()->read_only;
-  start.environment = {
-    {"AGORA_FRAMEWORK_ID", config.framework},
-    {"MESOS_DIRECTORY", sandbox},
-    {"MESOS_FRAMEWORK_ID", config.framework},
-    {"MESOS_SANDBOX", sandbox},
-    {"MESOS_SLAVE_ID", agent},
-  };
+  constexpr size_t usual_variables = 8;
+  auto& variables = start.environment;
+  variables.reserve(usual_variables);
+  variables.emplace_back("AGORA_FRAMEWORK_ID", config.framework);
+  variables.emplace_back("MESOS_DIRECTORY", sandbox.native());
+  variables.emplace_back("MESOS_FRAMEWORK_ID", config.framework);
+  variables.emplace_back("MESOS_SANDBOX", sandbox.native());
+  variables.emplace_back("MESOS_SLAVE_ID", agent);
   config.needs_namespaces |= needs_isolation(info.container());
   config.wants_isolation |= config.needs_namespaces || isolates_all(framework);
   if (config.group.empty() && config.options.network != network_mode::host)
@@ -177,6 +181,8 @@ configure_task(const v1::FrameworkInfo& framework,
   config.framework = executor.framework_id().value();
   config.task = id;
   config.gpus = gpus;
+  if (!task.resources().empty())
+    config.role = task.resources(0).allocation_info().role();
   config.options = options_of(task.container());
   config.resources
     = resources_of(v1::ExecutorInfo::default_instance(), {&task});
@@ -191,10 +197,10 @@ configure_task(const v1::FrameworkInfo& framework,
     join_task_group(executor, config);
   auto start
     = configure(framework, task, std::move(config), agent, container, sandbox);
-  start.environment.insert(start.environment.end(),
-                           {{"AGORA_TASK_ID", id},
-                            {"MESOS_EXECUTOR_ID", group.empty() ? id : group},
-                            {"MESOS_TASK_ID", id}});
+  start.environment.emplace_back("AGORA_TASK_ID", id);
+  start.environment.emplace_back("MESOS_EXECUTOR_ID",
+                                 group.empty() ? id : group);
+  start.environment.emplace_back("MESOS_TASK_ID", id);
   return start;
 }
 

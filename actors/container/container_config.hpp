@@ -28,6 +28,8 @@ struct container_config {
   std::string framework;
   /// The role that access to it goes by.
   std::string scope;
+  /// The role of a task's resources, if they name one.
+  std::string role;
   /// One of these two is set, unless it is nested.
   std::string task;
   std::string executor;

@@ -199,6 +199,11 @@ void command_task_machine::exited(const task_id& id, task& which,
   news.set_message(describe_command_end(how)
                    + (event.limit ? ": " + event.limit_text : ""));
   news.set_source(v1::TaskStatus::SOURCE_EXECUTOR);
+  // Mesos' clients may refuse a field that they do not know.
+  if (how.output && !is_mesos_compatible(framework_)) {
+    news.set_stdout_bytes(how.output->stdout_bytes);
+    news.set_stderr_bytes(how.output->stderr_bytes);
+  }
   if (which.overdue) {
     news.set_state(v1::TASK_FAILED);
     news.set_reason(v1::TaskStatus::REASON_MAX_COMPLETION_TIME_REACHED);

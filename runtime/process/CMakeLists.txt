@@ -6,5 +6,5 @@ agora_library(runtime/process
           host_sockets.cpp port_filter.cpp user_namespace.cpp posix_launcher.cpp
           process_identity.cpp shim/shim_record.cpp shim/shim_spawn.cpp
           shim/shim_watcher.cpp shim/shim_watcher_outcome.cpp user_lookup.cpp
-          tree_usage.cpp device_filter.cpp
+          tree_usage.cpp device_filter.cpp shim/idle_shims.cpp
   DEPENDS agora::runtime_base Threads::Threads)

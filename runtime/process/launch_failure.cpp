@@ -55,7 +55,7 @@ std::string hint_for(const shim_record::failure& failure) {
 launch_story story_of(const launch_spec& spec) {
   return {spec.shell ? "/bin/sh" : spec.command.substr(0, 512),
           spec.sandbox.string(), spec.user.substr(0, 128),
-          shim_record_path(spec.run_directory, spec.task_key).string()};
+          shim_record_path(spec.run_directory, spec.task_key)};
 }
 
 process_start_failed explain_start_failure(std::string key,
@@ -71,6 +71,10 @@ process_start_failed explain_start_failure(std::string key,
   if (!story.user.empty() && failure.step > shim::start_step::switch_user
       && failure.step <= shim::start_step::execute)
     event.text += " as user \"" + story.user + "\"";
+  // Making the sandbox is no step of its own, which older agents would refuse.
+  if (failure.step == shim::start_step::enter_sandbox
+      && !failure.detail.empty())
+    event.text = "cannot make '" + failure.detail + "'";
   if (failure.error_number != 0)
     event.text += std::string{": "} + std::strerror(failure.error_number);
   event.text += hint_for(failure);

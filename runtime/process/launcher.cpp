@@ -68,11 +68,14 @@ status check_command(const launch_spec& spec, size_t& total) {
 }
 
 status check_environment(const launch_spec& spec, size_t& total) {
+  std::string field = "environment variable ";
+  const auto prefix_bytes = field.size();
   for (auto& [name, value] : spec.environment) {
     if (name.empty() || name.find('=') != std::string::npos)
       return fail(errc::invalid_argument,
                   "environment has a variable named \"" + name + "\"");
-    auto field = "environment variable " + name.substr(0, 64);
+    field.resize(prefix_bytes);
+    field.append(name, 0, 64);
     if (auto err = check_text(field, name))
       return err;
     if (auto err = check_text(field, value))

@@ -10,6 +10,7 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -72,6 +73,14 @@ struct launch_spec {
 
   /// Cgroups, namespaces and standard streams; null for a plain process.
   std::shared_ptr<const isolation_spec> isolation = {};
+
+  /// The sandbox does not exist yet, and is made for `user`. Only for a
+  /// launcher that `makes_sandboxes`.
+  bool needs_sandbox = false;
+
+  /// Processes with the same group and user may run below one shim, one after
+  /// the other. Empty: the process gets a shim of its own.
+  std::string shim_group = {};
 };
 
 inline constexpr size_t max_key_bytes = 200;
@@ -104,6 +113,14 @@ status check_run_directory(const std::filesystem::path& directory);
 /// the field), or too much of something (too_large).
 status check_launch_spec(const launch_spec& spec);
 
+/// The lengths of a task's output streams, with what was rotated away.
+struct output_sizes {
+  uint64_t stdout_bytes = 0;
+  uint64_t stderr_bytes = 0;
+
+  friend bool operator==(const output_sizes&, const output_sizes&) = default;
+};
+
 /// How a task's first process ended.
 struct exit_status {
   enum class kind : uint8_t {
@@ -132,6 +149,8 @@ struct exit_status {
   cause reason = cause::none;
   /// It was killed for exceeding its memory limit.
   bool out_of_memory = false;
+  /// Known if the shim has copied the output, and was not re-attached.
+  std::optional<output_sizes> output = {};
 
   static exit_status make_exited(int code);
   static exit_status make_signaled(int signal, bool core_dumped = false);
@@ -213,6 +232,11 @@ public:
   using listener = std::function<void(process_event)>;
 
   virtual ~launcher() = default;
+
+  /// Whether `launch` honours launch_spec::needs_sandbox.
+  virtual bool makes_sandboxes() const {
+    return false;
+  }
 
   /// Starts a process. Fails at once: as `check_launch_spec` says;
   /// already_exists (the key is known and not forgotten); limit_reached;

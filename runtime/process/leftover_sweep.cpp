@@ -61,7 +61,7 @@ bool is_over(const process_stat& process) {
 /// Whether the process `shim` has the record of `key` open, deleted or not.
 bool holds_record(pid_t shim, const std::string& key) {
   namespace fs = std::filesystem;
-  auto name = shim_record_path({}, key).string();
+  auto name = shim_record_path({}, key);
   std::error_code error;
   fs::directory_iterator fd{"/proc/" + std::to_string(shim) + "/fd", error};
   for (; fd != fs::directory_iterator{}; fd.increment(error))

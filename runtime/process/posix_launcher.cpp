@@ -36,6 +36,10 @@ public:
     return {};
   }
 
+  bool makes_sandboxes() const override {
+    return true;
+  }
+
   status launch(launch_spec spec) override {
     if (auto err = check_launch_spec(spec))
       return err;

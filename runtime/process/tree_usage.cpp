@@ -2,12 +2,33 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/process/tree_usage.hpp"
 
+#include "runtime/process/cgroup_files.hpp"
+#include "runtime/process/shim/shim_protocol.hpp"
+
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <vector>
 
 namespace agora {
+
+namespace {
+
+/// The times of a reused shim include those of its earlier tasks.
+void subtract_earlier_tasks(process_stat& root) {
+  const auto variables
+    = read_small_file("/proc/" + std::to_string(root.pid) + "/environ");
+  const auto name = std::string{shim::earlier_ticks_variable} + "=";
+  auto at = variables.find(name);
+  if (at == std::string::npos)
+    return;
+  auto value = std::string_view{variables}.substr(at + name.size());
+  for (auto* ticks : {&root.user_ticks, &root.system_ticks})
+    if (uint64_t earlier = 0; take_number(value, earlier))
+      *ticks -= std::min(*ticks, earlier);
+}
+
+} // namespace
 
 std::optional<tree_usage> read_tree_usage(const process_identity& root) {
   constexpr size_t threads_limit = 20'000;
@@ -23,6 +44,8 @@ std::optional<tree_usage> read_tree_usage(const process_identity& root) {
     auto found = read_process_stat(processes[i]);
     if (!found)
       continue;
+    if (i == 0)
+      subtract_earlier_tasks(*found);
     sum.user_seconds
       += static_cast<double>(found->user_ticks) / ticks_per_second;
     sum.system_seconds

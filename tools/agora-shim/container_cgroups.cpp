@@ -6,13 +6,10 @@
 #include "runtime/process/device_filter.hpp"
 #include "runtime/process/port_filter.hpp"
 
-#include <linux/sched.h>
 #include <sys/eventfd.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 
 #include <algorithm>
-#include <csignal>
 #include <fcntl.h>
 #include <poll.h>
 
@@ -70,36 +67,6 @@ void container_cgroups::destroy() {
       poll(nullptr, 0, attempt < 10 ? 1 : 5);
     std::erase_if(paths_, destroy_cgroup);
   }
-}
-
-pid_t fork_into(const std::vector<cgroup_spec>& cgroups,
-                start_failure& failure) {
-  // Being born in a cgroup is far cheaper than moving there.
-  auto unified = std::ranges::find_if(cgroups, &cgroup_spec::unified);
-  long pid = -1;
-  if (unified != cgroups.end()) {
-    const unique_fd directory{open(unified->path.c_str(), O_PATH | O_CLOEXEC)};
-    clone_args how{};
-    how.flags = CLONE_VFORK | CLONE_INTO_CGROUP;
-    how.exit_signal = SIGCHLD;
-    how.cgroup = static_cast<uint64_t>(directory.get());
-    pid = syscall(SYS_clone3, &how, sizeof(how));
-  }
-  auto is_born_there = pid >= 0;
-  if (pid < 0)
-    pid = syscall(SYS_clone, CLONE_VFORK | SIGCHLD, nullptr, nullptr, nullptr,
-                  nullptr);
-  if (pid != 0)
-    return static_cast<pid_t>(pid);
-  // A thread that moves itself through `tasks` avoids a global lock.
-  for (const auto& group : cgroups)
-    if (!(group.unified && is_born_there)
-        && !write_small_file(
-          group.path + (group.unified ? "/cgroup.procs" : "/tasks"), "0")) {
-      failure.set(start_step::join_container, group.path);
-      _exit(1);
-    }
-  return 0;
 }
 
 } // namespace agora::shim

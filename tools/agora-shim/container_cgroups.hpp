@@ -30,9 +30,4 @@ private:
   std::string memory_events_;
 };
 
-/// Like vfork, but with memory of its own. The child starts in `cgroups`, or
-/// exits with `failure` set.
-pid_t fork_into(const std::vector<cgroup_spec>& cgroups,
-                start_failure& failure);
-
 } // namespace agora::shim

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora-shim/container_hooks.hpp"
 
-#include "tools/agora-shim/container_cgroups.hpp"
+#include "tools/agora-shim/task_process.hpp"
 
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -74,14 +74,13 @@ bool run_hook(const launch_plan& plan, const hook_spec& hook,
   if (!output || !fill(input, state_for(plan, hook.when)))
     return failure.set(start_step::run_hook, hook.path);
   // These hooks read the image, so the container's limits apply to them.
-  auto pid = hook.when == hook_spec::stage::create_container
-               ? fork_into(plan.isolation.cgroups, failure)
-               : fork_into({}, failure);
-  if (pid == 0) {
+  auto cgroups = hook.when == hook_spec::stage::create_container
+                   ? plan.isolation.cgroups
+                   : std::vector<cgroup_spec>{};
+  auto pid = run_in_child(cgroups, false, failure, [&] {
     become_hook(hook, input.get(), output.get());
     failure.set(start_step::run_hook, hook.path);
-    _exit(127);
-  }
+  });
   if (pid < 0)
     return failure.set(start_step::run_hook, hook.path);
   const unique_fd process{static_cast<int>(syscall(SYS_pidfd_open, pid, 0))};

@@ -75,9 +75,13 @@ bool read_launch_plan(int fd, launch_plan& plan) {
   return true;
 }
 
-stop_request stop_request_of(const launch_plan& plan) {
+char* find_option(const char* name) {
   // NOLINTNEXTLINE(concurrency-mt-unsafe): the shim has one thread.
-  const auto* value = std::getenv(stop_signal_variable);
+  return std::getenv(name);
+}
+
+stop_request stop_request_of(const launch_plan& plan) {
+  const auto* value = find_option(stop_signal_variable);
   std::string_view text = value != nullptr ? value : "";
   uint64_t signal = 0;
   take_number(text, signal);

@@ -52,6 +52,8 @@ struct launch_plan {
   unique_fd init;
   /// Its pid on the host, for hooks; 0 in a nested container.
   pid_t init_pid = 0;
+  /// The launcher has found that it needs no namespaces, filters or hooks.
+  bool is_plain = false;
 
   bool is_nested() const {
     return isolation.parent_shim != 0;
@@ -60,6 +62,9 @@ struct launch_plan {
 
 /// Reads the specification in the file `fd`, which stays mapped.
 bool read_launch_plan(int fd, launch_plan& plan);
+
+/// The value of a variable in the shim's own environment, or null.
+char* find_option(const char* name);
 
 stop_request stop_request_of(const launch_plan& plan);
 

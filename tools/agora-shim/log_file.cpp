@@ -76,6 +76,15 @@ void log_file::rotate() {
   open();
 }
 
+std::optional<uint64_t> log_file::stream_bytes() const {
+  // By name, because the task may have written or replaced the file itself.
+  struct stat found {};
+  if (fstatat(directory_, name_.c_str(), &found, AT_SYMLINK_NOFOLLOW) != 0
+      || !S_ISREG(found.st_mode))
+    return std::nullopt;
+  return offset_ + static_cast<uint64_t>(found.st_size);
+}
+
 bool log_file::is_full() {
   const auto& output = plan_.isolation.output;
   for (; !rotated_.empty() && rotated_.size() >= output.files;

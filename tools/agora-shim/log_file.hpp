@@ -5,6 +5,7 @@
 #include "tools/agora-shim/launch_plan.hpp"
 
 #include <deque>
+#include <optional>
 #include <string>
 
 namespace agora::shim {
@@ -26,6 +27,9 @@ public:
 
   /// Whether a reader must remove a rotated file before more may be written.
   bool is_full();
+
+  /// The stream's length, as a reader of the sandbox finds it.
+  std::optional<uint64_t> stream_bytes() const;
 
 private:
   bool write_all(std::string_view data);

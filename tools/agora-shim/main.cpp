@@ -12,6 +12,8 @@
 #include "tools/agora-shim/container_hooks.hpp"
 #include "tools/agora-shim/container_init.hpp"
 #include "tools/agora-shim/port_holder.hpp"
+#include "tools/agora-shim/sandbox_directory.hpp"
+#include "tools/agora-shim/shim_reuse.hpp"
 #include "tools/agora-shim/task_start.hpp"
 #include "tools/agora-shim/task_watch.hpp"
 
@@ -32,21 +34,34 @@ namespace {
 /// Where lines go. A launcher that is gone is no reason to stop.
 class record {
 public:
-  /// Creates the file. Returns false, with errno, if that fails: above all if
-  /// it exists.
-  bool create(const char* path) {
-    file_
-      = open(path, O_WRONLY | O_CREAT | O_EXCL | O_APPEND | O_CLOEXEC, 0644);
-    return file_ >= 0;
+  /// Creates the file with its first line. Returns false, with errno, if that
+  /// fails: above all if it exists.
+  bool create(const char* path, const record_text& first) {
+    file_.reset(open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
+    ticks_begin_ = first.view().rfind(' ') + 1;
+    ticks_end_ = first.view().size() - 1;
+    return file_ && add(first);
   }
 
   /// Writes `line` to the file, if there is one.
   bool add(const record_text& line) {
     auto text = line.view();
     unsent_.add(text);
-    return file_ < 0
-           || write(file_, text.data(), text.size())
+    return !file_
+           || write(file_.get(), text.data(), text.size())
                 == static_cast<ssize_t>(text.size());
+  }
+
+  void add_for_launcher(std::string_view line) {
+    unsent_.add(line);
+  }
+
+  /// Makes the file name a shim that no longer exists.
+  bool disown() {
+    const std::string zeros(ticks_end_ - ticks_begin_, '0');
+    return pwrite(file_.get(), zeros.data(), zeros.size(),
+                  static_cast<off_t>(ticks_begin_))
+           == std::ssize(zeros);
   }
 
   /// Sends what was added: each time wakes the launcher.
@@ -57,7 +72,10 @@ public:
   }
 
 private:
-  int file_ = -1;
+  unique_fd file_;
+  /// Where the file has the shim's start time.
+  size_t ticks_begin_ = 0;
+  size_t ticks_end_ = 0;
   record_text unsent_;
 };
 
@@ -95,7 +113,8 @@ record_text describe_end(const task_end& end) {
 }
 
 bool begin_record(record& to, const spec_view& spec) {
-  auto self = getpid();
+  static const auto self = getpid();
+  static const auto start_ticks = start_ticks_of(self);
   record_text first;
   first.add(record_magic)
     .add(" ")
@@ -105,17 +124,19 @@ bool begin_record(record& to, const spec_view& spec) {
     .add(" ")
     .add(static_cast<uint64_t>(self))
     .add(" ")
-    .add(start_ticks_of(self))
+    .add(start_ticks)
     .add("\n");
-  return to.create(spec.record_path) && to.add(first);
+  return to.create(spec.record_path, first);
 }
 
 /// Starts the task, and returns when nothing of it runs any more.
 task_end run_task(launch_plan& plan, container_cgroups& cgroups, record& to,
                   start_failure& failure) {
   pid_t init = 0;
-
-  if (!plan.is_nested() && cgroups.create(plan.isolation, failure)
+  auto has_sandbox = find_option(makes_sandbox_variable) == nullptr
+                     || make_sandbox(plan.spec, failure);
+  if (has_sandbox && !plan.is_nested()
+      && cgroups.create(plan.isolation, failure)
       && plan.isolation.namespaces != 0)
     init = start_init(plan, failure);
   task_streams streams{plan};
@@ -136,8 +157,41 @@ task_end run_task(launch_plan& plan, container_cgroups& cgroups, record& to,
   }
   // A file system is not held for as long as the task runs.
   [[maybe_unused]] auto moved = chdir("/");
-  return watch_task(task, init, cgroups.memory_alarm(), streams,
-                    stop_request_of(plan));
+  auto end = watch_task(task, init, cgroups.memory_alarm(), streams,
+                        stop_request_of(plan));
+  if (task != 0 && find_option(reports_output_variable) != nullptr)
+    to.add_for_launcher(streams.describe_sizes().view());
+  return end;
+}
+
+/// Runs one task and records its end. Returns the shim's exit status, or
+/// nothing if the shim is idle now.
+std::optional<int> serve(launch_plan& plan, char** arguments, shim_reuse& reuse,
+                         start_failure& failure) {
+  record record;
+  plan.is_plain = reuse.is_enabled();
+  if (!begin_record(record, plan.spec))
+    return give_up(record, {start_step::create_record, errno});
+  container_cgroups cgroups;
+  auto end = run_task(plan, cgroups, record, failure);
+  if (arguments[1] != nullptr)
+    hold_ports(arguments + 2, plan.spec.record_path, end.stopped_by);
+  auto out_of_memory = cgroups.was_out_of_memory();
+  cgroups.destroy();
+  // As in OCI, the task's result stands whatever these do.
+  if (start_failure ignored; plan.init_pid != 0)
+    run_hooks(plan, hook_spec::stage::poststop, ignored);
+  if (failure.step != start_step::none)
+    return give_up(record, failure);
+  if (out_of_memory)
+    record.add(record_text{}.add("out-of-memory\n"));
+  auto kept = record.add(describe_end(end));
+  auto stays = kept && end.stopped_by == 0 && reuse.become_idle(plan)
+               && record.disown();
+  if (stays)
+    record.add_for_launcher("idle\n");
+  record.send();
+  return stays ? std::nullopt : std::optional{kept ? 0 : 1};
 }
 
 int run(char** arguments) {
@@ -158,25 +212,13 @@ int run(char** arguments) {
           || (!plan.isolation.overlay.empty()
               && !run_from_sealed_copy(arguments))))
     failure.set(start_step::join_container);
-  if (!begin_record(record, plan.spec))
-    return give_up(record, {start_step::create_record, errno});
   prctl(PR_SET_CHILD_SUBREAPER, 1);
-  container_cgroups cgroups;
-  auto end = run_task(plan, cgroups, record, failure);
-  if (arguments[1] != nullptr)
-    hold_ports(arguments + 2, plan.spec.record_path, end.stopped_by);
-  auto out_of_memory = cgroups.was_out_of_memory();
-  cgroups.destroy();
-  // As in OCI, the task's result stands whatever these do.
-  if (start_failure ignored; plan.init_pid != 0)
-    run_hooks(plan, hook_spec::stage::poststop, ignored);
-  if (failure.step != start_step::none)
-    return give_up(record, failure);
-  if (out_of_memory)
-    record.add(record_text{}.add("out-of-memory\n"));
-  auto kept = record.add(describe_end(end));
-  record.send();
-  return kept ? 0 : 1;
+  shim_reuse reuse{arguments[1]};
+  do {
+    if (auto status = serve(plan, arguments, reuse, failure))
+      return *status;
+  } while (reuse.await_task(plan));
+  return 0;
 }
 
 } // namespace

@@ -22,7 +22,7 @@ constexpr size_t max_path = 4096;
 /// How many arguments a script without "#!" may have: they are copied.
 constexpr size_t max_script_arguments = 1024;
 
-std::string_view path_of(char** environment) {
+std::string_view path_of(char* const* environment) {
   constexpr std::string_view name = "PATH=";
   for (; *environment != nullptr; ++environment) {
     std::string_view variable{*environment};
@@ -42,7 +42,7 @@ bool is_elf_file(const char* path) {
 
 /// Executes the file `path`, or as a script for the shell if the kernel does
 /// not know its format.
-void execute_file(char* path, char** arguments, char** environment) {
+void execute_file(char* path, char* const* arguments, char* const* environment) {
   execve(path, arguments, environment);
   if (errno != ENOEXEC)
     return;
@@ -74,8 +74,8 @@ bool goes_on_after(int error_number) {
 
 } // namespace
 
-void execute_program(const char* program, char** arguments,
-                     char** environment) {
+void execute_program(const char* program, char* const* arguments,
+                     char* const* environment) {
   std::string_view name{program};
   char path[max_path];
   if (name.size() >= sizeof(path)) {

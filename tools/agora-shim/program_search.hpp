@@ -11,6 +11,6 @@ namespace agora::shim {
 /// is none.
 ///
 /// Allocates nothing: the caller may share its memory (vfork).
-void execute_program(const char* program, char** arguments, char** environment);
+void execute_program(const char* program, char* const* arguments, char* const* environment);
 
 } // namespace agora::shim

@@ -3,10 +3,10 @@
 #include "tools/agora-shim/task_start.hpp"
 
 #include "tools/agora-shim/tenant_separation.hpp"
-#include "tools/agora-shim/container_cgroups.hpp"
 #include "tools/agora-shim/container_hooks.hpp"
 #include "tools/agora-shim/process_defaults.hpp"
 #include "tools/agora-shim/program_search.hpp"
+#include "tools/agora-shim/task_process.hpp"
 
 #include <linux/filter.h>
 #include <linux/seccomp.h>
@@ -41,6 +41,9 @@ bool set_limits(const spec_view& spec) {
 
 /// Those of the user, and those that its devices need.
 bool set_groups(const launch_plan& plan) {
+  // A child that shares the shim's memory must not allocate.
+  if (plan.isolation.devices.groups.empty() && plan.isolation.root_id == 0)
+    return setgroups(plan.user.header->groups, plan.user.groups) == 0;
   auto groups = plan.isolation.devices.groups;
   for (uint32_t i = 0; i < plan.user.header->groups; ++i)
     groups.push_back(plan.user.groups[i] - plan.isolation.root_id);
@@ -224,18 +227,25 @@ bool become_task(const launch_plan& plan, const task_streams& streams, int shim,
   if (!run_hooks(plan, hook_spec::stage::start_container, failure))
     return false;
   reset_signals();
-  auto arguments = plan.arguments;
-  auto environment = plan.environment;
   // It comes last, since it may deny the calls that the shim makes.
   if (const auto& profile = plan.isolation.seccomp_profile;
       !profile.empty()
       && (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0
           || !load_seccomp_filter(profile)))
     return failure.set(start_step::drop_privileges, "seccomp profile");
-  execute_program(plan.spec.program, arguments.data(), environment.data());
+  execute_program(plan.spec.program, plan.arguments.data(),
+                  plan.environment.data());
   failure.set(start_step::execute);
   explain(plan);
   return false;
+}
+
+/// Sharing saves copying the page tables. But through a child that has become
+/// another user, that user could reach the memory of a shim that is root.
+bool may_share_memory(const launch_plan& plan) {
+  const auto& user = *plan.user.header;
+  return plan.is_plain && plan.isolation.devices.groups.empty()
+         && (user.switch_user == 0 || user.uid == 0);
 }
 
 } // namespace
@@ -247,15 +257,15 @@ pid_t start_task(const launch_plan& plan, const task_streams& streams,
     failure.set(start_step::join_container);
     return 0;
   }
-  const unique_fd shim{static_cast<int>(syscall(SYS_pidfd_open, getpid(), 0))};
+  static const unique_fd shim{
+    static_cast<int>(syscall(SYS_pidfd_open, getpid(), 0))};
   // Until it executes, the child has the host's descriptors, and a running
   // container can see it.
   prctl(PR_SET_DUMPABLE, plan.init ? 0 : 1);
-  auto pid = fork_into(plan.isolation.cgroups, failure);
-  if (pid == 0) {
+  auto shares_memory = may_share_memory(plan);
+  auto pid = run_in_child(plan.isolation.cgroups, shares_memory, failure, [&] {
     become_task(plan, streams, shim.get(), failure);
-    _exit(127);
-  }
+  });
   if (pid < 0)
     failure.set(start_step::create_process);
   prctl(PR_SET_DUMPABLE, 1);

@@ -166,6 +166,18 @@ bool task_streams::notice_abandonment() {
   return true;
 }
 
+record_text task_streams::describe_sizes() const {
+  record_text line;
+  line.add("output");
+  for (const auto& stream : outputs_) {
+    auto bytes = stream.file ? stream.file->stream_bytes() : std::nullopt;
+    if (!bytes)
+      return {};
+    line.add(" ").add(*bytes);
+  }
+  return line.add("\n");
+}
+
 bool task_streams::copy_output(output& stream) {
   static std::array<char, size_t{64} << 10> bytes;
   if (!stream.source || !has_room(stream))

@@ -46,6 +46,9 @@ public:
   /// True once, when the reader of a session has left.
   bool notice_abandonment();
 
+  /// The `output` line for the launcher; empty if the sizes are unknown.
+  record_text describe_sizes() const;
+
 private:
   struct output {
     frame_kind kind;

@@ -12,7 +12,6 @@
 #include "actors/agent/containerizer/process/process_spec.hpp"
 #include "actors/agent/containerizer/process/tenant_program.hpp"
 #include "actors/agent/containerizer/sandbox_preparation.hpp"
-#include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
 #include "actors/container/container_secrets.hpp"
 #include "runtime/base/logfmt.hpp"
@@ -177,7 +176,7 @@ struct phase_performer {
 
   void run_helper(launch_spec spec) {
     spec.task_key = helper_key();
-    spec.run_directory = run_directory(state.options.work_dir);
+    spec.run_directory = state.run_directory;
     if (state.options.host && which.what.config
         && which.what.config->confinement.caps_memory())
       spec.isolation = std::make_shared<isolation_spec>(
@@ -206,8 +205,8 @@ struct phase_performer {
   }
 
   void launch() {
-    launch_context context{run_directory(state.options.work_dir),
-                           state.options.own_user, state.options.output,
+    launch_context context{state.run_directory, state.options.own_user,
+                           state.options.output,
                            std::exchange(which.provisioned, {})};
     const auto& host = state.options.host;
     const auto* parent = find_container(self, which.what.parent);
@@ -239,6 +238,8 @@ struct phase_performer {
         mount.read_only |= which.overfull_volumes.contains(mount.base);
     }
     auto spec = process_spec(which.what, std::move(context));
+    if (spec)
+      spec->needs_sandbox = which.needs_sandbox;
     if (auto err
         = spec ? state.processes->launch(std::move(*spec)) : spec.error())
       cannot_start(self, id, err);
@@ -365,13 +366,18 @@ status add_container(containerizer_ptr self, container_start what,
   auto needs_user = what.config && what.command.has_user() && parent != nullptr
                     && is_isolated(self, *parent)
                     && !parent->what.config->options.image.empty();
-  const container_needs needs{!what.volumes.empty(),
-                              has_files || needs_user,
-                              !what.shares_sandbox,
-                              has_files,
-                              !what.shares_sandbox
-                                && !what.command.files().empty(),
-                              has_exclusive_ports(self, what)};
+  container_needs needs{!what.volumes.empty(),
+                        has_files || needs_user,
+                        !what.shares_sandbox,
+                        has_files,
+                        !what.shares_sandbox && !what.command.files().empty(),
+                        has_exclusive_ports(self, what)};
+  // An empty sandbox that no earlier phase uses is not worth a keeper's thread.
+  auto defers_sandbox = needs.sandbox && state.processes->makes_sandboxes()
+                        && what.command.uris().empty() && !needs.volumes
+                        && !needs.provisioning && !needs.config_files
+                        && !needs.free_ports;
+  needs.sandbox &= !defers_sandbox;
   auto refusal = state.options.host && what.config && what.parent.empty()
                    ? state.options.host->check(*what.config)
                    : status{};
@@ -384,6 +390,7 @@ status add_container(containerizer_ptr self, container_start what,
   if (!is_new)
     return fail(errc::already_exists, "container " + id.text() + " exists");
   place->second.on_launched = std::move(on_launched);
+  place->second.needs_sandbox = defers_sandbox;
   report_waits(self, place->second);
   if (refusal)
     cannot_start(self, id, refusal);
@@ -418,8 +425,7 @@ void reattach_container(containerizer_ptr self, container_reattach what,
                                          true,
                                          what.started})
     .first->second.machine.reattach();
-  if (auto err = state.processes->reattach(
-        id.text(), run_directory(state.options.work_dir)))
+  if (auto err = state.processes->reattach(id.text(), state.run_directory))
     phase_failed(self, id, "cannot be taken over: " + text_of(err));
 }
 

@@ -166,7 +166,8 @@ void list_containers(containerizer_ptr self,
         && (only.empty() || only.contains(id.text()))
         && !authorize_for(self, request, permission::view_metrics, id)) {
       *list.add_containers() = summary_of(self, which);
-      shims[id.text()] = which.process.shim;
+      // The shim of an ended container may run another one by now.
+      shims[id.text()] = which.end ? process_identity{} : which.process.shim;
     }
   if (!with_usage || !self->state.options.host) {
     answer.deliver(std::move(list));

@@ -30,9 +30,9 @@ namespace {
 
 using self_ptr = containerizer_ptr;
 
-void forget(self_ptr self, const containers_forget& what) {
+void forget(self_ptr self, containers_forget& what) {
   auto& state = self->state;
-  sandboxes_idle idle{what.sandboxes, state.options.clock()};
+  sandboxes_idle idle{{}, state.options.clock()};
   for (auto& id : what.containers) {
     auto which = find_container(self, id);
     if (which != nullptr && what.sandboxes.empty()
@@ -42,8 +42,10 @@ void forget(self_ptr self, const containers_forget& what) {
       count_sandbox(self, which->what);
     erase_container(self, id);
   }
-  for (const auto& sandbox : what.sandboxes)
+  for (auto& sandbox : what.sandboxes) {
     count_sandbox(self, sandbox, what.disk_role);
+    idle.sandboxes.push_back(std::move(sandbox));
+  }
   if (!idle.sandboxes.empty())
     self->send(state.keepers.janitor, std::move(idle));
 }
@@ -68,7 +70,7 @@ void sweep(self_ptr self, const containers_known& wanted) {
   state.has_swept = true;
   for (auto& id : known)
     state.spared.insert(path_element(id.text()));
-  auto directory = run_directory(state.options.work_dir);
+  const auto& directory = state.run_directory;
   std::error_code ignored;
   for (auto& entry : std::filesystem::directory_iterator{directory, ignored}) {
     auto& file = entry.path();
@@ -104,6 +106,7 @@ containerizer(self_ptr self, containerizer_options options,
               const launcher_factory& make_launcher, sandbox_keepers keepers) {
   auto& state = self->state;
   state.options = std::move(options);
+  state.run_directory = run_directory(state.options.work_dir);
   state.keepers = std::move(keepers);
   state.disk_policy = disk_planner{state.options.work_dir};
   // By address: the launcher must not keep the actor alive that owns it.
@@ -136,7 +139,7 @@ keep_disks_hidden(self);
       if (auto which = find_container(self, what.container))
         advance(self, what.container, which->machine.signal(what.mode));
     },
-    [self](const containers_forget& what) {
+    [self](containers_forget& what) {
       forget(self, what);
     },
     [self](const containers_known& what) {

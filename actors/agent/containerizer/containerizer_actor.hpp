@@ -92,6 +92,8 @@ struct containerizer_state {
     std::set<uint64_t> own_sockets = {};
     /// These are far above their size, and so mounted read-only.
     std::set<std::filesystem::path> overfull_volumes = {};
+    /// It has skipped the preparation, so the launcher makes its sandbox.
+    bool needs_sandbox = false;
   };
 
   /// A mount or path disk. Its chores run apart from all others, since it may hang.
@@ -109,6 +111,7 @@ struct containerizer_state {
   };
 
   containerizer_options options;
+  std::filesystem::path run_directory;
   std::unique_ptr<launcher> processes;
   sandbox_keepers keepers;
   std::unordered_map<container_id, container> containers;

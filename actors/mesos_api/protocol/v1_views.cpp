@@ -27,6 +27,17 @@ void add_old_format(google::protobuf::RepeatedPtrField<v1::Resource>& list) {
 
 #pragma GCC diagnostic pop
 
+namespace {
+
+/// Mesos' clients may refuse a field that they do not know.
+void trim_status(v1::TaskStatus& status) {
+  status.clear_data();
+  status.clear_stdout_bytes();
+  status.clear_stderr_bytes();
+}
+
+} // namespace
+
 void take_info(v1::TaskInfo& info, v1::Task& task) {
   if (info.has_labels())
     task.mutable_labels()->Swap(info.mutable_labels());
@@ -57,7 +68,7 @@ v1::Task to_task(session::TaskSummary summary) {
   task.set_state(summary.state());
   task.mutable_resources()->Swap(summary.mutable_resources());
   if (summary.state() != v1::TASK_STAGING) {
-    summary.mutable_status()->clear_data();
+    trim_status(*summary.mutable_status());
     task.add_statuses()->Swap(summary.mutable_status());
   }
   take_info(*summary.mutable_info(), task);
@@ -131,7 +142,7 @@ v1::master::Event to_event(const session::ClusterChange& change) {
     auto& updated = *event.mutable_task_updated();
     *updated.mutable_framework_id() = change.task_updated().framework_id();
     *updated.mutable_status() = change.task_updated().status();
-    updated.mutable_status()->clear_data();
+    trim_status(*updated.mutable_status());
     updated.set_state(updated.status().state());
   } else if (change.has_agent_added()) {
     event.set_type(wire::AGENT_ADDED);

@@ -37,6 +37,17 @@
 // The shim creates the file, and starts nothing if it exists. A launcher that
 // looks for a record and finds none creates the file itself, with the line
 // `abandoned`: whoever comes first decides whether the task ever runs.
+//
+// A reusable shim has a socket in place of the pipe. Two more lines go only to
+// a launcher that has asked for them, since older agents read the file too:
+//
+//   output STDOUT_BYTES STDERR_BYTES           before the task's end
+//   idle                                       after it: the shim stays
+//
+// An idle shim takes its next specification as a descriptor on the socket.
+// Before it says `idle`, it overwrites SHIM_START_TICKS in the file with zeros.
+// A later agent would otherwise wait for that shim, or signal it, while it runs
+// another task.
 
 namespace agora::shim {
 
@@ -57,6 +68,20 @@ inline constexpr int kill_signal = SIGUSR1;
 /// directory.
 inline constexpr std::string_view program_name = "agora-shim";
 
+/// Options are variables in the shim's environment, which hold for all of its
+/// tasks. The specification cannot have them: shims of other versions read it.
+inline constexpr const char* reports_output_variable = "REPORTS_OUTPUT";
+inline constexpr const char* makes_sandbox_variable = "MAKES_SANDBOX";
+
+/// Makes a shim reusable. The shim overwrites the value with the user and the
+/// system ticks of its earlier tasks, which /proc/PID/stat includes.
+inline constexpr const char* earlier_ticks_variable = "EARLIER_TICKS";
+inline constexpr size_t earlier_ticks_bytes = 42;
+
+/// After this long without a task, a reusable shim exits.
+inline constexpr int idle_timeout_ms = 1000;
+
+inline constexpr std::string_view record_suffix = ".state";
 inline constexpr std::string_view record_magic = "agora-shim";
 inline constexpr std::string_view abandoned_line = "abandoned\n";
 

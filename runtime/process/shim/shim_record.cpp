@@ -67,8 +67,17 @@ bool read_failure(std::string_view line, shim_record& out) {
 }
 
 bool read_end(std::string_view word, std::string_view line, shim_record& out) {
+  if (word == "idle")
+    return out.is_idle = out.ended && line.empty();
   if (!out.task || out.ended)
     return false;
+  if (word == "output") {
+    uint64_t sizes[2] = {};
+    if (!read_numbers(line, sizes, {UINT64_MAX, UINT64_MAX}))
+      return false;
+    out.output = output_sizes{sizes[0], sizes[1]};
+    return true;
+  }
   if (word == "out-of-memory")
     return out.out_of_memory = line.empty();
   if (word == "exited") {
@@ -76,6 +85,7 @@ bool read_end(std::string_view word, std::string_view line, shim_record& out) {
     if (!read_numbers(line, number, {255}))
       return false;
     out.ended = exit_status::make_exited(static_cast<int>(number[0]));
+    out.ended->output = out.output;
     out.ended->out_of_memory = out.out_of_memory;
     return true;
   }
@@ -84,6 +94,7 @@ bool read_end(std::string_view word, std::string_view line, shim_record& out) {
     return false;
   out.ended
     = exit_status::make_signaled(static_cast<int>(numbers[0]), numbers[1] == 1);
+  out.ended->output = out.output;
   out.ended->out_of_memory = out.out_of_memory;
   return true;
 }
@@ -127,9 +138,11 @@ result<shim_record> parse_shim_record(std::string_view text) {
   }
 }
 
-std::filesystem::path shim_record_path(const std::filesystem::path& directory,
-                                       const std::string& key) {
-  return directory / (key + ".state");
+std::string shim_record_path(const std::filesystem::path& directory,
+                             const std::string& key) {
+  auto path = directory.native() + (directory.has_filename() ? "/" : "");
+  path.append(key).append(shim::record_suffix);
+  return path;
 }
 
 result<shim_record> read_shim_record(const std::filesystem::path& path) {

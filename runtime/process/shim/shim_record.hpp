@@ -27,6 +27,9 @@ struct shim_record {
   bool abandoned = false;
   uint64_t version = 0;
   bool out_of_memory = false;
+  std::optional<output_sizes> output;
+  /// The shim waits for another task.
+  bool is_idle = false;
 
   /// Unset until the first line is complete.
   std::optional<process_identity> shim;
@@ -40,8 +43,8 @@ struct shim_record {
 result<shim_record> parse_shim_record(std::string_view text);
 
 /// The file that holds the record of `key`.
-std::filesystem::path shim_record_path(const std::filesystem::path& directory,
-                                       const std::string& key);
+std::string shim_record_path(const std::filesystem::path& directory,
+                             const std::string& key);
 
 /// Reads the record in the file `path`. Fails: not_found if there is no such
 /// file; io_failed if it cannot be read; store_corrupt, too_large.

@@ -8,6 +8,7 @@
 #include "runtime/process/shim/shim_record.hpp"
 
 #include <sys/mman.h>
+#include <sys/socket.h>
 
 #include <cerrno>
 #include <csignal>
@@ -69,18 +70,21 @@ bool move_above_shim_fds(unique_fd& fd) {
   return static_cast<bool>(fd);
 }
 
-result<unique_fd> store_spec(const std::string& bytes) {
-  unique_fd file{::memfd_create("agora-spec", MFD_CLOEXEC)};
-  if (!move_above_shim_fds(file))
-    return step_failed("create the specification", errno);
-  for (size_t done = 0; done < bytes.size();) {
-    auto written
-      = ::write(file.get(), bytes.data() + done, bytes.size() - done);
-    if (written < 0 && errno != EINTR)
-      return step_failed("write the specification", errno);
-    done += written > 0 ? static_cast<size_t>(written) : 0;
-  }
-  return file;
+std::vector<std::string> shim_options(const launch_spec& task,
+                                      bool is_reusable) {
+  std::vector<std::string> all;
+  auto add = [&](const char* name, const std::string& value) {
+    all.push_back(name + ("=" + value));
+  };
+  add(stop_signal_variable,
+      std::to_string(task.isolation ? task.isolation->stop_signal : 0));
+  add(shim::reports_output_variable, "1");
+  if (task.needs_sandbox)
+    add(shim::makes_sandbox_variable, "1");
+  if (is_reusable)
+    add(shim::earlier_ticks_variable,
+        std::string(shim::earlier_ticks_bytes, ' '));
+  return all;
 }
 
 /// What posix_spawn shall do for every shim; only descriptors differ.
@@ -175,7 +179,7 @@ std::string encode_shim_spec(const launch_spec& spec,
     for (auto group : user->groups)
       append_bytes(bytes, group);
   append_string(bytes,
-                shim_record_path(spec.run_directory, spec.task_key).native());
+                shim_record_path(spec.run_directory, spec.task_key));
   append_string(bytes, spec.sandbox.native());
   append_string(bytes, boot_id);
   append_string(bytes, spec.shell ? "/bin/sh" : spec.command);
@@ -191,21 +195,48 @@ std::string encode_shim_spec(const launch_spec& spec,
   return bytes;
 }
 
+std::string reuse_class_of(const launch_spec& task) {
+  // These change the shim itself, or need more than a specification.
+  const auto* how = task.isolation.get();
+  if (task.shim_group.empty()
+      || (how != nullptr
+          && (how->namespaces != 0 || how->parent_shim != 0
+              || how->drops_privileges || how->stop_signal != 0
+              || !how->held_ports.empty() || !how->seccomp_profile.empty())))
+    return {};
+  // The next key replaces this one in the shim's command line.
+  return std::to_string(task.task_key.size()) + (task.needs_sandbox ? '+' : '-')
+         + task.user + '\0' + task.shim_group;
+}
+
+result<unique_fd> store_shim_spec(const std::string& bytes) {
+  unique_fd file{::memfd_create("agora-spec", MFD_CLOEXEC)};
+  if (!move_above_shim_fds(file))
+    return step_failed("create the specification", errno);
+  for (size_t done = 0; done < bytes.size();) {
+    auto written
+      = ::write(file.get(), bytes.data() + done, bytes.size() - done);
+    if (written < 0 && errno != EINTR)
+      return step_failed("write the specification", errno);
+    done += written > 0 ? static_cast<size_t>(written) : 0;
+  }
+  return file;
+}
+
 result<spawned_shim> spawn_shim(const std::filesystem::path& program,
-                                const launch_spec& task,
-                                const std::string& encoded_spec) {
+                                const launch_spec& task, const unique_fd& spec,
+                                bool is_reusable) {
   static const spawn_attributes attributes;
-  auto spec = store_spec(encoded_spec);
-  if (!spec)
-    return std::move(spec.error());
+  constexpr int socket_type = SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK;
   int ends[2];
-  if (::pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0)
+  if (is_reusable ? ::socketpair(AF_UNIX, socket_type, 0, ends) != 0
+                  : ::pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0)
     return step_failed("create the shim's pipe", errno);
   unique_fd report{ends[0]};
   unique_fd shim_end{ends[1]};
   if (!move_above_shim_fds(shim_end))
     return step_failed("create the shim's pipe", errno);
-  spawn_actions actions{spec->get(), shim_end.get()};
+  spawn_actions actions{spec.get(), shim_end.get()};
   if (!actions.good())
     return step_failed("prepare the shim", ENOMEM);
   std::string name{shim::program_name};
@@ -216,13 +247,15 @@ result<spawned_shim> spawn_shim(const std::filesystem::path& program,
   for (auto& port : ports)
     arguments.push_back(port.data());
   arguments.push_back(nullptr);
-  auto stop_signal
-    = std::string{stop_signal_variable} + "="
-      + std::to_string(task.isolation ? task.isolation->stop_signal : 0);
-  char* environment[] = {stop_signal.data(), nullptr};
+  auto options = shim_options(task, is_reusable);
+  std::vector<char*> environment;
+  for (auto& option : options)
+    environment.push_back(option.data());
+  environment.push_back(nullptr);
   pid_t pid = 0;
   auto error = posix_spawn(&pid, program.c_str(), actions.get(),
-                           attributes.get(), arguments.data(), environment);
+                           attributes.get(), arguments.data(),
+                           environment.data());
   if (error != 0)
     return step_failed("start the shim " + program.string(), error);
   return spawned_shim{pid, std::move(report)};

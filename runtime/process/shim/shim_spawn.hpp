@@ -26,12 +26,19 @@ struct spawned_shim {
   unique_fd report;
 };
 
+/// Launches with equal results may use one shim in turn. Empty if `task` needs
+/// a shim of its own.
+std::string reuse_class_of(const launch_spec& task);
+
+/// Puts an encoded specification into a file in memory. Fails: launch_failed.
+result<unique_fd> store_shim_spec(const std::string& bytes);
+
 /// Starts `program`, the shim, as a child of this process, with nothing of
 /// ours: no environment, no descriptors, no signal settings, its own session.
 /// It costs the same however large this process is, which fork() does not.
 /// Fails: launch_failed, saying at which step.
 result<spawned_shim> spawn_shim(const std::filesystem::path& program,
-                                const launch_spec& task,
-                                const std::string& encoded_spec);
+                                const launch_spec& task, const unique_fd& spec,
+                                bool is_reusable);
 
 } // namespace agora

@@ -116,6 +116,7 @@ status shim_watcher::signal(const std::string& key, kill_mode mode) {
 void shim_watcher::send_signal(entry& target, kill_mode mode) {
   auto number
     = mode == kill_mode::kill ? shim::kill_signal : shim::terminate_signal;
+  target.signalled = true;
   // A shim that ends meanwhile takes no signal, nor needs one.
   if (target.child != 0)
     ::kill(target.child, number);
@@ -188,7 +189,7 @@ void shim_watcher::handle(uint64_t number, uint32_t events) {
   }
   auto found = watched_.find(number);
   if (found == watched_.end())
-    return;
+    return idle_.reap(number);
   auto target = found->second; // outlives its removal
   if (target->report)
     read_report(*target, (events & (EPOLLHUP | EPOLLERR)) != 0);
@@ -249,16 +250,33 @@ void shim_watcher::start(entry& target, launch_spec& spec) {
        {"SHELL", user->shell.empty() ? "/bin/sh" : user->shell},
        {"USER", user->name}});
   auto ids = ::geteuid() == 0 ? std::optional{*user} : std::nullopt;
-  auto spawned = spawn_shim(options_.shim_program, spec,
-                            encode_shim_spec(spec, options_.boot_id, ids));
+  target.reuse_class = reuse_class_of(spec);
+  auto spawned
+    = find_shim(target, spec, encode_shim_spec(spec, options_.boot_id, ids));
   if (!spawned)
     return tell_failed(target, "start shim", 0, text_of(spawned.error()));
   target.report = std::move(spawned->report);
-  watch(EPOLL_CTL_ADD, target.report.get(), EPOLLIN, target.number);
   std::lock_guard guard{mutex_};
   target.child = spawned->pid;
   if (target.pending)
     send_signal(target, *target.pending);
+}
+
+result<spawned_shim> shim_watcher::find_shim(const entry& target,
+                                             const launch_spec& spec,
+                                             const std::string& encoded_spec) {
+  auto file = store_shim_spec(encoded_spec);
+  if (!file)
+    return std::move(file.error());
+  if (auto reused = idle_.hand_over(target.reuse_class, *file)) {
+    watch(EPOLL_CTL_MOD, reused->report.get(), EPOLLIN, target.number);
+    return std::move(*reused);
+  }
+  auto spawned = spawn_shim(options_.shim_program, spec, *file,
+                            !target.reuse_class.empty());
+  if (spawned)
+    watch(EPOLL_CTL_ADD, spawned->report.get(), EPOLLIN, target.number);
+  return spawned;
 }
 
 result<user_ids> shim_watcher::resolve_user(const std::string& name) {
@@ -286,7 +304,7 @@ result<user_ids> shim_watcher::resolve_user(const std::string& name) {
 }
 
 status shim_watcher::ensure_directory(const std::filesystem::path& directory) {
-  if (directory == last_directory_)
+  if (directory.native() == last_directory_.native())
     return {};
   if (auto error = make_directories(directory, 0700))
     return fail(errc::io_failed, "cannot make the run directory "

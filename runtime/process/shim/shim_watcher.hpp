@@ -5,6 +5,7 @@
 #include "runtime/process/launch_failure.hpp"
 #include "runtime/process/launcher.hpp"
 #include "runtime/process/leftover_sweep.hpp"
+#include "runtime/process/shim/idle_shims.hpp"
 #include "runtime/process/shim/shim_record.hpp"
 #include "runtime/process/unique_fd.hpp"
 #include "runtime/process/user_lookup.hpp"
@@ -59,8 +60,8 @@ public:
 private:
   using clock = std::chrono::steady_clock;
 
-  /// One key. `child`, `pidfd`, `pending` and `over` belong to the mutex, all
-  /// else to the loop.
+  /// One key. `child`, `pidfd`, `pending`, `signalled` and `over` belong to the
+  /// mutex, all else to the loop.
   struct entry {
     uint64_t number = 0; // names it in epoll
     std::string key;
@@ -74,8 +75,11 @@ private:
     unique_fd pidfd;
     /// The hardest signal asked for before there was a shim to take it.
     std::optional<kill_mode> pending;
+    bool signalled = false;
     bool over = false;
 
+    /// See reuse_class_of.
+    std::string reuse_class;
     unique_fd report;
     std::string report_text;
     launch_story story;
@@ -117,6 +121,8 @@ private:
   void handle(uint64_t number, uint32_t events);
   bool run_commands();
   void start(entry& target, launch_spec& spec);
+  result<spawned_shim> find_shim(const entry& target, const launch_spec& spec,
+                                 const std::string& encoded_spec);
   result<user_ids> resolve_user(const std::string& name);
   status ensure_directory(const std::filesystem::path& directory);
   void lock_directory(const std::filesystem::path& directory);
@@ -126,6 +132,7 @@ private:
   // A shim that is our child, which reports through its pipe.
   void read_report(entry& target, bool ended);
   void reap_child(entry& target);
+  void release_child(entry& target);
 
   // A shim that another launcher started, of which we have the record.
   enum class follow_outcome { following, gone, later };
@@ -158,6 +165,7 @@ private:
 
   // The loop's own.
   std::unordered_map<uint64_t, entry_ptr> watched_;
+  idle_shims idle_;
   std::vector<entry_ptr> searched_;
   std::vector<entry_ptr> swept_;
   clock::time_point next_poll_{};

@@ -60,10 +60,14 @@ void shim_watcher::read_report(entry& target, bool ended) {
         record = std::move(kept);
     }
     conclude(target, record);
+  } else if (record && record->is_idle) {
+    release_child(target);
+    conclude(target, record);
   } else if (record && record->task) {
     tell_started(target, *record);
     // Of the rest, only the end matters, which epoll always tells.
-    watch(EPOLL_CTL_MOD, target.report.get(), 0, target.number);
+    if (target.reuse_class.empty())
+      watch(EPOLL_CTL_MOD, target.report.get(), 0, target.number);
   }
 }
 
@@ -74,6 +78,14 @@ void shim_watcher::reap_child(entry& target) {
   siginfo_t ignored;
   ::waitid(P_PID, static_cast<id_t>(target.child), &ignored, WEXITED);
   target.child = 0;
+}
+
+void shim_watcher::release_child(entry& target) {
+  std::lock_guard guard{mutex_};
+  // A signal that came too late for this task would hit the next one.
+  idle_.add(target.number,
+            target.signalled ? std::string{} : std::move(target.reuse_class),
+            {std::exchange(target.child, 0), std::move(target.report)});
 }
 
 // -- a shim of another launcher -----------------------------------------------

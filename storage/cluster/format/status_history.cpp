@@ -68,6 +68,9 @@ void read_statuses(std::string_view stored, v1::Task& task) {
   auto& newest = *task.add_statuses();
   parse_status(stored, newest);
   newest.clear_data();
+  // Mesos' clients may refuse a field that they do not know.
+  newest.clear_stdout_bytes();
+  newest.clear_stderr_bytes();
   for (auto& one : *task.mutable_statuses()) {
     *one.mutable_task_id() = task.task_id();
     *one.mutable_agent_id() = task.agent_id();

@@ -52,6 +52,10 @@ public:
     });
   }
 
+  bool makes_sandboxes() const override {
+    return true;
+  }
+
   status launch(launch_spec spec) override {
     if (auto err = check_launch_spec(spec))
       return err;

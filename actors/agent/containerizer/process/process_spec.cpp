@@ -18,11 +18,11 @@ constexpr std::string_view unpack_ending = ".unpack";
 constexpr std::string_view pull_ending = ".pull";
 
 launch_spec spec_for(const container_start& what, std::string key,
-                     const std::filesystem::path& run_directory,
+                     std::filesystem::path run_directory,
                      const std::string& own_user) {
   launch_spec spec;
   spec.task_key = std::move(key);
-  spec.run_directory = run_directory;
+  spec.run_directory = std::move(run_directory);
   spec.sandbox = what.sandbox;
   if (what.user != own_user)
     spec.user = what.user;
@@ -66,6 +66,8 @@ void set_command(const container_start& what, const image_defaults& image,
 void set_environment(const container_start& what, const launch_context& context,
                      launch_spec& spec) {
   auto& variables = spec.environment;
+  // PATH, and the four that the launcher adds.
+  variables.reserve(what.environment.size() + 5);
   auto add = [&](const auto& more) {
     variables.insert(variables.end(), more.begin(), more.end());
   };
@@ -80,11 +82,12 @@ void set_environment(const container_start& what, const launch_context& context,
                              variable.substr(equals + 1));
   add(what.environment);
   const auto nested = what.config ? what.config->nested_directory : "";
-  auto sandbox
-    = has_image || context.parent_has_image ? image_sandbox : what.sandbox;
-  if (sandbox != what.sandbox || !nested.empty())
+  if (auto in_image = has_image || context.parent_has_image;
+      in_image || !nested.empty()) {
+    auto sandbox = in_image ? image_sandbox : what.sandbox;
     variables.emplace_back("MESOS_SANDBOX",
                            nested.empty() ? sandbox : sandbox / nested);
+  }
   if (what.config) {
     if (what.config->options.terminal)
       variables.emplace_back("TERM", "xterm");
@@ -124,7 +127,7 @@ void set_streams(const container_start& what, const launch_context& context,
   if (!what.config)
     return;
   const auto& config = *what.config;
-  auto fifo = (context.run_directory / what.container.text()).string();
+  auto fifo = context.run_directory.native() + "/" + what.container.text();
   spec.output = what.parent.empty() || !config.nested_directory.empty()
                   ? rotated_output(config, context.output)
                   : output_spec{output_spec::mode::session,
@@ -153,6 +156,17 @@ void set_parent(const container_start& what, const launch_context& context,
   spec.takes_parents_user = !what.config || !what.command.has_user();
 }
 
+/// A shim that has seen secrets, or has granted more than a plain process has,
+/// runs nothing else. A custom executor's variables include its token.
+std::string shim_group_of(const container_start& what) {
+  const auto* config = what.config.get();
+  if (config == nullptr || config->task.empty() || what.secrets
+      || config->wants_isolation || config->options.privileged
+      || config->in_task_group || !config->gpus.empty())
+    return {};
+  return config->role + " " + config->framework;
+}
+
 void confine_fetcher(const container_config& config, fetch_plan& plan) {
   const auto& confinement = config.confinement;
   plan.role = confinement.role();
@@ -170,8 +184,13 @@ result<launch_spec> process_spec(const container_start& what,
   auto limits = process_limits_of(what.limits);
   if (!limits)
     return std::move(limits.error());
-  auto spec = spec_for(what, what.container.text(), context.run_directory,
-                       context.own_user);
+  if (context.isolation) {
+    set_streams(what, context, *context.isolation);
+    set_parent(what, context, *context.isolation);
+  }
+  auto spec = spec_for(what, what.container.text(),
+                       std::move(context.run_directory), context.own_user);
+  spec.shim_group = shim_group_of(what);
   spec.limits = std::move(*limits);
   set_command(what, context.provisioned.image, spec);
   if (spec.command.empty() && what.config
@@ -181,8 +200,6 @@ result<launch_spec> process_spec(const container_start& what,
   set_environment(what, context, spec);
   if (!context.isolation)
     return spec;
-  set_streams(what, context, *context.isolation);
-  set_parent(what, context, *context.isolation);
   if (what.config && what.parent.empty()
       && what.config->options.network == network_mode::host)
     for (auto port : what.config->exclusive_ports)

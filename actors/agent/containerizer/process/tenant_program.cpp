@@ -8,14 +8,15 @@ namespace agora {
 
 void relocate_tenant_program(v1::CommandInfo& command,
                              const std::filesystem::path& programs) {
-  const std::filesystem::path stored = command.value();
   // A parent sets this variable for its tenants, and for no other framework.
   auto is_tenant = std::ranges::count(command.environment().variables(),
                                       "AGORA_SERVICE_PORTS",
                                       &v1::Environment::Variable::name)
                    > 0;
-  if (std::error_code ignored; !is_tenant || command.shell()
-                               || !stored.is_absolute()
+  if (!is_tenant || command.shell())
+    return;
+  const std::filesystem::path stored = command.value();
+  if (std::error_code ignored; !stored.is_absolute()
                                || stored.filename() != "agorad"
                                || std::filesystem::exists(stored, ignored))
     return;
