@@ -3,6 +3,7 @@
 #include "runtime/validation/required_fields.hpp"
 
 #include "runtime/base/check.hpp"
+#include "runtime/validation/plain_messages.hpp"
 
 #include "agora/options.pb.h"
 
@@ -38,6 +39,7 @@ struct field_demands {
 
 struct message_demands {
   std::vector<field_demands> fields;
+  plain_check is_plain = nullptr;
 };
 
 /// The demands of every message type asked about so far, and of all types that
@@ -119,6 +121,7 @@ private:
   }
 
   void fill(message_demands& demands, const pb::Descriptor* type) const {
+    demands.is_plain = plain_check_of(type);
     for (int i = 0; i < type->field_count(); ++i) {
       auto field = type->field(i);
       const message_demands* below = nullptr;
@@ -167,6 +170,9 @@ public:
   /// Returns whether something is missing; its path is then in `path`.
   bool finds(const pb::Message& msg, const message_demands& demands,
              int depth) {
+    if (demands.is_plain != nullptr && depth + plain_depth < message_depth_limit
+        && demands.is_plain(msg))
+      return false;
     auto reflection = msg.GetReflection();
     for (const auto& [field, required, below] : demands.fields) {
       if (field->is_repeated()) {

@@ -1,5 +1,5 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 agora_test(runtime_validation_test
-  SOURCES required_fields_test.cpp signal_names_test.cpp
+  SOURCES plain_messages_test.cpp required_fields_test.cpp signal_names_test.cpp
   DEPENDS agora::runtime_validation)
