@@ -23,7 +23,7 @@ namespace agora {
 struct task_launch {
   v1::TaskInfo info;
   container_id container;
-  std::filesystem::path sandbox;
+  std::string sandbox;
   /// The container was started by an earlier agent process.
   bool reattach = false;
   /// What the executor has reported of the task by then.
@@ -40,6 +40,12 @@ struct task_launch {
 /// To a built-in executor. The tasks of a group come in one message.
 struct tasks_launch {
   std::vector<task_launch> tasks;
+};
+
+/// From a built-in executor: the status updates of one turn, in order.
+struct tasks_report {
+  executor_key executor;
+  std::vector<v1::TaskStatus> statuses;
 };
 
 /// From a built-in executor: the earlier agent process stored this task but
@@ -95,54 +101,6 @@ struct check_report {
   container_id port_owner = {};
 };
 
-// -- status streams -----------------------------------------------------------
-
-/// To a status stream: the tasks' new states, complete with uuid and
-/// timestamp, in order. The tasks' own checkpoints are durable by now.
-struct stream_record {
-  std::vector<v1::TaskStatus> statuses;
-};
-
-/// To a status stream: the framework has acknowledged these updates.
-struct stream_acknowledge {
-  struct update {
-    task_id task;
-    std::string uuid;
-  };
-  std::vector<update> updates;
-};
-
-/// To a status stream: whether a leading master is attached. On each attach
-/// everything unacknowledged is sent again; without one, nothing is.
-struct stream_attached {
-  bool attached = false;
-  /// Tasks whose updates wait for an operator's decision; replaces the list
-  /// of the last attach.
-  std::vector<task_id> held;
-};
-
-/// To a status stream: an operator gave this orphan back.
-struct stream_release {
-  task_id task;
-};
-
-/// An update that is on disk now.
-struct durable_status {
-  task_id task;
-  std::string uuid;
-  v1::TaskState state = v1::TASK_STAGING;
-};
-
-/// From a status stream to its agent.
-struct stream_report {
-  framework_id framework;
-  /// For the master.
-  std::vector<session::TaskStatusEntry> entries;
-  std::vector<durable_status> durable;
-  /// Ended and acknowledged: nothing of these is stored any more.
-  std::vector<task_id> settled;
-};
-
 // -- the host -----------------------------------------------------------------
 
 /// To the host monitor: check the machine now.
@@ -193,11 +151,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::checks_start)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::checks_stop)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::probe_done)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::check_report)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::stream_record)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::stream_acknowledge)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::stream_attached)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::stream_release)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::stream_report)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::tasks_report)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::host_check_request)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::host_report)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::agent_stop)

@@ -194,10 +194,11 @@ using master_actor = caf::typed_actor<
 /// CHECKPOINT WRITER: makes what agents store durable. One for all agents of a
 /// process; whatever comes while the disk is busy shares the next fsync.
 using checkpoint_writer_actor = caf::typed_actor<
-  // From an agent or one of its status streams. Replies, in order, once the
-  // batch is on disk. Fails: limit_reached, too_large, io_failed; an agent
-  // whose batch was refused ends.
+  // From an agent. Replies, in order, once the batch is on disk. Fails:
+  // limit_reached, too_large, io_failed; an agent whose batch was refused ends.
   caf::replies_to<write_batch>::with<caf::ok_atom>,
+  // INTERNAL: time to fold the journal.
+  caf::reacts_to<caf::tick_atom>,
   // INTERNAL: everything up to this ticket is on disk.
   caf::reacts_to<uint64_t>>;
 
@@ -274,15 +275,6 @@ using health_checker_actor = container_owner_actor::extend<
   // INTERNAL: a check or its timeout is due.
   caf::reacts_to<caf::tick_atom>>;
 
-/// STATUS STREAM: the status updates of one framework's tasks on one agent,
-/// durable and sent again until acknowledged.
-using status_stream_actor = caf::typed_actor<
-  // From the agent.
-  caf::reacts_to<stream_record>, caf::reacts_to<stream_acknowledge>,
-  caf::reacts_to<stream_attached>, caf::reacts_to<stream_release>,
-  // INTERNAL: time to send again.
-  caf::reacts_to<caf::tick_atom>>;
-
 /// AGENT: its resources, its executors, its checkpoints.
 using agent_actor = caf::typed_actor<
   // From the HTTP API, for its clients; it then acts as their session.
@@ -294,13 +286,11 @@ using agent_actor = caf::typed_actor<
   caf::reacts_to<session_number, session::ExecutorToAgent>,
   caf::reacts_to<session_number, session::ToolRequests>,
   // From built-in executors.
-  caf::reacts_to<v1::executor::Call>, caf::reacts_to<task_unstarted>,
+  caf::reacts_to<tasks_report>, caf::reacts_to<task_unstarted>,
   // From the containerizer: of custom executors' processes.
   caf::reacts_to<container_events>,
   // From the containerizer, for the master.
   caf::reacts_to<session::UnrequestedDisk>,
-  // From a status stream.
-  caf::reacts_to<stream_report>,
   // From the host monitor.
   caf::reacts_to<host_report>,
   // From the health checker.

@@ -30,6 +30,6 @@ agora_library(actors/agent ACTORS
           actor/tool_requests.cpp health/health_checker_actor.cpp
           health/network_probe.cpp host/host_check.cpp
           host/host_monitor_actor.cpp host/port_blocker.cpp spawn_agent.cpp
-          actor/task_usage.cpp
+          actor/agent_streams.cpp actor/task_usage.cpp
   DEPENDS agora::actors_agent_decisions agora::actors_agent_status_stream
           agora::actors_executor agora::runtime_http_client)

@@ -51,6 +51,9 @@ struct agent_timeouts {
   std::chrono::milliseconds shutdown_notice{30'000};
   /// From the start of that shutdown until all grace periods are cut short.
   std::chrono::milliseconds shutdown{300'000};
+  /// How long TASK_STARTING waits for the task's next update, to share its
+  /// write and its message.
+  std::chrono::milliseconds starting_delay{20};
 };
 
 /// What one agent holds at most.

@@ -58,8 +58,10 @@ status make_directory(const std::filesystem::path& path,
 
 checkpoint_writer_actor
 spawn_checkpoint_writer(caf::actor_system& system, store& disk,
-                        std::function<void(const status&)> on_failed) {
-  return system.spawn(checkpoint_writer, &disk, std::move(on_failed));
+                        std::function<void(const status&)> on_failed,
+                        const std::string& key_prefix) {
+  return system.spawn(checkpoint_writer, &disk, key_prefix,
+                      std::move(on_failed));
 }
 
 result<agent_seams>

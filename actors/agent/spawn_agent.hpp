@@ -16,9 +16,11 @@ namespace agora {
 /// The writer of `disk`, which must outlive it and have no listener yet. Calls
 /// `on_failed`, once, from the store's thread, if the disk fails: the process
 /// has to end then.
+/// @param key_prefix That of its agent, which finds the journal there.
 checkpoint_writer_actor
 spawn_checkpoint_writer(caf::actor_system& system, store& disk,
-                        std::function<void(const status&)> on_failed);
+                        std::function<void(const status&)> on_failed,
+                        const std::string& key_prefix = "agent/");
 
 /// Seams for a real node: 16 bytes of the system's randomness, the machine's
 /// boot, `link` for reaching `options.masters`, and the posix launcher with

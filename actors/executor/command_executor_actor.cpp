@@ -21,34 +21,36 @@ void tell_agent(command_executor_self self, Message message) {
     self->send(agent, std::move(message));
 }
 
-void report(command_executor_self self, v1::TaskStatus news) {
-  auto& state = self->state;
-  v1::executor::Call call;
-  call.set_type(v1::executor::Call::UPDATE);
-  *call.mutable_framework_id() = state.framework;
-  *call.mutable_executor_id() = state.executor;
-  *call.mutable_update()->mutable_status() = std::move(news);
-  tell_agent(self, std::move(call));
+void report(command_executor_self self, std::vector<v1::TaskStatus>& statuses) {
+  if (!statuses.empty())
+    tell_agent(self,
+               tasks_report{self->state.key, std::exchange(statuses, {})});
 }
 
 /// Does what the tasks want.
 void act(command_executor_self self) {
   auto& state = self->state;
   container_owner_actor me{self};
-  for (auto& output : state.tasks.take_outputs())
+  auto outputs = state.tasks.take_outputs();
+  std::vector<v1::TaskStatus> statuses;
+  statuses.reserve(outputs.size());
+  for (auto& output : outputs)
     std::visit(
       [&](auto& what) {
         using what_type = std::decay_t<decltype(what)>;
-        if constexpr (std::is_same_v<what_type, v1::TaskStatus>)
-          report(self, std::move(what));
-        else if constexpr (std::is_same_v<what_type, task_unstarted>)
+        if constexpr (std::is_same_v<what_type, v1::TaskStatus>) {
+          statuses.push_back(std::move(what));
+        } else if constexpr (std::is_same_v<what_type, task_unstarted>) {
+          report(self, statuses);
           tell_agent(self, std::move(what));
-        else if constexpr (std::is_same_v<what_type, container_signal>)
+        } else if constexpr (std::is_same_v<what_type, container_signal>) {
           self->send(state.containers, std::move(what));
-        else
+        } else {
           self->send(state.containers, std::move(what), me);
+        }
       },
       output);
+  report(self, statuses);
   if (auto deadline = state.tasks.next_deadline(); state.timer.arm(deadline))
     self->scheduled_send(self, *deadline, caf::tick_atom::value);
 }
@@ -59,8 +61,7 @@ void handle(command_executor_self self, const v1::executor::Event& event) {
   auto now = self->clock().now();
   switch (event.type()) {
     case event_type::SUBSCRIBED:
-      state.framework = event.subscribed().executor_info().framework_id();
-      state.executor = event.subscribed().executor_info().executor_id();
+      state.key = executor_named_in(event.subscribed().executor_info());
       state.tasks.subscribed(event.subscribed());
       break;
     case event_type::KILL: {

@@ -16,8 +16,7 @@ struct command_executor_state {
   static inline const char* name = "command-executor";
 
   command_task_machine tasks;
-  v1::FrameworkID framework;
-  v1::ExecutorID executor;
+  executor_key key;
   /// Held weakly: it holds its executors.
   caf::actor_addr agent;
   containerizer_actor containers;

@@ -239,10 +239,10 @@ agent_seams simulated_cluster::seams_of(simulated_agent& which) {
   agent_seams made;
   auto process = which.process;
   made.checkpoints = which.disk.get();
-  made.writer = spawn_checkpoint_writer(sim_.system(), *which.disk,
-                                        [this, &which](const status&) {
-                                          restart_agent(which);
-                                        });
+  made.writer = spawn_checkpoint_writer(
+    sim_.system(), *which.disk,
+    [this, &which](const status&) { restart_agent(which); },
+    options_of(which).key_prefix);
   made.make_launcher
     = [&which, process](
         launcher::listener listener) -> result<std::unique_ptr<launcher>> {

@@ -44,4 +44,16 @@ std::optional<write_batch> decode_batch(std::string_view bytes) {
   return batch;
 }
 
+void encode_batch(const write_batch& batch, std::string& to) {
+  to.reserve(to.size() + batch.bytes());
+  for (const auto& change : batch.operations()) {
+    to += static_cast<char>(change.what);
+    for (auto size : {change.key.size(), change.value.size()})
+      for (size_t byte = 0; byte < sizeof(uint32_t); ++byte)
+        to += static_cast<char>(size >> (8 * byte));
+    to += change.key;
+    to += change.value;
+  }
+}
+
 } // namespace agora

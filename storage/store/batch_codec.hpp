@@ -15,4 +15,7 @@ namespace agora {
 /// each, lowest byte first, and then both.
 std::optional<write_batch> decode_batch(std::string_view bytes);
 
+/// Appends `batch` to `to`, as decode_batch reads it.
+void encode_batch(const write_batch& batch, std::string& to);
+
 } // namespace agora

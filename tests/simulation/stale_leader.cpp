@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/simulation/stale_leader.hpp"
 
-#include "actors/agent/checkpoint/checkpoint_keys.hpp"
+#include "actors/agent/checkpoint/agent_checkpoint.hpp"
 #include "actors/gateway/gateway_actor.hpp"
 #include "actors/session/session_actor.hpp"
 
@@ -91,14 +91,12 @@ stale_leader::stale_leader(world& sim, tested_cluster& cluster)
 }
 
 std::optional<epoch> stale_leader::older_than_all() const {
-  auto key = checkpoint_keys{"agent/"}.identity();
   std::optional<epoch> oldest;
   for (auto& agent : cluster_.agents()) {
-    auto stored = agent->disk->get(key);
-    checkpoint::AgentIdentity identity;
-    if (!stored || !*stored || !identity.ParseFromString(**stored)
-        || !identity.has_epoch())
+    auto stored = load_agent_checkpoint(*agent->disk, checkpoint_keys{"agent/"});
+    if (!stored || !stored->identity.has_epoch())
       continue; // Never let in, and has nothing to lose.
+    const auto& identity = stored->identity;
     epoch obeyed{identity.epoch().generation(), identity.epoch().term()};
     oldest = oldest ? std::min(*oldest, obeyed) : obeyed;
   }

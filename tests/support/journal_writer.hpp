@@ -4,7 +4,7 @@
 #pragma once
 
 #include "storage/journal/crc32c.hpp"
-#include "storage/store/write_batch.hpp"
+#include "storage/store/batch_codec.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -28,17 +28,6 @@ inline std::string journal_head(uint64_t number, std::string_view payload) {
   append_little_endian(bytes, number);
   append_little_endian(bytes, crc32c({bytes}));
   return bytes;
-}
-
-/// The inverse of decode_batch.
-inline void encode_batch(const write_batch& batch, std::string& to) {
-  for (const auto& one : batch.operations()) {
-    to.push_back(static_cast<char>(one.what));
-    append_little_endian(to, static_cast<uint32_t>(one.key.size()));
-    append_little_endian(to, static_cast<uint32_t>(one.value.size()));
-    to += one.key;
-    to += one.value;
-  }
 }
 
 } // namespace agora

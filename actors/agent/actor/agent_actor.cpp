@@ -3,6 +3,7 @@
 #include "actors/agent/actor/agent_actor.hpp"
 
 #include "actors/agent/actor/agent_masters.hpp"
+#include "actors/agent/actor/agent_streams.hpp"
 #include "actors/agent/containerizer/containerizer_actor.hpp"
 #include "actors/agent/host/host_check.hpp"
 #include "actors/agent/sandbox/sandbox_keeper_actor.hpp"
@@ -115,30 +116,18 @@ void session_closed(agent_ptr self, const session_down& news) {
 void tick(agent_ptr self) {
   self->state.timer.fired(self->clock().now());
   masters_due(self);
+  wake_streams(self);
   self->state.machine->tick(now_of(self));
   perform(self);
 }
 
-void stream_reported(agent_ptr self, stream_report& news) {
-  auto& state = self->state;
-  for (auto& entry : news.entries)
-    if (state.disowned) {
-      // Nobody waits to hear of a disowned agent's tasks: what they report
-      // counts as acknowledged.
-      state.machine->acknowledge(
-        {news.framework, id_of<task_id>(entry.status().task_id())},
-        entry.status().uuid());
-    } else if (state.attached) {
-      name_launch(state.books(), entry);
-      state.outbox.add_status(std::move(entry));
-    }
-  for (auto& id : news.settled) {
-    task_key key{news.framework, id};
-    auto task = state.books().tasks.find(key);
-    if (task != nullptr && !task->sandbox.empty())
-      state.ended.add(key, task->sandbox);
+void take_report(agent_ptr self, tasks_report& report) {
+  auto now = now_of(self);
+  for (auto& update : report.statuses) {
+    if (update.reason() == v1::TaskStatus::REASON_CONTAINER_LAUNCH_FAILED)
+      request_host_check(self);
+    self->state.machine->update(report.executor, std::move(update), now);
   }
-  state.machine->stream_reported(news, now_of(self));
   perform(self);
 }
 
@@ -223,7 +212,7 @@ agent_actor::behavior_type agent(agent_ptr self, agent_options options,
   state.seams = std::move(seams);
   spawn_children(self);
   for (auto& record : stored.statuses)
-    state.recovered[framework_id{record.framework_id()}].push_back(record);
+    stream_of(self, framework_id{record.framework_id()}).recover(record);
   state.machine->recover(std::move(stored), random, state.seams.boot_id,
                          now_of(self));
   perform(self);
@@ -260,11 +249,8 @@ agent_actor::behavior_type agent(agent_ptr self, agent_options options,
     [self](session_number number, session::ToolRequests& body) {
       answer_tool(self, number, body);
     },
-    [self](v1::executor::Call& call) {
-      if (call.update().status().reason()
-          == v1::TaskStatus::REASON_CONTAINER_LAUNCH_FAILED)
-        request_host_check(self);
-      update_task(self, executor_named_in(call), call);
+    [self](tasks_report& report) {
+      take_report(self, report);
     },
     [self](const task_unstarted& news) {
       self->state.machine->unstarted(news.task);
@@ -295,9 +281,6 @@ agent_actor::behavior_type agent(agent_ptr self, agent_options options,
     [self](const check_report& report) {
       self->state.machine->checked(report, now_of(self));
       perform(self);
-    },
-    [self](stream_report& news) {
-      stream_reported(self, news);
     },
     [self](const agent_stop& why) {
       if (why.stops_tasks)

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/actor/agent_masters.hpp"
 
+#include "actors/agent/actor/agent_streams.hpp"
 #include "actors/agent/machine/attachment.hpp"
 #include "actors/session/session_actor.hpp"
 #include "runtime/base/logfmt.hpp"

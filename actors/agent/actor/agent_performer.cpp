@@ -1,11 +1,11 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/actor/agent_state.hpp"
+#include "actors/agent/actor/agent_streams.hpp"
 #include "actors/agent/checkpoint/checkpoint_failure.hpp"
 #include "actors/agent/core/executor_contract.hpp"
 #include "actors/agent/health/health_checker_actor.hpp"
 #include "actors/agent/machine/attachment.hpp"
-#include "actors/agent/status_stream/status_stream_actor.hpp"
 #include "actors/container/container_host.hpp"
 #include "actors/executor/command_executor_actor.hpp"
 #include "actors/session/in_parts.hpp"
@@ -20,41 +20,6 @@ namespace agora {
 
 namespace {
 
-/// Ends one of the actors under the agent, without being ended with it.
-template <class Key, class Handle>
-void stop_child(agent_ptr self, std::map<Key, Handle>& children,
-                const Key& key) {
-  if (auto child = children.extract(key)) {
-    self->unlink_from(child.mapped().address());
-    self->send_exit(child.mapped(), caf::exit_reason::user_shutdown);
-  }
-}
-
-status_stream_actor stream_of(agent_ptr self, const framework_id& framework) {
-  auto& state = self->state;
-  auto found = state.streams.find(framework);
-  if (found != state.streams.end())
-    return found->second;
-  auto& options = state.books().options;
-  status_stream_options with{framework,
-                             {options.timeouts.status_retry_first,
-                              options.timeouts.status_retry_last,
-                              options.limits.pending_statuses_per_task},
-                             state.books().keys,
-                             {},
-                             options.timeouts.checkpoint};
-  if (auto old = state.recovered.extract(framework))
-    with.recovered = std::move(old.mapped());
-  auto stream
-    = self->spawn<caf::linked>(status_stream_behavior, std::move(with),
-                               state.seams.writer, agent_actor{self});
-  if (state.attached || state.disowned)
-    self->send(stream,
-               stream_attached{true, orphans_of(state.books())[framework]});
-  state.streams.emplace(framework, stream);
-  return stream;
-}
-
 /// Performs one effect after the other. The order among what goes to one
 /// receiver is kept; what is gathered leaves with the flush.
 struct performer {
@@ -66,16 +31,23 @@ struct performer {
   }
 
   void operator()(record_status& what) {
-    state.statuses[what.framework].push_back(std::move(what.status));
+    state.for_streams[what.framework].statuses.push_back(
+      std::move(what.status));
   }
 
   void operator()(acknowledge_status& what) {
-    state.acknowledgements[what.framework].push_back(std::move(what.update));
+    state.for_streams[what.framework].acknowledgements.push_back(
+      std::move(what.update));
   }
 
   void operator()(release_status& what) {
-    self->send(stream_of(self, what.task.framework),
-               stream_release{what.task.task});
+    stream_of(self, what.task.framework)
+      .release(what.task.task, self->clock().now());
+    wake_streams(self);
+  }
+
+  void operator()(statuses_stored& what) {
+    streams_stored(self, std::move(what));
   }
 
   void operator()(tell_executor& what) {
@@ -104,7 +76,11 @@ struct performer {
   }
 
   void operator()(stop_executor& what) {
-    stop_child(self, state.executors, what.executor);
+    // Without being ended with it.
+    if (auto child = state.executors.extract(what.executor)) {
+      self->unlink_from(child.mapped().address());
+      self->send_exit(child.mapped(), caf::exit_reason::user_shutdown);
+    }
   }
 
   void operator()(container_start& what) {
@@ -152,7 +128,7 @@ struct performer {
   }
 
   void operator()(drop_framework& what) {
-    stop_child(self, state.streams, what.framework);
+    state.streams.erase(what.framework);
   }
 
   void operator()(dial_masters&) {
@@ -173,36 +149,6 @@ void perform_each(agent_ptr self, std::vector<agent_effect> effects) {
   for (auto& effect : effects)
     std::visit(performer{self, self->state}, effect);
   need_flush(self);
-  schedule_agent_tick(self);
-}
-
-void store_pending(agent_ptr self, agent_effects pending) {
-  auto patience = self->state.books().options.timeouts.checkpoint;
-  self->request(self->state.seams.writer, patience, std::move(pending.batch))
-    .then(
-      [self, stored = std::move(pending.stored)](caf::ok_atom) mutable {
-        perform_each(self, std::move(stored));
-      },
-      [self, patience](caf::error& reason) {
-        auto why = checkpoint_failure(std::move(reason), patience);
-        logfmt::error("agent cannot store its checkpoints reason={}",
-                      describe(why));
-        self->quit(std::move(why));
-      });
-}
-
-/// In parts: what is recorded together is one batch of the store, which takes
-/// no more than its limit.
-void record(agent_ptr self, const framework_id& framework,
-            std::vector<v1::TaskStatus> statuses) {
-  in_parts<stream_record>(
-    statuses, self->state.books().options.limits.body_bytes,
-    [](stream_record& part, v1::TaskStatus status) {
-      part.statuses.push_back(std::move(status));
-    },
-    [&](stream_record part) {
-      self->send(stream_of(self, framework), std::move(part));
-    });
 }
 
 /// In parts: many tasks may have waited for their executor.
@@ -223,6 +169,22 @@ moment now_of(agent_ptr self) {
   return {self->clock().now(), self->state.seams.clock()};
 }
 
+void store_pending(agent_ptr self) {
+  auto pending = std::exchange(self->state.pending, {});
+  auto patience = self->state.books().options.timeouts.checkpoint;
+  self->request(self->state.seams.writer, patience, std::move(pending.batch))
+    .then(
+      [self, stored = std::move(pending.stored)](caf::ok_atom) mutable {
+        perform_each(self, std::move(stored));
+      },
+      [self, patience](caf::error& reason) {
+        auto why = checkpoint_failure(std::move(reason), patience);
+        logfmt::error("agent cannot store its checkpoints reason={}",
+                      describe(why));
+        self->quit(std::move(why));
+      });
+}
+
 void perform(agent_ptr self) {
   auto effects = self->state.machine->take_effects();
   perform_each(self, std::exchange(effects.now, {}));
@@ -232,7 +194,7 @@ void perform(agent_ptr self) {
     // many that were handled together may not.
     auto limit = self->state.books().options.limits.batch_bytes;
     if (pending.batch.bytes() + effects.batch.bytes() > limit)
-      store_pending(self, std::exchange(pending, {}));
+      store_pending(self);
     pending.append(std::move(effects));
   }
 }
@@ -280,14 +242,10 @@ void flush_agent(agent_ptr self) {
         retry && state.timer.arm(retry))
       self->scheduled_send(self, *retry, caf::tick_atom::value);
   }
-  // The checkpoints go before the statuses that build on them.
+  flush_streams(self);
   if (state.pending.needs_store())
-    store_pending(self, std::exchange(state.pending, {}));
-  for (auto& [framework, statuses] : std::exchange(state.statuses, {}))
-    record(self, framework, std::move(statuses));
-  for (auto& [framework, updates] : std::exchange(state.acknowledgements, {}))
-    self->send(stream_of(self, framework),
-               stream_acknowledge{std::move(updates)});
+    store_pending(self);
+  schedule_agent_tick(self);
   state.messages.release(state.books(), state.events);
   for (auto& [number, body] : std::exchange(state.events, {})) {
     auto found = state.peers.find(number);
@@ -320,31 +278,6 @@ void schedule_agent_tick(agent_ptr self) {
     earliest = shutdown->deadline;
   if (state.timer.arm(earliest))
     self->scheduled_send(self, *earliest, caf::tick_atom::value);
-}
-
-void attach_streams(agent_ptr self) {
-  auto& state = self->state;
-  auto held = orphans_of(state.books());
-  auto taken = state.attached || state.disowned;
-  for (auto& [framework, stream] : state.streams)
-    self->send(stream, stream_attached{taken, held[framework]});
-  if (!taken)
-    return;
-  // Streams of frameworks to which nothing has happened since the restart;
-  // each is told when it is started.
-  std::vector<framework_id> unstarted;
-  for (auto& [framework, records] : state.recovered)
-    unstarted.push_back(framework);
-  for (auto& framework : unstarted)
-    stream_of(self, framework);
-}
-
-void resend_statuses(agent_ptr self, const framework_id& framework) {
-  auto& state = self->state;
-  if (auto stream = state.streams.find(framework);
-      stream != state.streams.end())
-    self->send(stream->second,
-               stream_attached{true, orphans_of(state.books())[framework]});
 }
 
 void close_peer(agent_ptr self, session_number number, status reason) {

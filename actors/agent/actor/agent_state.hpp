@@ -37,6 +37,7 @@ struct agent_state {
 
   std::optional<agent_machine> machine;
   agent_seams seams;
+  std::map<framework_id, status_stream> streams;
 
   // -- the actors under it ----------------------------------------------------
   containerizer_actor containers;
@@ -46,9 +47,6 @@ struct agent_state {
   host_monitor_actor host;
   /// What the host monitor has found last.
   host_report host_health;
-  std::map<framework_id, status_stream_actor> streams;
-  /// What an earlier process has stored, until its stream is started.
-  std::map<framework_id, std::vector<checkpoint::PendingStatus>> recovered;
   std::map<executor_key, command_executor_actor> executors;
 
   // -- sessions ---------------------------------------------------------------
@@ -76,9 +74,12 @@ struct agent_state {
 
   // -- gathered until the next flush ------------------------------------------
   agent_effects pending;
-  std::map<framework_id, std::vector<v1::TaskStatus>> statuses;
-  std::map<framework_id, std::vector<stream_acknowledge::update>>
-    acknowledgements;
+  struct stream_inputs {
+    std::vector<v1::TaskStatus> statuses;
+    std::vector<status_acknowledgement> acknowledgements;
+  };
+  /// The next flush also looks what is due in each of these streams.
+  std::map<framework_id, stream_inputs> for_streams;
   std::map<session_number, session::AgentToExecutor> events;
   agent_outbox outbox;
   bool flush_sent = false;
@@ -115,18 +116,14 @@ session::HostCondition host_condition_of(agent_ptr self);
 /// Sends and stores what has gathered.
 void flush_agent(agent_ptr self);
 
+/// Hands the pending checkpoints to the writer.
+void store_pending(agent_ptr self);
+
 /// Sees to a flush.
 void need_flush(agent_ptr self);
 
 /// Sees to a tick when the next deadline has come.
 void schedule_agent_tick(agent_ptr self);
-
-/// Tells all status streams whether somebody takes what they have to say: a
-/// master that is attached, or, of a disowned agent, the agent itself.
-void attach_streams(agent_ptr self);
-
-/// Sends a framework's unacknowledged updates without waiting for their retry.
-void resend_statuses(agent_ptr self, const framework_id& framework);
 
 /// Ends a session of an executor or a tool.
 void close_peer(agent_ptr self, session_number number, status reason);

@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/actor/agent_masters.hpp"
+#include "actors/agent/actor/agent_streams.hpp"
 #include "actors/agent/actor/task_usage.hpp"
 #include "actors/agent/containerizer/containerizer_actor.hpp"
 #include "actors/agent/machine/attachment.hpp"

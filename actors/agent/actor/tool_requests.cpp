@@ -27,7 +27,8 @@ struct task_files {
 std::optional<task_files> search(const agent_books& books,
                                  const task_key& key) {
   auto attempts
-    = sandbox_path(books, key.framework, key.task.text(), container_id{"x"})
+    = std::filesystem::path{sandbox_path(books, key.framework, key.task.text(),
+                                         container_id{"x"})}
         .parent_path();
   std::optional<task_files> newest;
   std::filesystem::file_time_type newest_time;

@@ -2,19 +2,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/checkpoint/agent_checkpoint.hpp"
 
+#include "actors/agent/checkpoint/checkpoint_failure.hpp"
+#include "actors/agent/checkpoint/checkpoint_journal.hpp"
+#include "storage/store/overlaid_reader.hpp"
+
 #include <string>
 #include <string_view>
 
 namespace agora {
 
 namespace {
-
-status damaged(const std::string& space) {
-  return fail(errc::store_corrupt,
-              "a record of this agent in '" + space
-                + "' cannot be read; restore the work directory, or start with "
-                  "an empty one and kill what the old one left running");
-}
 
 template <class Record>
 status load_all(const store_reader& from, const std::string& space,
@@ -27,19 +24,27 @@ status load_all(const store_reader& from, const std::string& space,
   };
   if (auto err = from.scan(space, {}, visitor))
     return err;
-  return readable ? status{} : damaged(space);
+  return readable ? status{} : damaged_checkpoint(space);
 }
 
 } // namespace
 
-result<agent_checkpoint> load_agent_checkpoint(const store_reader& from,
+result<agent_checkpoint> load_agent_checkpoint(const store_reader& disk,
                                                const checkpoint_keys& keys) {
+  overlaid_reader from{disk};
+  if (auto err = read_journal(disk, keys, [&](write_batch&& batch) {
+        from.add(std::move(batch));
+      }))
+    return err;
+  write_batch without_journal;
+  without_journal.erase_prefix(keys.journal());
+  from.add(std::move(without_journal));
   agent_checkpoint found;
   auto identity = from.get(keys.identity());
   if (!identity)
     return identity.error();
   if (*identity && !found.identity.ParseFromString(**identity))
-    return damaged(keys.identity());
+    return damaged_checkpoint(keys.identity());
   if (auto err = load_all(from, keys.frameworks(), found.frameworks))
     return err;
   if (auto err = load_all(from, keys.executors(), found.executors))

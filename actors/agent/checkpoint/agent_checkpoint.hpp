@@ -26,7 +26,7 @@ struct agent_checkpoint {
 
 /// Reads it all.
 /// @returns errc::store_corrupt if a record cannot be parsed, errc::io_failed.
-result<agent_checkpoint> load_agent_checkpoint(const store_reader& from,
+result<agent_checkpoint> load_agent_checkpoint(const store_reader& disk,
                                                const checkpoint_keys& keys);
 
 } // namespace agora

@@ -18,4 +18,11 @@ status checkpoint_failure(status reason, std::chrono::milliseconds patience) {
                   "then start the agent again on the same work directory");
 }
 
+status damaged_checkpoint(const std::string& space) {
+  return fail(errc::store_corrupt,
+              "a record of this agent in '" + space
+                + "' cannot be read; restore the work directory, or start with "
+                  "an empty one and kill what the old one left running");
+}
+
 } // namespace agora

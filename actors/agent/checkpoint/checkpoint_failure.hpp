@@ -15,4 +15,7 @@ namespace agora {
 ///          did not answer; otherwise `reason`, which says it itself.
 status checkpoint_failure(status reason, std::chrono::milliseconds patience);
 
+/// The error for an unreadable record among the keys of `space`.
+status damaged_checkpoint(const std::string& space);
+
 } // namespace agora

@@ -13,6 +13,7 @@ namespace {
 /// `space`, then `first` behind its length, so that no two pairs meet.
 std::string pair_key(std::string space, const std::string& first,
                      const std::string& second) {
+  space.reserve(space.size() + first.size() + second.size() + 16);
   store_keys::append_number(space, first.size());
   space += first;
   space += second;

@@ -47,6 +47,17 @@ public:
   std::string task_changes() const;
   std::string statuses() const;
 
+  /// The records of checkpoint_journal. They lie among the statuses and do not
+  /// parse as one, so a release without a journal refuses to start instead of
+  /// forgetting tasks.
+  std::string journal() const {
+    return statuses() + "journal/";
+  }
+
+  const std::string& prefix() const {
+    return prefix_;
+  }
+
 private:
   std::string prefix_;
 };

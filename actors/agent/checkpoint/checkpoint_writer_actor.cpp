@@ -9,10 +9,37 @@
 
 namespace agora {
 
+namespace {
+
+/// Tasks that live for less never get keys of their own.
+constexpr std::chrono::seconds fold_interval{1};
+
+void submit_checkpoints(checkpoint_writer_state& state, write_batch batch) {
+  if (!state.journal)
+    return;
+  if (auto err = state.disk->submit(std::move(batch), state.next_ticket++))
+    state.journal = std::move(err);
+}
+
+void fold_checkpoints(checkpoint_writer_state& state) {
+  if (state.journal && !state.journal->is_folded())
+    submit_checkpoints(state, state.journal->fold());
+}
+
+} // namespace
+
 checkpoint_writer_actor::behavior_type checkpoint_writer(
   checkpoint_writer_actor::stateful_pointer<checkpoint_writer_state> self,
-  store* disk, std::function<void(const status&)> on_failed) {
+  store* disk, const std::string& key_prefix,
+  std::function<void(const status&)> on_failed) {
   self->state.disk = disk;
+  self->state.journal
+    = checkpoint_journal::open(*disk, checkpoint_keys{key_prefix});
+  // An older release can then open the store.
+  self->set_exit_handler([self](caf::exit_msg& order) {
+    fold_checkpoints(self->state);
+    self->quit(std::move(order.reason));
+  });
   // By address: the store must not keep its writer alive.
   auto weak = caf::actor_cast<caf::actor_addr>(self);
   disk->listen({
@@ -25,13 +52,22 @@ checkpoint_writer_actor::behavior_type checkpoint_writer(
   return {
     [self](write_batch& batch) -> caf::result<caf::ok_atom> {
       auto& state = self->state;
-      auto ticket = state.next_ticket;
-      if (auto err = state.disk->submit(std::move(batch), ticket))
+      if (auto err = check_batch(batch, state.disk->limits()))
         return err;
-      ++state.next_ticket;
+      if (state.journal)
+        for (auto& part : state.journal->append(std::move(batch)))
+          submit_checkpoints(state, std::move(part));
+      if (!state.journal)
+        return state.journal.error();
+      if (!std::exchange(state.is_fold_due, true))
+        self->delayed_send(self, fold_interval, caf::tick_atom::value);
       auto promise = self->make_response_promise<caf::ok_atom>();
-      state.unwritten.push_back({ticket, promise});
+      state.unwritten.push_back({state.next_ticket - 1, promise});
       return promise;
+    },
+    [self](caf::tick_atom) {
+      self->state.is_fold_due = false;
+      fold_checkpoints(self->state);
     },
     [self](uint64_t ticket) {
       auto& waiting = self->state.unwritten;

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/agent/checkpoint/checkpoint_journal.hpp"
 #include "actors/interfaces.hpp"
 #include "storage/store/store.hpp"
 
@@ -23,6 +24,9 @@ struct checkpoint_writer_state {
   };
 
   store* disk = nullptr;
+  /// After an error it may be ahead of the store, so nothing more is written.
+  result<checkpoint_journal> journal = checkpoint_journal{};
+  bool is_fold_due = false;
   uint64_t next_ticket = 1;
   /// In the order of their tickets; bounded by the store's queue.
   std::deque<waiting> unwritten;
@@ -32,6 +36,7 @@ struct checkpoint_writer_state {
 /// @param on_failed Called once, from the store's thread, if the disk fails.
 checkpoint_writer_actor::behavior_type checkpoint_writer(
   checkpoint_writer_actor::stateful_pointer<checkpoint_writer_state> self,
-  store* disk, std::function<void(const status&)> on_failed);
+  store* disk, const std::string& key_prefix,
+  std::function<void(const status&)> on_failed);
 
 } // namespace agora

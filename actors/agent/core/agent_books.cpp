@@ -99,6 +99,7 @@ ranges ports_of_task(const v1::TaskInfo& task) {
 agent_books::agent_books(agent_options with, std::string random)
   : options(std::move(with)),
     keys(options.key_prefix),
+    sandboxes(sandbox_root(options.work_dir)),
     random_(std::move(random)) {
   AGORA_CHECK(random_.size() == 16);
 }
@@ -236,14 +237,17 @@ void agent_books::store_change(const held_task& task,
                 task.to_change().SerializeAsString());
 }
 
-std::filesystem::path sandbox_path(const agent_books& books,
-                                   const framework_id& framework,
-                                   const std::string& task_or_executor,
-                                   const container_id& container) {
-  return sandbox_root(books.options.work_dir)
-         / path_element(books.identity.agent_id())
-         / path_element(framework.text()) / path_element(task_or_executor)
-         / path_element(container.text());
+std::string sandbox_path(const agent_books& books,
+                         const framework_id& framework,
+                         const std::string& task_or_executor,
+                         const container_id& container) {
+  auto path = books.sandboxes;
+  for (const auto* id : {&books.identity.agent_id(), &framework.text(),
+                         &task_or_executor, &container.text()}) {
+    path += '/';
+    path += path_element(*id);
+  }
+  return path;
 }
 
 } // namespace agora

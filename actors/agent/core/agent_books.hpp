@@ -55,6 +55,8 @@ struct agent_books {
 
   agent_options options;
   checkpoint_keys keys;
+  /// The directory of all sandboxes.
+  std::string sandboxes;
   checkpoint::AgentIdentity identity;
   std::map<framework_id, v1::FrameworkInfo> frameworks;
   task_table tasks;
@@ -138,10 +140,10 @@ private:
 
 /// The sandbox of one attempt, below the agent's work directory. Ids become
 /// names of directories, whatever bytes they have.
-std::filesystem::path sandbox_path(const agent_books& books,
-                                   const framework_id& framework,
-                                   const std::string& task_or_executor,
-                                   const container_id& container);
+std::string sandbox_path(const agent_books& books,
+                         const framework_id& framework,
+                         const std::string& task_or_executor,
+                         const container_id& container);
 
 /// The ids in a message that has a framework_id and an executor_id or task_id.
 template <class Message>

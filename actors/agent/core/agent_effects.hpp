@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/agent/status_stream/status_stream.hpp"
 #include "actors/agent_messages.hpp"
 #include "actors/local_messages.hpp"
 #include "runtime/base/ids.hpp"
@@ -36,7 +37,14 @@ struct record_status {
 /// The framework has acknowledged an update.
 struct acknowledge_status {
   framework_id framework;
-  stream_acknowledge::update update;
+  status_acknowledgement update;
+};
+
+/// What a framework's status stream has changed is on disk.
+struct statuses_stored {
+  framework_id framework;
+  std::vector<uint64_t> numbers = {};
+  std::vector<task_id> settled = {};
 };
 
 /// An orphan's updates flow from now on.
@@ -89,6 +97,7 @@ using agent_effect
   = std::variant<tell_master, record_status, acknowledge_status, release_status,
                  tell_executor, hand_tasks, spawn_executor, stop_executor,
                  close_session, start_tasks, drop_framework, dial_masters,
+                 statuses_stored,
                  // For the health checker.
                  checks_start, checks_stop,
                  // For the containerizer.

@@ -39,7 +39,7 @@ container_start check_context(agent_books& books, const held_task& task) {
   container_start context;
   context.container = books.next_container();
   context.parent = is_custom ? executor->container : task.container;
-  context.sandbox = is_custom ? executor->sandbox : task.sandbox;
+  context.sandbox = is_custom ? executor->sandbox.native() : task.sandbox;
   context.user = command.has_user()
                    ? command.user()
                    : books.frameworks[task.key.framework].user();

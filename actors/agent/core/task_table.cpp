@@ -36,7 +36,7 @@ checkpoint::TaskCheckpoint held_task::to_checkpoint() const {
   if (!executor.executor.empty())
     record.set_executor_id(executor.executor.text());
   record.set_container_id(container.text());
-  record.set_sandbox(sandbox.string());
+  record.set_sandbox(sandbox);
   if (kill_requested_ns != 0) {
     record.set_kill_requested_ns(kill_requested_ns);
     record.set_kill_grace_ns(kill_grace_ns);
@@ -47,6 +47,15 @@ checkpoint::TaskCheckpoint held_task::to_checkpoint() const {
     set_wire(record.mutable_launch_id(), launch);
   record.mutable_gpus()->insert(gpus.begin(), gpus.end());
   return record;
+}
+
+std::string held_task::checkpoint_bytes() {
+  auto lent = std::exchange(info, {});
+  auto record = to_checkpoint();
+  record.mutable_info()->Swap(&lent);
+  auto bytes = record.SerializeAsString();
+  info.Swap(record.mutable_info());
+  return bytes;
 }
 
 held_task held_task::from_checkpoint(checkpoint::TaskCheckpoint record) {
@@ -73,7 +82,7 @@ checkpoint::TaskChange held_task::to_change() const {
   change.set_framework_id(key.framework.text());
   change.set_task_id(key.task.text());
   change.set_container_id(container.text());
-  change.set_sandbox(sandbox.string());
+  change.set_sandbox(sandbox);
   change.set_kill_requested_ns(kill_requested_ns);
   change.set_kill_grace_ns(kill_grace_ns);
   if (running_since_ns != 0)

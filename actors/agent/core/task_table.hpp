@@ -60,7 +60,8 @@ struct held_task {
   executor_key executor;
   /// Of built-in executors' tasks; others share their executor's.
   container_id container;
-  std::filesystem::path sandbox;
+  /// Not a path object, whose copies allocate for each element.
+  std::string sandbox;
   /// Tasks of one group launch share a number; 0: alone.
   uint64_t group = 0;
   task_phase phase = task_phase::storing;
@@ -104,6 +105,9 @@ struct held_task {
   size_t attach_bytes() const;
 
   checkpoint::TaskCheckpoint to_checkpoint() const;
+
+  /// Its serialized checkpoint, without a copy of `info` in between.
+  std::string checkpoint_bytes();
 
   /// What a stored task looks like after a restart.
   static held_task from_checkpoint(checkpoint::TaskCheckpoint record);

@@ -212,7 +212,8 @@ bool take_launch(agent_books& books, const v1::FrameworkInfo& framework,
     turn_away(books, framework, launch, text, now, out);
     return false;
   }
-  take_framework(books, framework, out);
+  if (taken.empty())
+    take_framework(books, framework, out);
   held_executor* executor = nullptr;
   auto secrets = launch.has_secrets()
                    ? std::make_shared<session::LaunchSecrets>(launch.secrets())
@@ -241,7 +242,7 @@ bool take_launch(agent_books& books, const v1::FrameworkInfo& framework,
     if (!task.refused() && !gpus->tasks.empty())
       task.gpus = gpus->tasks[task.key.task.text()];
     out.batch.put(books.keys.task(task.key),
-                  task.to_checkpoint().SerializeAsString());
+                  task.checkpoint_bytes());
     taken.push_back(task.key);
     books.ports.add(task);
     books.tasks.insert(std::move(task));

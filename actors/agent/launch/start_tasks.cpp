@@ -47,11 +47,12 @@ v1::TaskInfo for_executor(const held_task& task) {
   return info;
 }
 
-/// One task alone, or the tasks of one group.
+/// One task alone, the tasks of one group, or any for a built-in executor.
 agent_effect launch_message(const held_executor& executor,
                             std::span<held_task* const> tasks) {
   if (executor.built_in()) {
     hand_tasks order{executor.key, {}};
+    order.launch.tasks.reserve(tasks.size());
     for (auto task : tasks)
       order.launch.tasks.push_back(launch_of(*task, executor));
     return order;
@@ -75,12 +76,13 @@ void hand_over(agent_books& books, held_executor& executor,
   if (!list.empty())
     prepare_for_tasks(books, executor, out);
   for (auto& [group, tasks] : list) {
+    auto is_batch = group != 0 || executor.built_in();
     for (auto task : tasks) {
       task->phase = task_phase::launched;
-      if (group == 0)
+      if (!is_batch)
         out.now.push_back(launch_message(executor, {&task, 1}));
     }
-    if (group != 0)
+    if (is_batch)
       out.now.push_back(launch_message(executor, tasks));
   }
 }

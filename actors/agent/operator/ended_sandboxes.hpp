@@ -6,7 +6,7 @@
 
 #include <cstddef>
 #include <deque>
-#include <filesystem>
+#include <string>
 #include <unordered_map>
 #include <utility>
 
@@ -20,7 +20,7 @@ public:
     // nop
   }
 
-  void add(const task_key& key, std::filesystem::path sandbox) {
+  void add(const task_key& key, std::string sandbox) {
     if (sandboxes_.insert_or_assign(key, std::move(sandbox)).second)
       order_.push_back(key);
     while (order_.size() > limit_) {
@@ -29,14 +29,14 @@ public:
     }
   }
 
-  const std::filesystem::path* find(const task_key& key) const {
+  const std::string* find(const task_key& key) const {
     auto found = sandboxes_.find(key);
     return found == sandboxes_.end() ? nullptr : &found->second;
   }
 
 private:
   size_t limit_;
-  std::unordered_map<task_key, std::filesystem::path> sandboxes_;
+  std::unordered_map<task_key, std::string> sandboxes_;
   std::deque<task_key> order_;
 };
 

@@ -9,10 +9,17 @@
 
 namespace agora {
 
+namespace {
+
+/// Enough for the life of a command, and a bound on a message's size.
+constexpr size_t later_updates_limit = 2;
+
+} // namespace
+
 status_stream::status_stream(framework_id framework,
                              status_stream_settings settings)
   : framework_(std::move(framework)), settings_(settings) {
-  // nop
+  record_.set_framework_id(framework_.text());
 }
 
 void status_stream::recover(checkpoint::PendingStatus record) {
@@ -41,7 +48,7 @@ bool status_stream::is_old(const task_updates& task,
                      });
 }
 
-stream_change status_stream::record(v1::TaskStatus news) {
+stream_change status_stream::record(v1::TaskStatus news, time_point now) {
   auto id = id_of<task_id>(news.task_id());
   auto& task = tasks_[id];
   stream_change change;
@@ -54,20 +61,40 @@ stream_change status_stream::record(v1::TaskStatus news) {
       change.known = durable_status{id, news.uuid(), news.state()};
     return change;
   }
+  if (std::exchange(task.is_delayed, false))
+    write(id, task.pending.front(), change);
   auto full = task.pending.size() >= settings_.pending_per_task
               && !is_terminal(news.state());
   if (full && !task.pending.back().sent) {
     change.erase.push_back(task.pending.back().number);
     task.pending.pop_back();
   }
+  task.is_delayed = news.state() == v1::TASK_STARTING && task.pending.empty()
+                    && !task.acknowledged
+                    && settings_.starting_delay.count() > 0;
   task.pending.push_back({next_number_++, std::move(news), false, false});
-  auto& newest = task.pending.back();
-  unpersisted_[newest.number]
-    = {id, newest.status.uuid(), newest.status.state()};
-  change.put.push_back(record_of(newest));
+  if (task.is_delayed)
+    delayed_.emplace_back(now + settings_.starting_delay, std::move(id));
+  else
+    write(id, task.pending.back(), change);
   if (task.acknowledged) {
     change.erase.push_back(task.acknowledged->number);
     task.acknowledged.reset();
+  }
+  return change;
+}
+
+stream_change status_stream::take_delayed(time_point now) {
+  stream_change change;
+  for (; !delayed_.empty(); delayed_.pop_front()) {
+    const auto& [deadline, id] = delayed_.front();
+    auto found = tasks_.find(id);
+    if (found == tasks_.end() || !found->second.is_delayed)
+      continue;
+    if (deadline > now)
+      break;
+    found->second.is_delayed = false;
+    write(id, found->second.pending.front(), change);
   }
   return change;
 }
@@ -101,46 +128,47 @@ status_stream::persisted(const std::vector<uint64_t>& numbers, time_point now) {
   return news;
 }
 
-stream_change
-status_stream::acknowledge(const stream_acknowledge::update& which,
-                           time_point now) {
+stream_change status_stream::acknowledge(const status_acknowledgement& which,
+                                         time_point now) {
   auto found = tasks_.find(which.task);
-  if (found == tasks_.end() || found->second.pending.empty())
+  if (found == tasks_.end())
     return {};
   auto& [id, task] = *found;
-  auto& front = task.pending.front();
-  auto& back = task.pending.back();
-  stream_change change;
+  auto& pending = task.pending;
+  auto done = std::ranges::find_if(pending, [&](const update& known) {
+    return known.status.uuid() == which.uuid;
+  });
+  // One that is not on disk cannot have been sent by this agent.
+  if (done == pending.end() || !done->durable)
+    return {};
   // The log may know the end of a task that this agent has yet to report: then
   // nobody waits for what came before.
-  if (back.durable && is_terminal(back.status.state())
-      && back.status.uuid() == which.uuid) {
-    while (task.pending.size() > 1) {
-      change.erase.push_back(task.pending.front().number);
-      task.pending.erase(task.pending.begin());
-    }
-  } else if (!front.durable || front.status.uuid() != which.uuid) {
-    // One that is not on disk cannot have been sent by this agent.
+  auto is_end = is_terminal(done->status.state());
+  if (done != pending.begin() && !done->sent && !is_end)
     return {};
-  }
   unschedule(id, task);
   task.backoff = {};
-  auto done = std::move(task.pending.front());
-  task.pending.erase(task.pending.begin());
-  if (!task.pending.empty()) {
-    change.erase.push_back(done.number);
-    schedule(id, task, now);
-  } else if (is_terminal(done.status.state())) {
-    change.erase.push_back(done.number);
+  stream_change change;
+  for (auto at = pending.begin(); at <= done; ++at)
+    task.obsolete.push_back(at->number);
+  if (is_end) {
+    change.erase = std::move(task.obsolete);
     change.settled.push_back(id);
     held_.erase(id);
     tasks_.erase(found);
-  } else {
-    auto record = record_of(done);
-    record.set_acknowledged(true);
-    change.put.push_back(std::move(record));
-    task.acknowledged = std::move(done);
+    return change;
   }
+  if (done + 1 == pending.end()) {
+    task.obsolete.pop_back();
+    change.put.push_back(record_of(*done, true));
+    task.acknowledged = std::move(*done);
+  }
+  pending.erase(pending.begin(), done + 1);
+  schedule(id, task, now);
+  // An acknowledgement is stored so that a restart repeats no older state. The
+  // master drops such a repetition once it knows the task's end.
+  if (pending.empty() || !is_terminal(pending.front().status.state()))
+    change.erase = std::exchange(task.obsolete, {});
   return change;
 }
 
@@ -174,8 +202,9 @@ std::vector<session::TaskStatusEntry> status_stream::take_due(time_point now) {
     auto& task = tasks_.at(id);
     unschedule(id, task);
     auto& front = task.pending.front();
-    front.sent = true;
     auto& entry = entries.emplace_back();
+    if (!std::exchange(front.sent, true))
+      add_later(task, entry);
     entry.mutable_framework_id()->set_value(framework_.text());
     *entry.mutable_status() = front.status;
     entry.set_latest_state(task.pending.back().status.state());
@@ -188,17 +217,40 @@ std::vector<session::TaskStatusEntry> status_stream::take_due(time_point now) {
 }
 
 std::optional<status_stream::time_point> status_stream::next_deadline() const {
-  if (due_.empty())
-    return std::nullopt;
-  return due_.begin()->first;
+  std::optional<time_point> next;
+  if (!due_.empty())
+    next = due_.begin()->first;
+  if (!delayed_.empty() && (!next || delayed_.front().first < *next))
+    next = delayed_.front().first;
+  return next;
 }
 
-checkpoint::PendingStatus status_stream::record_of(const update& what) const {
-  checkpoint::PendingStatus record;
-  record.set_framework_id(framework_.text());
-  record.set_number(what.number);
-  *record.mutable_status() = what.status;
-  return record;
+void status_stream::add_later(task_updates& task,
+                              session::TaskStatusEntry& entry) {
+  // Only the newest of them is repeated for certain, so no other may carry an
+  // executor's data.
+  for (size_t at = 1; at < task.pending.size() && at <= later_updates_limit
+                      && task.pending[at].durable
+                      && !task.pending[at - 1].status.has_data();
+       ++at) {
+    task.pending[at].sent = true;
+    *entry.add_later() = task.pending[at].status;
+  }
+}
+
+status_record status_stream::record_of(update& what, bool is_acknowledged) {
+  record_.set_number(what.number);
+  record_.set_acknowledged(is_acknowledged);
+  record_.mutable_status()->Swap(&what.status);
+  status_record made{what.number, record_.SerializeAsString()};
+  record_.mutable_status()->Swap(&what.status);
+  return made;
+}
+
+void status_stream::write(const task_id& id, update& what,
+                          stream_change& change) {
+  unpersisted_[what.number] = {id, what.status.uuid(), what.status.state()};
+  change.put.push_back(record_of(what, false));
 }
 
 void status_stream::schedule(const task_id& id, task_updates& task,

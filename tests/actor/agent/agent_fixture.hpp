@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/agent/checkpoint/agent_checkpoint.hpp"
 #include "actors/agent/spawn_agent.hpp"
 #include "storage/store/memory_store.hpp"
 #include "tests/support/deterministic_actors.hpp"
@@ -55,6 +56,7 @@ protected:
     with.info.set_hostname("host1");
     with.own_address = {"127.0.0.1", 7051};
     with.software = "test";
+    with.timeouts.starting_delay = {};
     return with;
   }
 
@@ -64,7 +66,7 @@ protected:
     seams.checkpoints = &disk_;
     seams.writer
       = spawn_checkpoint_writer(system(), disk_, [](const status&) {});
-    keep(seams.writer);
+    keep(writer_ = seams.writer);
     seams.make_launcher =
       [this](launcher::listener listener) -> result<std::unique_ptr<launcher>> {
       auto made = std::make_unique<fake_launcher>(std::move(listener));
@@ -111,6 +113,7 @@ protected:
   /// kill -9, and what was not on the disk is lost.
   void crash(size_t survivors = 0) {
     caf::anon_send_exit(agent_, caf::exit_reason::kill);
+    caf::anon_send_exit(writer_, caf::exit_reason::kill);
     agent_ = nullptr;
     settle();
     disk_.crash(survivors);
@@ -280,13 +283,10 @@ protected:
 
   /// How many records are on the disk.
   size_t stored() {
-    size_t count = 0;
-    auto err = disk_.scan("agent/", {}, [&](auto, auto) {
-      ++count;
-      return visit::more;
-    });
-    EXPECT_FALSE(err);
-    return count;
+    auto all = load_agent_checkpoint(disk_, checkpoint_keys{"agent/"});
+    return size_t{all->identity.has_uid()} + all->frameworks.size()
+           + all->executors.size() + all->tasks.size()
+           + all->task_changes.size() + all->statuses.size();
   }
 
   /// Ends with the test, though it was not spawned by it.
@@ -297,6 +297,7 @@ protected:
 
   void TearDown() override {
     agent_ = nullptr;
+    writer_ = nullptr;
     for (auto& actor : std::exchange(kept_, {}))
       caf::anon_send_exit(actor, caf::exit_reason::kill);
     deterministic_actors::TearDown();
@@ -306,6 +307,7 @@ protected:
   memory_store disk_{memory_store::mode::manual, {}, "agent"};
   fake_launcher* launcher_ = nullptr;
   agent_actor agent_;
+  checkpoint_writer_actor writer_;
   std::vector<session::OpenSession> dialed_;
   /// Whom it wanted to be connected to, each time: nobody by name at first.
   std::vector<std::vector<node_address>> named_;

@@ -93,6 +93,42 @@ TEST_F(AgentTasksTest, StatusLeavesOnlyOnceItIsOnDisk) {
   EXPECT_GT(statuses[0].timestamp(), 0);
 }
 
+TEST_F(AgentTasksTest, StartingSharesTheWriteAndTheMessageOfRunning) {
+  auto with = options();
+  with.timeouts.starting_delay = agent_timeouts{}.starting_delay;
+  start(with);
+  attach();
+  from_master(run_tasks({command_task("slow"), command_task("quick")}));
+  run();
+  EXPECT_TRUE(sent_statuses().empty());
+  launcher_->start(key());
+  settle();
+  EXPECT_EQ(disk_.queued(), 1u);
+  run();
+  auto entries = sent().at(0).statuses().entries();
+  ASSERT_EQ(entries.size(), 1);
+  EXPECT_EQ(entries[0].status().state(), v1::TASK_STARTING);
+  ASSERT_EQ(entries[0].later_size(), 1);
+  EXPECT_EQ(entries[0].later(0).state(), v1::TASK_RUNNING);
+  advance(with.timeouts.starting_delay);
+  run();
+  EXPECT_EQ(sent_statuses().at(0).task_id().value(), "slow");
+}
+
+TEST_F(AgentTasksTest, CleanStopLeavesNoJournal) {
+  start();
+  attach();
+  EXPECT_FALSE(*disk_.get("agent/identity"));
+  caf::anon_send_exit(writer_, caf::exit_reason::user_shutdown);
+  run();
+  std::vector<std::string> keys;
+  EXPECT_FALSE(disk_.scan("agent/", {}, [&](auto name, auto) {
+    keys.emplace_back(name);
+    return visit::more;
+  }));
+  EXPECT_EQ(keys, std::vector<std::string>{"agent/identity"});
+}
+
 TEST_F(AgentTasksTest, CommandRunsToItsEndAndLeavesNothingBehind) {
   start();
   attach();

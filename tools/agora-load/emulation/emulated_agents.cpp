@@ -26,7 +26,7 @@ namespace {
 
 /// One connection and its agents.
 struct agent_island {
-  agent_island(store& disk, bool connection_per_agent)
+  agent_island(store& disk, uint32_t number, bool connection_per_agent)
     : config(1),
       system(config),
       link(connection_per_agent
@@ -36,7 +36,7 @@ struct agent_island {
       writer(spawn_checkpoint_writer(system, disk, [](const status& why) {
         logfmt::error("disk failed reason=\"{}\"", describe(why));
         std::_Exit(1);
-      })) {
+      }, "island-" + std::to_string(number) + "/")) {
     // nop
   }
 
@@ -66,7 +66,7 @@ public:
       model_(std::move(model)) {
     for (uint32_t i = 0; i < options_.connections; ++i)
       islands_.push_back(std::make_unique<agent_island>(
-        shared_.add_share(), options_.connection_per_agent));
+        shared_.add_share(), i, options_.connection_per_agent));
   }
 
   status start(uint32_t first, uint32_t count,

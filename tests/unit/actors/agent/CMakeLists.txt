@@ -4,7 +4,7 @@ agora_test(actors_agent_test
   SOURCES agent_decisions_test.cpp agent_machine_test.cpp check_machine_test.cpp
           confinement_test.cpp networks_test.cpp
           container_test.cpp port_table_test.cpp
-          sandbox_test.cpp status_stream_test.cpp
+          sandbox_test.cpp status_stream_test.cpp checkpoint_journal_test.cpp
           caches_test.cpp agent_history_test.cpp disks_test.cpp
   DEPENDS agora::actors_agent agora::actors_agent_isolation
           agora::actors_scheduler)

@@ -118,7 +118,7 @@ protected:
     update.set_uuid(id);
     machine_.update(held().executor, update, now_);
     machine_.stream_reported(
-      {task_.framework, {}, {{task_id{id}, id, v1::TASK_KILLED}}, {}}, now_);
+      {task_.framework, {{task_id{id}, id, v1::TASK_KILLED}}, {}}, now_);
   }
 };
 

@@ -26,10 +26,16 @@ v1::TaskStatus update_of(const std::string& task, v1::TaskState state,
   return made;
 }
 
+checkpoint::PendingStatus parsed(const status_record& record) {
+  checkpoint::PendingStatus status;
+  EXPECT_TRUE(status.ParseFromString(record.bytes));
+  return status;
+}
+
 std::vector<uint64_t> numbers_of(const stream_change& change) {
   std::vector<uint64_t> numbers;
   for (auto& record : change.put)
-    numbers.push_back(record.number());
+    numbers.push_back(record.number);
   return numbers;
 }
 
@@ -37,7 +43,7 @@ class StatusStreamTest : public ::testing::Test {
 protected:
   /// Records and persists.
   stream_change add(v1::TaskStatus what) {
-    auto change = stream_.record(std::move(what));
+    auto change = stream_.record(std::move(what), now_);
     stream_.persisted(numbers_of(change), now_);
     return change;
   }
@@ -61,7 +67,7 @@ using uuids = std::vector<std::string>;
 
 TEST_F(StatusStreamTest, NothingIsSentBeforeItIsPersisted) {
   stream_.attach({}, now_);
-  auto change = stream_.record(update_of("t", v1::TASK_RUNNING, "a"));
+  auto change = stream_.record(update_of("t", v1::TASK_RUNNING, "a"), now_);
   EXPECT_EQ(due(), uuids{});
   EXPECT_EQ(stream_.persisted(numbers_of(change), now_).size(), 1u);
   EXPECT_EQ(due(), uuids{"a"});
@@ -133,9 +139,9 @@ TEST_F(StatusStreamTest, NewestStateStaysStoredAfterItsAcknowledgement) {
   add(update_of("t", v1::TASK_RUNNING, "a"));
   auto kept = acknowledge("t", "a");
   ASSERT_EQ(kept.put.size(), 1u);
-  EXPECT_TRUE(kept.put[0].acknowledged());
+  EXPECT_TRUE(parsed(kept.put[0]).acknowledged());
   auto next = add(update_of("t", v1::TASK_FINISHED, "b", 2));
-  EXPECT_EQ(next.erase, std::vector<uint64_t>{kept.put[0].number()});
+  EXPECT_EQ(next.erase, std::vector<uint64_t>{kept.put[0].number});
 }
 
 TEST_F(StatusStreamTest, QueueIsBoundedAndTerminalUpdatesAlwaysFit) {
@@ -149,6 +155,29 @@ TEST_F(StatusStreamTest, QueueIsBoundedAndTerminalUpdatesAlwaysFit) {
     acknowledge("t", news[0]);
   }
   EXPECT_EQ(sent, (uuids{"r0", "r1", "r9", "end"}));
+}
+
+TEST_F(StatusStreamTest, OnlyDurableUpdatesTravelWithTheFirst) {
+  stream_.attach({}, now_);
+  add(update_of("t", v1::TASK_STARTING, "a"));
+  add(update_of("t", v1::TASK_RUNNING, "b"));
+  auto end = stream_.record(update_of("t", v1::TASK_FINISHED, "c"), now_);
+  auto entry = stream_.take_due(now_).at(0);
+  ASSERT_EQ(entry.later_size(), 1);
+  EXPECT_EQ(entry.later(0).uuid(), "b");
+  EXPECT_TRUE(acknowledge("t", "b").empty()) << "the end erases them";
+  stream_.persisted(numbers_of(end), now_);
+  EXPECT_EQ(due(), uuids{"c"});
+  EXPECT_EQ(acknowledge("t", "c").erase.size(), 3u);
+}
+
+TEST_F(StatusStreamTest, UpdateWithDataNeedsItsOwnAcknowledgement) {
+  stream_.attach({}, now_);
+  auto result = update_of("t", v1::TASK_RUNNING, "a");
+  result.set_data("42");
+  add(result);
+  add(update_of("t", v1::TASK_FINISHED, "b"));
+  EXPECT_EQ(stream_.take_due(now_).at(0).later_size(), 0);
 }
 
 TEST_F(StatusStreamTest, HeldTasksWait) {
@@ -178,7 +207,7 @@ TEST(StatusStreamProperty, InOrderNothingLostNothingLeft) {
     stream.attach({}, now);
     auto apply = [&](const stream_change& change) {
       for (auto& record : change.put)
-        disk[record.number()] = record;
+        disk[record.number] = parsed(record);
       for (auto number : change.erase)
         disk.erase(number);
       stream.persisted(numbers_of(change), now);
@@ -189,7 +218,9 @@ TEST(StatusStreamProperty, InOrderNothingLostNothingLeft) {
         auto task = entry.status().task_id().value();
         auto uuid = entry.status().uuid();
         auto& seen = received[task];
-        if (seen.empty() || seen.back() != uuid)
+        // The master forwards nothing after a task's end.
+        auto is_over = ended.contains(task) && seen == recorded[task];
+        if (!is_over && (seen.empty() || seen.back() != uuid))
           seen.push_back(uuid);
         if (rng() % 3 != 0)
           apply(stream.acknowledge({task_id{task}, uuid}, now));
@@ -205,7 +236,7 @@ TEST(StatusStreamProperty, InOrderNothingLostNothingLeft) {
           auto last = rng() % 8 == 0;
           auto uuid = "u" + std::to_string(++counter);
           apply(stream.record(update_of(
-            task, last ? v1::TASK_FINISHED : v1::TASK_RUNNING, uuid, counter)));
+            task, last ? v1::TASK_FINISHED : v1::TASK_RUNNING, uuid, counter), now));
           recorded[task].push_back(uuid);
           if (last)
             ended.insert(task);
@@ -228,7 +259,7 @@ TEST(StatusStreamProperty, InOrderNothingLostNothingLeft) {
       auto task = "t" + std::to_string(id);
       if (ended.insert(task).second) {
         auto uuid = "u" + std::to_string(++counter);
-        apply(stream.record(update_of(task, v1::TASK_FAILED, uuid, counter)));
+        apply(stream.record(update_of(task, v1::TASK_FAILED, uuid, counter), now));
         recorded[task].push_back(uuid);
       }
     }
