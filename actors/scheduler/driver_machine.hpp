@@ -117,6 +117,10 @@ public:
     return options_.key;
   }
 
+  bool pipelines_updates() const {
+    return options_.pipelined_updates;
+  }
+
   /// For the master, in order; takes them out.
   std::vector<v1::scheduler::Call> take_calls();
 

@@ -164,6 +164,12 @@ struct driver_options {
   /// Ends the driver when it meets a cluster that was restored from a backup
   /// since it subscribed. For a scheduler that keeps its stored state in memory.
   bool ends_at_restore = false;
+
+  /// Lets a task's updates arrive together, in order, instead of each after the
+  /// acknowledgement of the one before. Only the last of them has a uuid. If it
+  /// is not acknowledged, all of them come again, or only the task's end if that
+  /// is among them.
+  bool pipelined_updates = false;
 };
 
 } // namespace agora

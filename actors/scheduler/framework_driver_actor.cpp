@@ -72,6 +72,8 @@ void flush(self_ptr self) {
     if (call.type() == v1::scheduler::Call::SUBSCRIBE) {
       body.set_driver(state.desk->client());
       body.set_returns(state.machine->was_subscribed());
+      if (state.machine->pipelines_updates())
+        body.set_pipelined_updates(true);
       if (!state.machine->key().empty())
         body.set_key(state.machine->key());
     }

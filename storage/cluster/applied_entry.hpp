@@ -192,10 +192,10 @@ struct applied_entry {
   /// TasksConfirmed: those that were not confirmed before.
   std::vector<task_key> confirmed;
   /// TaskStatusLogged, AgentUnreachable, AgentGone, FrameworkEnded, the latter
-  /// three ordered by task key.
+  /// three ordered by task key. TasksUpdated may have several of one task.
   std::vector<task_transition> transitions;
-  /// StatusAcknowledged.
-  std::optional<task_acknowledged> acknowledged;
+  /// StatusAcknowledged, TasksUpdated.
+  std::vector<task_acknowledged> acknowledged;
   /// KillRequested.
   std::optional<kill_requested> kill;
   /// The ids of the gangs that a transition or a preemption has broken.

@@ -62,7 +62,8 @@ inline constexpr cluster_feature
   preemption{15, "demands, gangs, priorities and preemptible tasks"},
   events{15, "events in a transaction"},
   kept_ends{15, "task ends that wait for their framework"},
-  shutdowns{16, "logged shutdowns of executors"};
+  shutdowns{16, "logged shutdowns of executors"},
+  batched_updates{17, "status updates that share an entry"};
 // clang-format on
 
 } // namespace feature

@@ -10,7 +10,7 @@ namespace agora {
 /// The newest format of a log entry and of the stored records that this
 /// program understands. An entry of a newer one stops the node.
 /// cluster_features.hpp lists what each version has added.
-inline constexpr uint32_t cluster_version = 16;
+inline constexpr uint32_t cluster_version = 17;
 
 /// The oldest format that is still understood: data of an older one is refused.
 inline constexpr uint32_t oldest_cluster_version = 2;
@@ -100,6 +100,9 @@ inline constexpr size_t transaction_bytes = size_t{6} << 20;
 /// Offer operations other than launches in one entry.
 inline constexpr int operations_per_entry = 256;
 
+/// Statuses and acknowledgements in one TasksUpdated.
+inline constexpr int updates_per_entry = 256;
+
 /// Bytes that a key of a framework's own state may have.
 inline constexpr size_t state_key_bytes = 255;
 
@@ -132,6 +135,8 @@ inline constexpr size_t given_status_bytes = 1'536;
 ///    small record of a broken gang;
 ///  - FrameworkStateChanged writes a value, or transaction_bytes at most twice,
 ///    and state_outcomes outcomes of made_message_bytes each;
+///  - TasksUpdated writes what its payload holds, and moves at most
+///    updates_per_entry tasks to the history;
 ///  - TermStarted, in a new generation, erases a small record per framework;
 ///  - all others change a few records.
 /// A store must take this as one batch, with room for a log's own keys.

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "storage/cluster/cluster_records.hpp"
 
+#include "storage/cluster/format/status_history.hpp"
+
 namespace agora {
 
 size_t task_counts::live() const {
@@ -39,11 +41,8 @@ v1::TaskStatus task_record::latest_status() const {
   return result;
 }
 
-std::string task_record::status_uuid() const {
-  v1::TaskStatus parsed;
-  if (status.empty() || !parsed.ParseFromString(status))
-    return {};
-  return parsed.uuid();
+std::string_view task_record::status_uuid() const {
+  return outline_status(status).uuid;
 }
 
 v1::AgentInfo agent_record::info() const {

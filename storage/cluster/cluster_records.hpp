@@ -143,7 +143,7 @@ struct task_record {
 
   /// The uuid that the newest status has to be acknowledged with; empty if it
   /// needs none.
-  std::string status_uuid() const;
+  std::string_view status_uuid() const;
 
   /// Nothing has happened to it since its launch.
   bool untouched() const {

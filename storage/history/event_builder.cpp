@@ -360,7 +360,13 @@ void event_builder::add_transition(const task_transition& change) {
       return;
     action = news.healthy() ? "healthy" : "unhealthy";
   }
-  if (const auto* task = state_.find_task(change.key)) {
+  // The states of one task follow each other, and share most of their event.
+  if (action.empty() && last_transition_ != nullptr
+      && last_transition_->key == change.key) {
+    event_.clear_action();
+    event_.clear_reason();
+    event_.clear_message();
+  } else if (const auto* task = state_.find_task(change.key)) {
     begin_task(*task, action);
   } else {
     begin_framework(Event::TASK, action, change.key.framework, change.role);
@@ -379,6 +385,7 @@ void event_builder::add_transition(const task_transition& change) {
         event_.set_kill_cause(ended->kill_cause().kind());
     }
   }
+  last_transition_ = &change;
   event_.set_state(change.to);
   if (news.has_reason())
     event_.set_reason(news.reason());

@@ -67,6 +67,7 @@ private:
   queue_shares* shares_ = nullptr;
   const queue_shares::role_set* roles_ = nullptr;
   uint32_t ordinal_ = 0;
+  const task_transition* last_transition_ = nullptr;
   Event& event_;
   std::vector<std::string>& out_;
 };

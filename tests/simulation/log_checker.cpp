@@ -103,8 +103,8 @@ void log_checker::check(const cluster::Entry& entry,
   }
   if (applied.kill)
     check_kill(applied.kill->key, entry.kill_requested().cause());
-  if (applied.acknowledged)
-    check_acknowledgement(*applied.acknowledged);
+  for (const auto& done : applied.acknowledged)
+    check_acknowledgement(done);
   if (applied.ended)
     frameworks_[applied.ended->framework].ended = true;
 }

@@ -114,6 +114,8 @@ void tested_cluster::start_framework(tested_framework& which) {
     options.info.mutable_id()->set_value(ledger.id().text());
   options.explicit_acknowledgements
     = ledger.character().explicit_acknowledgements;
+  // Of both kinds, also one after the other for the same framework.
+  options.pipelined_updates = sim_.random().chance(0.5);
   options.limits.reconcile_last = milliseconds{8'000};
   options.limits.subscribe_timeout = milliseconds{3'000};
   simulated_cluster::start_framework(

@@ -80,6 +80,7 @@ int run_batch(batch_options options) {
   if (!options.user.empty())
     program.driver.info.set_user(options.user);
   program.driver.give_up_after = options.master_timeout;
+  program.driver.pipelined_updates = true;
   auto outcome = std::make_shared<batch_outcome>();
   auto interrupted_by = std::make_shared<std::atomic<int>>(0);
   program.first_interrupt

@@ -193,8 +193,8 @@ void framework_desk::applied(const applied_entry& what,
     subscription_applied(what, *subscription);
   if (const auto* updated = std::get_if<proposed_update>(&why))
     update_applied(what, *updated);
-  if (what.acknowledged)
-    acknowledged(what.acknowledged->key);
+  for (const auto& done : what.acknowledged)
+    acknowledged(done.key);
   if (what.disconnected)
     disconnection_applied(*what.disconnected);
   if (what.ending)

@@ -21,6 +21,8 @@ void master_machine::from_scheduler(session_number session,
     return; // Nobody is left who would hear of it.
   if (body.key().starts_with(service_key_prefix))
     context_.rotation.service_sessions.insert(session);
+  if (body.pipelined_updates())
+    tasks_.pipeline_updates(session);
   auto& number = calls_of_[session];
   auto who = context_.principal_of(session);
   for (auto& call : *body.mutable_calls()) {
@@ -52,7 +54,7 @@ void master_machine::from_scheduler(session_number session,
 void master_machine::handle(const call_origin& from,
                             v1::scheduler::Call& call) {
   auto session = from.session;
-  auto name = v1::scheduler::Call::Type_Name(call.type());
+  const auto& name = v1::scheduler::Call::Type_Name(call.type());
   auto framework = context_.frameworks.framework_of(session);
   auto bad = check_call(call);
   if (!bad

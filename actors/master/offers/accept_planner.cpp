@@ -207,7 +207,9 @@ private:
       return refuse(task, v1::TaskStatus::REASON_TASK_INVALID, text_of(taken));
     // Every task carries what its executor needs: the one that is to start it
     // may be refused when it is applied, or the executor end before.
-    commit(std::move(launch), {{std::move(task)}, std::nullopt});
+    proposed_launch proposed;
+    proposed.tasks.push_back(std::move(task));
+    commit(std::move(launch), std::move(proposed));
   }
 
   void launch_group(v1::Offer::Operation::LaunchGroup& operation) {

@@ -20,6 +20,10 @@ class master_counters {
 public:
   void count(const v1::scheduler::Call& call);
   void count(const session::AgentMessage& message);
+  /// Status updates that were taken together with a counted one.
+  void count_updates(uint64_t more) {
+    updates_ += more;
+  }
   void count(const applied_entry& applied);
 
   /// Counts the reason of a terminal status.

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/state/master_outbox.hpp"
 
+#include "storage/cluster/cluster_limits.hpp"
+
 namespace agora {
 
 session::MasterMessage& master_outbox::to_agent(session_number session) {
@@ -35,6 +37,22 @@ session::ToolResponse& master_outbox::to_tool(session_number session,
 
 void master_outbox::propose(cluster::Entry entry, proposal_context why) {
   proposals.push_back({std::move(entry), std::move(why)});
+}
+
+cluster::TasksUpdated& master_outbox::propose_update(size_t bytes,
+                                                     bool is_late) {
+  auto has_room = [&](const proposal& last) {
+    const auto& parts = last.entry.tasks_updated();
+    return last.entry.has_tasks_updated()
+           && std::holds_alternative<proposed_late_update>(last.why) == is_late
+           && parts.statuses_size() + parts.acknowledged_size()
+                < updates_per_entry
+           && last.update_bytes + bytes <= description_bytes_limit;
+  };
+  if (proposals.empty() || !has_room(proposals.back()))
+    propose({}, is_late ? proposed_late_update{} : proposal_context{});
+  proposals.back().update_bytes += bytes;
+  return *proposals.back().entry.mutable_tasks_updated();
 }
 
 void master_outbox::allocate(allocation_change change) {

@@ -149,6 +149,11 @@ public:
   /// Appends an entry to the log; its time is set when it is sent there.
   void propose(cluster::Entry entry, proposal_context why = {});
 
+  /// The entry for one more status or acknowledgement of about `bytes`: the last
+  /// proposal if it has room, so that the order of entries is kept.
+  /// @param is_late See proposed_late_update.
+  cluster::TasksUpdated& propose_update(size_t bytes, bool is_late = false);
+
   void allocate(allocation_change change);
 
   /// A tool's request that the allocator has to answer first.
@@ -174,6 +179,8 @@ public:
   struct proposal {
     cluster::Entry entry;
     proposal_context why;
+    /// What propose_update has added.
+    size_t update_bytes = 0;
   };
 
   // What has gathered; whoever sends it takes it out.

@@ -47,13 +47,17 @@ void task_desk::forward(const framework_id& framework,
     // Its agent retries any other.
     return;
   }
+  deliver(*session, framework, update);
+}
+
+v1::TaskStatus& task_desk::deliver(session_number session,
+                                   const framework_id& framework,
+                                   const v1::TaskStatus& update) {
   if (!unanswered_.empty())
     unanswered_.erase({framework, id_of<task_id>(update.task_id())});
-  context_.sending[*session].add(update.ByteSizeLong());
-  *context_.out.to_scheduler(*session, v1::scheduler::Event::UPDATE)
-     .mutable_update()
-     ->mutable_status()
-    = update;
+  context_.sending[session].add(update.ByteSizeLong());
+  auto& event = context_.out.to_scheduler(session, v1::scheduler::Event::UPDATE);
+  return *event.mutable_update()->mutable_status() = update;
 }
 
 bool task_desk::is_full(const framework_id& framework) const {
@@ -126,9 +130,9 @@ void task_desk::take_status(const agent_id& agent,
   if (update.ByteSizeLong() > description_bytes_limit) {
     update.clear_data();
     update.set_message("its data was too large for the master");
+    if (update.ByteSizeLong() > description_bytes_limit)
+      return;
   }
-  if (update.ByteSizeLong() > description_bytes_limit)
-    return;
   task_key key{id_of<framework_id>(reported.framework_id()),
                id_of<task_id>(update.task_id())};
   update.mutable_agent_id()->set_value(agent.text());
@@ -142,22 +146,16 @@ void task_desk::take_status(const agent_id& agent,
     return acknowledge_to_agent(agent, key, update.uuid());
   explain_kill(*task, update);
   screen_networks(context_, *task, update);
-  cluster::Entry entry;
-  auto& logged = *entry.mutable_task_status();
+  cluster::TaskStatusLogged logged;
   copy_id(logged.mutable_framework_id(), reported.framework_id());
-  *logged.mutable_status() = update;
+  logged.mutable_status()->Swap(&update);
   logged.set_agent_incarnation(context_.agents.of(agent).incarnation);
   if (!launch.empty())
     set_wire(logged.mutable_launch_id(), launch);
   auto bad = can_log_status(context_.state, logged);
-  if (!bad) {
-    if (is_full(key.framework))
-      return context_.out.propose(std::move(entry), proposed_late_update{});
-    context_.out.propose(std::move(entry));
-    if (!is_terminal(update.state()) && !waits_for_log(task->framework))
-      forward(key.framework, update);
-    return;
-  }
+  if (!bad)
+    return log_status(*task, std::move(logged), reported);
+  update.Swap(logged.mutable_status());
   // It was logged before, and comes again because its framework has not
   // acknowledged it.
   if (!is_terminal(task->state) || task->status_uuid() == update.uuid()) {
@@ -169,6 +167,59 @@ void task_desk::take_status(const agent_id& agent,
   acknowledge_to_agent(agent, key, update.uuid());
   if (!is_terminal(update.state()))
     kill_on_agent(agent, key, nullptr);
+}
+
+void task_desk::take_later(const task_record& task,
+                           session::TaskStatusEntry& reported,
+                           cluster::TaskStatusLogged& logged) {
+  if (reported.later().empty()
+      || reported.ByteSizeLong() > description_bytes_limit)
+    return;
+  auto state = logged.status().state();
+  for (const auto& update : reported.later())
+    if (!update.has_state() || update.uuid().empty()
+        || update.task_id().value() != *task.id
+        || update.agent_id().value() != task.agent->id.text()
+        || !may_follow(std::exchange(state, update.state()), update.state()))
+      return; // They come again one at a time, and are judged then.
+  logged.mutable_later()->Swap(reported.mutable_later());
+  for (auto& update : *logged.mutable_later()) {
+    explain_kill(task, update);
+    screen_networks(context_, task, update);
+  }
+  context_.counters.count_updates(logged.later_size());
+}
+
+void task_desk::log_status(const task_record& task,
+                           cluster::TaskStatusLogged logged,
+                           session::TaskStatusEntry& reported) {
+  const auto& framework = task.framework->id;
+  auto session = context_.frameworks.session_of(framework);
+  auto is_late = session && context_.is_full(*session);
+  auto is_batched = context_.state.supports(feature::batched_updates);
+  if (session && !is_late && !waits_for_log(task.framework)) {
+    if (is_batched && pipelined_.contains(*session))
+      take_later(task, reported, logged);
+    // Only the newest keeps its uuid: after an acknowledgement of an earlier
+    // one, the agent would send the rest again.
+    const auto* newest = &logged.status();
+    for (const auto& next : logged.later())
+      deliver(*session, framework, *std::exchange(newest, &next)).clear_uuid();
+    if (!is_terminal(newest->state()))
+      deliver(*session, framework, *newest);
+  }
+  if (!is_batched) {
+    cluster::Entry entry;
+    *entry.mutable_task_status() = std::move(logged);
+    return context_.out.propose(
+      std::move(entry), is_late ? proposed_late_update{} : proposal_context{});
+  }
+  for (auto& update : *logged.mutable_later()) {
+    update.clear_task_id();
+    update.clear_agent_id();
+  }
+  auto& entry = context_.out.propose_update(logged.ByteSizeLong(), is_late);
+  entry.add_statuses()->Swap(&logged);
 }
 
 /// An agent tells of the end of a task when what came before is acknowledged,
@@ -248,16 +299,21 @@ void task_desk::message_to_framework(const agent_id& agent,
 void task_desk::acknowledge(const framework_id& framework,
                             const v1::scheduler::Call::Acknowledge& call) {
   task_key key{framework, id_of<task_id>(call.task_id())};
-  if (!can_acknowledge(context_.state, key, call.uuid())) {
+  const auto* task = context_.state.find_task(key);
+  if (task != nullptr && task->terminal()
+      && task->status_uuid() == call.uuid()) {
     cluster::Entry entry;
-    auto& done = *entry.mutable_status_acknowledged();
+    auto& done
+      = context_.state.supports(feature::batched_updates)
+          ? *context_.out.propose_update(call.ByteSizeLong()).add_acknowledged()
+          : *entry.mutable_status_acknowledged();
     done.mutable_framework_id()->set_value(framework.text());
     copy_id(done.mutable_task_id(), call.task_id());
     done.set_uuid(call.uuid());
-    context_.out.propose(std::move(entry));
+    if (entry.has_status_acknowledged())
+      context_.out.propose(std::move(entry));
     return;
   }
-  auto* task = context_.state.find_task(key);
   // A terminal state's acknowledgement must be logged before its agent forgets
   // the task; what does not fit the log's state is of an update that came
   // before, or of one that the log does not know.
@@ -304,10 +360,11 @@ void task_desk::applied(const applied_entry& what,
                         const cluster::Entry& entry,
                         const proposal_context& why) {
   transitions_applied(what,
-                      entry.task_status().has_agent_incarnation()
+                      (entry.task_status().has_agent_incarnation()
+                       || entry.has_tasks_updated())
                         && !std::holds_alternative<proposed_late_update>(why));
-  if (const auto& done = what.acknowledged)
-    acknowledge_to_agent(done->agent, done->key, done->uuid);
+  for (const auto& done : what.acknowledged)
+    acknowledge_to_agent(done.agent, done.key, done.uuid);
   if (what.kill)
     kill_applied(*what.kill);
   if (what.agent_changed

@@ -8,6 +8,7 @@
 #include "storage/cluster/rules/cluster_rules.hpp"
 
 #include <map>
+#include <set>
 #include <string>
 
 namespace agora {
@@ -35,6 +36,11 @@ public:
                             const session::FrameworkMessage& message);
 
   // -- from a connected framework ---------------------------------------------
+
+  /// See driver_options::pipelined_updates.
+  void pipeline_updates(session_number session) {
+    pipelined_.insert(session);
+  }
 
   void acknowledge(const framework_id& framework,
                    const v1::scheduler::Call::Acknowledge& call);
@@ -69,6 +75,7 @@ public:
 
   void session_lost(session_number session) {
     waiting_.erase(session);
+    pipelined_.erase(session);
   }
 
 private:
@@ -85,6 +92,10 @@ private:
 
   void forward(const framework_id& framework, const v1::TaskStatus& update);
 
+  /// Sends it even if the session is full. @returns the event's copy.
+  v1::TaskStatus& deliver(session_number session, const framework_id& framework,
+                          const v1::TaskStatus& update);
+
   bool is_full(const framework_id& framework) const;
 
   void acknowledge_to_agent(const agent_id& agent, const task_key& key,
@@ -94,6 +105,14 @@ private:
                      const v1::KillPolicy* policy);
 
   void take_status(const agent_id& agent, session::TaskStatusEntry& entry);
+
+  /// Proposes a valid status, with those of `reported.later` that the framework
+  /// takes at once, and forwards all that need not wait for the log.
+  void log_status(const task_record& task, cluster::TaskStatusLogged logged,
+                  session::TaskStatusEntry& reported);
+
+  void take_later(const task_record& task, session::TaskStatusEntry& reported,
+                  cluster::TaskStatusLogged& logged);
 
   /// A status of a task that the log has no more, or never had.
   bool is_long_away(const framework_id& framework) const;
@@ -131,6 +150,7 @@ private:
   reconciliation_table unanswered_;
   /// Tasks whose update waits for room in a session. The state has the update.
   std::map<session_number, coalescing_queue<task_key, task_key>> waiting_;
+  std::set<session_number> pipelined_;
 };
 
 } // namespace agora

@@ -64,8 +64,6 @@ void cluster_applier::change_state(task_record& task, v1::TaskStatus news) {
   auto& owner = *task.framework;
   auto from = task.state;
   auto to = news.state();
-  news.mutable_task_id()->set_value(*task.id);
-  news.mutable_agent_id()->set_value(place.id.text());
   if (!news.has_timestamp())
     news.set_timestamp(static_cast<double>(out_.time_ns) / 1e9);
   task.state = to;
@@ -73,6 +71,8 @@ void cluster_applier::change_state(task_record& task, v1::TaskStatus news) {
   task.status = state_.supports(feature::status_history)
                   ? append_status(task.status, news)
                   : compact_status(news);
+  news.mutable_task_id()->set_value(*task.id);
+  news.mutable_agent_id()->set_value(place.id.text());
   for (auto* counts : {&state_.counts_, &owner.counts, &place.counts}) {
     counts->remove(from);
     counts->add(to);
@@ -133,11 +133,18 @@ status cluster_applier::on(const cluster::TaskStatusLogged& what) {
   // What the agent speaks of, it has stored.
   if (what.has_agent_incarnation())
     confirm(*task);
-  auto news = what.status();
-  if (is_terminal(news.state()) && news.uuid().empty() && keeps_end_of(*task))
-    news.set_uuid(made_uuid(0));
-  auto is_acknowledged = news.uuid().empty();
-  change_state(*task, std::move(news));
+  auto is_acknowledged = false;
+  auto take = [&](v1::TaskStatus news) {
+    if (is_terminal(news.state()) && news.uuid().empty() && keeps_end_of(*task))
+      news.set_uuid(made_uuid(out_.transitions.size()));
+    is_acknowledged = news.uuid().empty();
+    change_state(*task, std::move(news));
+  };
+  take(what.status());
+  if (out_.what == cluster::Entry::kTasksUpdated)
+    for (const auto& later : what.later())
+      if (later.has_state() && may_follow(task->state, later.state()))
+        take(later);
   if (task->terminal() && is_acknowledged)
     archive(*task);
   else
@@ -152,10 +159,25 @@ status cluster_applier::on(const cluster::StatusAcknowledged& what) {
     return err;
   auto* task = find_task(what.framework_id(), what.task_id());
   AGORA_CHECK(task != nullptr);
-  out_.acknowledged
-    = task_acknowledged{std::move(key), task->agent->id, what.uuid()};
+  out_.acknowledged.push_back({std::move(key), task->agent->id, what.uuid()});
   archive(*task);
   return {};
+}
+
+status cluster_applier::on(const cluster::TasksUpdated& what) {
+  if (what.statuses_size() + what.acknowledged_size() > updates_per_entry)
+    return fail(errc::too_large, "the entry has too many updates");
+  size_t transitions = 0;
+  for (const auto& part : what.statuses())
+    transitions += 1 + part.later_size();
+  out_.transitions.reserve(transitions);
+  // A rejected part has changed nothing, and its agent or framework repeats it.
+  status last;
+  for (const auto& part : what.statuses())
+    last = on(part);
+  for (const auto& part : what.acknowledged())
+    last = on(part);
+  return out_.transitions.empty() && out_.acknowledged.empty() ? last : status{};
 }
 
 status cluster_applier::on(const cluster::KillRequested& what) {

@@ -113,6 +113,8 @@ status cluster_applier::dispatch(const cluster::Entry& entry) {
       return on(entry.task_status());
     case cluster::Entry::kStatusAcknowledged:
       return on(entry.status_acknowledged());
+    case cluster::Entry::kTasksUpdated:
+      return on(entry.tasks_updated());
     case cluster::Entry::kKillRequested:
       return on(entry.kill_requested());
     case cluster::Entry::kTaskAdopted:

@@ -59,6 +59,7 @@ private:
   status on(const cluster::TasksConfirmedEntry& what);
   status on(const cluster::TaskStatusLogged& what);
   status on(const cluster::StatusAcknowledged& what);
+  status on(const cluster::TasksUpdated& what);
   status on(const cluster::KillRequested& what);
   status on(const cluster::ShutdownRequested& what);
   status on(const cluster::ExecutorEndedEntry& what);

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -23,7 +24,21 @@ inline constexpr size_t earlier_states_limit = 8;
 /// If it names no container, it inherits the last one's id and addresses.
 /// @param stored Empty before the first status.
 /// @pre `update` has a state and a timestamp.
-std::string append_status(std::string_view stored, v1::TaskStatus update);
+/// Clears the task's and the agent's id in `update`.
+std::string append_status(std::string_view stored, v1::TaskStatus& update);
+
+/// The parts of the newest status that each update is checked against. The
+/// views point into the stored bytes.
+struct status_outline {
+  /// Unset if there is no status.
+  std::optional<v1::TaskState> state;
+  double timestamp = 0;
+  std::string_view uuid;
+  /// A serialized ContainerStatus.
+  std::optional<std::string_view> container;
+};
+
+status_outline outline_status(std::string_view stored);
 
 /// Adds the statuses to `task`, oldest first, without `data`. Each gets the ids
 /// of `task`, and the container of the newest.

@@ -81,6 +81,8 @@ const cluster_feature& feature_of(cluster::Entry::EntryCase type) {
       return feature::security;
     case cluster::Entry::kShutdownRequested:
       return feature::shutdowns;
+    case cluster::Entry::kTasksUpdated:
+      return feature::batched_updates;
     case cluster::Entry::kGangAccepted:
       return feature::preemption;
     case cluster::Entry::kRetainedReported:

@@ -76,6 +76,7 @@ void emulated_frameworks::start(uint32_t count, const std::string& name) {
   for (uint32_t i = 0; i < count; ++i) {
     auto& home = *all.islands[all.drivers.size() % all.islands.size()];
     driver_options options;
+    options.pipelined_updates = true;
     options.info.set_name(name + "-" + std::to_string(i));
     options.info.set_user(uses_tls() ? "" : current_user());
     options.info.add_roles("*");

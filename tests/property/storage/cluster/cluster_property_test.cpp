@@ -285,7 +285,7 @@ public:
       EXPECT_TRUE(out.started.empty() && out.refused.empty()
                   && out.transitions.empty() && out.acquired.empty()
                   && out.released.empty() && !out.attached && !out.subscribed
-                  && !out.ended && !out.acknowledged && !out.kill
+                  && !out.ended && out.acknowledged.empty() && !out.kill
                   && !out.state_changed);
       return;
     }

@@ -24,5 +24,6 @@ agora_test(actors_master_test
           security/login_test.cpp security/rotation_planner_test.cpp
           security/rotation_test.cpp
           tasks/executor_shutdown_test.cpp tasks/kill_cause_test.cpp
+          tasks/batched_updates_test.cpp
           tasks/tasks_test.cpp tasks/usage_test.cpp
   DEPENDS agora::actors_master_decisions agora::actors_allocator)

@@ -80,8 +80,8 @@ TEST_F(Tasks, TheLogIsTheOutboxUntilTheAcknowledgement) {
   EXPECT_EQ(task->latest_status().uuid(), "u");
   EXPECT_EQ(rejected(acknowledged(key, "r")), errc::conflict);
   auto out = accepted(acknowledged(key, "u"));
-  EXPECT_EQ(out.acknowledged->key, key);
-  EXPECT_EQ(out.acknowledged->agent, agent);
+  EXPECT_EQ(out.acknowledged.at(0).key, key);
+  EXPECT_EQ(out.acknowledged.at(0).agent, agent);
   EXPECT_EQ(state.find_task(key), nullptr);
   auto* ended = state.find_ended_task(key);
   ASSERT_NE(ended, nullptr);
