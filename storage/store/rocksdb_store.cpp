@@ -221,11 +221,16 @@ private:
     for (auto& batch : group)
       for (auto& operation : batch.operations())
         operations.push_back(&operation);
-    batch_.Clear();
+    // A batch that was kept for the next group would hold on to the memory of
+    // the largest one.
+    size_t bytes = 0;
+    for (auto& batch : group)
+      bytes += batch.bytes();
+    rocksdb::WriteBatch all{bytes};
     for (auto* operation : write_order(std::move(operations)))
-      add_to(batch_, *operation);
+      add_to(all, *operation);
     // An empty batch asks only whether those before it are there.
-    return batch_.Count() == 0 ? status{} : written(db_->Write(how, &batch_));
+    return all.Count() == 0 ? status{} : written(db_->Write(how, &all));
   }
 
   status begin() override {
@@ -246,8 +251,6 @@ private:
   const rocksdb_settings settings_;
   std::atomic<bool> has_failed_ = false;
   std::unique_ptr<rocksdb::DB> db_;
-  /// One for all groups: it keeps its memory, as much as the largest took.
-  rocksdb::WriteBatch batch_;
   std::unique_ptr<store_reader> reader_;
   group_writer writer_;
 };
