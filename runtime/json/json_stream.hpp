@@ -40,9 +40,6 @@ public:
   json_stream& integer(int64_t value);
   json_stream& boolean(bool value);
 
-  /// Writes a value that another stream has rendered.
-  json_stream& raw(std::string_view json);
-
   /// An array with the text that `text_of_item` gives for each item.
   template <class List, class Text = std::identity>
   json_stream& texts(const List& list, Text text_of_item = {}) {
@@ -66,6 +63,10 @@ public:
   /// out, except in a Call or an Event.
   json_stream& message(const google::protobuf::Message& value);
 
+  /// Like `message`, for small ones that are often equal to a recent one: that
+  /// one's text is used again.
+  json_stream& recurring(const google::protobuf::Message& value);
+
   /// The bytes that `take` would return.
   size_t size() const;
 
@@ -74,6 +75,7 @@ public:
 
 private:
   json_stream& quoted(std::string_view plain);
+  json_stream& raw(std::string_view json);
 
   struct state;
   std::unique_ptr<state> state_;

@@ -15,6 +15,7 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <typeinfo>
 #include <vector>
 
 namespace agora {
@@ -234,7 +235,17 @@ struct json_stream::state {
   rapidjson::StringBuffer buffer;
   rapidjson::Writer<rapidjson::StringBuffer> out{buffer};
   /// For each open level, whether it is an array.
-  std::vector<bool> levels;
+  std::vector<char> levels;
+
+  struct rendered {
+    const std::type_info* type = nullptr;
+    std::string bytes;
+    std::string json;
+  };
+
+  /// Recurring messages, by the hash of their bytes.
+  std::array<rendered, 64> recent;
+  std::string scratch;
 
   /// Returns room for the next key or value, which the caller fills at once.
   /// RapidJSON would copy it byte by byte.
@@ -293,6 +304,13 @@ json_stream& json_stream::raw(std::string_view json) {
 }
 
 json_stream& json_stream::number(double value) {
+  // Most amounts are whole, and need no search for their shortest digits.
+  if (!std::signbit(value) && value < UINT32_MAX
+      && value == static_cast<uint32_t>(value)) {
+    state_->out.Uint(static_cast<uint32_t>(value));
+    std::copy_n(".0", 2, state_->buffer.Push(2));
+    return *this;
+  }
   if (std::isfinite(value))
     state_->out.Double(value);
   else
@@ -312,6 +330,23 @@ json_stream& json_stream::boolean(bool value) {
 
 json_stream& json_stream::message(const pb::Message& value) {
   message_writer{state_->out, true}.write(value);
+  return *this;
+}
+
+json_stream& json_stream::recurring(const pb::Message& value) {
+  auto& bytes = state_->scratch;
+  value.SerializePartialToString(&bytes);
+  auto& known
+    = state_->recent[std::hash<std::string>{}(bytes) % state_->recent.size()];
+  if (known.type == &typeid(value) && known.bytes == bytes)
+    return raw(known.json);
+  auto begin = size();
+  message(value);
+  std::string_view all{state_->buffer.GetString(), size()};
+  known.type = &typeid(value);
+  known.bytes.swap(bytes);
+  // A comma or a colon may precede it.
+  known.json = all.substr(all.find('{', begin));
   return *this;
 }
 

@@ -6,6 +6,8 @@
 #include "storage/cluster/format/state_keys.hpp"
 #include "storage/cluster/format/status_history.hpp"
 
+#include <google/protobuf/io/coded_stream.h>
+
 #include <cmath>
 #include <vector>
 
@@ -15,6 +17,24 @@ namespace {
 
 /// Tasks whose states are read together.
 constexpr size_t tasks_per_batch = 2048;
+
+/// A serialized TaskInfo without its leading name, ids and resources, which the
+/// task's record has too.
+std::string_view details_of_info(std::string_view info) {
+  constexpr uint32_t length_delimited = 2;
+  google::protobuf::io::CodedInputStream in{
+    reinterpret_cast<const uint8_t*>(info.data()),
+    static_cast<int>(info.size())};
+  for (;;) {
+    auto rest = info.substr(static_cast<size_t>(in.CurrentPosition()));
+    auto tag = in.ReadTag();
+    int bytes = 0;
+    if (tag >> 3U > v1::TaskInfo::kResourcesFieldNumber
+        || (tag & 7U) != length_delimited || !in.ReadVarintSizeAsInt(&bytes)
+        || !in.Skip(bytes))
+      return rest;
+  }
+}
 
 /// Builds tasks in messages that are used again, which saves most allocations.
 class task_builder {
@@ -33,7 +53,8 @@ public:
     for (auto& resource : *task_.mutable_resources())
       resource.mutable_allocation_info()->set_role(record.role());
     read_statuses(statuses, task_);
-    info_.ParseFromString(record.task_info());
+    auto details = details_of_info(record.task_info());
+    info_.ParseFromArray(details.data(), static_cast<int>(details.size()));
     take_info(info_, task_);
     return task_;
   }

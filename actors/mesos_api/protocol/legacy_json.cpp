@@ -39,7 +39,8 @@ void write_amount(json_stream& out, const wire_resources& list,
     if (resource.name() == name) {
       type = resource.type();
       sum += resource.scalar().value();
-      append_items(resource, items);
+      if (resource.has_ranges() || resource.has_set())
+        append_items(resource, items);
     }
   out.key(name);
   if (type == v1::Value::SCALAR)
@@ -48,13 +49,38 @@ void write_amount(json_stream& out, const wire_resources& list,
     out.text(items_text(type, items));
 }
 
+/// Without reflection, because most tasks have several.
+void write_labels(json_stream& out, const v1::Labels& labels) {
+  out.array();
+  for (const auto& label : labels.labels()) {
+    out.object();
+    if (label.has_key())
+      out.key("key").text(label.key());
+    if (label.has_value())
+      out.key("value").text(label.value());
+    out.end();
+  }
+  out.end();
+}
+
+/// Protobuf's own look-up goes through the descriptor.
+const std::string& name_of_state(v1::TaskState state) {
+  static const auto names = [] {
+    std::array<std::string, v1::TaskState_ARRAYSIZE> all;
+    for (size_t i = 0; i < all.size(); ++i)
+      all.at(i) = v1::TaskState_Name(static_cast<int>(i));
+    return all;
+  }();
+  return names.at(state);
+}
+
 void write_status(json_stream& out, const v1::TaskStatus& status) {
-  out.object().key("state").text(v1::TaskState_Name(status.state()));
+  out.object().key("state").text(name_of_state(status.state()));
   out.key("timestamp").number(status.timestamp());
   if (status.has_labels())
-    write_messages(out.key("labels"), status.labels().labels());
+    write_labels(out.key("labels"), status.labels());
   if (status.has_container_status())
-    out.key("container_status").message(status.container_status());
+    out.key("container_status").recurring(status.container_status());
   if (status.has_healthy())
     out.key("healthy").boolean(status.healthy());
   out.end();
@@ -101,7 +127,7 @@ void write_task(json_stream& out, const v1::Task& task) {
   out.key("framework_id").text(task.framework_id().value());
   out.key("executor_id").text(task.executor_id().value());
   out.key("slave_id").text(task.agent_id().value());
-  out.key("state").text(v1::TaskState_Name(task.state()));
+  out.key("state").text(name_of_state(task.state()));
   write_resources(out.key("resources"), task.resources());
   add_allocation_role(out, task.resources());
   out.key("statuses").array();
@@ -117,13 +143,13 @@ void write_task(json_stream& out, const v1::Task& task) {
   if (task.has_user())
     out.key("user").text(task.user());
   if (task.has_labels())
-    write_messages(out.key("labels"), task.labels().labels());
+    write_labels(out.key("labels"), task.labels());
   if (task.has_discovery())
-    out.key("discovery").message(task.discovery());
+    out.key("discovery").recurring(task.discovery());
   if (task.has_container())
-    out.key("container").message(task.container());
+    out.key("container").recurring(task.container());
   if (task.has_health_check())
-    out.key("health_check").message(task.health_check());
+    out.key("health_check").recurring(task.health_check());
   out.end();
 }
 
@@ -183,7 +209,7 @@ void add_framework_info(json_stream& out, const v1::FrameworkInfo& info) {
   if (info.has_principal())
     out.key("principal").text(info.principal());
   if (info.has_labels())
-    write_messages(out.key("labels"), info.labels().labels());
+    write_labels(out.key("labels"), info.labels());
   out.key("capabilities").array();
   for (const auto& one : info.capabilities())
     if (one.type() < capability::DRAIN_AWARE)

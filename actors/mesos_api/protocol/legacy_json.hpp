@@ -23,7 +23,7 @@ template <class List>
 void write_messages(json_stream& out, const List& list) {
   out.array();
   for (const auto& item : list)
-    out.message(item);
+    out.recurring(item);
   out.end();
 }
 
