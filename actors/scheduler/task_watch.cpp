@@ -41,7 +41,7 @@ void task_watch::begin(time_point now) {
   if (wants_all_)
     repeat_all_at_ = now + repeat_all_delay;
   for (auto& [id, agent] : tasks_)
-    unanswered_.insert(unanswered_.end(), id);
+    unanswered_.insert(id);
   backoff_ = limits_.reconcile_first;
   next_round_ = now;
 }

@@ -8,9 +8,9 @@
 #include "agora/v1/scheduler/scheduler.pb.h"
 
 #include <chrono>
-#include <map>
 #include <optional>
 #include <set>
+#include <unordered_map>
 #include <vector>
 
 namespace agora {
@@ -73,7 +73,7 @@ private:
   }
 
   driver_limits limits_;
-  std::map<task_id, agent_id> tasks_;
+  std::unordered_map<task_id, agent_id> tasks_;
   std::set<task_id> unanswered_;
   bool wants_all_ = false;
   std::optional<time_point> repeat_all_at_;

@@ -312,6 +312,7 @@ driver_options host_driver_options(std::string key,
   options.info.add_capabilities()->set_type(
     v1::FrameworkInfo::Capability::MULTI_ROLE);
   options.explicit_acknowledgements = true;
+  options.pipelined_updates = true;
   options.ends_at_restore = true;
   options.on_role
     = [](const scheduler_actor& scheduler, const scheduler_role& role) {

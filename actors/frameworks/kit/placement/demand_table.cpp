@@ -150,8 +150,11 @@ size_t demand_table::slots() const {
   return backlog_until_ != 0 ? slots_during_backlog : stated_demands_limit;
 }
 
-void demand_table::fill_slots() {
+void demand_table::fill_slots(bool only_urgent) {
   while (!queued_.empty() && stated_.size() < slots()) {
+    if (const auto& kind = queued_.begin()->second->kind;
+        only_urgent && !kind.needs_demand() && kind.priority <= 0)
+      return;
     auto* one = queued_.extract(queued_.begin()).mapped();
     stated_[one->number] = one;
     changed_.insert(one->number);
@@ -167,11 +170,14 @@ void demand_table::flush() {
     auto* one = delayed_.extract(delayed_.begin()).mapped();
     queued_[one->position()] = one;
   }
-  if (commits_.bytes() >= launch_backlog_bytes)
+  if (commits_.bytes()
+      >= (backlog_until_ != 0 ? caught_up_bytes : launch_backlog_bytes))
     backlog_until_ = now_ + backlog_memory;
   else if (backlog_until_ <= horizon)
     backlog_until_ = 0;
-  fill_slots();
+  // Ordinary tasks then wait for the log, not for room. If each one that is
+  // placed freed its slot at once, the master would search for all of them.
+  fill_slots(backlog_until_ != 0);
   if (!queued_.empty() && rotate_at_ <= horizon) {
     rotate_at_ = now_ + rotation_interval;
     rotate();

@@ -101,7 +101,8 @@ private:
   void unlist(entry& one);
   void rotate();
   size_t slots() const;
-  void fill_slots();
+  /// @param only_urgent Stops at the first key that ordinary offers may serve.
+  void fill_slots(bool only_urgent = false);
 
   commit_queue& commits_;
   const timestamp& now_;

@@ -57,6 +57,9 @@ void launch_queue::answer(std::vector<open_offer>& offers, bool was_cut_short) {
     }
     stated_.flush();
   });
+  if (!unused.empty() && commits_.bytes() >= launch_backlog_bytes)
+    for (const auto& open : offers)
+      cut_short_.insert(open.offer->allocation_info().role());
   if (!unused.empty())
     declines_.push_back(
       calls::decline(unused, was_cut_short ? 100ms : 5'000ms));
@@ -65,6 +68,8 @@ void launch_queue::answer(std::vector<open_offer>& offers, bool was_cut_short) {
 std::vector<v1::scheduler::Call> launch_queue::take_calls() {
   while (!deferred_.empty() && deferred_.begin()->first <= now_)
     revive(deferred_.extract(deferred_.begin()).value().second);
+  if (commits_.bytes() < caught_up_bytes)
+    to_revive_.merge(std::exchange(cut_short_, {}));
   role_set used{base_role_};
   role_set wanted;
   for (const auto& entry : stated_.ordinary_roles())

@@ -15,7 +15,8 @@ namespace agora::kit {
 ///   offer is answered at once, and roles without waiting tasks are suppressed.
 /// - A declined agent is filtered for 5 s, which would delay a task that fits
 ///   there. So a new key, and a launch that changes which agents are crowded,
-///   revive their role. A round that was cut short filters only for 100 ms.
+///   revive their role. So does a log that has caught up after it cut a round
+///   short, because the master filters for at least 1 s.
 /// - A successor would kill a task that has no record. So an ACCEPT waits for
 ///   the writes before it.
 /// - The master would preempt for tasks that are launched already. So the
@@ -83,6 +84,8 @@ private:
   role_set subscribed_;
   role_set suppressed_;
   role_set to_revive_;
+  /// The roles whose offers were declined because the log was behind.
+  role_set cut_short_;
   /// When to revive which role.
   std::set<std::pair<timestamp, std::string>> deferred_;
   std::vector<v1::scheduler::Call> declines_;

@@ -11,6 +11,8 @@ namespace agora::kit {
 
 /// Bounds the launches that wait for the log.
 inline constexpr size_t launch_backlog_bytes = size_t{4} << 20;
+/// Below this, a log that was behind has caught up.
+inline constexpr size_t caught_up_bytes = launch_backlog_bytes / 4;
 
 /// One batch of offers, while waiting tasks take their turns at it.
 struct offer_round {

@@ -50,6 +50,9 @@ struct launch_demand {
   size_t count = 0;
   /// They are not part of the service's count, and come after all other work.
   bool is_wish = false;
+  /// They take turns at offers: they are not delayed, and some are left.
+  bool is_ready = false;
+  bool takes_ordinary_offers = false;
   timestamp config = 0;
   std::string role;
   /// An offer with less is of no use. Zero if a reservation may have it all.

@@ -28,6 +28,13 @@ constexpr timestamp scheduler_turn = 7'000;
 constexpr size_t futile_turns = 64;
 constexpr timestamp explanation_interval = 10'000;
 
+/// In a longer line, a service rarely gets a second turn in one round, and
+/// would be planned anew for each instance. So it places several in a row, but
+/// not with its first one: scarce room must still give each service an
+/// instance.
+constexpr size_t long_line = 1'000;
+constexpr int long_turn = 4;
+
 /// Whether new instances take the place of others, and so begin on trial.
 bool displaces_others(const service_entry& service, const Spec& spec) {
   return std::ranges::any_of(service.instances, [&](const auto& entry) {
@@ -58,12 +65,23 @@ kit::task_class class_of_demand(const Spec& spec, const launch_demand& demand) {
   return kind;
 }
 
+void set_member(std::set<demand_key>& keys, const demand_key& key,
+                bool is_member) {
+  if (is_member)
+    keys.insert(key);
+  else
+    keys.erase(key);
+}
+
 } // namespace
 
-bool launch_queue::unready(const demand_key& key) {
+void launch_queue::unready(const demand_key& key, launch_demand& demand) {
+  if (!std::exchange(demand.is_ready, false))
+    return;
   autoscaled_.erase(key);
   urgent_.erase(key);
-  return ready_.erase(key) > 0;
+  ready_.erase(key);
+  stated_.withdraw(key_text(key));
 }
 
 void launch_queue::set_demands(const std::string& id, const service_goal& goal,
@@ -85,21 +103,27 @@ void launch_queue::set_demands(const std::string& id, const service_goal& goal,
 void launch_queue::set_demand(const demand_key& key,
                               const version_goal* version, size_t count,
                               bool is_urgent, bool is_wish) {
-  auto was_ready = unready(key);
+  auto text = key_text(key);
   if (count == 0) {
-    demands_.erase(key);
-    stated_.withdraw(key_text(key));
+    if (auto gone = index_.extract(text)) {
+      unready(key, *gone.mapped());
+      demands_.erase(key);
+    }
     return;
   }
+  auto*& indexed = index_[text];
+  if (indexed == nullptr)
+    indexed = &demands_[key];
+  auto& demand = *indexed;
   const auto* spec = version->spec;
   auto delayed = version->delayed_until > context_.now
                  || blocks_launch(list_addresses(context_.table, spec->app()));
-  auto& demand = demands_[key];
   const auto* child = child_of(context_.table, key.service);
   const auto& role
     = child != nullptr ? child->lineage().scheduler_role() : spec->app().role();
   if (demand.config != spec->config() || demand.role != role
       || demand.is_wish != is_wish) {
+    unready(key, demand);
     demand = {};
     demand.is_wish = is_wish;
     demand.config = spec->config();
@@ -107,23 +131,21 @@ void launch_queue::set_demand(const demand_key& key,
     if (!is_resident(spec->app()))
       demand.least_needs = needs_of(*spec).scalars;
     demand.since = context_.now;
-    was_ready = false;
   }
-  if (delayed || !was_ready) {
-    stated_.withdraw(key_text(key));
+  if (delayed)
+    unready(key, demand);
+  if (!demand.is_ready)
     demand.state = v1::DemandStatus::UNKNOWN;
-  }
   if (!delayed) {
-    want(key_text(key), class_of_demand(*spec, demand), demand.role);
-    auto offered_role = class_of(*spec).needs_demand() ? "" : demand.role;
-    ready_.emplace(key, ready_demand{offered_role, &demand});
-    if (is_urgent || spec->app().daemon())
-      urgent_.insert(key);
-    if (is_wish || spec->app().has_autoscale())
-      autoscaled_.insert(key);
+    want(text, class_of_demand(*spec, demand), demand.role);
+    demand.takes_ordinary_offers = !class_of(*spec).needs_demand();
+    set_member(urgent_, key, is_urgent || spec->app().daemon());
+    set_member(autoscaled_, key, is_wish || spec->app().has_autoscale());
+    if (!demand.is_ready || count > demand.count || child != nullptr)
+      revive(demand.role);
+    if (!std::exchange(demand.is_ready, true))
+      ready_.emplace(key, &demand);
   }
-  if (!delayed && (!was_ready || count > demand.count || child != nullptr))
-    revive(demand.role);
   demand.count = count;
   demand.delayed_until = version->delayed_until;
 }
@@ -138,7 +160,7 @@ launch_queue::make_contender(const demand_key& key,
   auto is_foreign = [&](const std::string& place) {
     return goal.old_places.contains(place) != key.is_old;
   };
-  auto& demand = demands_.at(key);
+  auto& demand = *index_.at(key_text(key));
   auto request = request_for(spec, context_, service);
   request.role = demand.role;
   request.count = demand.count;
@@ -199,8 +221,7 @@ bool launch_queue::take_turn(placement_round& round, contender& who) {
     return false;
   }
   if (who.demand.count == 0) {
-    unready(key);
-    stated_.withdraw(key_text(key));
+    unready(key, who.demand);
     return false;
   }
   stated_.postpone(key_text(key), context_.now);
@@ -214,25 +235,33 @@ std::list<contender> launch_queue::take_first_turns(placement_round& round) {
   for (const auto& open : round.offers)
     if (auto one = ready_.find(key_from(stated_.key_of(open.offer->demand())));
         one != ready_.end())
-      addressed.insert(one->second.demand);
+      addressed.insert(one->second);
   std::list<contender> again;
   size_t futile = 0;
+  auto is_long_line = ready_.size() > long_line;
   auto next = ready_.upper_bound(last_served_);
   for (auto turns = ready_.size(); turns > 0 && !round.is_full(); --turns) {
     if (next == ready_.end())
       next = ready_.begin();
     // The turn may erase this entry, but no other.
     const auto& [key, ready] = *next++;
-    auto& demand = *ready.demand;
+    auto& demand = *ready;
     auto is_futile = !addressed.contains(&demand)
-                     && !round.has_left(ready.role, demand.least_needs);
+                     && !(demand.takes_ordinary_offers
+                          && round.has_left(demand.role, demand.least_needs));
     if ((is_futile && ++futile > futile_turns
          && std::abs(context_.now - demand.last_turn_at) < explanation_interval)
         || demand.is_wish || urgent_.contains(key))
       continue;
     demand.last_turn_at = context_.now;
     last_served_ = key;
-    if (auto who = make_contender(key, round.offers); take_turn(round, who))
+    auto who = make_contender(key, round.offers);
+    auto turns_left
+      = is_long_line && !who.service.instances.empty() ? long_turn : 1;
+    auto wants_more = true;
+    for (; wants_more && turns_left > 0 && !round.is_full(); --turns_left)
+      wants_more = take_turn(round, who);
+    if (wants_more)
       again.push_back(std::move(who));
   }
   return again;

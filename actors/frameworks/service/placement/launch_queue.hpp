@@ -9,6 +9,7 @@
 #include "actors/frameworks/service/state/service_goal.hpp"
 
 #include <list>
+#include <unordered_map>
 
 namespace agora::service {
 
@@ -48,16 +49,9 @@ public:
   }
 
 private:
-  struct ready_demand {
-    /// The role in which it wants ordinary offers; empty if it wants none.
-    std::string role;
-    launch_demand* demand;
-  };
-
   void set_demand(const demand_key& key, const version_goal* version,
                   size_t count, bool is_urgent, bool is_wish);
-  /// @returns whether it was ready.
-  bool unready(const demand_key& key);
+  void unready(const demand_key& key, launch_demand& demand);
   contender make_contender(const demand_key& key,
                            const std::vector<kit::open_offer>& offers);
   v1::Demand describe(const std::string& key) override;
@@ -72,8 +66,11 @@ private:
   service_context& context_;
   reservation_handler& reservations_;
   std::map<demand_key, launch_demand> demands_;
+  /// Refers to `demands_`, by the keys of `stated_`. Each status update asks
+  /// for a service's demands, and most find none or change nothing.
+  std::unordered_map<std::string, launch_demand*> index_;
   /// The demands that are not delayed.
-  std::map<demand_key, ready_demand> ready_;
+  std::map<demand_key, launch_demand*> ready_;
   /// Those that are served first: daemons, which cannot go elsewhere, and the
   /// more promising of a service's two versions.
   std::set<demand_key> urgent_;

@@ -224,7 +224,9 @@ void placement_round::launch(contender& who, const kit::placement& placed) {
   auto& record = made.record;
   set_place(record, placed.place);
   record.set_host(on.offer->hostname());
-  if (on.offer->has_url())
+  // An unset port is looked up and stored later. A master that reports features
+  // leaves the URL out only for an agent that has no port.
+  if (on.offer->has_url() || on.offer->has_features())
     record.set_agent_port(on.offer->url().address().port());
   record.set_version(who.spec.version());
   record.set_config(who.spec.config());

@@ -73,6 +73,18 @@ TEST_F(DemandTableTest, AFewDemandsTakeTurnsWhileTheLogIsBehind) {
   EXPECT_EQ(stated_after(1'000).size(), 20U);
 }
 
+TEST_F(DemandTableTest, OnlyAPriorityGetsAFreedSlotAtOnceWhileTheLogIsBehind) {
+  for (int i = 0; i < 20; ++i)
+    table.want(std::to_string(i), {});
+  fill_backlog();
+  for (const auto& entry : stated_after(1'000))
+    table.withdraw(entry.first);
+  table.want("urgent", {.priority = 1});
+  EXPECT_THAT(stated_after(demand_delay),
+              testing::ElementsAre(testing::Key("urgent")));
+  EXPECT_EQ(stated_after(500).size(), 8U);
+}
+
 TEST_F(DemandTableTest, WaitsForAClusterThatTakesDemands) {
   table.subscribed({});
   table.want("a", {.is_gang = true});

@@ -65,6 +65,18 @@ TEST_F(LaunchQueueTest, DeclinesAfterASuppressAndBeforeARevive) {
               ElementsAre("UPDATE_FRAMEWORK", "SUPPRESS", "DECLINE", "REVIVE"));
 }
 
+TEST_F(LaunchQueueTest, AsksAgainOnceWhenTheLogHasCaughtUp) {
+  queue.want("a", {}, "*");
+  call_types();
+  commits.write("key", std::string(launch_backlog_bytes, 'x'));
+  decline_an_offer();
+  EXPECT_THAT(call_types(), ElementsAre("DECLINE"));
+  commits.take();
+  EXPECT_THAT(call_types(), ElementsAre("REVIVE"));
+  decline_an_offer();
+  EXPECT_THAT(call_types(), ElementsAre("DECLINE"));
+}
+
 TEST_F(LaunchQueueTest, AsksAgainForADeferredOffer) {
   queue.want("a", {}, "*");
   call_types();

@@ -29,6 +29,24 @@ protected:
   }
 };
 
+TEST_F(PlacementTest, LongLineGivesEachAppAnInstanceAndThenSeveralInARow) {
+  constexpr int count = 1'001;
+  json_array apps;
+  for (int i = 0; i < count; ++i)
+    apps.emplace_back(json_object{{"id", "/a" + std::to_string(i)},
+                                  {"cmd", std::to_string(i)},
+                                  {"instances", 9},
+                                  {"mem", 1},
+                                  {"portDefinitions", json_array{}}});
+  ASSERT_EQ(request("PUT", "/v2/apps", to_json(apps)).status, 200);
+  agents = {{"a", count}};
+  offer();
+  EXPECT_THAT(count_by(command_of), SizeIs(count));
+  agents.push_back({"b", 8});
+  offer();
+  EXPECT_THAT(count_by(command_of), Contains(Pair(testing::_, 5)).Times(2));
+}
+
 TEST_F(PlacementTest, EachOperatorLimitsTheAgents) {
   EXPECT_EQ(place("'hostname','UNIQUE'", 9),
             (counts{{"a", 1}, {"b", 1}, {"c", 1}, {"d", 1}}));
