@@ -60,10 +60,13 @@ void handle(command_executor_self self, const v1::executor::Event& event) {
   auto& state = self->state;
   auto now = self->clock().now();
   switch (event.type()) {
-    case event_type::SUBSCRIBED:
-      state.key = executor_named_in(event.subscribed().executor_info());
+    case event_type::SUBSCRIBED: {
+      const auto& info = event.subscribed().executor_info();
+      state.key = {id_of<framework_id>(info.framework_id()),
+                   id_of<executor_id>(info.executor_id())};
       state.tasks.subscribed(event.subscribed());
       break;
+    }
     case event_type::KILL: {
       auto& policy = event.kill().kill_policy();
       auto grace
