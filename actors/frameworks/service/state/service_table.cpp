@@ -192,13 +192,17 @@ service_entry& service_table::find_or_add(const std::string& id) {
 }
 
 service_entry* service_table::find(const std::string& id) {
-  auto found = index_.find(id);
-  return found != index_.end() ? found->second : nullptr;
+  if (auto known = index_.find(id); known != index_.end())
+    return known->second;
+  auto found = services.find(id);
+  return found != services.end() ? &found->second : nullptr;
 }
 
 const service_entry* service_table::find(const std::string& id) const {
-  auto found = index_.find(id);
-  return found != index_.end() ? found->second : nullptr;
+  if (auto known = index_.find(id); known != index_.end())
+    return known->second;
+  auto found = services.find(id);
+  return found != services.end() ? &found->second : nullptr;
 }
 
 const Spec* service_table::target_of(const std::string& id) const {

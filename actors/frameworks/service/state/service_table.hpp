@@ -158,8 +158,6 @@ auto entries_below(Map& by_id, const std::string& group) {
 class service_table {
 public:
   explicit service_table(kit::commit_queue& commits);
-  service_table(const service_table&) = delete;
-  service_table& operator=(const service_table&) = delete;
 
   /// Takes in one key of the framework's state.
   /// @returns errc::store_corrupt, or errc::version_mismatch for an unknown
@@ -290,7 +288,14 @@ private:
 
   kit::commit_queue& commits_;
   /// Refers to `services`. Ids share long prefixes, so comparing them is slow.
-  std::unordered_map<std::string_view, service_entry*> index_;
+  /// A copy is empty, because the entries belong to the original table.
+  struct service_index : std::unordered_map<std::string_view, service_entry*> {
+    service_index() = default;
+    service_index(const service_index& /*other*/) : service_index() {
+    }
+    service_index& operator=(const service_index&) = delete;
+    ~service_index() = default;
+  } index_;
   std::set<std::pair<timestamp, std::string>> ended_order_;
   std::vector<uint32_t> port_users_;
   std::map<std::string, size_t> role_users_;
