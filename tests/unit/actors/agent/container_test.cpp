@@ -124,6 +124,23 @@ TEST(ContainerConfigTest, LimitsFollowRequestsAndLimits) {
   EXPECT_EQ(limit(), 0U);
 }
 
+TEST(ContainerConfigTest, OnlyPlainTasksOfOneRoleShareShims) {
+  auto group_of = [](const container_start& start) {
+    return process_spec(start, {})->shim_group;
+  };
+  auto task = sized_task(8);
+  task.clear_container();
+  task.mutable_task_id()->set_value("t");
+  auto start = start_of(task);
+  EXPECT_NE(group_of(start), "");
+  task.mutable_resources(0)->mutable_allocation_info()->set_role("other");
+  EXPECT_NE(group_of(start_of(task)), group_of(start));
+  start.secrets = std::make_shared<session::LaunchSecrets>();
+  EXPECT_EQ(group_of(start), "");
+  (*task.mutable_limits())["mem"].set_value(8);
+  EXPECT_EQ(group_of(start_of(task)), "");
+}
+
 TEST(ContainerConfigTest, ValueReplacesTheEntrypointUnlessItIsDocker) {
   auto task = sized_task(8);
   task.mutable_command()->set_shell(false);
