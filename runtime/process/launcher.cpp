@@ -67,21 +67,23 @@ status check_command(const launch_spec& spec, size_t& total) {
   return {};
 }
 
+status check_variable(const std::string& field, std::string_view name,
+                      std::string_view value, size_t& total) {
+  for (auto text : {name, value})
+    if (auto err = check_text(field, text))
+      return err;
+  return check_argument(field, name.size() + 1 + value.size(), total);
+}
+
 status check_environment(const launch_spec& spec, size_t& total) {
-  std::string field = "environment variable ";
-  const auto prefix_bytes = field.size();
   for (auto& [name, value] : spec.environment) {
     if (name.empty() || name.find('=') != std::string::npos)
       return fail(errc::invalid_argument,
                   "environment has a variable named \"" + name + "\"");
-    field.resize(prefix_bytes);
-    field.append(name, 0, 64);
-    if (auto err = check_text(field, name))
-      return err;
-    if (auto err = check_text(field, value))
-      return err;
-    if (auto err = check_argument(field, name.size() + 1 + value.size(), total))
-      return err;
+    // The variable's name is formatted only for an error.
+    if (auto before = total; check_variable({}, name, value, total))
+      return check_variable("environment variable " + name.substr(0, 64), name,
+                            value, before);
   }
   return {};
 }

@@ -142,7 +142,9 @@ task_end run_task(launch_plan& plan, container_cgroups& cgroups, record& to,
   task_streams streams{plan};
   auto is_ready = failure.step == start_step::none && streams.open(failure);
   auto task = is_ready ? start_task(plan, streams, failure) : 0;
-  streams.task_ends = {};
+  // The end of its output pipes would wake the shim just before SIGCHLD does.
+  if (!plan.is_plain || !plan.isolation.input.empty())
+    streams.task_ends = {};
   if (task != 0 && !run_hooks(plan, hook_spec::stage::poststart, failure))
     task = 0;
   if (task != 0) {

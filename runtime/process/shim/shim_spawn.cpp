@@ -170,7 +170,9 @@ std::string encode_shim_spec(const launch_spec& spec,
     header.gid = user->gid;
     header.groups = static_cast<uint32_t>(user->groups.size());
   }
+  constexpr size_t usual_bytes = 2048;
   std::string bytes;
+  bytes.reserve(usual_bytes);
   append_bytes(bytes, header);
   for (auto& limit : spec.limits)
     append_bytes(bytes, shim::spec_limit{static_cast<uint64_t>(limit.resource),
