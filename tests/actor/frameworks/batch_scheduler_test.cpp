@@ -73,6 +73,22 @@ TEST_F(BatchScheduler, RunsItsJobsAndCapturesTheirOutput) {
   EXPECT_EQ(read_file(folder_.file("job-2.err")), "oops\n");
 }
 
+TEST_F(BatchScheduler, ReadsNoOutputThatIsKnownToBeEmpty) {
+  start("true");
+  send_offers({make_offer("o1", 1, 100)});
+  v1::scheduler::Event event;
+  event.set_type(v1::scheduler::Event::UPDATE);
+  auto& news = *event.mutable_update()->mutable_status();
+  news.mutable_task_id()->set_value("job-1.1");
+  news.set_state(v1::TASK_FINISHED);
+  news.set_stdout_bytes(0);
+  news.set_stderr_bytes(0);
+  send(event);
+  ASSERT_TRUE(end_);
+  // The reader has no files, so any read would have failed.
+  EXPECT_FALSE(outcome_->output_is_cut);
+}
+
 TEST_F(BatchScheduler, DeclinesWhatItCannotUseAndAsksAgainWhenItCan) {
   options_.parallelism = 1;
   start("true\ntrue", 1);
