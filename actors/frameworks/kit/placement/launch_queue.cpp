@@ -57,12 +57,20 @@ void launch_queue::answer(std::vector<open_offer>& offers, bool was_cut_short) {
     }
     stated_.flush();
   });
-  if (!unused.empty() && commits_.bytes() >= launch_backlog_bytes)
-    for (const auto& open : offers)
+  if (unused.empty())
+    return;
+  // While the log is behind, the same offers would only be declined again. But
+  // a role that takes only the offers for its demands is never revived.
+  auto awaits_revive = false;
+  if (commits_.bytes() >= launch_backlog_bytes) {
+    awaits_revive = true;
+    for (const auto& open : offers) {
       cut_short_.insert(open.offer->allocation_info().role());
-  if (!unused.empty())
-    declines_.push_back(
-      calls::decline(unused, was_cut_short ? 100ms : 5'000ms));
+      awaits_revive = awaits_revive && !open.offer->has_demand();
+    }
+  }
+  declines_.push_back(
+    calls::decline(unused, was_cut_short && !awaits_revive ? 100ms : 5'000ms));
 }
 
 std::vector<v1::scheduler::Call> launch_queue::take_calls() {
@@ -109,9 +117,13 @@ std::vector<v1::scheduler::Call> launch_queue::take_calls() {
 }
 
 std::optional<timestamp> launch_queue::next_deadline() const {
-  if (deferred_.empty())
-    return stated_.next_deadline();
-  return earliest({deferred_.begin()->first, stated_.next_deadline()});
+  // The end of a commit is no input, so nothing else may show the log's
+  // progress.
+  constexpr timestamp backlog_check_interval = 50;
+  auto next = stated_.next_deadline();
+  if (!cut_short_.empty())
+    next = earliest({next, now_ + backlog_check_interval});
+  return deferred_.empty() ? next : earliest({next, deferred_.begin()->first});
 }
 
 } // namespace agora::kit
