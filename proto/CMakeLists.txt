@@ -26,6 +26,10 @@ function(agora_proto_library name)
   target_include_directories(agora_${name} PUBLIC
     $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}/agora>)
 
+  # Otherwise each parse and serialization checks all strings for UTF-8, only to
+  # log. Code outside these files keeps Protobuf's checks of indexes.
+  target_compile_definitions(agora_${name} PRIVATE $<$<CONFIG:Release>:NDEBUG>)
+
   # Generated files share most of their headers and templates, so unity units
   # halve their build.
   set_target_properties(agora_${name} PROPERTIES
@@ -43,7 +47,10 @@ foreach(folder doctor durable history job load service v1/operator)
   list(REMOVE_ITEM files ${part})
   agora_proto_library(${name}_proto ${part})
   target_link_libraries(agora_${name}_proto PUBLIC agora_proto)
-  target_compile_options(agora_${name}_proto PRIVATE ${AGORA_COLD_CODE})
+  # Every task has events in the history.
+  if(NOT name STREQUAL history)
+    target_compile_options(agora_${name}_proto PRIVATE ${AGORA_COLD_CODE})
+  endif()
 endforeach()
 agora_proto_library(proto ${files})
 target_link_libraries(agora_job_proto PUBLIC agora_service_proto)
