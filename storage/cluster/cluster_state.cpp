@@ -71,7 +71,7 @@ result<applied_entry> cluster_state::apply(const log_entry& entry,
   auto where = [&] {
     return "entry " + std::to_string(entry.index) + " of the cluster's log";
   };
-  if (!parsed.ParseFromString(entry.payload))
+  if (!parsed.has_version() && !parsed.ParseFromString(entry.payload))
     return fail(errc::malformed_message, where() + " cannot be parsed");
   if (auto err = check_known_version(parsed.version());
       err && parsed.version() != 0)

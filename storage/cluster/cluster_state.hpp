@@ -78,7 +78,7 @@ public:
 
   /// Likewise, for who wants to see the entry as well.
   /// @param parsed An empty message, which may be on an arena; gets what
-  ///               `entry` says.
+  ///               `entry` says. Or the message that `entry` was made of.
   result<applied_entry> apply(const log_entry& entry, cluster::Entry& parsed,
                               write_batch& changes);
 

@@ -10,10 +10,10 @@ void gathered_changes::add(write_batch&& changes) {
   for (auto& change : changes.take_operations())
     switch (change.what) {
       case write_operation::kind::put:
-        set(std::move(change.key), std::move(change.value));
+        set(std::move(change.key), {std::move(change.value), change.is_new});
         break;
       case write_operation::kind::erase:
-        set(std::move(change.key), std::nullopt);
+        set(std::move(change.key), {});
         break;
       case write_operation::kind::erase_range:
         close();
@@ -32,22 +32,28 @@ void gathered_changes::clear() {
   open_bytes_ = 0;
 }
 
-void gathered_changes::set(std::string&& key,
-                           std::optional<std::string>&& value) {
-  auto bytes = value ? value->size() : 0;
-  auto [at, is_new] = open_.try_emplace(std::move(key));
-  if (is_new)
-    open_bytes_ += at->first.size() + write_batch::operation_overhead_bytes;
-  else if (at->second)
-    open_bytes_ -= at->second->size();
-  at->second = std::move(value);
-  open_bytes_ += bytes;
+void gathered_changes::set(std::string&& key, last_change&& change) {
+  auto [at, is_first] = open_.try_emplace(std::move(key));
+  auto& last = at->second;
+  auto weight = [&last, key_bytes = at->first.size()] {
+    return key_bytes + (last.value ? last.value->size() : 0)
+           + write_batch::operation_overhead_bytes;
+  };
+  if (is_first)
+    last.is_new = change.is_new;
+  else
+    open_bytes_ -= weight();
+  last.value = std::move(change.value);
+  if (last.is_new && !last.value)
+    open_.erase(at);
+  else
+    open_bytes_ += weight();
 }
 
 void gathered_changes::close() {
   while (!open_.empty()) {
     auto change = open_.extract(open_.begin());
-    if (auto& value = change.mapped())
+    if (auto& value = change.mapped().value)
       closed_.put(std::move(change.key()), std::move(*value));
     else
       closed_.erase(std::move(change.key()));

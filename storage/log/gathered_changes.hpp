@@ -13,7 +13,8 @@ namespace agora {
 
 /// Changes of a log's stored state that wait to be written together. Of each
 /// key only the last change is kept: what changes often, as a task does that
-/// has just been started, is written once.
+/// has just been started, is written once. A key that is created and erased
+/// meanwhile is not written at all.
 class gathered_changes {
 public:
   /// Puts `changes` behind those that are here.
@@ -35,13 +36,20 @@ public:
   }
 
 private:
-  void set(std::string&& key, std::optional<std::string>&& value);
+  struct last_change {
+    /// Nothing if the key is erased.
+    std::optional<std::string> value;
+    /// The key did not exist before these changes.
+    bool is_new = false;
+  };
+
+  void set(std::string&& key, last_change&& change);
   void close();
 
   /// Up to the last removal of a range, in their order.
   write_batch closed_;
-  /// What came behind it, by key; nothing if the key is erased.
-  std::unordered_map<std::string, std::optional<std::string>> open_;
+  /// What came behind it, by key.
+  std::unordered_map<std::string, last_change> open_;
   size_t open_bytes_ = 0;
 };
 

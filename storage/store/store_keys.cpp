@@ -7,8 +7,10 @@
 namespace agora::store_keys {
 
 void append_number(std::string& key, uint64_t number) {
-  for (int shift = 56; shift >= 0; shift -= 8)
-    key.push_back(static_cast<char>(number >> shift));
+  char bytes[8];
+  for (int at = 0; at < 8; ++at)
+    bytes[at] = static_cast<char>(number >> (56 - 8 * at));
+  key.append(bytes, sizeof(bytes));
 }
 
 std::string numbered(std::string_view space, uint64_t number) {

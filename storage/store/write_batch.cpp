@@ -23,6 +23,10 @@ void write_batch::put(std::string key, std::string value) {
   add({write_operation::kind::put, std::move(key), std::move(value)});
 }
 
+void write_batch::create(std::string key, std::string value) {
+  add({write_operation::kind::put, std::move(key), std::move(value), true});
+}
+
 void write_batch::erase(std::string key) {
   add({write_operation::kind::erase, std::move(key), {}});
 }

@@ -25,6 +25,8 @@ struct write_operation {
   kind what = kind::put;
   std::string key;
   std::string value;
+  /// See write_batch::create.
+  bool is_new = false;
 };
 
 /// Changes that reach the disk together or not at all, in the order in which
@@ -38,6 +40,10 @@ public:
 
   /// Sets `key` to `value`.
   void put(std::string key, std::string value);
+
+  /// A put of a key that is known not to exist. If the key is erased before it
+  /// is written, neither change needs to be written.
+  void create(std::string key, std::string value);
 
   /// Removes `key`, if it is there.
   void erase(std::string key);

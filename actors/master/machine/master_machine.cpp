@@ -21,6 +21,10 @@ namespace agora {
 
 namespace {
 
+/// With more in flight, entries are parsed again: a message takes ten times the
+/// memory of its bytes.
+constexpr size_t kept_messages_bytes = size_t{1} << 20;
+
 /// Both times are the log's, so a launch may span a failover.
 void record_launches(const cluster_state& state, const applied_entry& applied) {
   for (const auto& change : applied.transitions)
@@ -255,11 +259,22 @@ master_machine::stamp(std::vector<master_outbox::proposal> proposals) {
     payloads.push_back(proposal.entry.SerializeAsString());
     in_flight_bytes_ += payloads.back().size();
     contexts_.push_back({std::move(proposal.why), payloads.back().size(), context_.now});
+    if (in_flight_bytes_ <= kept_messages_bytes
+        && (proposal.entry.has_tasks_updated()
+            || proposal.entry.has_tasks_accepted()))
+      contexts_.back().message
+        = std::make_unique<cluster::Entry>(std::move(proposal.entry));
   }
   return payloads;
 }
 
 status master_machine::apply(const log_entry& entry, write_batch& changes) {
+  auto is_own
+    = entry.term == context_.own_epoch.term && entry.index >= first_own_;
+  std::unique_ptr<cluster::Entry> known;
+  if (is_own && !contexts_.empty())
+    known = std::move(contexts_.front().message);
+  AGORA_CHECK(!known || contexts_.front().bytes == entry.payload.size());
   return apply_entry(
     context_.state, entry, changes,
     [&](const applied_entry& applied, const cluster::Entry& parsed) {
@@ -267,20 +282,21 @@ status master_machine::apply(const log_entry& entry, write_batch& changes) {
       if (const auto& recorder = context_.settings.recorder)
         recorder->record(context_.state, applied, parsed);
       // What an earlier leader proposed has nobody left to answer.
-      if (entry.term != context_.own_epoch.term || entry.index < first_own_) {
+      if (!is_own) {
         overtaken_ = true;
         return;
       }
       await_overtaken();
       AGORA_CHECK(!contexts_.empty());
-      auto [why, bytes, proposed] = std::move(contexts_.front());
+      auto [why, bytes, proposed, taken] = std::move(contexts_.front());
       contexts_.pop_front();
       in_flight_bytes_ -= bytes;
       receipts_.own_entry_applied(applied.rejected, context_.out);
       record_latency(master_latency::commit, context_.now - proposed);
       record_launches(context_.state, applied);
       spread(applied, parsed, why);
-    });
+    },
+    known.get());
 }
 
 void master_machine::skip(const log_entry& entry) {

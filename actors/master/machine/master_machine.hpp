@@ -209,6 +209,8 @@ private:
     proposal_context why;
     size_t bytes = 0;
     time_point proposed;
+    /// Saves parsing it; may be null.
+    std::unique_ptr<cluster::Entry> message = {};
   };
 
   std::deque<own_proposal> contexts_;

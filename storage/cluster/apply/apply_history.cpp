@@ -25,7 +25,7 @@ void cluster_applier::archive(task_record& task, bool lasts, stored_form form) {
   }
   auto ended = ended_to_stored(task, number, state_.limits_.ended_task_bytes);
   drop(task, form);
-  changes_.put(state_keys::of_ended_task(number), stable_bytes(ended));
+  changes_.create(state_keys::of_ended_task(number), stable_bytes(ended));
   state_.newest_end_[key] = number;
   state_.ended_tasks_.emplace(number, std::move(ended));
   while (state_.ended_tasks_.size() > state_.limits_.ended_tasks) {

@@ -118,9 +118,14 @@ status cluster_applier::on(const cluster::TasksConfirmedEntry& what) {
     auto* task = find_task(what.framework_id(), id);
     if (task == nullptr || task->confirmed || task->agent->id != place)
       continue;
+    auto is_first_change = task->untouched();
     confirm(*task);
     out_.confirmed.push_back(task->key());
-    store_state(*task);
+    if (is_first_change)
+      changes_.create(state_keys::of_task_state(task->framework->id, *task->id),
+                      stable_bytes(state_to_stored(*task)));
+    else
+      store_state(*task);
   }
   return {};
 }

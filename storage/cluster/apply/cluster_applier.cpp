@@ -276,8 +276,8 @@ void cluster_applier::store(const framework_record& which) {
 }
 
 void cluster_applier::store(const task_record& which) {
-  changes_.put(state_keys::of_task(which.framework->id, *which.id),
-               stable_bytes(to_stored(which)));
+  changes_.create(state_keys::of_task(which.framework->id, *which.id),
+                  stable_bytes(to_stored(which)));
 }
 
 void cluster_applier::store_state(const task_record& which) {

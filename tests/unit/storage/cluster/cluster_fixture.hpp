@@ -80,6 +80,7 @@ public:
 
   void store(const write_batch& changes) {
     for (auto& change : changes.operations()) {
+      EXPECT_FALSE(change.is_new && stored.contains(change.key)) << change.key;
       if (change.what == write_operation::kind::put)
         stored[change.key] = change.value;
       else if (change.what == write_operation::kind::erase)

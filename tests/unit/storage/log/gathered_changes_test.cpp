@@ -135,5 +135,22 @@ TEST_F(GatheredState, CompactionOnRequestWaitsForIt) {
   EXPECT_EQ(log_->machine().log().base().index, log_->applied_index() - 1);
 }
 
+TEST(GatheredChanges, OnlyAKeyThatWasNeverWrittenNeedsNoErasure) {
+  gathered_changes gathered;
+  write_batch changes;
+  changes.erase("reused");
+  for (const auto* key : {"short", "reused"}) {
+    changes.create(key, "1");
+    changes.put(key, "2");
+    changes.erase(key);
+  }
+  gathered.add(std::move(changes));
+  auto bytes = gathered.bytes();
+  auto batch = gathered.take();
+  ASSERT_EQ(batch.operations().size(), 1u);
+  EXPECT_EQ(batch.operations()[0].key, "reused");
+  EXPECT_EQ(batch.bytes(), bytes);
+}
+
 } // namespace
 } // namespace agora
