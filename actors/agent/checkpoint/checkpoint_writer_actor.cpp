@@ -11,8 +11,8 @@ namespace agora {
 
 namespace {
 
-/// Tasks that live for less never get keys of their own.
-constexpr std::chrono::seconds fold_interval{1};
+/// A busy journal folds at its size limit, and any other after such a pause.
+constexpr std::chrono::seconds fold_pause{1};
 
 void submit_checkpoints(checkpoint_writer_state& state, write_batch batch) {
   if (!state.journal)
@@ -49,8 +49,12 @@ checkpoint_writer_actor::behavior_type checkpoint_writer(
     },
     std::move(on_failed),
   });
+  auto await_pause = [self] {
+    self->state.ticket_before_pause = self->state.next_ticket;
+    self->delayed_send(self, fold_pause, caf::tick_atom::value);
+  };
   return {
-    [self](write_batch& batch) -> caf::result<caf::ok_atom> {
+    [self, await_pause](write_batch& batch) -> caf::result<caf::ok_atom> {
       auto& state = self->state;
       if (auto err = check_batch(batch, state.disk->limits()))
         return err;
@@ -59,14 +63,16 @@ checkpoint_writer_actor::behavior_type checkpoint_writer(
           submit_checkpoints(state, std::move(part));
       if (!state.journal)
         return state.journal.error();
-      if (!std::exchange(state.is_fold_due, true))
-        self->delayed_send(self, fold_interval, caf::tick_atom::value);
+      if (state.ticket_before_pause == 0)
+        await_pause();
       auto promise = self->make_response_promise<caf::ok_atom>();
       state.unwritten.push_back({state.next_ticket - 1, promise});
       return promise;
     },
-    [self](caf::tick_atom) {
-      self->state.is_fold_due = false;
+    [self, await_pause](caf::tick_atom) {
+      if (std::exchange(self->state.ticket_before_pause, 0)
+          != self->state.next_ticket)
+        return await_pause();
       fold_checkpoints(self->state);
     },
     [self](uint64_t ticket) {

@@ -26,7 +26,8 @@ struct checkpoint_writer_state {
   store* disk = nullptr;
   /// After an error it may be ahead of the store, so nothing more is written.
   result<checkpoint_journal> journal = checkpoint_journal{};
-  bool is_fold_due = false;
+  /// next_ticket when the tick was scheduled; 0 without a tick.
+  uint64_t ticket_before_pause = 0;
   uint64_t next_ticket = 1;
   /// In the order of their tickets; bounded by the store's queue.
   std::deque<waiting> unwritten;

@@ -25,7 +25,9 @@ void outline_task(const held_task& held, session::AgentView::Task& task) {
 void agent_history::add(const held_task& held) {
   if (held.sandbox.empty())
     return;
-  session::AgentView record;
+  // Its parts keep their memory from one task to the next.
+  thread_local session::AgentView record;
+  record.Clear();
   outline_task(held, *record.add_tasks());
   auto& summary = *record.mutable_tasks(0)->mutable_summary();
   summary.set_acknowledged(true);

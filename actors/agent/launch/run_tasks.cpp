@@ -139,7 +139,7 @@ std::string no_room(const agent_books& books,
   return {};
 }
 
-/// The tasks of a launch, each once.
+/// The tasks of a launch, each once, and still without their `info`.
 std::vector<held_task> tasks_of(const session::TaskLaunch& launch,
                                 const executor_key& executor) {
   std::vector<held_task> tasks;
@@ -151,7 +151,6 @@ std::vector<held_task> tasks_of(const session::TaskLaunch& launch,
     task.key = {executor.framework, id_of<task_id>(info.task_id())};
     task.launch = launch_id_of(launch.launch_id());
     task.executor = executor;
-    task.info = info;
     task.latest.set_state(v1::TASK_STAGING);
   }
   return tasks;
@@ -186,10 +185,10 @@ void give_gpus(agent_books& books, held_executor& fresh,
   books.store(fresh, out);
 }
 
-/// Takes one launch, none of whose tasks is held.
+/// Takes one launch, none of whose tasks is held, and moves their infos out.
 /// @returns false if there is no room for it; then it is answered.
 bool take_launch(agent_books& books, const v1::FrameworkInfo& framework,
-                 const session::TaskLaunch& launch, moment now,
+                 session::TaskLaunch& launch, moment now,
                  std::vector<task_key>& taken, agent_effects& out) {
   auto id = id_of<framework_id>(framework.id());
   auto judged = judge_launch(launch);
@@ -232,7 +231,11 @@ bool take_launch(agent_books& books, const v1::FrameworkInfo& framework,
   if (executor != nullptr && is_first)
     give_gpus(books, *executor, *gpus, out);
   auto group = launch.has_group_executor() ? books.next_group() : 0;
+  auto info = launch.mutable_tasks()->begin();
   for (auto& task : tasks) {
+    while (info->task_id().value() != task.key.task.text())
+      ++info;
+    task.info = std::move(*info++);
     task.group = group;
     task.secrets = secrets;
     if (judged.refused)
@@ -372,11 +375,15 @@ size_t accept_run_tasks(agent_books& books, session::RunTasks& request,
       case launch_standing::blocked:
         postpone(books, request.framework(), launch, now, out);
         continue;
-      case launch_standing::free:
-        if (!take_launch(books, request.framework(), launch, now, taken, out))
-          continue;
-        named.insert(named_executor(launch, framework));
-        break;
+      case launch_standing::free: {
+        auto executor = named_executor(launch, framework);
+        auto first = taken.size();
+        if (take_launch(books, request.framework(), launch, now, taken, out))
+          named.insert(std::move(executor));
+        for (; first < taken.size(); ++first)
+          confirmed->add_task_ids()->set_value(taken[first].task.text());
+        continue;
+      }
       case launch_standing::taken:
         break;
     }

@@ -72,6 +72,7 @@ stream_change status_stream::record(v1::TaskStatus news, time_point now) {
   task.is_delayed = news.state() == v1::TASK_STARTING && task.pending.empty()
                     && !task.acknowledged
                     && settings_.starting_delay.count() > 0;
+  task.pending.reserve(1 + later_updates_limit);
   task.pending.push_back({next_number_++, std::move(news), false, false});
   if (task.is_delayed)
     delayed_.emplace_back(now + settings_.starting_delay, std::move(id));
@@ -241,9 +242,9 @@ void status_stream::add_later(task_updates& task,
 status_record status_stream::record_of(update& what, bool is_acknowledged) {
   record_.set_number(what.number);
   record_.set_acknowledged(is_acknowledged);
-  record_.mutable_status()->Swap(&what.status);
+  record_.unsafe_arena_set_allocated_status(&what.status);
   status_record made{what.number, record_.SerializeAsString()};
-  record_.mutable_status()->Swap(&what.status);
+  record_.unsafe_arena_release_status();
   return made;
 }
 

@@ -304,7 +304,7 @@ TEST_F(AgentDecisionsTest, TimesOfUpdatesDoNotGoBackWithTheClock) {
       take_update(books_, {framework_id{"f"}, {}}, std::move(news), now_, out));
     EXPECT_EQ(task.latest.state(), state);
     for (auto& effect : all<record_status>(out))
-      EXPECT_FALSE(stream.record(effect.status).put.empty());
+      EXPECT_FALSE(stream.record(effect.status, {}).put.empty());
     now_.wall -= std::chrono::hours{1};
   }
 }
