@@ -15,6 +15,7 @@ import time
 import disks
 import filler_workload
 import routed_network
+from batch_workload import short_jobs
 from host import until
 from job_workload import JobWorkload
 from outages import (OUTAGE, RETRIED_AFTER, cut_agent, freeze, isolate, lose,
@@ -464,17 +465,30 @@ def history(cluster):
 
 
 @case
+def short_tasks(cluster):
+    """Agents and leaders are killed amid a tenant's short tasks."""
+    with short_jobs(cluster, "--tenant", TENANT):
+        for agent in cluster.hosts * 3:
+            for host, unit in (agent, "agent"), (cluster.leader(), "master"):
+                host.stop(unit, "KILL")
+                time.sleep(1)
+                host.start(unit)
+            cluster.settle()
+
+
+@case
 def upgrade(cluster):
-    """The previous release is upgraded, one machine at a time."""
-    cluster.programs = cluster.programs.with_name("current")
-    for host in leader_last(cluster):
-        host.install(cluster.programs)
-        restart(host, [unit for unit in host.units if unit != "discovery"])
-        if "discovery" in host.units:
-            # The old one would stop its proxy on SIGTERM.
-            host.stop("discovery", "KILL")
-            host.start("discovery", "--keep-proxies")
-        cluster.settle()
+    """The previous release is upgraded amid short tasks, machine by machine."""
+    with short_jobs(cluster):
+        cluster.programs = cluster.programs.with_name("current")
+        for host in leader_last(cluster):
+            host.install(cluster.programs)
+            restart(host, [unit for unit in host.units if unit != "discovery"])
+            if "discovery" in host.units:
+                # An old one may stop its proxy on SIGTERM.
+                host.stop("discovery", "KILL")
+                host.start("discovery", "--keep-proxies")
+            cluster.settle()
     cluster.agora("framework", "restart", TENANT)
 
 

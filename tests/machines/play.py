@@ -54,7 +54,7 @@ def parse_options():
     add("--bin", type=pathlib.Path, default=BUILD / "release/bin",
         help="the directory of the programs")
     add("--previous-bin", type=pathlib.Path, help="that of those to upgrade",
-        default=BUILD / "release-97f74f7/build/release/bin")
+        default=BUILD / "release-c9e0b78/build/release/bin")
     add("--inside", type=pathlib.Path, help=argparse.SUPPRESS)
     options = parser.parse_intermixed_args()
     if unknown := set(options.cases) - set(CASES):
