@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/json/base64.hpp"
 #include "runtime/json/json_codec.hpp"
+#include "runtime/json/json_stream.hpp"
 
 #include "agora/session/status.pb.h"
 #include "agora/session/task_list.pb.h"
@@ -135,6 +136,38 @@ TEST(json_codec, refuses_what_is_too_large_or_too_deep) {
             errc::too_large);
   EXPECT_EQ(text_of(from_json("{\"task_id\": {}}", task, {.depth = 1})),
             "task_id: nested deeper than 1 levels");
+}
+
+TEST(JsonStream, WritesTextAndNumbersAsInMessages) {
+  for (int byte = 0; byte < 256; ++byte) {
+    v1::TaskID id;
+    id.set_value({'a', static_cast<char>(byte)});
+    EXPECT_EQ(json_stream{}.object().key("value").text(id.value()).end().take(),
+              to_json(id));
+  }
+  for (auto value : {0.0, -0.0, 0.5, -3.0, 1e9, 4294967294.0, 4294967296.0}) {
+    v1::Value::Scalar scalar;
+    scalar.set_value(value);
+    EXPECT_EQ(json_stream{}.object().key("value").number(value).end().take(),
+              to_json(scalar));
+  }
+}
+
+TEST(JsonStream, RecurringMessagesKeepTheirOwnText) {
+  json_stream plain;
+  json_stream cached;
+  plain.array();
+  cached.array();
+  for (int i = 0; i < 200; ++i) {
+    // These two have the same bytes.
+    v1::TaskID id;
+    id.set_value("{" + std::to_string(i));
+    v1::Label label;
+    label.set_key(id.value());
+    plain.message(id).message(id).message(label).message(id);
+    cached.recurring(id).recurring(id).recurring(label).recurring(id);
+    ASSERT_EQ(cached.take(), plain.take());
+  }
 }
 
 TEST(base64, follows_the_rfc) {
