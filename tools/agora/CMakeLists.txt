@@ -102,13 +102,29 @@ agora_library(tools/agora_template
   SOURCES ${CMAKE_CURRENT_BINARY_DIR}/project_files.cpp)
 target_link_libraries(agora_tools_agora_commands PRIVATE agora::tools_agora_template)
 
-agora_program(agora SOURCES main.cpp
-  DEPENDS agora::tools_agora_commands agora_lazy_curl agora_version)
-# Only `agora log --data` needs RocksDB, but every command would wait for the
-# dynamic linker to bind its symbols.
+agora_program(agora SOURCES main.cpp)
+# Most of a command's start goes into binding the symbols of shared libraries.
+# They are searched in this order, so those with the most symbols come first.
+# jemalloc must precede the libraries whose allocators it replaces.
+if(AGORA_JEMALLOC)
+  find_package(OpenSSL REQUIRED)
+  set(searched_first ${AGORA_JEMALLOC_LIBRARY} ${OPENSSL_CRYPTO_LIBRARY}
+      ${CAF_CORE_LIBRARY} -lstdc++ $<TARGET_FILE:spdlog::spdlog> -lc)
+  list(JOIN searched_first "," searched_first)
+  target_link_options(agora PRIVATE
+    "-Wl,--push-state,--no-as-needed,${searched_first},--pop-state")
+endif()
+# Static libraries need no binding at all.
+string(REGEX REPLACE "\\.so$" ".a" static_protobuf "${Protobuf_LIBRARY_RELEASE}")
+if(EXISTS "${static_protobuf}")
+  target_link_libraries(agora PRIVATE
+    "$<LINK_LIBRARY:WHOLE_ARCHIVE,${static_protobuf}>")
+endif()
 if(TARGET RocksDB::rocksdb)
   set_target_properties(agora PROPERTIES AGORA_STATIC_ROCKSDB ON)
 endif()
+target_link_libraries(agora PRIVATE
+  agora::tools_agora_commands agora_lazy_curl agora_version)
 
 foreach(cold agora agora_tools_agora_client agora_tools_agora_commands
              agora_tools_agora_import
