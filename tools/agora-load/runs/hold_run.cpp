@@ -89,6 +89,7 @@ status measure_idle(load_cluster& cluster, HoldFigures& figures) {
   if (!before || !after)
     return before ? after.error() : before.error();
   std::chrono::duration<double> used = after->cpu - before->cpu;
+  figures.set_idle_master_rss_bytes(after->resident_bytes);
   figures.set_idle_master_cpu(rounded(used.count() / seconds_since(begin)));
   return {};
 }
