@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 agora_library(actors/mesos_protocol ACTORS
   SOURCES agent/agent_views.cpp master/event_feed.cpp master/stored_tasks.cpp
-          agent/executor_runs.cpp
+          agent/executor_runs.cpp master/stored_task_writer.cpp
           node/node_metrics.cpp protocol/exchange.cpp protocol/legacy_json.cpp
           protocol/router.cpp protocol/streamed_answer.cpp protocol/v1_views.cpp
   DEPENDS agora::operator_proto agora::runtime_http_server agora::runtime_json

@@ -40,6 +40,9 @@ public:
   json_stream& integer(int64_t value);
   json_stream& boolean(bool value);
 
+  /// Writes a value that is JSON already.
+  json_stream& raw(std::string_view json);
+
   /// An array with the text that `text_of_item` gives for each item.
   template <class List, class Text = std::identity>
   json_stream& texts(const List& list, Text text_of_item = {}) {
@@ -75,10 +78,13 @@ public:
 
 private:
   json_stream& quoted(std::string_view plain);
-  json_stream& raw(std::string_view json);
 
   struct state;
   std::unique_ptr<state> state_;
 };
+
+/// These append what json_stream::text and json_stream::number would write.
+void append_json_text(std::string& out, std::string_view value);
+void append_json_number(std::string& out, double value);
 
 } // namespace agora

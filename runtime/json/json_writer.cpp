@@ -360,4 +360,24 @@ std::string json_stream::take() {
   return written;
 }
 
+void append_json_text(std::string& out, std::string_view value) {
+  if (!is_plain_ascii(value)) {
+    out += json_stream{}.text(value).take();
+    return;
+  }
+  out += '"';
+  out += value;
+  out += '"';
+}
+
+void append_json_number(std::string& out, double value) {
+  if (!std::isfinite(value)) {
+    out += json_stream{}.number(value).take();
+    return;
+  }
+  std::array<char, 32> digits;
+  auto* end = rapidjson::internal::dtoa(value, digits.data());
+  out.append(digits.data(), static_cast<size_t>(end - digits.data()));
+}
+
 } // namespace agora

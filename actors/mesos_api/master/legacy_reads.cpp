@@ -2,10 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/mesos_api/master/master_api.hpp"
 #include "actors/mesos_api/master/operator_reads.hpp"
+#include "actors/mesos_api/master/stored_task_writer.hpp"
 #include "actors/mesos_api/protocol/legacy_json.hpp"
 #include "actors/mesos_api/protocol/v1_views.hpp"
 #include "runtime/resources/role_name.hpp"
-#include "runtime/validation/task_states.hpp"
 
 #include <algorithm>
 #include <set>
@@ -135,22 +135,27 @@ private:
   status write(const session::FrameworkSummary& summary) {
     const auto& id = summary.info().id().value();
     add_framework(out_.object(), summary);
-    scalar_sums used;
-    used.add(summary.used());
-    std::vector<v1::Task> unreachable;
+    stored_task_writer task;
+    std::vector<std::string> unreachable;
+    auto write_live = [&](std::string_view record, std::string_view state) {
+      if (auto bad = task.render(record, state))
+        return bad;
+      if (task.state() == v1::TASK_UNREACHABLE)
+        unreachable.push_back(task.json());
+      else
+        out_.raw(task.json());
+      return out_.flush() ? status{} : reader_left();
+    };
     out_.key("tasks").array();
-    if (auto bad = view_.tasks.for_each_task(id, [&](v1::Task& task, int64_t) {
-          if (!is_terminal(task.state()))
-            used.add(task.resources());
-          if (task.state() == v1::TASK_UNREACHABLE)
-            unreachable.push_back(task);
-          else
-            write_task(out_, task);
-          return out_.flush();
-        }))
+    if (auto bad = view_.tasks.for_each_record(id, write_live))
       return bad;
+    out_.end().key("unreachable_tasks").array();
+    for (const auto& json : unreachable)
+      if (out_.flush())
+        out_.raw(json);
     out_.end();
-    write_tasks("unreachable_tasks", unreachable);
+    auto used = task.used();
+    used.add(summary.used());
     write_tasks("completed_tasks", ended_[id]);
     write_resources(out_.key("used_resources"), used.to_wire());
     used.add(summary.offered());

@@ -6,8 +6,6 @@
 #include "storage/cluster/format/state_keys.hpp"
 #include "storage/cluster/format/status_history.hpp"
 
-#include <google/protobuf/io/coded_stream.h>
-
 #include <cmath>
 #include <vector>
 
@@ -17,24 +15,6 @@ namespace {
 
 /// Tasks whose states are read together.
 constexpr size_t tasks_per_batch = 2048;
-
-/// A serialized TaskInfo without its leading name, ids and resources, which the
-/// task's record has too.
-std::string_view details_of_info(std::string_view info) {
-  constexpr uint32_t length_delimited = 2;
-  google::protobuf::io::CodedInputStream in{
-    reinterpret_cast<const uint8_t*>(info.data()),
-    static_cast<int>(info.size())};
-  for (;;) {
-    auto rest = info.substr(static_cast<size_t>(in.CurrentPosition()));
-    auto tag = in.ReadTag();
-    int bytes = 0;
-    if (tag >> 3U > v1::TaskInfo::kResourcesFieldNumber
-        || (tag & 7U) != length_delimited || !in.ReadVarintSizeAsInt(&bytes)
-        || !in.Skip(bytes))
-      return rest;
-  }
-}
 
 /// Builds tasks in messages that are used again, which saves most allocations.
 class task_builder {
@@ -53,8 +33,7 @@ public:
     for (auto& resource : *task_.mutable_resources())
       resource.mutable_allocation_info()->set_role(record.role());
     read_statuses(statuses, task_);
-    auto details = details_of_info(record.task_info());
-    info_.ParseFromArray(details.data(), static_cast<int>(details.size()));
+    info_.ParseFromString(record.task_info());
     take_info(info_, task_);
     return task_;
   }
@@ -64,11 +43,11 @@ private:
   v1::TaskInfo info_;
 };
 
+} // namespace
+
 status reader_left() {
   return fail(errc::session_lost, "the client is gone");
 }
-
-} // namespace
 
 template <class Record, class Visitor>
 status stored_tasks::scan(std::string_view prefix, std::string_view first,
@@ -86,46 +65,72 @@ status stored_tasks::scan(std::string_view prefix, std::string_view first,
   return bad ? bad : damaged;
 }
 
-status stored_tasks::for_each_task(const std::string& framework,
-                                   const task_visitor& visitor) const {
-  auto scope = framework.empty() ? framework : framework + "/";
+status stored_tasks::scan_tasks(const std::string& scope,
+                                const record_visitor& visitor) const {
   auto tasks = std::string{state_keys::tasks} + scope;
   auto states = std::string{state_keys::task_states} + scope;
   // A task has a state record of the same name, unless it is untouched. Both
   // lists are in one order, so a batch of states is read ahead of the tasks.
-  std::vector<std::pair<std::string, cluster::TaskStateRecord>> batch(
-    tasks_per_batch);
+  std::vector<std::pair<std::string, std::string>> batch(tasks_per_batch);
   size_t filled = batch.size();
   size_t next = filled;
-  status bad;
-  auto state_of
-    = [&](std::string_view name) -> const cluster::TaskStateRecord* {
-    if (next == batch.size()) {
-      filled = next = 0;
-      bad = scan<cluster::TaskStateRecord>(
-        states, states + std::string{name},
-        [&](std::string_view key, cluster::TaskStateRecord& record) {
-          batch[filled].first = key.substr(states.size());
-          batch[filled].second.Swap(&record);
-          return ++filled < batch.size();
-        });
-    }
-    return next < filled && batch[next].first == name ? &batch[next++].second
-                                                      : nullptr;
+  auto keep_state = [&](std::string_view key, std::string_view value) {
+    if (!key.starts_with(states))
+      return visit::stop;
+    batch[filled].first = key.substr(states.size());
+    batch[filled].second = value;
+    return ++filled < batch.size() ? visit::more : visit::stop;
   };
-  task_builder builder;
-  auto failed = scan<cluster::TaskRecord>(
-    tasks, tasks, [&](std::string_view key, cluster::TaskRecord& record) {
-      const auto* state = state_of(key.substr(tasks.size()));
-      auto& task = state != nullptr
-                     ? builder.build(record, state->state(), state->status())
-                     : builder.build(record, v1::TASK_STAGING, {});
-      if (!bad && shows(record.framework_id())
-          && !visitor(task, record.launched_ns()))
-        bad = reader_left();
-      return !bad;
-    });
+  status bad;
+  auto failed
+    = records_(tasks, [&](std::string_view key, std::string_view value) {
+        if (!key.starts_with(tasks))
+          return visit::stop;
+        auto name = key.substr(tasks.size());
+        if (next == batch.size()) {
+          filled = next = 0;
+          bad = records_(states + std::string{name}, keep_state);
+          if (bad)
+            return visit::stop;
+        }
+        std::string_view state;
+        if (next < filled && batch[next].first == name)
+          state = batch[next++].second;
+        auto stopped = visitor(value, state);
+        if (!stopped)
+          return visit::more;
+        bad
+          = fail(code_of(stopped), std::string{key} + ": " + text_of(stopped));
+        return visit::stop;
+      });
   return failed ? failed : bad;
+}
+
+status stored_tasks::for_each_record(const std::string& framework,
+                                     const record_visitor& visitor) const {
+  return shows(framework) ? scan_tasks(framework + "/", visitor) : status{};
+}
+
+status stored_tasks::for_each_task(const std::string& framework,
+                                   const task_visitor& visitor) const {
+  task_builder builder;
+  cluster::TaskRecord record;
+  cluster::TaskStateRecord state;
+  auto build
+    = [&](std::string_view task_bytes, std::string_view state_bytes) -> status {
+    if (!record.ParseFromArray(task_bytes.data(),
+                               static_cast<int>(task_bytes.size()))
+        || !state.ParseFromArray(state_bytes.data(),
+                                 static_cast<int>(state_bytes.size())))
+      return fail(errc::store_corrupt, "its records cannot be parsed");
+    auto& task = builder.build(
+      record, state.has_state() ? state.state() : v1::TASK_STAGING,
+      state.status());
+    return !shows(record.framework_id()) || visitor(task, record.launched_ns())
+             ? status{}
+             : reader_left();
+  };
+  return scan_tasks(framework.empty() ? framework : framework + "/", build);
 }
 
 status stored_tasks::for_each_ended_task(const task_visitor& visitor) const {
@@ -186,11 +191,11 @@ result<v1::node::Operations> stored_tasks::operations() const {
   return list;
 }
 
-void scalar_sums::add(const wire_resources& list) {
+void scalar_sums::add(const wire_resources& list, int64_t times) {
   for (const auto& resource : list)
     if (resource.has_scalar())
       thousandths_[resource.name()]
-        += std::llround(resource.scalar().value() * 1000);
+        += times * std::llround(resource.scalar().value() * 1000);
 }
 
 wire_resources scalar_sums::to_wire() const {

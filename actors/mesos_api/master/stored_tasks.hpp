@@ -48,6 +48,15 @@ public:
   status for_each_task(const std::string& framework,
                        const task_visitor& visitor) const;
 
+  /// Gets a TaskRecord and its TaskStateRecord, which is empty if the task has
+  /// none. An error stops the scan.
+  using record_visitor
+    = std::function<status(std::string_view task, std::string_view state)>;
+
+  /// The same tasks of one framework, unparsed.
+  status for_each_record(const std::string& framework,
+                         const record_visitor& visitor) const;
+
   /// The remembered ones, from the oldest on.
   status for_each_ended_task(const task_visitor& visitor) const;
 
@@ -63,6 +72,10 @@ private:
   status scan(std::string_view prefix, std::string_view first,
               Visitor visitor) const;
 
+  /// Ignores `restrict_to`. @param scope Empty, or a framework's id and "/".
+  status scan_tasks(const std::string& scope,
+                    const record_visitor& visitor) const;
+
   bool shows(const std::string& framework) const {
     return !visible_ || visible_->contains(framework);
   }
@@ -72,10 +85,13 @@ private:
   std::optional<std::set<std::string>> visible_;
 };
 
+/// The error of a scan whose client is gone.
+status reader_left();
+
 /// Sums of scalar resources.
 class scalar_sums {
 public:
-  void add(const wire_resources& list);
+  void add(const wire_resources& list, int64_t times = 1);
 
   wire_resources to_wire() const;
 

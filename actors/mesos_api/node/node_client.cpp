@@ -62,6 +62,22 @@ result<session::ToolResponse> node_client::ask(session::ToolRequest request) {
   return std::move(*outcome);
 }
 
+void node_client::merge_page(google::protobuf::Message& page,
+                             google::protobuf::Message& all) {
+  const auto* access = page.GetReflection();
+  std::vector<const google::protobuf::FieldDescriptor*> fields;
+  access->ListFields(page, &fields);
+  for (const auto* field : fields)
+    if (field->is_repeated() && field->message_type() != nullptr) {
+      std::vector<google::protobuf::Message*> items;
+      while (access->FieldSize(page, field) > 0)
+        items.push_back(access->ReleaseLast(&page, field));
+      for (; !items.empty(); items.pop_back())
+        access->AddAllocatedMessage(&all, field, items.back());
+    }
+  all.MergeFrom(page);
+}
+
 status error_of(const session::ToolResponse& response) {
   if (!response.has_error())
     return {};

@@ -46,14 +46,18 @@ public:
       auto response = ask(std::move(request));
       if (!response)
         return std::move(response.error());
-      const auto& page = *((*response).*part)();
-      all.MergeFrom(page);
+      auto& page = *((*response).*part)();
       query.mutable_page()->set_after(page.next());
+      merge_page(page, all);
     } while (!query.page().after().empty());
     return all;
   }
 
 private:
+  /// As MergeFrom, but moves the items of the page's lists.
+  static void merge_page(google::protobuf::Message& page,
+                         google::protobuf::Message& all);
+
   caf::scoped_actor self_;
   peer_owner<session::ToolRequests> node_;
   uint64_t requests_ = 0;

@@ -39,8 +39,7 @@ void write_amount(json_stream& out, const wire_resources& list,
     if (resource.name() == name) {
       type = resource.type();
       sum += resource.scalar().value();
-      if (resource.has_ranges() || resource.has_set())
-        append_items(resource, items);
+      append_items(resource, items);
     }
   out.key(name);
   if (type == v1::Value::SCALAR)
@@ -49,38 +48,13 @@ void write_amount(json_stream& out, const wire_resources& list,
     out.text(items_text(type, items));
 }
 
-/// Without reflection, because most tasks have several.
-void write_labels(json_stream& out, const v1::Labels& labels) {
-  out.array();
-  for (const auto& label : labels.labels()) {
-    out.object();
-    if (label.has_key())
-      out.key("key").text(label.key());
-    if (label.has_value())
-      out.key("value").text(label.value());
-    out.end();
-  }
-  out.end();
-}
-
-/// Protobuf's own look-up goes through the descriptor.
-const std::string& name_of_state(v1::TaskState state) {
-  static const auto names = [] {
-    std::array<std::string, v1::TaskState_ARRAYSIZE> all;
-    for (size_t i = 0; i < all.size(); ++i)
-      all.at(i) = v1::TaskState_Name(static_cast<int>(i));
-    return all;
-  }();
-  return names.at(state);
-}
-
 void write_status(json_stream& out, const v1::TaskStatus& status) {
-  out.object().key("state").text(name_of_state(status.state()));
+  out.object().key("state").text(v1::TaskState_Name(status.state()));
   out.key("timestamp").number(status.timestamp());
   if (status.has_labels())
-    write_labels(out.key("labels"), status.labels());
+    write_messages(out.key("labels"), status.labels().labels());
   if (status.has_container_status())
-    out.key("container_status").recurring(status.container_status());
+    out.key("container_status").message(status.container_status());
   if (status.has_healthy())
     out.key("healthy").boolean(status.healthy());
   out.end();
@@ -121,35 +95,41 @@ void add_allocation_role(json_stream& out, const wire_resources& list) {
     out.key("role").text(list[0].allocation_info().role());
 }
 
+void add_limits(
+  json_stream& out,
+  const google::protobuf::Map<std::string, v1::Value::Scalar>& limits) {
+  if (limits.empty())
+    return;
+  out.key("limits").object();
+  for (const auto& [name, limit] : limits)
+    out.key(name).number(limit.value());
+  out.end();
+}
+
 void write_task(json_stream& out, const v1::Task& task) {
   out.object().key("id").text(task.task_id().value());
   out.key("name").text(task.name());
   out.key("framework_id").text(task.framework_id().value());
   out.key("executor_id").text(task.executor_id().value());
   out.key("slave_id").text(task.agent_id().value());
-  out.key("state").text(name_of_state(task.state()));
+  out.key("state").text(v1::TaskState_Name(task.state()));
   write_resources(out.key("resources"), task.resources());
   add_allocation_role(out, task.resources());
   out.key("statuses").array();
   for (const auto& status : task.statuses())
     write_status(out, status);
   out.end();
-  if (!task.limits().empty()) {
-    out.key("limits").object();
-    for (const auto& [name, limit] : task.limits())
-      out.key(name).number(limit.value());
-    out.end();
-  }
+  add_limits(out, task.limits());
   if (task.has_user())
     out.key("user").text(task.user());
   if (task.has_labels())
-    write_labels(out.key("labels"), task.labels());
+    write_messages(out.key("labels"), task.labels().labels());
   if (task.has_discovery())
-    out.key("discovery").recurring(task.discovery());
+    out.key("discovery").message(task.discovery());
   if (task.has_container())
-    out.key("container").recurring(task.container());
+    out.key("container").message(task.container());
   if (task.has_health_check())
-    out.key("health_check").recurring(task.health_check());
+    out.key("health_check").message(task.health_check());
   out.end();
 }
 
@@ -209,7 +189,7 @@ void add_framework_info(json_stream& out, const v1::FrameworkInfo& info) {
   if (info.has_principal())
     out.key("principal").text(info.principal());
   if (info.has_labels())
-    write_labels(out.key("labels"), info.labels());
+    write_messages(out.key("labels"), info.labels().labels());
   out.key("capabilities").array();
   for (const auto& one : info.capabilities())
     if (one.type() < capability::DRAIN_AWARE)

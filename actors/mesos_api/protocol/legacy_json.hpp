@@ -30,6 +30,11 @@ void write_messages(json_stream& out, const List& list) {
 /// The role that the resources are allocated to, if they name one.
 void add_allocation_role(json_stream& out, const wire_resources& list);
 
+void add_limits(
+  json_stream& out,
+  const google::protobuf::Map<std::string, v1::Value::Scalar>& limits);
+
+/// stored_task_writer must write the same.
 void write_task(json_stream& out, const v1::Task& task);
 
 /// id, hostname, port, attributes and domain.

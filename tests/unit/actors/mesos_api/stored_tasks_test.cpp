@@ -1,11 +1,17 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/mesos_api/master/stored_task_writer.hpp"
 #include "actors/mesos_api/master/stored_tasks.hpp"
+#include "actors/mesos_api/protocol/legacy_json.hpp"
+#include "runtime/validation/task_states.hpp"
 #include "storage/cluster/format/state_keys.hpp"
+#include "storage/cluster/format/status_history.hpp"
 
+#include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 
 #include <random>
+#include <sstream>
 
 namespace agora::mesos {
 
@@ -62,6 +68,94 @@ TEST(StoredTasks, ADamagedRecordIsAnError) {
                                                        return true;
                                                      })),
             errc::store_corrupt);
+  EXPECT_EQ(code_of(stored_task_writer{}.render("", "\xff")),
+            errc::store_corrupt);
+}
+
+/// A message with about half of the fields in `lines`.
+template <class Message>
+Message with_some_of(std::mt19937& random, const std::string& lines) {
+  Message made;
+  std::istringstream in{lines};
+  for (std::string line; std::getline(in, line);)
+    if (random() % 2 == 0) {
+      EXPECT_TRUE(google::protobuf::TextFormat::MergeFromString(line, &made));
+    }
+  return made;
+}
+
+std::string varied_task(std::mt19937& random) {
+  auto task = with_some_of<cluster::TaskRecord>(random, R"(
+    task_id: "t" framework_id: "f" agent_id: "a" launched_ns: 5
+    name: "\"\\\nä"
+    executor_id: "e" role: "a/b"
+    resources { name: "cpus" type: SCALAR scalar { value: 0.1 } }
+    resources { name: "p" type: RANGES ranges { range { begin: 1 end: 2 } } })");
+  auto info = with_some_of<v1::TaskInfo>(random, R"(
+    limits { key: "cpus" value { value: inf } }
+    command { user: "" }
+    executor { command { user: "other" } }
+    labels { labels { key: "[" } labels { key: "k" value: "\t" } }
+    labels { labels { value: "" } labels {} }
+    labels {} discovery {} exclusive_ports: true
+    discovery { name: "d" }
+    container { hostname: "h" }
+    health_check { delay_seconds: 1 })");
+  task.set_task_info(info.SerializeAsString());
+  return task.SerializeAsString();
+}
+
+std::string varied_state(std::mt19937& random) {
+  cluster::TaskStateRecord state;
+  for (auto left = random() % 4; left > 0; --left) {
+    auto update = with_some_of<v1::TaskStatus>(random, R"(
+      healthy: true message: "m" data: "d"
+      healthy: false
+      labels { labels { key: "s" } }
+      container_status {}
+      container_status { container_id { value: "c" } }
+      container_status { container_id { parent { value: "p" } } }
+      container_status { network_infos { name: "n" } executor_pid: 7 })");
+    state.set_state(static_cast<v1::TaskState>(random() % 8));
+    update.set_state(state.state());
+    update.set_timestamp(static_cast<double>(random()) / 3);
+    state.set_status(append_status(state.status(), update));
+  }
+  return state.SerializeAsString();
+}
+
+TEST(StoredTasks, WriterRendersTheSameAsWriteTask) {
+  std::mt19937 random{7};
+  stored_task_writer writer;
+  scalar_sums used;
+  auto compare = [&](const v1::Task& task, int64_t) {
+    json_stream expected;
+    write_task(expected, task);
+    EXPECT_EQ(writer.json(), expected.take());
+    if (!is_terminal(task.state()))
+      used.add(task.resources());
+    return true;
+  };
+  for (int i = 0; i < 300 && !HasFailure(); ++i) {
+    auto task = varied_task(random);
+    auto state = varied_state(random);
+    ASSERT_FALSE(writer.render(task, state));
+    ASSERT_FALSE(stored_in({{"task/f/t", task}, {"task_state/f/t", state}})
+                   .for_each_task("f", compare));
+  }
+  EXPECT_EQ(writer.used().to_wire()[0].scalar().value(),
+            used.to_wire()[0].scalar().value());
+}
+
+TEST(StoredTasks, HidesTheRecordsOfOtherTenants) {
+  const std::map<std::string, std::string> records{{"task/f/t", ""}};
+  auto tasks = stored_in(records);
+  auto refuse = [](std::string_view, std::string_view) {
+    return reader_left();
+  };
+  EXPECT_EQ(code_of(tasks.for_each_record("f", refuse)), errc::session_lost);
+  tasks.restrict_to({"g"});
+  EXPECT_FALSE(tasks.for_each_record("f", refuse));
 }
 
 } // namespace
