@@ -25,8 +25,8 @@ status_stream::status_stream(framework_id framework,
 void status_stream::recover(checkpoint::PendingStatus record) {
   next_number_ = std::max(next_number_, record.number() + 1);
   auto& task = tasks_[id_of<task_id>(record.status().task_id())];
-  update what{record.number(), std::move(*record.mutable_status()), true,
-              false};
+  // The earlier process may have sent it.
+  update what{record.number(), std::move(*record.mutable_status()), true, true};
   if (record.acknowledged())
     task.acknowledged = std::move(what);
   else
@@ -204,7 +204,12 @@ std::vector<session::TaskStatusEntry> status_stream::take_due(time_point now) {
     unschedule(id, task);
     auto& front = task.pending.front();
     auto& entry = entries.emplace_back();
-    if (!std::exchange(front.sent, true))
+    // The framework hears a repetition after the later updates. So those must
+    // follow again, even if their acknowledgement is on its way.
+    auto is_first = !front.sent;
+    for (auto& what : task.pending)
+      what.sent = &what == &front;
+    if (is_first)
       add_later(task, entry);
     entry.mutable_framework_id()->set_value(framework_.text());
     *entry.mutable_status() = front.status;

@@ -17,6 +17,9 @@ namespace {
 /// without having confirmed them says so again when it attaches.
 constexpr int tasks_per_confirmation = 10'000;
 
+/// Bounds what one entry does. An agent sends fewer.
+constexpr int later_per_status = 8;
+
 /// In Mesos, reconciliation never returns an older state than an update has
 /// told. It reads the applied state, so these frameworks get updates once
 /// applied.
@@ -172,7 +175,7 @@ void task_desk::take_status(const agent_id& agent,
 void task_desk::take_later(const task_record& task,
                            session::TaskStatusEntry& reported,
                            cluster::TaskStatusLogged& logged) {
-  if (reported.later().empty()
+  if (reported.later().empty() || reported.later_size() > later_per_status
       || reported.ByteSizeLong() > description_bytes_limit)
     return;
   auto state = logged.status().state();

@@ -178,8 +178,20 @@ status cluster_applier::on(const cluster::TasksUpdated& what) {
   out_.transitions.reserve(transitions);
   // A rejected part has changed nothing, and its agent or framework repeats it.
   status last;
-  for (const auto& part : what.statuses())
+  for (const auto& part : what.statuses()) {
     last = on(part);
+    if (!last || part.later().empty())
+      continue;
+    // An attachment may have logged a newer state than the first. The later
+    // updates may still be news, and their framework waits for them.
+    auto alone = part;
+    alone.clear_later();
+    for (const auto& later : part.later()) {
+      *alone.mutable_status() = later;
+      *alone.mutable_status()->mutable_task_id() = part.status().task_id();
+      last = on(alone);
+    }
+  }
   for (const auto& part : what.acknowledged())
     last = on(part);
   return out_.transitions.empty() && out_.acknowledged.empty() ? last : status{};

@@ -70,7 +70,7 @@ public:
         auto key = task();
         auto* known = state_.find_task(key);
         return f::acknowledged(key, known && below(4) != 0
-                                      ? known->status_uuid()
+                                      ? std::string{known->status_uuid()}
                                       : std::to_string(below(5)));
       }
       case 19:

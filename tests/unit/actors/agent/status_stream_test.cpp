@@ -171,6 +171,18 @@ TEST_F(StatusStreamTest, OnlyDurableUpdatesTravelWithTheFirst) {
   EXPECT_EQ(acknowledge("t", "c").erase.size(), 3u);
 }
 
+TEST_F(StatusStreamTest, RepeatedUpdateIsFollowedByTheNewestAgain) {
+  stream_.attach({}, now_);
+  add(update_of("t", v1::TASK_STARTING, "a"));
+  add(update_of("t", v1::TASK_RUNNING, "b"));
+  EXPECT_EQ(due(), uuids{"a"});
+  stream_.attach({}, now_);
+  EXPECT_EQ(due(), uuids{"a"});
+  acknowledge("t", "b");
+  acknowledge("t", "a");
+  EXPECT_EQ(due(), uuids{"b"});
+}
+
 TEST_F(StatusStreamTest, UpdateWithDataNeedsItsOwnAcknowledgement) {
   stream_.attach({}, now_);
   auto result = update_of("t", v1::TASK_RUNNING, "a");

@@ -122,7 +122,7 @@ TEST_F(Agents, KeptEndsAwaitAnAcknowledgementFromVersion15) {
       const auto* task = own.state.find_task(key);
       ASSERT_EQ(task != nullptr, number == 15);
       if (task != nullptr)
-        own.accepted(acknowledged(key, task->status_uuid()));
+        own.accepted(acknowledged(key, std::string{task->status_uuid()}));
       EXPECT_NE(own.state.find_ended_task(key), nullptr);
     }
   }

@@ -82,6 +82,15 @@ TEST_F(BatchedUpdatesTest, RejectedPartLeavesTheOthers) {
   EXPECT_EQ(states(framework), (lines{"t TASK_FAILED", "u TASK_FINISHED"}));
 }
 
+TEST_F(BatchedUpdatesTest, EndAppliesBehindAnOutdatedUpdate) {
+  pipeline();
+  bench.hold_log = true;
+  report(agent, framework, "t", v1::TASK_RUNNING, "TASK_RUNNING");
+  bench.from_agent(agent.session, life_of("t"));
+  bench.commit_all();
+  EXPECT_EQ(states(framework).back(), "t TASK_FINISHED");
+}
+
 TEST_F(BatchedUpdatesTest, NoEarlierStateFollowsTheEnd) {
   pipeline();
   bench.from_agent(agent.session, life_of("t"));
