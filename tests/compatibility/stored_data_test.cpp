@@ -1,7 +1,9 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/agent/checkpoint/agent_checkpoint.hpp"
 #include "storage/cluster/cluster_state.hpp"
 #include "storage/log/backup_file.hpp"
+#include "storage/store/rocksdb_store.hpp"
 #include "tests/integration/cluster/cluster_fixture.hpp"
 
 #include <gmock/gmock.h>
@@ -53,6 +55,8 @@ protected:
       expect_preempted_gang();
     if (has_cluster_version(16))
       expect_pending_shutdown();
+    if (has_cluster_version(17))
+      expect_journaled_task();
     start_agent("agent");
     EXPECT_THAT(contents(file("agent.log")), HasSubstr("-S0 "));
     if (has_volumes())
@@ -104,6 +108,18 @@ protected:
       return true;
     });
     EXPECT_THAT(ending, testing::ElementsAre("e"));
+  }
+
+  void expect_journaled_task() {
+    rocksdb_settings settings;
+    settings.kind = "agent";
+    auto disk = open_rocksdb_store(file("agent/data"), settings);
+    ASSERT_TRUE(disk) << describe(disk.error());
+    auto stored = load_agent_checkpoint(**disk, checkpoint_keys{"agent/"});
+    ASSERT_TRUE(stored) << describe(stored.error());
+    EXPECT_TRUE(std::ranges::any_of(stored->tasks, [](const auto& task) {
+      return task.info().task_id().value().starts_with("journaled");
+    }));
   }
 
   bool has_volumes() const {
