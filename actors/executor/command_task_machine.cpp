@@ -153,8 +153,10 @@ void command_task_machine::container_waits(const container_wait& wait) {
 void command_task_machine::started(const task_id& id, task& which,
                                    const network_list& networks,
                                    time_point now) {
-  if (which.reported == v1::TASK_STAGING
-      || which.reported == v1::TASK_STARTING) {
+  // The earlier agent process ended before it had stored this update.
+  if (which.reported == v1::TASK_STAGING)
+    report(id, v1::TASK_STARTING, {});
+  if (which.reported == v1::TASK_STARTING) {
     report(id, v1::TASK_RUNNING, {});
     auto& news = std::get<v1::TaskStatus>(outputs_.back());
     for (const auto& network : networks)

@@ -115,6 +115,22 @@ TEST_F(AgentTasksTest, StartingSharesTheWriteAndTheMessageOfRunning) {
   EXPECT_EQ(sent_statuses().at(0).task_id().value(), "slow");
 }
 
+TEST_F(AgentTasksTest, StartingIsReportedAfterACrashWhileItWaited) {
+  auto with = options();
+  with.timeouts.starting_delay = agent_timeouts{}.starting_delay;
+  start(with);
+  attach();
+  from_master(run_tasks({command_task("t1")}));
+  run();
+  auto container = key();
+  crash();
+  start(with);
+  attach();
+  launcher_->start(container);
+  EXPECT_EQ(states_of(take_statuses()),
+            (std::vector{v1::TASK_STARTING, v1::TASK_RUNNING}));
+}
+
 TEST_F(AgentTasksTest, CleanStopLeavesNoJournal) {
   start();
   attach();
