@@ -17,7 +17,7 @@
 namespace agora::test {
 namespace {
 
-class ShimReuse : public ProcessTest {
+class ShimReuseTest : public ProcessTest {
 protected:
   launch_spec task(std::string command) {
     auto spec = shell(std::move(command));
@@ -62,7 +62,7 @@ protected:
   named_pipe gate_{scratch_.file("gate")};
 };
 
-TEST_F(ShimReuse, TaskInheritsNothingFromTheOneBefore) {
+TEST_F(ShimReuseTest, TaskInheritsNothingFromTheOneBefore) {
   const std::string state
     = "env | cut -d= -f1; umask; ulimit -a; ls /proc/self/fd; "
       "grep -E '^Sig(Blk|Ign|Pnd)' /proc/self/status; cat "
@@ -81,7 +81,7 @@ TEST_F(ShimReuse, TaskInheritsNothingFromTheOneBefore) {
             contents(first.sandbox / "stdout"));
 }
 
-TEST_F(ShimReuse, ShimThatItsTaskHasChangedIsNotReused) {
+TEST_F(ShimReuseTest, ShimThatItsTaskHasChangedIsNotReused) {
   for (const auto* change :
        {"prlimit --pid $PPID --nofile=99:99", "trap '' TERM; kill $PPID"}) {
     auto shim = finish(task(change));
@@ -89,7 +89,7 @@ TEST_F(ShimReuse, ShimThatItsTaskHasChangedIsNotReused) {
   }
 }
 
-TEST_F(ShimReuse, OnlyTheSameGroupAndUserShareAShim) {
+TEST_F(ShimReuseTest, OnlyTheSameGroupAndUserShareAShim) {
   std::set<pid_t> shims;
   for (const auto* group : {"group", "other", "", ""}) {
     auto spec = task("true");
@@ -104,12 +104,12 @@ TEST_F(ShimReuse, OnlyTheSameGroupAndUserShareAShim) {
   EXPECT_FALSE(shims.contains(finish(spec)));
 }
 
-TEST_F(ShimReuse, IdleShimExitsByItself) {
+TEST_F(ShimReuseTest, IdleShimExitsByItself) {
   EXPECT_TRUE(process_handle{finish(task("true"))}.wait());
   finish(task("true"));
 }
 
-TEST_F(ShimReuse, SignalToAnIdleShimHarmsNoTask) {
+TEST_F(ShimReuseTest, SignalToAnIdleShimHarmsNoTask) {
   for (auto signal : {SIGKILL, SIGTERM, SIGSTOP}) {
     auto shim = finish(task("true"));
     stop_or_end(shim, signal);
@@ -117,7 +117,7 @@ TEST_F(ShimReuse, SignalToAnIdleShimHarmsNoTask) {
   }
 }
 
-TEST_F(ShimReuse, LateKillNeverHitsTheNextTask) {
+TEST_F(ShimReuseTest, LateKillNeverHitsTheNextTask) {
   for (int round = 0; round < 50; ++round) {
     auto spec = task("true");
     ASSERT_FALSE(launcher_->launch(spec));
@@ -128,7 +128,7 @@ TEST_F(ShimReuse, LateKillNeverHitsTheNextTask) {
   }
 }
 
-TEST_F(ShimReuse, TaskDiesWithItsReusedShim) {
+TEST_F(ShimReuseTest, TaskDiesWithItsReusedShim) {
   auto shim = finish(task("true"));
   auto second = hold();
   const process_handle process{second.task.pid};
@@ -137,7 +137,7 @@ TEST_F(ShimReuse, TaskDiesWithItsReusedShim) {
   EXPECT_TRUE(process.wait());
 }
 
-TEST_F(ShimReuse, NextLauncherTellsTheTasksOfOneShimApart) {
+TEST_F(ShimReuseTest, NextLauncherTellsTheTasksOfOneShimApart) {
   auto first = task("true");
   auto shim = finish(first);
   auto second = hold();
@@ -151,7 +151,7 @@ TEST_F(ShimReuse, NextLauncherTellsTheTasksOfOneShimApart) {
   EXPECT_TRUE(events_.exit_of(second.key).success());
 }
 
-TEST_F(ShimReuse, ShimRefusesATaskWhoseLauncherIsGone) {
+TEST_F(ShimReuseTest, ShimRefusesATaskWhoseLauncherIsGone) {
   auto stored = [](const launch_spec& spec) {
     return std::move(*store_shim_spec(encode_shim_spec(spec, "boot", {})));
   };
@@ -169,7 +169,7 @@ TEST_F(ShimReuse, ShimRefusesATaskWhoseLauncherIsGone) {
   EXPECT_FALSE(std::filesystem::exists(record_of(second.task_key)));
 }
 
-TEST_F(ShimReuse, NestedProcessJoinsOnlyTheCurrentTask) {
+TEST_F(ShimReuseTest, NestedProcessJoinsOnlyTheCurrentTask) {
   auto first = task("true");
   auto shim = finish(first);
   auto second = hold();
@@ -190,7 +190,7 @@ TEST_F(ShimReuse, NestedProcessJoinsOnlyTheCurrentTask) {
   events_.exit_of(second.key);
 }
 
-TEST_F(ShimReuse, UsageLeavesOutEarlierTasks) {
+TEST_F(ShimReuseTest, UsageLeavesOutEarlierTasks) {
   auto shim = finish(task("until read s < /proc/$$/stat; set -- $s; [ $((${14} "
                           "+ ${15})) -ge 20 ]; do :; done"));
   auto second = hold();
@@ -201,7 +201,7 @@ TEST_F(ShimReuse, UsageLeavesOutEarlierTasks) {
   events_.exit_of(second.key);
 }
 
-TEST_F(ShimReuse, EndHasTheSizesThatAReaderFinds) {
+TEST_F(ShimReuseTest, EndHasTheSizesThatAReaderFinds) {
   EXPECT_EQ(run(task("echo one; echo three >> stderr")).output,
             (output_sizes{4, 6}));
   EXPECT_EQ(run(task("head -c 4096 /dev/zero")).output,
@@ -210,7 +210,7 @@ TEST_F(ShimReuse, EndHasTheSizesThatAReaderFinds) {
   EXPECT_EQ(run(task("ln -sf other stdout")).output, std::nullopt);
 }
 
-TEST_F(ShimReuse, FailedStartsAreExplained) {
+TEST_F(ShimReuseTest, FailedStartsAreExplained) {
   auto blocked = task("true");
   blocked.sandbox = gate_.path() + "/below";
   auto missing = task("/no/program");
