@@ -19,6 +19,7 @@ namespace agora {
 
 class access_guard;
 class cluster_authority;
+class cluster_key;
 
 namespace history {
 class recorder;
@@ -118,6 +119,10 @@ struct master_settings {
   /// Both are null without security.
   std::shared_ptr<cluster_authority> authority = {};
   std::shared_ptr<access_guard> guard = {};
+
+  /// Seals the secrets of a master without security. It is null if there is an
+  /// authority, and unless only this machine reaches the master.
+  std::shared_ptr<const cluster_key> secrets_key = {};
 
   /// Is shown every applied entry. Null if this master keeps no history.
   std::shared_ptr<history::recorder> recorder = {};

@@ -42,9 +42,9 @@ security_arguments(const std::string& kind,
   auto keys = key_file_in(work_dir).parent_path();
   if (kind == "agent")
     return {"--join", "file://" + (keys / "join.token").string()};
-  if (kind == "services")
+  if (kind == "services" || kind == "discovery")
     return {"--ca-file", work_dir / "ca.pem", "--token-file",
-            keys / "services.token"};
+            keys / (kind + ".token")};
   std::vector<std::string> arguments{"--key-file", key_file_in(work_dir)};
   // Only root can run tasks as another user.
   if (auto own = look_up_user(""); own && own->uid != 0)
@@ -86,9 +86,28 @@ status check_local_host(const local_settings& settings,
 
 const std::vector<std::string>& overrides_of(const local_settings& settings,
                                              const std::string& kind) {
+  if (kind == "discovery")
+    return settings.discovery_settings;
   return kind == "agent"    ? settings.agent_settings
          : kind == "master" ? settings.master_settings
                             : settings.services_settings;
+}
+
+/// Without security, whoever reaches a node can use the secrets.
+bool keeps_plain_secrets(const local_settings& settings) {
+  for (const std::string kind : {"master", "agent", "services"})
+    for (const auto& setting : overrides_of(settings, kind))
+      if (name_of_setting(setting) == "insecure-listen")
+        return false;
+  return !settings.secure && !settings.insecure_listen;
+}
+
+status prepare_keys(const local_settings& settings,
+                    const std::filesystem::path& work_dir) {
+  if (settings.secure)
+    return prepare_local_keys(work_dir, settings.has_balancer);
+  return keeps_plain_secrets(settings) ? prepare_secrets_key(work_dir)
+                                       : status{};
 }
 
 int refuse(const status& why) {
@@ -118,6 +137,12 @@ void add_local_options(command& cmd, local_settings& settings) {
   cmd.flag("--root", settings.is_root,
            "make the service framework a root, which runs tenants and other "
            "frameworks");
+  cmd.flag("--balancer", settings.has_balancer,
+           "also run discovery with HAProxy, which routes to apps by their "
+           "domains");
+  cmd.option("--balancer-listen", settings.balancer_listen,
+             "address of that HAProxy; by default 127.0.0.1:8000, or any port "
+             "if that one is taken");
   cmd.flag("--secure", settings.secure,
            "require TLS and tokens; writes ca.pem and admin.token into the "
            "work directory");
@@ -133,6 +158,8 @@ void add_local_options(command& cmd, local_settings& settings) {
            "a setting of each master, as agent-timeout=30s");
   cmd.list("--services-setting", settings.services_settings, "NAME=VALUE",
            "a setting of the service framework, as log-level=debug");
+  cmd.list("--discovery-setting", settings.discovery_settings, "NAME=VALUE",
+           "a setting of discovery, as dns-listen=127.0.0.1:8053");
   cmd.choice("--log-level", settings.log_level,
              {"error", "warn", "info", "debug"},
              "the least important lines to log");
@@ -237,6 +264,52 @@ void add_http_addresses(const local_settings& settings,
   }
 }
 
+/// Adds discovery with HAProxy, and says where that listens.
+/// @param ports Gets the reservation of HAProxy's port.
+status add_balancer(const local_settings& settings,
+                    const std::filesystem::path& work_dir,
+                    const std::string& masters, node_address api,
+                    std::vector<bound_socket>& ports,
+                    std::vector<supervised_part>& parts) {
+  node_address proxy
+    = settings.balancer_listen.value_or(listen_address{{"127.0.0.1", 8000}});
+  if (!settings.balancer_listen && proxy.port == api.port)
+    proxy.port = 0;
+  auto port = tcp_reserve(proxy.host, proxy.port);
+  if (!port && !settings.balancer_listen)
+    port = tcp_reserve(proxy.host, 0);
+  if (!port)
+    return port.error();
+  proxy.port = ports.emplace_back(std::move(*port)).port;
+  if (means_all_addresses(api.host))
+    api.host = "127.0.0.1";
+  auto url = (settings.secure ? "https://" : "http://") + to_string(api);
+  std::vector<std::string> arguments{
+    "discovery", "--services",    url,
+    "--haproxy", "--http-listen", to_string(proxy),
+    "--listen",  "127.0.0.1:0"};
+  if (settings.secure)
+    arguments.insert(arguments.end(), {"--master", masters});
+  parts.push_back(
+    part_of("discovery", work_dir, std::move(arguments), settings));
+  std::fprintf(stderr, "agorad local: balancer on http://%s\n",
+               to_string(proxy).c_str());
+  return {};
+}
+
+/// Gives the masters the key for secrets, and warns.
+void add_secrets_key(const std::filesystem::path& work_dir,
+                     std::vector<supervised_part>& parts) {
+  for (auto& part : parts)
+    if (part.arguments.front() == "master")
+      part.arguments.insert(
+        part.arguments.end(),
+        {"--secrets-key-file", secrets_key_file_in(work_dir).string()});
+  std::fputs("agorad local: warning: every user of this machine can use this "
+             "cluster and its secrets; --secure prevents that\n",
+             stderr);
+}
+
 /// Where the number of masters is noted.
 std::filesystem::path masters_note(const std::filesystem::path& work_dir) {
   return work_dir / "masters";
@@ -268,9 +341,11 @@ int run_local_cluster(
   local_settings settings,
   const std::function<void(const std::filesystem::path&)>& clean_up) {
   supervisor::block_signals();
-  for (const std::string kind : {"master", "agent", "services"})
+  for (const std::string kind : {"master", "agent", "services", "discovery"})
     if (auto err = check_overrides(kind, overrides_of(settings, kind)))
       return refuse(err);
+  if (settings.balancer_listen || !settings.discovery_settings.empty())
+    settings.has_balancer = true;
   // Treated as --resources, so that each agent keeps ports of its own.
   std::erase_if(settings.agent_settings, [&](const std::string& one) {
     if (!one.starts_with("resources="))
@@ -309,7 +384,7 @@ int run_local_cluster(
     return refuse(lock.error());
   if (auto err = check_masters(settings, *work_dir))
     return refuse(err);
-  if (auto err = settings.secure ? prepare_local_keys(*work_dir) : status{})
+  if (auto err = prepare_keys(settings, *work_dir))
     return refuse(err);
   if (settings.secure)
     restrict_work_directory(*work_dir);
@@ -381,6 +456,11 @@ int run_local_cluster(
   // A reservation does not keep another program from listening on the port.
   if (!settings.services_listen)
     parts.back().arguments.emplace_back("--any-port-if-taken");
+  if (settings.has_balancer)
+    if (auto err = add_balancer(settings, *work_dir, where, api, *ports, parts))
+      return refuse(err);
+  if (keeps_plain_secrets(settings))
+    add_secrets_key(*work_dir, parts);
   for (auto& part : parts)
     apply_overrides(overrides_of(settings, part.arguments.front()),
                     part.arguments);

@@ -26,6 +26,9 @@ struct local_settings {
   bool insecure_listen = false;
   bool is_root = false;
   bool secure = false;
+  bool has_balancer = false;
+  /// Unset: 127.0.0.1:8000, or any port if that one is taken.
+  std::optional<listen_address> balancer_listen;
   std::filesystem::path http_cert;
   std::filesystem::path http_key;
   /// Unset: 127.0.0.1:8080, or any port if that one is taken.
@@ -39,6 +42,7 @@ struct local_settings {
   std::vector<std::string> agent_settings;
   std::vector<std::string> master_settings;
   std::vector<std::string> services_settings;
+  std::vector<std::string> discovery_settings;
   std::string log_level = "info";
   /// 0: it does not.
   uint32_t end_with_parent = 0;

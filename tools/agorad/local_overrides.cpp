@@ -26,6 +26,8 @@ status check_overrides(const std::string& kind,
                   {"bootstrap", "masters"}});
   if (kind == "services")
     fixed.emplace("listen", "services-listen");
+  if (kind == "discovery")
+    fixed.emplace("http-listen", "balancer-listen");
   const auto flag = "--" + kind + "-setting: ";
   for (const auto& setting : settings) {
     auto name = name_of_setting(setting);

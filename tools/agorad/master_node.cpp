@@ -18,6 +18,7 @@
 #include "tools/agorad/http_listener.hpp"
 #include "tools/agorad/master/master_reports.hpp"
 #include "tools/agorad/node_end.hpp"
+#include "tools/agorad/security/key_files.hpp"
 #include "tools/agorad/security/secure_start.hpp"
 #include "tools/agorad/software.hpp"
 #include "tools/agorad/work_directory.hpp"
@@ -139,6 +140,21 @@ state_settings_of(const master_node_settings& settings) {
   return limits;
 }
 
+/// Null for a secure master, which has the cluster key for its secrets.
+result<std::shared_ptr<const cluster_key>>
+secrets_key_of(const master_node_settings& settings) {
+  if (settings.secrets_key_file.empty() || settings.common.security.secure)
+    return std::shared_ptr<const cluster_key>{};
+  if (settings.common.insecure_listen)
+    return fail(errc::invalid_config,
+                "secrets-key-file: with --insecure-listen, other machines "
+                "could use the secrets; use --secure");
+  auto key = read_cluster_key(settings.secrets_key_file);
+  if (!key)
+    return key.error();
+  return std::make_shared<const cluster_key>(std::move(*key));
+}
+
 result<running_node> start(const master_node_settings& settings,
                            const std::filesystem::path& work_dir,
                            bound_socket listener, std::shared_ptr<store>& disk,
@@ -167,6 +183,9 @@ result<running_node> start(const master_node_settings& settings,
   auto state_settings = state_settings_of(settings);
   if (!state_settings)
     return state_settings.error();
+  auto secrets_key = secrets_key_of(settings);
+  if (!secrets_key)
+    return secrets_key.error();
   auto data = settings.data.empty() ? work_dir / "data" : settings.data;
   if (auto bad = backup::check_schedule(settings.backups, data))
     return bad;
@@ -204,6 +223,7 @@ result<running_node> start(const master_node_settings& settings,
   if (options.history_disk)
     options.settings.recorder = std::make_shared<history::recorder>();
   options.settings.authority = *security ? (*security)->authority : nullptr;
+  options.settings.secrets_key = std::move(*secrets_key);
   auto guard = http->guard = options.settings.guard = guard_of(*security);
   if (guard) {
     guard->set_web_url("https://" + to_string(http->address));
@@ -341,6 +361,9 @@ void add_master_options(command& cmd, master_node_settings& settings) {
              "memory for writing it; up to three of these are in use");
   cmd.option("--retained-entries", settings.retained_entries,
              "applied entries that the log keeps, up to 64MiB of them");
+  cmd.option("--secrets-key-file", settings.secrets_key_file,
+             "keep secrets without --secure, on loopback only; `agorad local` "
+             "sets it");
   add_master_security_options(cmd, settings.common.security);
   add_node_options(cmd, settings.common.node);
   cmd.accept_config_file();

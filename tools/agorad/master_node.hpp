@@ -35,6 +35,8 @@ struct master_node_settings {
   bool restored = false;
   /// Where the log is; empty: in the work directory.
   std::filesystem::path data;
+  /// Empty: only a secure master keeps secrets.
+  std::filesystem::path secrets_key_file;
   history::history_flags history;
   /// Agents, frameworks and tools that are connected at once.
   uint32_t max_sessions = 100'000;

@@ -120,11 +120,13 @@ launch_screen::launch_screen(const cluster_state& state,
                              const cluster_authority* authority,
                              const principal_ptr& who,
                              const framework_record& framework,
-                             std::string role)
+                             std::string role, const cluster_key* secrets_key)
   : state_(state),
-    authority_(authority),
+    sealing_key_(secrets_key),
     framework_(framework),
     role_(std::move(role)) {
+  if (authority != nullptr && state.access().find(access_keys::key) != nullptr)
+    sealing_key_ = &authority->key();
   auto is_secure = authority != nullptr && is_authenticated(who);
   auto policy = effective_policy(state, role_);
   confinement_ = plan_confinement(state, framework.info, policy, is_secure);
@@ -255,8 +257,7 @@ status launch_screen::check_container(const v1::ContainerInfo& container,
 
 status launch_screen::screen_secret(v1::Secret& secret,
                                     bool is_variable) const {
-  if (authority_ == nullptr
-      || state_.access().find(access_keys::key) == nullptr)
+  if (sealing_key_ == nullptr)
     return fail(errc::invalid_argument,
                 "a secret needs a cluster with --secure; start the masters "
                 "with it, or use a plain variable");
@@ -277,7 +278,7 @@ status launch_screen::screen_secret(v1::Secret& secret,
     return fail(errc::invalid_argument,
                 "a secret has at most 64 KiB, and as a variable no zero byte");
   secret.mutable_value()->set_data(
-    authority_->key().seal(secret_context(role, ""), value));
+    sealing_key_->seal(secret_context(role, ""), value));
   return {};
 }
 
@@ -344,8 +345,8 @@ status launch_screen::screen(v1::ExecutorInfo& executor) const {
 }
 
 session::LaunchSecrets
-secrets_for(const cluster_state& state, const cluster_authority& authority,
-            const framework_id& framework,
+secrets_for(const cluster_state& state, const cluster_key& key,
+            const cluster_authority* authority, const framework_id& framework,
             const std::vector<v1::TaskInfo>& tasks,
             const std::optional<v1::ExecutorInfo>& group_executor) {
   session::LaunchSecrets secrets;
@@ -355,9 +356,10 @@ secrets_for(const cluster_state& state, const cluster_authority& authority,
         : state.find_task({framework, id_of<task_id>(tasks[0].task_id())});
   if (record == nullptr)
     return secrets;
-  if (const auto* child = framework_run_by(*record))
+  if (const auto* child = framework_run_by(*record);
+      child != nullptr && authority != nullptr)
     for (const auto& [name, value] :
-         authority.scheduler_variables(*child, *record->id))
+         authority->scheduler_variables(*child, *record->id))
       (*secrets.mutable_variables())[name] = value;
   const auto& owner = *state.find_framework(framework);
   size_t bytes = 0;
@@ -365,9 +367,9 @@ secrets_for(const cluster_state& state, const cluster_authority& authority,
     auto name = plain_secret_name(secret.reference().name());
     auto role = role_with_secret(state, owner, record->role.text(), name);
     const auto* stored = state.access().find_secret(role, name);
-    auto value = authority.key().unseal(
-      secret_context(role, name),
-      stored != nullptr ? stored->sealed() : secret.value().data());
+    auto value = key.unseal(secret_context(role, name),
+                            stored != nullptr ? stored->sealed()
+                                              : secret.value().data());
     if (value && (bytes += value->size()) <= launch_secrets_bytes) {
       auto& resolved = *secrets.add_resolved();
       *resolved.mutable_secret() = secret;

@@ -16,11 +16,12 @@ namespace agora {
 /// encrypts the secret values in them before they are logged.
 class launch_screen {
 public:
-  /// @param authority Null without security: secrets are then refused.
+  /// @param authority Null without security.
+  /// @param secrets_key Without this and an authority, secrets are refused.
   /// @param who Who launches. A plaintext peer is held to no policy.
   launch_screen(const cluster_state& state, const cluster_authority* authority,
                 const principal_ptr& who, const framework_record& framework,
-                std::string role);
+                std::string role, const cluster_key* secrets_key = nullptr);
 
   /// Both may give the command its user. A task gets its confinement.
   /// @param group The executor of the task's group; null if it is alone.
@@ -52,7 +53,8 @@ private:
   status denied(const std::string& what) const;
 
   const cluster_state& state_;
-  const cluster_authority* authority_;
+  /// Null if the cluster keeps no secrets.
+  const cluster_key* sealing_key_;
   const framework_record& framework_;
   std::string role_;
   /// Unset if none applies.
@@ -62,9 +64,10 @@ private:
 
 /// Decrypts what a committed launch needs. What is missing by now is left out,
 /// and the agent fails the task.
+/// @param authority Null without security.
 session::LaunchSecrets
-secrets_for(const cluster_state& state, const cluster_authority& authority,
-            const framework_id& framework,
+secrets_for(const cluster_state& state, const cluster_key& key,
+            const cluster_authority* authority, const framework_id& framework,
             const std::vector<v1::TaskInfo>& tasks,
             const std::optional<v1::ExecutorInfo>& group_executor);
 

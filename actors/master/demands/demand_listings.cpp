@@ -73,8 +73,12 @@ void add_refusals(const master_context& context, session_number session,
   newcomer.info.add_roles(role);
   if (owner == nullptr)
     owner = &newcomer;
-  const launch_screen screen{context.state, context.settings.authority.get(),
-                             context.principal_of(session), *owner, role};
+  const launch_screen screen{context.state,
+                             context.settings.authority.get(),
+                             context.principal_of(session),
+                             *owner,
+                             role,
+                             context.settings.secrets_key.get()};
   for (auto task : asked.tasks())
     if (auto bad = screen.screen(task, nullptr))
       out.add_refusals(text_of(bad));

@@ -38,7 +38,8 @@ public:
       request_(std::move(request)),
       pool_(request_.offered),
       screen_(state, request_.authority, request_.principal,
-              *state.find_framework(request_.framework), request_.role) {
+              *state.find_framework(request_.framework), request_.role,
+              request_.secrets_key) {
     // nop
   }
 

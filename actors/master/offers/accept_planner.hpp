@@ -44,6 +44,8 @@ struct accept_request {
   std::function<status(const disk_quota_table::volume_request&)> check_volumes = {};
   /// Set if an offer is borrowed: the sum of the others.
   std::optional<resources> unborrowed = {};
+  /// See master_settings.
+  const cluster_key* secrets_key = nullptr;
   /// The tasks come from prepare_gang.
   bool is_gang = false;
 };

@@ -158,6 +158,7 @@ offer_desk::request_for(const call_origin& from,
   request.is_mesos
     = is_mesos_compatible(context_.state.find_framework(framework)->info);
   request.authority = settings.authority.get();
+  request.secrets_key = settings.secrets_key.get();
   request.principal = context_.principal_of(from.session);
   request.abilities = &context_.agents.of(first.agent);
   request.check_volumes = [this](const auto& wanted) {

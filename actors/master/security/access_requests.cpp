@@ -172,8 +172,11 @@ status check_token(const operator_call& call) {
 }
 
 status set_secret(const operator_call& call) {
-  if (auto bad = call.check_secure())
+  const auto& settings = call.context.settings;
+  if (auto bad = call.check_secure(); bad && !settings.secrets_key)
     return bad;
+  const auto& key
+    = settings.authority ? settings.authority->key() : *settings.secrets_key;
   const auto& wanted = call.request.set_secret();
   const std::string name{plain_secret_name(wanted.name())};
   auto bad = check_role_path(wanted.role());
@@ -188,8 +191,8 @@ status set_secret(const operator_call& call) {
   secret.set_role(wanted.role());
   secret.set_name(name);
   if (wanted.has_value() && !bad)
-    secret.set_sealed(call.context.settings.authority->key().seal(
-      secret_context(wanted.role(), name), wanted.value()));
+    secret.set_sealed(
+      key.seal(secret_context(wanted.role(), name), wanted.value()));
   return bad ? bad : propose_access(call, std::move(change));
 }
 
@@ -212,7 +215,10 @@ status append_audit(const operator_call& call) {
 }
 
 status list_access(const operator_call& call) {
-  if (auto bad = call.check_secure(); bad && !call.request.has_get_policies())
+  auto works_without_security
+    = call.request.has_get_policies()
+      || (call.request.has_get_secrets() && call.context.settings.secrets_key);
+  if (auto bad = call.check_secure(); bad && !works_without_security)
     return bad;
   auto [prefix, query]
     = std::pair{access_keys::audit, call.request.get_audit()};

@@ -234,9 +234,12 @@ size_t launch_sender::add_launch(session_number session,
                                  proposed_launch launch,
                                  session::RunTasks& run) {
   auto& wire = *run.add_launches();
-  if (is_authenticated(context_.principal_of(session))) {
-    auto secrets = secrets_for(context_.state, *context_.settings.authority,
-                               framework, launch.tasks, launch.group_executor);
+  const auto* authority = context_.settings.authority.get();
+  if (const auto* sealer = is_authenticated(context_.principal_of(session))
+                             ? &authority->key()
+                             : context_.settings.secrets_key.get()) {
+    auto secrets = secrets_for(context_.state, *sealer, authority, framework,
+                               launch.tasks, launch.group_executor);
     if (secrets.ByteSizeLong() > 0)
       *wire.mutable_secrets() = std::move(secrets);
   }

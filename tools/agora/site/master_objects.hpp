@@ -26,6 +26,7 @@ struct master_facts {
   std::string scope;
   quantities capacity;
   bool is_secure = false;
+  bool keeps_secrets = false;
 };
 
 /// The policies, and the roles that have a weight or a quota. Those of tenants

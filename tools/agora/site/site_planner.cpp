@@ -278,7 +278,7 @@ struct site_planner {
               && masters.secrets.contains({"*", name})))
         continue;
       secret.set("text",
-                 masters.is_secure
+                 masters.keeps_secrets
                    ? join_words({"its secret is missing; run `agora secret set",
                                  name, "--role", "'" + role + "'`"})
                    : "the secret " + name + " needs a secure cluster");

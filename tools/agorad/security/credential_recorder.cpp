@@ -27,7 +27,8 @@ void credential_recorder::operator()() const {
     master.mutable_hosts()->Assign(own->hosts.begin(), own->hosts.end());
     record(master);
   }
-  for (const auto* name : {"join.token", "join-master.token", "services.token"})
+  for (const auto* name :
+       {"join.token", "join-master.token", "services.token", "discovery.token"})
     if (auto token = read_private_file(directory / name))
       if (auto valid = authority->identify(
             {.address = {}, .token = std::string{trim_blanks(*token)}},

@@ -4,6 +4,7 @@
 
 #include "runtime/base/words.hpp"
 #include "runtime/resources/role_name.hpp"
+#include "runtime/security/client_credentials.hpp"
 #include "tools/agora/client/lookup.hpp"
 #include "tools/agora/commands/access/sso_commands.hpp"
 #include "tools/agora/output/access_views.hpp"
@@ -72,7 +73,7 @@ tool_exit change_secret(access_call& call,
                         const std::optional<std::string>& value) {
   auto role = call.role();
   if (role && role->empty()) {
-    auto who = own_principal(call.cluster);
+    auto who = uses_tls() ? own_principal(call.cluster) : session::Principal{};
     if (!who)
       return report(who.error());
     role = who->role().empty() ? "*" : who->role();

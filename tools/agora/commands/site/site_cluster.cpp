@@ -122,10 +122,13 @@ result<master_facts> site_cluster::facts(const std::string& tenant) {
   for (const auto& one : frameworks->frameworks())
     if (is_tenant(one))
       known.tenant_roles[name_of(one)] = one.lineage().declaration().role();
-  if (known.is_secure)
-    if (auto failed = add_access_records(masters, request,
-                                         *request.mutable_get_secrets(), known))
-      return failed;
+  // Of the masters without security, only those with a key keep secrets.
+  auto refused = add_access_records(masters, request,
+                                    *request.mutable_get_secrets(), known);
+  if (refused
+      && (known.is_secure || code_of(refused) != errc::invalid_argument))
+    return refused;
+  known.keeps_secrets = !refused;
   if (tenant.empty()) {
     if (auto failed = add_access_records(
           masters, request, *request.mutable_get_policies(), known))

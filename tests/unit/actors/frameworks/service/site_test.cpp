@@ -345,7 +345,7 @@ TEST_F(SiteTest, UnchangedAppInADeploymentLocksNoOther) {
 }
 
 TEST_F(SiteTest, SecretsOfChangedServicesMustExistInTheirRole) {
-  masters.is_secure = true;
+  masters.is_secure = masters.keeps_secrets = true;
   masters.secrets = {{"r", "db"}};
   for (const std::string use :
        {"cmd: x, env: {A: {secret: s}}",
