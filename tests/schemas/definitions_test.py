@@ -18,6 +18,9 @@ POD = "id: /p, containers: [{name: c, exec: {command: {shell: x}}"
 JOB = "kind: job, id: /j, cmd: x"
 
 ACCEPTED = [
+    "id: /a, image: i, port: 80, domains: [a.example], health: /, "
+    "volumes: {/data: 1GiB}, instances: 0, env: {A: {secret: s}}",
+    "kind: job, id: /j, image: i",
     APP + ", mem: 512M, disk: 1.5 GiB, cpus: 250m, backoffSeconds: 1h30m",
     APP + ", mem: '64', instances: '2', cpus: '1e-1', backoffSeconds: 2 secs",
     APP + ", mem: null, env: null, container: null, killSelection: null",
@@ -50,6 +53,8 @@ ACCEPTED = [
 
 # Each with the key at which the validator finds the mistake.
 REFUSED = [
+    (APP + ", volumes: [/data]", "volumes"),
+    (APP + ", health: up", "health"),
     (APP + ", instance: 2", "instance"),
     (APP + ", mem: lots", "mem"),
     (APP + ", mem: 5s", "mem"),
@@ -196,7 +201,8 @@ class AgreementTest(unittest.TestCase):
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
             env={**self.cluster.environment,
                  "AGORA_MASTER": self.cluster.master_list})
-        return (done.returncode == 0 and "unknown" not in done.stdout,
+        return (done.returncode == 0
+                and not re.search("unknown|is ignored: it", done.stdout),
                 done.stdout)
 
     def test_accepts_the_forms_that_agora_accepts(self):

@@ -177,7 +177,7 @@ class SecretsTest(SecureTest):
             ],
         }
         self.assertRefused(
-            marathon(services, "POST", "/v2/apps", {**app, "secrets": {}}),
+            marathon(services, "POST", "/v2/pods", {**pod, "secrets": {}}),
             422,
             "with a source in secrets",
         )

@@ -10,7 +10,8 @@ agora_library(actors/frameworks/definition ACTORS
           definition_codec.cpp definition_defaults.cpp definition_keys.cpp
           definition_values.cpp network_codec.cpp task_network.cpp
           task_scope.cpp task_validator.cpp task_variables.cpp volume_sorter.cpp
-          app_executor.cpp task_info.cpp task_needs.cpp
+          app_executor.cpp task_info.cpp task_needs.cpp short_keys.cpp
+          short_keys_writer.cpp
   DEPENDS agora::actors_frameworks_definition_ids agora::service_proto
           agora::actors_frameworks_kit_placement agora::runtime_json
           agora::runtime_node agora::runtime_validation)

@@ -65,6 +65,8 @@ struct field_reader {
          || path.ends_with("/command/value"))
         && text.find("\u00A0") != std::string::npos)
       found.warn(path, "has a no-break space, at which a shell does not split");
+    if (text.starts_with("secret:\u00A0"))
+      found.warn(path, "has a no-break space, so it is text and not a secret");
     if (field->is_repeated())
       access.AddString(&message, field, std::move(text));
     else

@@ -20,8 +20,8 @@ using word_pair = std::pair<std::string_view, std::string_view>;
 /// those further in that people put here.
 constexpr auto further_keys = std::to_array<word_pair>({
   {"App",
-   "ipAddress ports uris container.docker container.docker.image "
-   "container.docker.forcePullImage container.portMappings container.volumes "
+   "ipAddress ports uris image port domains health volumes container.docker "
+   "container.docker.forcePullImage container.portMappings "
    "upgradeStrategy.minimumHealthCapacity upgradeStrategy.maximumOverCapacity"},
   {"AppContainer", "portMappings docker.network docker.forcePullImage "
                    "docker.privileged docker.parameters"},
@@ -30,7 +30,7 @@ constexpr auto further_keys = std::to_array<word_pair>({
   {"GroupUpdate", "apps pods groups"},
   {"HostVolume", "persistent"},
   {"Job", "args cmd constraints container cpus disk env fetch gpus labels mem "
-          "networks role secrets user container.docker.image schedule.cron "
+          "networks role secrets user image schedule.cron "
           "schedule.timezone schedule.startingDeadline schedule.catchUp "
           "array.count array.parallelism preemptible priority"},
   {"Pod", "scaling.instances scheduling.placement.constraints "
@@ -50,6 +50,7 @@ constexpr auto key_synonyms = std::to_array<word_pair>({
   {"dependson", "dependencies"},
   {"env", "environment"},
   {"environment", "env"},
+  {"hosts", "domains"},
   {"memory", "mem"},
   {"name", "id"},
   {"parents", "after"},

@@ -4,9 +4,18 @@
 # Where the JSON of definitions differs from their Protobuf messages. A field
 # that read_definition() reads as it is needs no line here.
 
+ShortKeys:
+  manual: app-definitions.md#Short keys
+  also:
+    image: text
+    port: count
+    domains: {anyOf: [[text], text]}
+    # The object is the app's state, as a GET answers it.
+    health: {type: [string, object, "null"], pattern: ^/, required: [restarts]}
+    volumes: {map: wholeSize}
 App:
   manual: app-definitions.md#Apps
-  extends: [OutputKeys]
+  extends: [ShortKeys, OutputKeys]
   omit: [secretEnv]
   keys:
     env: {map: variable}
@@ -19,7 +28,6 @@ App:
     tenant: text
     ipAddress: {anyOf: [IpAddress, blank]}
     storeUrls: {anyOf: [[text], blank]}
-    health: ignored
     residency: ignored
     autoscale: blank
     canary: blank
@@ -114,7 +122,7 @@ Job:
   omit: [task]
   required: [id]
   keys: {kind: {words: [job]}, retries: {anyOf: [count, unlimited]}}
-  also: {schedule: text, after: text, array: count, tenant: text}
+  also: {image: text, schedule: text, after: text, array: count, tenant: text}
 JobSchedule: {manual: job-definitions.md#Schedules}
 # A job refuses a null at any depth.
 WithoutNull: {type: [object, array, string, number, boolean], items: WithoutNull, additionalProperties: WithoutNull}

@@ -8,6 +8,7 @@
 #include "actors/frameworks/definition/definition_defaults.hpp"
 #include "actors/frameworks/definition/network_codec.hpp"
 #include "actors/frameworks/definition/service_id.hpp"
+#include "actors/frameworks/definition/short_keys.hpp"
 #include "actors/frameworks/job/model/job_id.hpp"
 #include "actors/frameworks/job/model/job_validator.hpp"
 #include "actors/frameworks/job/model/task_keys.hpp"
@@ -81,6 +82,7 @@ void read_task(json_value json, service::App& task, const std::string& path,
   service::normalize_container(json, path, found);
   service::normalize_constraints(json, path, found);
   service::read_definition(json, task, path, found);
+  service::declare_used_secrets(task);
   if (trim_blanks(task.cmd()).empty())
     task.clear_cmd();
   if (task.user().empty())
@@ -191,6 +193,12 @@ Job read_job(json_value definition, const std::string& path, findings& found) {
   found.require(definition.take("task").is_null(), path + "/task",
                 "unknown key; cmd, cpus and the like are keys of the job");
   expand_shorthands(definition);
+  for (const auto* key : service::job_short_keys) {
+    if (auto bad
+        = service::expand_short_key(key, json_value{definition}, definition))
+      found.require(false, path + "/" + key, text_of(bad));
+    definition.take(key);
+  }
   auto refused_before = std::exchange(found.refuses_unknown_keys, true);
   read_task(take_task_keys(definition), *job.mutable_task(), path, found);
   service::read_definition(definition, job, path, found);

@@ -7,6 +7,7 @@
 #include "actors/frameworks/definition/definition_codec.hpp"
 #include "actors/frameworks/definition/network_codec.hpp"
 #include "actors/frameworks/definition/service_id.hpp"
+#include "actors/frameworks/definition/short_keys.hpp"
 #include "actors/frameworks/service/codec/app_validator.hpp"
 #include "actors/frameworks/service/codec/extension_codec.hpp"
 #include "actors/frameworks/service/codec/framework_codec.hpp"
@@ -224,6 +225,86 @@ void resolve_ids(App& app, const std::string& group, const std::string& path,
   resolve_address_ids(app, path, found);
 }
 
+/// Reads a whole definition that has only long keys.
+struct app_reader {
+  const std::string& group;
+  const std::string& path;
+  /// How many errors the request had before this app.
+  size_t errors;
+
+  Spec read(json_value definition, findings& found) const;
+
+  /// Fails with the first error that read() would add to `found`.
+  status check(const json_value& definition, findings& found) const {
+    findings trial;
+    // The limit on regular expressions is for the whole request.
+    trial.patterns.swap(found.patterns);
+    app_reader{group, path, 0}.read(definition, trial);
+    trial.patterns.swap(found.patterns);
+    return trial.errors.empty()
+             ? status{}
+             : fail(errc::invalid_argument, "would give the error "
+                                              + trial.errors[0].path + ": "
+                                              + trial.errors[0].text);
+  }
+};
+
+Spec app_reader::read(json_value definition, findings& found) const {
+  Spec spec;
+  infer_role(definition, definition["acceptedResourceRoles"], path, found);
+  set_framework_defaults(definition);
+  set_extension_defaults(definition);
+  remove_unsupported(definition, path, found);
+  // After such a mistake, a missing command or port is no second one.
+  auto is_supported = found.errors.size() == errors;
+  normalize_constraints(definition, path, found);
+  normalize_check_commands(definition);
+  normalize_unreachable_strategy(definition);
+  if (definition["portDefinitions"].is_null())
+    definition.set("portDefinitions",
+                   json_array(1, json_object{{"name", "default"}}));
+  auto& app = *spec.mutable_app();
+  read_definition(definition, app, path, found);
+  declare_used_secrets(app);
+  correct_app(app, path, found);
+  complete_app(app);
+  resolve_ids(app, group, path, found);
+  validate_scheduling(app, path, found);
+  validate_residency(app, path, path + "/container/volumes", found);
+  validate_framework(app, path, found);
+  validate_extensions(spec, path, found);
+  if (is_supported)
+    validate_process(app, path, found);
+  return spec;
+}
+
+/// Earlier releases ignored keys with the names of short keys. So if an app is
+/// valid without them, a short key that would make it invalid is only a
+/// warning.
+Spec read_short_app(const app_reader& reader, const json_value& given,
+                    json_value definition, findings& found) {
+  const bool must_stay_valid = !reader.check(definition, found);
+  for (const auto* key : app_short_keys) {
+    if (given[key].is_null())
+      continue;
+    auto expanded = definition;
+    auto bad = expand_short_key(key, given, expanded);
+    if (!bad && must_stay_valid)
+      bad = reader.check(expanded, found);
+    if (bad)
+      found.warn(reader.path + "/" + key, "is ignored: it " + text_of(bad));
+    else
+      definition = std::move(expanded);
+  }
+  return reader.read(std::move(definition), found);
+}
+
+bool has_short_keys(const json_value& definition) {
+  return std::ranges::any_of(app_short_keys, [&](const char* key) {
+    return !definition[key].is_null();
+  });
+}
+
 } // namespace
 
 void infer_role(json_value& definition, const json_value& accepted,
@@ -256,9 +337,8 @@ json_value write_unreachable_strategy(const UnreachableStrategy& strategy) {
 Spec read_app(json_value definition, const std::string& group,
               const Spec* current, bool partial, const std::string& path,
               findings& found) {
-  Spec spec;
   if (!found.require(definition.is<json_object>(), path, "must be an object"))
-    return spec;
+    return {};
   auto errors = found.errors.size();
   upgrade_list(definition, current, {"ports", "portDefinitions", "port"}, path,
                found);
@@ -269,38 +349,20 @@ Spec read_app(json_value definition, const std::string& group,
     keep_framework_keys(current->app(), definition);
     add_extension_keys(current->app(), definition);
   }
+  // An answer's `health` is the app's state, and not the short key.
+  if (!definition["health"]["restarts"].is_null())
+    definition.take("health");
+  const auto given = has_short_keys(definition) ? definition : json_value{};
   if (partial && current != nullptr)
     definition = overlay(write_app(*current), definition);
   for (const auto* key : output_keys)
     definition.take(key);
-  // An answer's `health` is dropped too. Any other is a user's mistake.
-  if (auto health = definition.take("health");
-      !health.is_null() && health["restarts"].is_null())
-    found.warn(path + "/health", "has no effect; did you mean healthChecks?");
-  infer_role(definition, definition["acceptedResourceRoles"], path, found);
-  set_framework_defaults(definition);
-  set_extension_defaults(definition);
-  remove_unsupported(definition, path, found);
-  // After such a mistake, a missing command or port is no second one.
-  auto is_supported = found.errors.size() == errors;
-  normalize_constraints(definition, path, found);
-  normalize_check_commands(definition);
-  normalize_unreachable_strategy(definition);
-  if (definition["portDefinitions"].is_null())
-    definition.set("portDefinitions",
-                   json_array(1, json_object{{"name", "default"}}));
-  auto& app = *spec.mutable_app();
-  read_definition(definition, app, path, found);
-  correct_app(app, path, found);
-  complete_app(app);
-  resolve_ids(app, group, path, found);
-  validate_scheduling(app, path, found);
-  validate_residency(app, path, path + "/container/volumes", found);
-  validate_framework(app, path, found);
-  validate_extensions(spec, path, found);
-  if (is_supported)
-    validate_process(app, path, found);
-  return spec;
+  for (const auto* key : app_short_keys)
+    definition.take(key);
+  const app_reader reader{group, path, errors};
+  return given.is_null()
+           ? reader.read(std::move(definition), found)
+           : read_short_app(reader, given, std::move(definition), found);
 }
 
 json_value write_app(const Spec& spec) {

@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/definition/short_keys.hpp"
 #include "actors/frameworks/job/model/job_graph.hpp"
 #include "runtime/yaml/yaml_writer.hpp"
 #include "tests/support/job_definitions.hpp"
@@ -105,8 +106,10 @@ TEST(JobModelPropertyTest, BothFormsReadBackAsTheSameJob) {
   for (uint32_t seed = 0; seed < 150; ++seed) {
     std::mt19937 random{seed};
     auto job = valid_job(job_keys(random_job_keys(random)));
-    for (const auto& form : {write_job(job), short_form(job),
-                             *parse_yaml(to_yaml(short_form(job)))})
+    for (const auto& form :
+         {write_job(job), short_form(job),
+          service::with_short_keys(short_form(job), service::job_short_keys),
+          *parse_yaml(to_yaml(short_form(job)))})
       ASSERT_EQ(valid_job(form).DebugString(), job.DebugString())
         << "seed " << seed;
   }

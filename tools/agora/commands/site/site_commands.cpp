@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/site/site_commands.hpp"
 
+#include "actors/frameworks/definition/short_keys.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/node/command_line.hpp"
 #include "tools/agora/commands/app/launch_checks.hpp"
@@ -15,6 +16,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <iterator>
+#include <memory>
 
 namespace agora {
 
@@ -45,7 +47,18 @@ result<scheduler_listing> list_with_jobs(const site_cluster& cluster,
   return listing;
 }
 
-tool_exit export_site(const tool_settings& tool, const app_settings& app) {
+void use_short_keys(site_objects& objects) {
+  for (auto& one : objects)
+    if (one.kind == "app" || one.kind == "framework")
+      one.fields
+        = service::with_short_keys(one.fields, service::app_short_keys);
+    else if (one.kind == "job")
+      one.fields
+        = service::with_short_keys(one.fields, service::job_short_keys);
+}
+
+tool_exit export_site(const tool_settings& tool, const app_settings& app,
+                      bool is_short) {
   if (app.file.empty())
     return report(fail(errc::invalid_config, "export: give --out DIRECTORY"));
   site_cluster cluster{tool, app};
@@ -65,6 +78,8 @@ tool_exit export_site(const tool_settings& tool, const app_settings& app) {
       std::ranges::move(child->objects, std::back_inserter(objects));
   }
   std::ranges::move(master_objects(*facts), std::back_inserter(objects));
+  if (is_short)
+    use_short_keys(objects);
   auto files = render_site(objects, top->tenant);
   keep_tenants(app.file, paths_of(skipped), files);
   if (auto failed = write_site(app.file, files, app.force))
@@ -265,8 +280,12 @@ void add_site_commands(command& line, const tool_settings& tool,
   out.option("--out", app.file, "the directory of the site");
   out.flag("--force", app.force,
            "replace and remove the definitions that the site has");
-  out.on_run([&tool, &app] {
-    return static_cast<int>(export_site(tool, app));
+  auto is_short = std::make_shared<bool>(false);
+  out.flag("--short", *is_short,
+           "write image, port, domains, health and volumes in place of "
+           "Marathon's keys");
+  out.on_run([&tool, &app, is_short] {
+    return static_cast<int>(export_site(tool, app, *is_short));
   });
   auto& apply = line.subcommand(
     "apply", "Makes the cluster match the definitions in files.");

@@ -1,0 +1,229 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/definition/short_keys.hpp"
+
+#include "actors/frameworks/definition/definition_codec.hpp"
+#include "actors/frameworks/definition/definition_values.hpp"
+#include "actors/frameworks/definition/task_network.hpp"
+#include "runtime/base/text_file.hpp"
+#include "runtime/base/words.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <map>
+#include <set>
+
+namespace agora::service {
+
+namespace {
+
+/// With Marathon's 60 s, an instance that hangs gets requests for a minute.
+constexpr int short_health_interval_seconds = 5;
+
+status unusable(std::string why) {
+  return fail(errc::invalid_argument, std::move(why));
+}
+
+/// Sets a member by a path such as "container.docker.image".
+void set_nested(json_value& holder, std::string_view path, json_value value) {
+  if (is_blank(holder))
+    holder = json_object{};
+  auto dot = path.find('.');
+  if (dot != std::string_view::npos) {
+    auto inner = holder[path.substr(0, dot)];
+    set_nested(inner, path.substr(dot + 1), std::move(value));
+    value = std::move(inner);
+  }
+  holder.set(path.substr(0, dot), std::move(value));
+}
+
+bool is_one_word(const json_value& value) {
+  return value.is<std::string>() && !is_blank(value)
+         && value.text().find_first_of(" \t\r\n") == std::string::npos;
+}
+
+bool is_count_up_to(double number, double limit) {
+  return number >= 1 && number <= limit && number == std::trunc(number);
+}
+
+status expand_image(const json_value& given, json_value& definition) {
+  const auto& image = given["image"];
+  if (!is_one_word(image))
+    return unusable("must be a reference such as nginx:1.25");
+  if (const auto& other = given["container"]["docker"]["image"];
+      !is_blank(other) && other.text() != image.text())
+    return unusable("contradicts container.docker.image");
+  set_nested(definition, "container.docker.image", image);
+  return {};
+}
+
+bool uses_host_network(const json_value& definition) {
+  const auto& networks = definition["networks"].items();
+  return networks.empty() || ascii_lower(networks[0]["mode"].text()) == "host";
+}
+
+status check_port_applies(double port, const json_value& given,
+                          const json_value& definition) {
+  for (const std::string key : {"network", "portMappings"})
+    if (!is_blank(given["container"]["docker"][key]))
+      return unusable("cannot be combined with container.docker." + key);
+  if (const auto& mappings = given["container"]["portMappings"].items();
+      !mappings.empty()
+      && number_in(mappings[0]["containerPort"]).value_or(port) != port)
+    return unusable("contradicts container.portMappings");
+  if (!uses_host_network(definition))
+    return {};
+  if (is_blank(definition["container"]["docker"]["image"]))
+    return unusable("needs an image; without one, listen on $PORT0");
+  for (const std::string key :
+       {"networks", "ipAddress", "portDefinitions", "requirePorts"})
+    if (!is_blank(given[key]))
+      return unusable("needs the bridge, which contradicts " + key);
+  return {};
+}
+
+status expand_port(const json_value& given, json_value& definition) {
+  auto port = number_in(given["port"]).value_or(0);
+  if (!is_count_up_to(port, UINT16_MAX))
+    return unusable("must be one number from 1 to 65535");
+  if (auto bad = check_port_applies(port, given, definition))
+    return bad;
+  if (uses_host_network(definition))
+    definition.set("networks",
+                   json_array(1, json_object{{"mode", bridge_mode}}));
+  auto mappings = definition["container"]["portMappings"].items();
+  // An app that moves to the bridge keeps its service ports.
+  if (mappings.empty())
+    mappings = to_json_array(definition.take("portDefinitions").items(),
+                             [](json_value one) {
+                               return one.set("servicePort", one.take("port"));
+                             });
+  if (mappings.empty())
+    mappings.emplace_back(json_object{{"name", "default"}});
+  mappings[0].set("containerPort", port);
+  set_nested(definition, "container.portMappings", std::move(mappings));
+  return {};
+}
+
+status expand_domains(const json_value& given, json_value& definition) {
+  constexpr size_t host_bytes_limit = 253;
+  const auto& domains = given["domains"];
+  std::vector<std::string> hosts;
+  for (const auto& item : domains.items())
+    hosts.push_back(item.text());
+  if (!domains.is<json_array>())
+    hosts = split_words(domains.text(), ", ");
+  if (!domains.is<json_array>() && hosts.empty())
+    return unusable("must be a list such as [web.example]");
+  for (const auto& host : hosts)
+    if (!is_token(host.substr(host.starts_with("*.") ? 2 : 0), ".-_",
+                  host_bytes_limit)
+        || host.starts_with('-'))
+      return unusable("must have host names such as web.example, not "
+                      + quoted_excerpt(host));
+  const auto place = std::string{"labels."} + domains_label;
+  if (const auto& other = given["labels"][domains_label];
+      !other.is_null() && split_words(other.text(), ", ") != hosts)
+    return unusable("contradicts " + place);
+  if (!hosts.empty())
+    set_nested(definition, place, join_words(hosts, ","));
+  else if (auto labels = definition["labels"];
+           !labels.take(domains_label).is_null())
+    definition.set("labels", std::move(labels));
+  return {};
+}
+
+status expand_health(const json_value& given, json_value& definition) {
+  const auto& path = given["health"];
+  if (!is_one_word(path) || !path.text().starts_with('/'))
+    return unusable("must be a path such as /health; other checks go into "
+                    "healthChecks");
+  auto checks = definition["healthChecks"].items();
+  auto http = std::ranges::find_if(checks, [](const json_value& one) {
+    return !one["path"].is_null();
+  });
+  if (!is_blank(given["healthChecks"])
+      && (http == checks.end() || (*http)["path"].text() != path.text()))
+    return unusable("contradicts healthChecks");
+  if (http != checks.end())
+    http->set("path", path);
+  else
+    checks.emplace_back(json_object{
+      {"path", path}, {"intervalSeconds", short_health_interval_seconds}});
+  definition.set("healthChecks", std::move(checks));
+  return {};
+}
+
+/// Sizes in MiB by path. An app's volumes cannot change, so neither the order
+/// in which they are written nor a trailing slash may matter.
+result<std::map<std::string, double>> read_sizes(const json_value& volumes) {
+  if (volumes.members().empty())
+    return unusable("must give a size for each path, as in {/data: 10GiB}");
+  std::map<std::string, double> sizes;
+  for (const auto& [path, value] : volumes.members()) {
+    auto size = number_in(value, measure::mebibytes).value_or(0);
+    if (!is_count_up_to(size, INT32_MAX))
+      return unusable("needs a size such as 10GiB for " + quoted_excerpt(path));
+    sizes[path.substr(0, path.find_last_not_of('/') + 1)] = size;
+  }
+  return sizes;
+}
+
+status expand_volumes(const json_value& given, json_value& definition) {
+  auto sizes = read_sizes(given["volumes"]);
+  if (!sizes)
+    return sizes.error();
+  auto is_replaced = [&](const json_value& volume) {
+    return !volume["persistent"].is_null()
+           || sizes->contains(volume["containerPath"].text());
+  };
+  if (std::ranges::any_of(given["container"]["volumes"].items(), is_replaced))
+    return unusable("contradicts container.volumes");
+  json_array volumes;
+  json_array mounts;
+  for (const auto& [path, size] : *sizes) {
+    // A persistent volume lies in the sandbox, and is mounted from there.
+    auto name
+      = path.starts_with('/') ? join_words(split_words(path, "/"), "-") : path;
+    volumes.emplace_back(json_object{
+      {"containerPath", name}, {"persistent", json_object{{"size", size}}}});
+    if (name != path)
+      mounts.emplace_back(
+        json_object{{"containerPath", path}, {"hostPath", name}});
+  }
+  volumes.insert(volumes.end(), mounts.begin(), mounts.end());
+  for (const auto& other : definition["container"]["volumes"].items())
+    if (!is_replaced(other))
+      volumes.push_back(other);
+  set_nested(definition, "container.volumes", std::move(volumes));
+  return {};
+}
+
+} // namespace
+
+status expand_short_key(std::string_view key, const json_value& given,
+                        json_value& definition) {
+  if (given[key].is_null())
+    return {};
+  if (key == "image")
+    return expand_image(given, definition);
+  if (key == "port")
+    return expand_port(given, definition);
+  if (key == "domains")
+    return expand_domains(given, definition);
+  return key == "health" ? expand_health(given, definition)
+                         : expand_volumes(given, definition);
+}
+
+void declare_used_secrets(App& app) {
+  std::set<std::string> used{app.container().docker().pull_config().secret()};
+  for (const auto& variable : app.secret_env())
+    used.insert(variable.second);
+  for (const auto& volume : app.container().host_volumes())
+    used.insert(volume.secret());
+  for (const auto& name : used)
+    if (!name.empty() && !app.secrets().contains(name))
+      (*app.mutable_secrets())[name].set_source(name);
+}
+
+} // namespace agora::service

@@ -1,0 +1,155 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/definition/short_keys.hpp"
+#include "actors/frameworks/service/codec/app_codec.hpp"
+#include "actors/frameworks/service/codec/short_form.hpp"
+#include "runtime/yaml/yaml_writer.hpp"
+#include "tests/support/job_definitions.hpp"
+
+#include <random>
+
+namespace agora::service {
+namespace {
+
+/// An app, from keys in YAML's flow style. With `current`, a partial update.
+struct read_keys {
+  explicit read_keys(const std::string& keys, const Spec* current = nullptr)
+    : spec(read_app(*parse_yaml("{id: /a, " + keys + "}"), "/", current,
+                    current != nullptr, "", found)) {
+  }
+
+  /// The errors, and the definition.
+  std::string text() const {
+    return jobs::error_lines(found) + spec.DebugString();
+  }
+
+  findings found;
+  Spec spec;
+};
+
+constexpr const char* all_short_keys
+  = "image: i, port: 80, domains: [a.example, '*.b'], health: /up, "
+    "volumes: {/var/db/: 1GiB, /data: 10}, env: {X: {secret: db/pw}}";
+
+TEST(ShortKeysTest, ExpandToTheLongKeys) {
+  const read_keys brief{all_short_keys};
+  EXPECT_TRUE(brief.found.warnings.empty() && brief.found.errors.empty());
+  EXPECT_EQ(brief.text(), read_keys{R"(
+    networks: [{mode: container/bridge}],
+    labels: {HAPROXY_0_VHOST: 'a.example,*.b'},
+    healthChecks: [{path: /up, intervalSeconds: 5}],
+    env: {X: {secret: db/pw}}, secrets: {db/pw: {source: db/pw}},
+    container: {
+      docker: {image: i}, portMappings: [{name: default, containerPort: 80}],
+      volumes: [{containerPath: data, persistent: {size: 10}},
+                {containerPath: var-db, persistent: {size: 1024}},
+                {containerPath: /data, hostPath: data},
+                {containerPath: /var/db, hostPath: var-db}]})"}
+                            .text());
+  EXPECT_EQ(to_json(with_short_keys(short_form(brief.spec), app_short_keys)),
+            R"({"image":"i","port":80,"domains":["a.example","*.b"],)"
+            R"("health":"/up","volumes":{"/data":"10MiB","/var/db":"1GiB"},)"
+            R"("id":"/a","env":{"X":{"secret":"db/pw"}}})");
+}
+
+TEST(ShortKeysTest, APartialUpdateChangesOnlyWhatItNames) {
+  const auto before = std::string{all_short_keys} + ", labels: {A: b}, ";
+  const read_keys stored{before};
+  for (const auto* update : {"image: j", "port: 81", "domains: c",
+                             "domains: []", "health: /", all_short_keys}) {
+    const read_keys updated{update, &stored.spec};
+    EXPECT_EQ(updated.text(), read_keys{before + update}.text()) << update;
+    EXPECT_THAT(updated.found.warnings, ::testing::IsEmpty());
+  }
+  const read_keys on_host{"image: i, ports: [10001]"};
+  EXPECT_EQ(
+    read_keys("port: 80", &on_host.spec).text(),
+    read_keys{
+      "image: i, port: 80, container: {portMappings: [{servicePort: 10001}]}"}
+      .text());
+}
+
+TEST(ShortKeysTest, AStrayKeyIsOneWarningAndHasNoEffect) {
+  const std::vector<std::pair<std::string, std::string>> cases{
+    {"cmd: x", "image: {name: i}"},
+    {"cmd: x", "port: 80"},
+    {"cmd: x", "domains: ['https://a']"},
+    {"cmd: x", "health: true"},
+    {"cmd: x", "volumes: ['a:/b']"},
+    {"cmd: x", "volumes: {/a: /b}"},
+    {"cmd: x", "volumes: {/../a: 1}"},
+    {"cmd: x, preemptible: true", "volumes: {a: 1}"},
+    {"cmd: x, ports: []", "health: /"},
+    {"cmd: x, healthChecks: [{protocol: TCP}]", "health: /"},
+    {"cmd: x, labels: {HAPROXY_0_VHOST: a}", "domains: [b]"},
+    {"container: {docker: {image: i}}", "image: j"},
+    {"image: i", "port: '80:80'"},
+    {"image: i, networks: [{mode: host}]", "port: 80"}};
+  for (const auto& [keys, stray] : cases) {
+    const read_keys app{(keys + ", ").append(stray)};
+    EXPECT_EQ(app.text(), read_keys{keys}.spec.DebugString()) << stray;
+    EXPECT_THAT(app.found.warnings,
+                ::testing::ElementsAre(::testing::HasSubstr("is ignored: it ")))
+      << stray;
+  }
+}
+
+/// At most one of each group.
+std::string some_of(const std::vector<std::vector<std::string>>& groups,
+                    std::mt19937& random) {
+  std::string keys;
+  for (const auto& group : groups)
+    if (auto pick = random() % (group.size() * 2); pick < group.size())
+      keys += group[pick] + ", ";
+  return keys;
+}
+
+std::string random_long_keys(std::mt19937& random) {
+  const std::string volume
+    = "volumes: [{containerPath: d, persistent: {size: 9}}, ";
+  auto container = some_of(
+    {{"docker: {image: i}", "type: MESOS, docker: {image: '1.10'}",
+      "docker: {image: i, pullConfig: {secret: s}}"},
+     {"portMappings: []", "portMappings: [{containerPort: 80}]",
+      "portMappings: [{containerPort: 80, servicePort: 10000}, {hostPort: 0}]"},
+     {volume + "]", volume + "{containerPath: /d, hostPath: d}]",
+      volume + "{containerPath: /e, hostPath: d}]",
+      volume + "{containerPath: /d, hostPath: d, mode: RO}]",
+      "volumes: [{containerPath: k, secret: s}]"}},
+    random);
+  return "cmd: x, container: {" + container + "}, "
+         + some_of(
+           {{"networks: [{mode: container/bridge}]", "networks: [{name: n}]"},
+            {"labels: {HAPROXY_0_VHOST: 'a, b'}",
+             "labels: {HAPROXY_0_VHOST: ''}",
+             "labels: {HAPROXY_0_VHOST: a, B: c}"},
+            {"healthChecks: [{path: /, port: 1}]", "role: r"},
+            {"env: {A: {secret: s}}"},
+            {"secrets: {s: {source: s}}", "secrets: {s: {source: t}}"}},
+           random);
+}
+
+TEST(ShortKeysTest, AValidAppStaysValidAndReadsBackFromItsExport) {
+  for (uint32_t seed = 0; seed < 400; ++seed) {
+    std::mt19937 random{seed};
+    auto keys = random_long_keys(random);
+    keys
+      += some_of({{"image: i"},
+                  {"port: 80"},
+                  {"domains: [a, b]"},
+                  {"health: /"},
+                  {"volumes: {/d: 2GiB, e: 1}", "volumes: {/a/b: 1, /a-b: 1}"}},
+                 random);
+    const read_keys app{keys};
+    auto file = to_yaml(with_short_keys(short_form(app.spec), app_short_keys));
+    findings found;
+    ASSERT_EQ(
+      read_app(*parse_yaml(file), "/", nullptr, false, "", found).DebugString(),
+      app.text())
+      << "seed " << seed << ": " << keys;
+    ASSERT_THAT(found.warnings, ::testing::IsEmpty()) << file;
+  }
+}
+
+} // namespace
+} // namespace agora::service
