@@ -45,6 +45,27 @@ isolation_spec helper_isolation(const container_host& host,
   return spec;
 }
 
+void send_container_events(containerizer_ptr self) {
+  for (auto& [address, events] : std::exchange(self->state.unsent_events, {}))
+    if (auto owner = caf::actor_cast<container_owner_actor>(address))
+      self->send(owner, std::move(events));
+}
+
+/// The events of one turn share a message, and so do the statuses that an
+/// executor makes of them.
+void tell_container_owner(containerizer_ptr self, const caf::actor_addr& owner,
+                          const container_event& event) {
+  auto& unsent = self->state.unsent_events;
+  if (unsent.empty())
+    self->send(self, actor_continuation{[self] {
+                 send_container_events(self);
+               }});
+  unsent[owner].events.push_back(event);
+  // A custom executor's first update must not overtake its container's address.
+  if (owner == self->state.options.agent)
+    send_container_events(self);
+}
+
 /// Carries out one output of one container's machine.
 struct phase_performer {
   containerizer_ptr self;
@@ -107,8 +128,8 @@ struct phase_performer {
     if (auto answer = std::exchange(which.on_launched, {}))
       answer(failed != nullptr ? fail(errc::launch_failed, failed->text)
                                : status{});
-    if (auto owner = caf::actor_cast<container_owner_actor>(which.owner))
-      self->send(owner, container_events{{event}});
+    if (which.owner)
+      tell_container_owner(self, which.owner, event);
     if (failed == nullptr)
       return;
     if (!which.what.shares_sandbox)

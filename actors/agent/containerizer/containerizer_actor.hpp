@@ -115,6 +115,8 @@ struct containerizer_state {
   std::unique_ptr<launcher> processes;
   sandbox_keepers keepers;
   std::unordered_map<container_id, container> containers;
+  /// By owner. They wait only for the messages that are in the mailbox.
+  std::map<caf::actor_addr, container_events> unsent_events;
   /// By their top-level container, oldest first.
   std::map<container_id, std::vector<container_id>> nested;
   /// Found running after a restart, and not wanted.

@@ -139,6 +139,28 @@ protected:
   container_owner_actor owner_;
 };
 
+TEST_F(ContainerizerTest, EventsOfOneTurnShareAMessageForEachOwner) {
+  auto messages = std::make_shared<std::vector<container_events>>();
+  container_owner_actor other = spawn([messages] {
+    return container_owner_actor::behavior_type{
+      [messages](const container_events& news) {
+        messages->push_back(news);
+      }};
+  });
+  tell(containers_, command("a"), other);
+  start(command("b"));
+  launcher_->start("a");
+  launcher_->start("b");
+  launcher_->exit("a", exit_status::make_exited(0));
+  settle();
+  EXPECT_EQ(heard_->size(), 1u);
+  ASSERT_EQ(messages->size(), 1u);
+  const auto& events = messages->front().events;
+  ASSERT_EQ(events.size(), 2u);
+  EXPECT_TRUE(std::holds_alternative<container_started>(events[0]));
+  EXPECT_TRUE(std::holds_alternative<container_exited>(events[1]));
+}
+
 TEST_F(ContainerizerTest, SandboxesOfEndedContainersGoByAge) {
   auto old = start(command("old"));
   end("old");
