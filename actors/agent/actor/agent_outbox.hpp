@@ -35,31 +35,11 @@ public:
     *bodies_.back().add_messages() = std::move(message);
   }
 
-  /// Statuses that follow each other share one message.
-  void add_status(session::TaskStatusEntry entry) {
-    if (backlog_.is_full()) {
-      task_key key{id_of<framework_id>(entry.framework_id()),
-                   id_of<task_id>(entry.status().task_id())};
-      return waiting_.push(key, std::move(entry));
-    }
-    auto bytes = entry.ByteSizeLong();
-    auto shared = !bodies_.empty() && bytes_ + bytes <= body_bytes_
-                  && bodies_.back()
-                       .messages(bodies_.back().messages_size() - 1)
-                       .has_statuses();
-    if (!shared) {
-      session::AgentMessage message;
-      *message.mutable_statuses()->add_entries() = std::move(entry);
-      add(std::move(message));
-      return;
-    }
-    bytes_ += bytes;
-    backlog_.add(bytes);
-    auto& body = bodies_.back();
-    *body.mutable_messages(body.messages_size() - 1)
-       ->mutable_statuses()
-       ->add_entries()
-      = std::move(entry);
+  void add_status(const task_key& task, session::TaskStatusEntry entry) {
+    if (backlog_.is_full())
+      waiting_.push(task, std::move(entry));
+    else
+      pack_status(std::move(entry));
   }
 
   void clear() {
@@ -89,10 +69,32 @@ public:
   void drained() {
     backlog_.drained();
     while (!waiting_.empty() && !backlog_.is_full())
-      add_status(waiting_.pop());
+      pack_status(waiting_.pop());
   }
 
 private:
+  /// Statuses that follow each other share one message.
+  void pack_status(session::TaskStatusEntry&& entry) {
+    auto bytes = entry.ByteSizeLong();
+    auto shared = !bodies_.empty() && bytes_ + bytes <= body_bytes_
+                  && bodies_.back()
+                       .messages(bodies_.back().messages_size() - 1)
+                       .has_statuses();
+    if (!shared) {
+      session::AgentMessage message;
+      *message.mutable_statuses()->add_entries() = std::move(entry);
+      add(std::move(message));
+      return;
+    }
+    bytes_ += bytes;
+    backlog_.add(bytes);
+    auto& body = bodies_.back();
+    *body.mutable_messages(body.messages_size() - 1)
+       ->mutable_statuses()
+       ->add_entries()
+      = std::move(entry);
+  }
+
   size_t body_bytes_;
   std::vector<session::AgentToMaster> bodies_;
   /// Of the last body.

@@ -75,7 +75,7 @@ struct agent_state {
   // -- gathered until the next flush ------------------------------------------
   agent_effects pending;
   struct stream_inputs {
-    std::vector<v1::TaskStatus> statuses;
+    std::vector<encoded_status> statuses;
     std::vector<status_acknowledgement> acknowledgements;
   };
   /// The next flush also looks what is due in each of these streams.

@@ -13,15 +13,13 @@ namespace {
 
 void send_due(agent_ptr self, status_stream& stream) {
   auto& state = self->state;
-  for (auto& entry : stream.take_due(self->clock().now())) {
+  for (auto& update : stream.take_due(self->clock().now())) {
     if (state.disowned) {
       // No framework waits for the updates of a disowned agent.
-      state.machine->acknowledge(
-        {stream.framework(), id_of<task_id>(entry.status().task_id())},
-        entry.status().uuid());
+      state.machine->acknowledge(update.task, update.uuid);
     } else if (state.attached) {
-      name_launch(state.books(), entry);
-      state.outbox.add_status(std::move(entry));
+      name_launch(state.books(), update);
+      state.outbox.add_status(update.task, std::move(update.entry));
     }
   }
   if (auto next = stream.next_deadline(); next && state.timer.arm(next))

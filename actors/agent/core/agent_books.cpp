@@ -170,7 +170,7 @@ void agent_books::complete(const held_task& task, v1::TaskStatus& news,
     mark_claimed_networks(news);
 }
 
-void agent_books::record(held_task& task, v1::TaskStatus news,
+void agent_books::record(held_task& task, v1::TaskStatus&& news,
                          agent_effects& out) {
   AGORA_CHECK(task.phase != task_phase::storing && !task.ended());
   follow_checks(*this, task, news, out);
@@ -179,16 +179,16 @@ void agent_books::record(held_task& task, v1::TaskStatus news,
     news.set_message(host_shutdown::reason
                      + (news.message().empty() ? "" : ": " + news.message()));
   }
-  task.latest = news;
+  task.latest = std::move(news);
   if (task.ended()) {
-    ++counters.ended_tasks[news.state()];
-    if (news.reason() == v1::TaskStatus::REASON_CONTAINER_LAUNCH_FAILED)
+    ++counters.ended_tasks[task.latest.state()];
+    if (task.latest.reason() == v1::TaskStatus::REASON_CONTAINER_LAUNCH_FAILED)
       ++counters.launch_errors;
     freed_ports.add(ports_of_task(task.info));
     ports.end(task);
     shrink_executor(*this, task, out);
   }
-  out.now.push_back(record_status{task.key.framework, std::move(news)});
+  out.now.push_back(record_status{task.key.framework, task.latest});
 }
 
 void agent_books::place(held_task& task) {

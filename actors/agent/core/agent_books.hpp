@@ -104,7 +104,7 @@ struct agent_books {
 
   /// Takes `news` as the task's newest and has it recorded.
   /// @pre The task's checkpoint is on disk, and it has not ended.
-  void record(held_task& task, v1::TaskStatus news, agent_effects& out);
+  void record(held_task& task, v1::TaskStatus&& news, agent_effects& out);
 
   /// Records a terminal status that the agent itself gives.
   void end(held_task& task, v1::TaskState state, v1::TaskStatus::Reason reason,

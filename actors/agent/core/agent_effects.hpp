@@ -31,7 +31,7 @@ struct tell_master {
 /// Store it, then send it until it is acknowledged.
 struct record_status {
   framework_id framework;
-  v1::TaskStatus status;
+  encoded_status status;
 };
 
 /// The framework has acknowledged an update.

@@ -22,7 +22,10 @@ namespace {
 using launch_list = std::map<uint64_t, std::vector<held_task*>>;
 
 task_launch launch_of(held_task& task, const held_executor& executor) {
+  // Labels are much of a task's copy, and a built-in executor reads none.
+  auto* labels = task.info.has_labels() ? task.info.release_labels() : nullptr;
   task_launch launch{task.info, task.container, task.sandbox};
+  task.info.set_allocated_labels(labels);
   launch.group = task.group;
   launch.secrets = task.secrets;
   launch.gpus = gpus_of(task, &executor);
@@ -111,7 +114,7 @@ void start_stored_tasks(agent_books& books, const std::vector<task_key>& tasks,
     task->stored = true;
     touched.insert(task->executor);
     if (task->refused()) {
-      books.record(*task, std::move(task->refusal), out);
+      books.record(*task, std::exchange(task->refusal, {}), out);
       continue;
     }
     auto executor = books.executors.find(task->executor);

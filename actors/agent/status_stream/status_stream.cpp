@@ -26,7 +26,7 @@ void status_stream::recover(checkpoint::PendingStatus record) {
   next_number_ = std::max(next_number_, record.number() + 1);
   auto& task = tasks_[id_of<task_id>(record.status().task_id())];
   // The earlier process may have sent it.
-  update what{record.number(), std::move(*record.mutable_status()), true, true};
+  update what{record.number(), record.status(), true, true};
   if (record.acknowledged())
     task.acknowledged = std::move(what);
   else
@@ -34,42 +34,42 @@ void status_stream::recover(checkpoint::PendingStatus record) {
 }
 
 bool status_stream::is_old(const task_updates& task,
-                           const v1::TaskStatus& news) const {
+                           const encoded_status& news) const {
   if (task.pending.empty() && !task.acknowledged)
     return false;
   auto& newest = task.newest().status;
-  if (is_terminal(newest.state()) || newest.uuid() == news.uuid())
+  if (is_terminal(newest.state) || newest.uuid == news.uuid)
     return true;
-  if (!is_terminal(news.state()) && news.timestamp() < newest.timestamp())
+  if (!is_terminal(news.state) && news.timestamp < newest.timestamp)
     return true;
   return std::any_of(task.pending.begin(), task.pending.end(),
                      [&](auto& known) {
-                       return known.status.uuid() == news.uuid();
+                       return known.status.uuid == news.uuid;
                      });
 }
 
-stream_change status_stream::record(v1::TaskStatus news, time_point now) {
-  auto id = id_of<task_id>(news.task_id());
+stream_change status_stream::record(encoded_status news, time_point now) {
+  auto id = news.task;
   auto& task = tasks_[id];
   stream_change change;
   if (is_old(task, news)) {
     auto unwritten
       = std::any_of(task.pending.begin(), task.pending.end(), [&](auto& known) {
-          return known.status.uuid() == news.uuid() && !known.durable;
+          return known.status.uuid == news.uuid && !known.durable;
         });
     if (!unwritten)
-      change.known = durable_status{id, news.uuid(), news.state()};
+      change.known = durable_status{id, news.uuid, news.state};
     return change;
   }
   if (std::exchange(task.is_delayed, false))
     write(id, task.pending.front(), change);
   auto full = task.pending.size() >= settings_.pending_per_task
-              && !is_terminal(news.state());
+              && !is_terminal(news.state);
   if (full && !task.pending.back().sent) {
     change.erase.push_back(task.pending.back().number);
     task.pending.pop_back();
   }
-  task.is_delayed = news.state() == v1::TASK_STARTING && task.pending.empty()
+  task.is_delayed = news.state == v1::TASK_STARTING && task.pending.empty()
                     && !task.acknowledged
                     && settings_.starting_delay.count() > 0;
   task.pending.reserve(1 + later_updates_limit);
@@ -137,14 +137,14 @@ stream_change status_stream::acknowledge(const status_acknowledgement& which,
   auto& [id, task] = *found;
   auto& pending = task.pending;
   auto done = std::ranges::find_if(pending, [&](const update& known) {
-    return known.status.uuid() == which.uuid;
+    return known.status.uuid == which.uuid;
   });
   // One that is not on disk cannot have been sent by this agent.
   if (done == pending.end() || !done->durable)
     return {};
   // The log may know the end of a task that this agent has yet to report: then
   // nobody waits for what came before.
-  auto is_end = is_terminal(done->status.state());
+  auto is_end = is_terminal(done->status.state);
   if (done != pending.begin() && !done->sent && !is_end)
     return {};
   unschedule(id, task);
@@ -168,7 +168,7 @@ stream_change status_stream::acknowledge(const status_acknowledgement& which,
   schedule(id, task, now);
   // An acknowledgement is stored so that a restart repeats no older state. The
   // master drops such a repetition once it knows the task's end.
-  if (pending.empty() || !is_terminal(pending.front().status.state()))
+  if (pending.empty() || !is_terminal(pending.front().status.state))
     change.erase = std::exchange(task.obsolete, {});
   return change;
 }
@@ -196,14 +196,16 @@ void status_stream::release(const task_id& which, time_point now) {
     schedule(found->first, found->second, now);
 }
 
-std::vector<session::TaskStatusEntry> status_stream::take_due(time_point now) {
-  std::vector<session::TaskStatusEntry> entries;
+std::vector<due_status> status_stream::take_due(time_point now) {
+  std::vector<due_status> entries;
   while (!due_.empty() && due_.begin()->first <= now) {
     auto id = due_.begin()->second;
     auto& task = tasks_.at(id);
     unschedule(id, task);
     auto& front = task.pending.front();
-    auto& entry = entries.emplace_back();
+    entries.push_back({{framework_, id}, front.status.uuid});
+    auto& entry = entries.back().entry;
+    front.status.embed(entry, session::TaskStatusEntry::kStatusFieldNumber);
     // The framework hears a repetition after the later updates. So those must
     // follow again, even if their acknowledgement is on its way.
     auto is_first = !front.sent;
@@ -212,8 +214,7 @@ std::vector<session::TaskStatusEntry> status_stream::take_due(time_point now) {
     if (is_first)
       add_later(task, entry);
     entry.mutable_framework_id()->set_value(framework_.text());
-    *entry.mutable_status() = front.status;
-    entry.set_latest_state(task.pending.back().status.state());
+    entry.set_latest_state(task.pending.back().status.state);
     task.backoff = task.backoff.count() == 0
                      ? settings_.retry_first
                      : std::min(task.backoff * 2, settings_.retry_last);
@@ -237,25 +238,27 @@ void status_stream::add_later(task_updates& task,
   // executor's data.
   for (size_t at = 1; at < task.pending.size() && at <= later_updates_limit
                       && task.pending[at].durable
-                      && !task.pending[at - 1].status.has_data();
+                      && !task.pending[at - 1].status.has_data;
        ++at) {
     task.pending[at].sent = true;
-    *entry.add_later() = task.pending[at].status;
+    task.pending[at].status.embed(entry,
+                                  session::TaskStatusEntry::kLaterFieldNumber);
   }
 }
 
-status_record status_stream::record_of(update& what, bool is_acknowledged) {
+status_record status_stream::record_of(const update& what,
+                                       bool is_acknowledged) {
   record_.set_number(what.number);
   record_.set_acknowledged(is_acknowledged);
-  record_.unsafe_arena_set_allocated_status(&what.status);
+  what.status.embed(record_, checkpoint::PendingStatus::kStatusFieldNumber);
   status_record made{what.number, record_.SerializeAsString()};
-  record_.unsafe_arena_release_status();
+  record_.mutable_unknown_fields()->Clear();
   return made;
 }
 
 void status_stream::write(const task_id& id, update& what,
                           stream_change& change) {
-  unpersisted_[what.number] = {id, what.status.uuid(), what.status.state()};
+  unpersisted_[what.number] = {id, what.status.uuid, what.status.state};
   change.put.push_back(record_of(what, false));
 }
 

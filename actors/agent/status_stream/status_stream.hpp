@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/agent/status_stream/encoded_status.hpp"
 #include "runtime/base/ids.hpp"
 
 #include "agora/checkpoint/records.pb.h"
@@ -42,6 +43,14 @@ struct durable_status {
   task_id task;
   std::string uuid;
   v1::TaskState state = v1::TASK_STAGING;
+};
+
+/// An update that is to be sent now.
+struct due_status {
+  task_key task;
+  std::string uuid;
+  /// Its statuses are embedded: see encoded_status.
+  session::TaskStatusEntry entry = {};
 };
 
 /// From a status stream to its agent.
@@ -100,7 +109,7 @@ public:
   /// if it is neither terminal nor newer than the last one, because executors
   /// repeat what they have not heard of, and states must not go back.
   /// @pre task_id, state, timestamp and uuid are set.
-  stream_change record(v1::TaskStatus update, time_point now);
+  stream_change record(encoded_status update, time_point now);
 
   /// Stores each TASK_STARTING that has waited in vain for the next update.
   stream_change take_delayed(time_point now);
@@ -126,7 +135,7 @@ public:
   void release(const task_id& task, time_point now);
 
   /// What is due by `now`; due again after a while that doubles.
-  std::vector<session::TaskStatusEntry> take_due(time_point now);
+  std::vector<due_status> take_due(time_point now);
 
   /// When something is due next.
   std::optional<time_point> next_deadline() const;
@@ -143,7 +152,7 @@ public:
 private:
   struct update {
     uint64_t number = 0;
-    v1::TaskStatus status;
+    encoded_status status;
     bool durable = false;
     bool sent = false;
   };
@@ -168,9 +177,9 @@ private:
 
   using task_map = std::unordered_map<task_id, task_updates>;
 
-  bool is_old(const task_updates& task, const v1::TaskStatus& news) const;
+  bool is_old(const task_updates& task, const encoded_status& news) const;
 
-  status_record record_of(update& what, bool is_acknowledged);
+  status_record record_of(const update& what, bool is_acknowledged);
 
   void write(const task_id& id, update& what, stream_change& change);
 

@@ -94,15 +94,14 @@ void remember_update(held_task& task, reported_update what) {
   task.reported.push_back(std::move(what));
 }
 
-void name_launch(const agent_books& books, session::TaskStatusEntry& entry) {
-  auto task = books.tasks.find({id_of<framework_id>(entry.framework_id()),
-                                id_of<task_id>(entry.status().task_id())});
+void name_launch(const agent_books& books, due_status& update) {
+  auto task = books.tasks.find(update.task);
   if (task != nullptr && !task->launch.empty())
-    set_wire(entry.mutable_launch_id(), task->launch);
+    set_wire(update.entry.mutable_launch_id(), task->launch);
 }
 
 bool take_update(agent_books& books, const executor_key& from,
-                 v1::TaskStatus news, moment now, agent_effects& out) {
+                 v1::TaskStatus&& news, moment now, agent_effects& out) {
   auto id = id_of<task_id>(news.task_id());
   auto task = books.tasks.find({from.framework, id});
   auto mine = task != nullptr && task->executor == from
@@ -134,7 +133,7 @@ bool take_update(agent_books& books, const executor_key& from,
              || (task->latest.timestamp() > news.timestamp()
                  && !is_terminal(news.state()));
   if (repeated)
-    out.now.push_back(record_status{from.framework, std::move(news)});
+    out.now.push_back(record_status{from.framework, news});
   else
     books.record(*task, std::move(news), out);
   if (task->ended() && executor != nullptr && executor->built_in())

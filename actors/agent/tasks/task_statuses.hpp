@@ -14,14 +14,14 @@ namespace agora {
 /// acknowledged, so that it is not repeated, and otherwise ignored.
 /// @returns whether it was taken.
 bool take_update(agent_books& books, const executor_key& from,
-                 v1::TaskStatus news, moment now, agent_effects& out);
+                 v1::TaskStatus&& news, moment now, agent_effects& out);
 
 /// Keeps what tells a repeated update; the oldest one goes if there are too
 /// many.
 void remember_update(held_task& task, reported_update what);
 
 /// Says of which launch an update speaks that is about to leave.
-void name_launch(const agent_books& books, session::TaskStatusEntry& entry);
+void name_launch(const agent_books& books, due_status& update);
 
 /// These updates are on disk: their executors need not keep them any more, and
 /// of ended tasks the containers' records can go. The end of one whose id

@@ -190,8 +190,8 @@ TEST_F(AgentDecisionsTest, OversizedStatusLosesItsData) {
   take_update(books_, {framework_id{"f"}, {}}, std::move(news), now_, out);
   auto statuses = all<record_status>(out);
   ASSERT_EQ(statuses.size(), 1u);
-  EXPECT_FALSE(statuses[0].status.has_data());
-  EXPECT_NE(statuses[0].status.message().find("left out"), std::string::npos);
+  EXPECT_FALSE(statuses[0].status.has_data);
+  EXPECT_NE(statuses[0].status.bytes.find("left out"), std::string::npos);
 }
 
 TEST_F(AgentDecisionsTest, NewerEpochIsObeyedAndStored) {
@@ -322,9 +322,10 @@ TEST_F(AgentDecisionsTest, RunningExecutorIsWhatItWasDescribedAs) {
     auto statuses = all<record_status>(run(request));
     if (statuses.empty())
       return std::string{"none"};
-    EXPECT_EQ(statuses[0].status.state(), v1::TASK_ERROR);
-    return v1::TaskStatus::Reason_Name(statuses[0].status.reason()) + ": "
-           + statuses[0].status.message();
+    v1::TaskStatus end;
+    EXPECT_TRUE(end.ParseFromString(statuses[0].status.bytes));
+    EXPECT_EQ(end.state(), v1::TASK_ERROR);
+    return v1::TaskStatus::Reason_Name(end.reason()) + ": " + end.message();
   };
   session::RunTasks request;
   *request.add_launches()->add_tasks() = custom("t1", "./run");
@@ -360,7 +361,7 @@ TEST_F(AgentDecisionsTest, UuidsHaveALimit) {
   take_update(books_, {framework_id{"f"}, {}}, std::move(news), now_, out);
   auto statuses = all<record_status>(out);
   ASSERT_EQ(statuses.size(), 1u);
-  EXPECT_EQ(statuses[0].status.uuid().size(), 16u);
+  EXPECT_EQ(statuses[0].status.uuid.size(), 16u);
 }
 
 TEST(LaunchValidatorTest, SaysWhatIsWrong) {
@@ -428,7 +429,7 @@ TEST(AgentOutboxTest, BodiesStayWithinTheirLimit) {
   for (int i = 0; i < 10; ++i) {
     session::TaskStatusEntry entry;
     entry.mutable_status()->set_message(std::string(40, 'x'));
-    outbox.add_status(std::move(entry));
+    outbox.add_status({}, std::move(entry));
   }
   auto bodies = outbox.take();
   EXPECT_EQ(bodies.size(), 5u);

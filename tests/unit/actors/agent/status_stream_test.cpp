@@ -32,6 +32,19 @@ checkpoint::PendingStatus parsed(const status_record& record) {
   return status;
 }
 
+/// What is due, as a master reads it.
+std::vector<session::TaskStatusEntry> sent_by(status_stream& stream,
+                                              time_point now) {
+  std::vector<session::TaskStatusEntry> entries;
+  for (const auto& due : stream.take_due(now)) {
+    auto& entry = entries.emplace_back();
+    EXPECT_TRUE(entry.ParseFromString(due.entry.SerializeAsString()));
+    EXPECT_EQ(entry.status().task_id().value(), due.task.task.text());
+    EXPECT_EQ(entry.status().uuid(), due.uuid);
+  }
+  return entries;
+}
+
 std::vector<uint64_t> numbers_of(const stream_change& change) {
   std::vector<uint64_t> numbers;
   for (auto& record : change.put)
@@ -42,7 +55,7 @@ std::vector<uint64_t> numbers_of(const stream_change& change) {
 class StatusStreamTest : public ::testing::Test {
 protected:
   /// Records and persists.
-  stream_change add(v1::TaskStatus what) {
+  stream_change add(encoded_status what) {
     auto change = stream_.record(std::move(what), now_);
     stream_.persisted(numbers_of(change), now_);
     return change;
@@ -54,7 +67,7 @@ protected:
 
   std::vector<std::string> due() {
     std::vector<std::string> uuids;
-    for (auto& entry : stream_.take_due(now_))
+    for (auto& entry : sent_by(stream_, now_))
       uuids.push_back(entry.status().uuid());
     return uuids;
   }
@@ -162,7 +175,7 @@ TEST_F(StatusStreamTest, OnlyDurableUpdatesTravelWithTheFirst) {
   add(update_of("t", v1::TASK_STARTING, "a"));
   add(update_of("t", v1::TASK_RUNNING, "b"));
   auto end = stream_.record(update_of("t", v1::TASK_FINISHED, "c"), now_);
-  auto entry = stream_.take_due(now_).at(0);
+  auto entry = sent_by(stream_, now_).at(0);
   ASSERT_EQ(entry.later_size(), 1);
   EXPECT_EQ(entry.later(0).uuid(), "b");
   EXPECT_TRUE(acknowledge("t", "b").empty()) << "the end erases them";
@@ -189,7 +202,7 @@ TEST_F(StatusStreamTest, UpdateWithDataNeedsItsOwnAcknowledgement) {
   result.set_data("42");
   add(result);
   add(update_of("t", v1::TASK_FINISHED, "b"));
-  EXPECT_EQ(stream_.take_due(now_).at(0).later_size(), 0);
+  EXPECT_EQ(sent_by(stream_, now_).at(0).later_size(), 0);
 }
 
 TEST_F(StatusStreamTest, HeldTasksWait) {
@@ -226,7 +239,7 @@ TEST(StatusStreamProperty, InOrderNothingLostNothingLeft) {
     };
     int counter = 0;
     auto deliver = [&] {
-      for (auto& entry : stream.take_due(now)) {
+      for (auto& entry : sent_by(stream, now)) {
         auto task = entry.status().task_id().value();
         auto uuid = entry.status().uuid();
         auto& seen = received[task];
