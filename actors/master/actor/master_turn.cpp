@@ -4,6 +4,7 @@
 
 #include "actors/master/actor/master_access.hpp"
 #include "actors/master/actor/master_tools.hpp"
+#include "actors/master/tasks/spare_updates.hpp"
 #include "runtime/base/logfmt.hpp"
 
 #include <algorithm>
@@ -41,9 +42,13 @@ void send_all(master_ptr self,
               Slot slot) {
   for (auto& [number, list] : messages) {
     auto found = self->state.sessions.find(number);
-    if (found != self->state.sessions.end())
-      send_bodies<Body>(self, found->second.remote, std::move(list), slot);
-    // Otherwise it has ended; its peer will come back and ask.
+    if (found == self->state.sessions.end())
+      continue; // It has ended; its peer will come back and ask.
+    pack_bodies<Body>(std::move(list), slot, [&](Body& body) {
+      found->second.remote.send(self, body);
+      if constexpr (std::is_same_v<Message, v1::scheduler::Event>)
+        spare_updates::collect(body);
+    });
   }
 }
 

@@ -3,6 +3,7 @@
 #include "actors/master/tasks/task_desk.hpp"
 
 #include "actors/master/tasks/executor_shutdown.hpp"
+#include "actors/master/tasks/spare_updates.hpp"
 #include "actors/master/tasks/task_kills.hpp"
 #include "actors/master/state/framework_reports.hpp"
 #include "actors/master/tasks/task_statuses.hpp"
@@ -60,7 +61,7 @@ v1::TaskStatus& task_desk::deliver(session_number session,
     unanswered_.erase({framework, id_of<task_id>(update.task_id())});
   context_.sending[session].add(update.ByteSizeLong());
   auto& event = context_.out.to_scheduler(session, v1::scheduler::Event::UPDATE);
-  return *event.mutable_update()->mutable_status() = update;
+  return *spare_updates::add_to(event).mutable_status() = update;
 }
 
 bool task_desk::is_full(const framework_id& framework) const {

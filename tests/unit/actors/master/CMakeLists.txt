@@ -25,5 +25,5 @@ agora_test(actors_master_test
           security/rotation_test.cpp
           tasks/executor_shutdown_test.cpp tasks/kill_cause_test.cpp
           tasks/batched_updates_test.cpp
-          tasks/tasks_test.cpp tasks/usage_test.cpp
+          tasks/tasks_test.cpp tasks/usage_test.cpp tasks/spare_updates_test.cpp
   DEPENDS agora::actors_master_decisions agora::actors_allocator)
