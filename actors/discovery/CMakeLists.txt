@@ -38,8 +38,9 @@ agora_library(actors/discovery_outputs ACTORS
           haproxy/worker_tracker.cpp nginx/nginx_directory.cpp
           nginx/nginx_output.cpp dns/dns_output.cpp dns/name_table.cpp
           haproxy/certificate_directory.cpp source/host_resolver.cpp
-          dns/host_follower.cpp haproxy/server_stats.cpp
+          dns/host_follower.cpp haproxy/server_stats.cpp certificate_follower.cpp
   DEPENDS agora::actors_discovery_decisions agora::runtime_dns
+          agora::actors_security_https
           agora::runtime_security agora::runtime_validation agora::storage_store)
 target_include_directories(agora_actors_discovery_outputs SYSTEM PRIVATE
                            ${PROJECT_BINARY_DIR}/generated)

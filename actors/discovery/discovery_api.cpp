@@ -94,8 +94,16 @@ http_response metrics_answer(const discovery_machine& machine,
         output.delay_sum.count());
     add(kind + "_last_update_delay_seconds", "The delay of the last batch.",
         output.last_delay.count());
-    if (kind == "haproxy")
-      add(kind + "_reloads_total", "Reloads.", output.last.reloads);
+    if (kind != "haproxy")
+      continue;
+    add(kind + "_reloads_total", "Reloads.", output.last.reloads);
+    add("certificate_problems",
+        "Hosts whose automatic certificate is absent or not renewed.",
+        output.last.certificate_problems);
+    if (auto expiry = output.last.certificate_expiry)
+      add("certificate_expiry_seconds",
+          "Unix time at which the first automatic certificate expires.",
+          *expiry);
   }
   return {200,
           {{"Content-Type", "text/plain; version=0.0.4"}},

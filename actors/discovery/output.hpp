@@ -77,6 +77,10 @@ struct output_report {
   std::optional<traffic_reading> traffic = {};
   /// It is a proxy that will never have a reading.
   bool cannot_measure = false;
+  /// Of automatic certificates: the hosts whose state is not "valid", and the
+  /// earliest expiry.
+  size_t certificate_problems = 0;
+  std::optional<std::time_t> certificate_expiry = {};
 
   static output_report failure(const status& why) {
     return {false, text_of(why)};

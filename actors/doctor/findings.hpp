@@ -17,8 +17,8 @@ inline constexpr auto check_names = std::to_array<std::string_view>(
   {"leader",      "quorum",     "divergence", "lag",        "disk",
    "certificate", "clock",      "restore",    "zookeeper",  "agent",
    "scheduler",   "crash-loop", "instances",  "deployment", "job",
-   "backup",      "history",    "capacity",   "standby",    "spread",
-   "versions",    "rotation",   "survey"});
+   "https",       "backup",     "history",    "capacity",   "standby",
+   "spread",      "versions",   "rotation",   "survey"});
 
 void add_finding(Diagnosis& to, Finding::Severity severity,
                  std::string_view check, const std::string& subject,

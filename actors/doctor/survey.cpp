@@ -3,6 +3,7 @@
 #include "actors/doctor/survey.hpp"
 
 #include "actors/doctor/findings.hpp"
+#include "actors/doctor/https_checks.hpp"
 
 #include <algorithm>
 #include <thread>
@@ -119,6 +120,8 @@ result<Snapshot> survey::take(bool is_for_tenant) const {
                             *request.mutable_get_frameworks()->mutable_page());
       is_read("frameworks", got))
     seen.mutable_frameworks()->Swap(got->mutable_frameworks());
+  if (cluster->status().has_security() && !seen.is_old())
+    examine_https(*this, *seen.mutable_diagnosis());
   if (is_for_tenant) {
     add_finding(
       *seen.mutable_diagnosis(), Finding::NOTE, "survey", "masters and agents",

@@ -57,8 +57,10 @@ agora_library(actors/master_decisions
           tasks/task_kills.cpp tasks/task_origin.cpp
           tasks/task_reconciliation.cpp tasks/task_relays.cpp
           tasks/task_statuses.cpp
+          https/certificate_handler.cpp access/certificate_rules.cpp
+          https/order_planner.cpp
   DEPENDS agora::actors_allocator agora::proto agora::runtime_placement
-          agora::actors_doctor
+          agora::actors_doctor agora::https_proto
           agora::runtime_base agora::runtime_messaging agora::runtime_metrics
           agora::runtime_resources agora::runtime_validation
           agora::storage_cluster agora::storage_history)

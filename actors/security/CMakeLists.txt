@@ -6,3 +6,8 @@ agora_library(actors/security ACTORS
           master_link.cpp node_security.cpp secure_server.cpp server_flags.cpp
   DEPENDS agora::actors_client agora::runtime_node agora::runtime_security)
 target_compile_options(agora_actors_security PRIVATE ${AGORA_COLD_CODE})
+
+agora_library(actors/security_https ACTORS
+  SOURCES https_poll.cpp
+  DEPENDS agora::actors_security agora::https_proto)
+target_compile_options(agora_actors_security_https PRIVATE ${AGORA_COLD_CODE})

@@ -4,6 +4,7 @@
 
 #include "runtime/base/check.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/security/app_certificates.hpp"
 #include "runtime/security/crypto.hpp"
 #include "runtime/security/openssl_handles.hpp"
 
@@ -186,7 +187,9 @@ result<std::string> issue_certificate(std::string_view authority,
     in6_addr address{};
     auto is_numeric = ::inet_pton(AF_INET, host.c_str(), &address) == 1
                       || ::inet_pton(AF_INET6, host.c_str(), &address) == 1;
-    if (!is_token(host, is_numeric ? ".:" : "._-", 253))
+    auto is_wildcard = terms.unit == app_unit && host.starts_with("*.");
+    if (!is_token(host.substr(is_wildcard ? 2 : 0), is_numeric ? ".:" : "._-",
+                  253))
       return fail(errc::invalid_argument,
                   quoted_excerpt(host) + " is no host name");
     names.push_back((is_numeric ? "IP:" : "DNS:") + host);
@@ -195,8 +198,9 @@ result<std::string> issue_certificate(std::string_view authority,
     issuer[0].get(), issuer_key.get(), key.get(), terms,
     {{NID_basic_constraints, "critical,CA:FALSE"},
      {NID_key_usage, "critical,digitalSignature"},
-     {NID_ext_key_usage,
-      terms.unit == server_unit ? "serverAuth" : "serverAuth,clientAuth"},
+     {NID_ext_key_usage, terms.unit == server_unit || terms.unit == app_unit
+                           ? "serverAuth"
+                           : "serverAuth,clientAuth"},
      {NID_authority_key_identifier, "keyid"},
      {NID_subject_alt_name, join_words(names, ",")}});
   if (made.empty())

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/security/revoked_servers.hpp"
 
+#include "runtime/security/app_certificates.hpp"
 #include "runtime/security/openssl_handles.hpp"
 
 #include <mutex>
@@ -32,6 +33,9 @@ status check_not_revoked(const ssl_st* connection) {
   const auto* certificate = SSL_get0_peer_certificate(connection);
   if (certificate == nullptr)
     return {};
+  if (subject_part(certificate, NID_organizationalUnitName) == app_unit)
+    return fail(errc::unauthenticated,
+                "the server has shown an app's certificate");
   auto name = subject_part(certificate, NID_commonName);
   const std::lock_guard guard{process_revocations().mutex};
   if (!process_revocations().names.contains(name))

@@ -17,7 +17,8 @@ namespace agora {
 /// @param names Their CNs. They replace the earlier ones.
 void set_revoked_servers(std::set<std::string> names);
 
-/// @returns errc::unauthenticated if the peer has shown one of them.
+/// @returns errc::unauthenticated if the peer has shown one of them, or the
+///          certificate of an app.
 status check_not_revoked(const ssl_st* connection);
 
 } // namespace agora

@@ -12,7 +12,7 @@ import unittest
 from client import Scheduler, post
 from cluster import BIN, SECURE_ADDRESSES, Cluster, eventually, request
 from identity_provider import Provider
-from secure import ROOT, TASK_USER, bearer, marathon
+from secure import ROOT, TASK_USER, bearer, dial, marathon
 
 FIXTURES = ROOT / "tests/compatibility/secure"
 ARCHIVES = sorted(FIXTURES.glob("cluster-*"))
@@ -124,6 +124,35 @@ class FixtureTest(unittest.TestCase):
 
     def read(self, cluster, name):
         return (cluster.directory / name).read_text().strip()
+
+    def test_certificates_of_apps(self):
+        cluster = self.unpack(FIXTURES / "https-1.tar.xz")
+        address = cluster.reserve()
+        cluster.start(
+            "balancer", "discovery", "--haproxy", f"--https-listen={address}",
+            f"--master={cluster.master_list}",
+            f"--services=https://{cluster.reserve()}",
+            f"--work-dir={cluster.directory}/balancer")
+        self.addCleanup(cluster.stop, "balancer")
+        tls = ssl.create_default_context()
+        tls.check_hostname, tls.verify_mode = False, ssl.CERT_NONE
+        with tls.wrap_socket(eventually(lambda: dial(address)),
+                             server_hostname="web.example") as connection:
+            self.assertIn(b"web.example", connection.getpeercert(True))
+        cluster.start("master1")
+        cluster.leader()
+
+        def listed():
+            text = cluster.agora("certificate", "list", "--output=json")
+            return "unused" not in text and json.loads(text)
+
+        stored = eventually(listed)
+        self.assertEqual(stored["settings"]["private_hosts"], ["*.internal"])
+        failed, ordered, private = stored["certificates"]
+        self.assertEqual(failed["state"], "missing")
+        self.assertIn("next_order_ns", failed)
+        self.assertEqual(ordered["state"], "valid")
+        self.assertEqual(private["issuer"], "cluster")
 
     def expect_whole(self, cluster):
         cluster.start("master1", more=["--restore-wait", "0s"])

@@ -75,7 +75,7 @@ agora_library(tools/agora_commands
           commands/doctor/doctor_command.cpp
           commands/doctor/scheduler_survey.cpp
           commands/schema/schema_command.cpp commands/app/deployment_watch.cpp
-          commands/app/launch_checks.cpp
+          commands/app/launch_checks.cpp commands/access/certificate_commands.cpp
   DEPENDS agora::actors_frameworks_batch agora::operator_proto
           agora::actors_frameworks_service_names agora::runtime_http_client
           agora::runtime_json agora::runtime_yaml agora::runtime_history_report

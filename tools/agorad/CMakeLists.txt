@@ -21,6 +21,7 @@ agora_program(agorad ACTORS
           services/services_node.cpp discovery/supervised_proxy.cpp
           check/machine_check.cpp services/host_directory.cpp
           agent/protected_ports.cpp master/scheduled_backups.cpp
+          services/acme_orders.cpp
           master/master_reports.cpp
   DEPENDS agora::actors_agent agora::actors_agent_isolation agora::runtime_devices
           agora::actors_client agora::actors_discovery

@@ -76,7 +76,7 @@ set(CPACK_DEBIAN_AGORA_DESCRIPTION
 set(CPACK_DEBIAN_AGORA_PACKAGE_DEPENDS "adduser, ca-certificates, tzdata")
 set(CPACK_DEBIAN_AGORA_PACKAGE_RECOMMENDS logrotate)
 set(CPACK_DEBIAN_AGORA_PACKAGE_SUGGESTS
-  "containernetworking-plugins, haproxy, iptables, skopeo, umoci")
+  "containernetworking-plugins, haproxy, iptables, lego, skopeo, umoci")
 file(GLOB scripts ${CMAKE_CURRENT_SOURCE_DIR}/debian/*)
 set(CPACK_DEBIAN_AGORA_PACKAGE_CONTROL_EXTRA
   ${scripts} ${CMAKE_CURRENT_BINARY_DIR}/conffiles)

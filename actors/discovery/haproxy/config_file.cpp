@@ -9,6 +9,8 @@
 #include "runtime/base/utf8.hpp"
 #include "runtime/messaging/tcp_socket.hpp"
 
+#include <algorithm>
+
 namespace agora::discovery {
 
 namespace {
@@ -182,6 +184,10 @@ status config_file::load_certificates() {
   layout_ = serving(files);
   certificates_ = std::move(present);
   new_certificates_ = read_certificate_directory(layout_.certificates);
+  served_files_ = *new_certificates_;
+  std::erase_if(served_files_, [&](const auto& entry) {
+    return std::ranges::count(layout_.served_certificates, entry.first) == 0;
+  });
   rejections_.clear();
   return {};
 }

@@ -31,6 +31,16 @@ public:
     rejections_.erase(pool_name);
   }
 
+  /// For the next install().
+  void set_automatic(automatic_https automatic) {
+    layout_.automatic = std::move(automatic);
+  }
+
+  /// The operator's files that HAProxy has accepted, as of the last install().
+  const certificate_names& served_files() const {
+    return served_files_;
+  }
+
   /// Whether install() may have another result for the same pools.
   bool may_be_outdated() const;
 
@@ -69,6 +79,7 @@ private:
   std::string accepted_marker_;
   std::map<std::string, std::string> certificates_;
   std::optional<certificate_names> new_certificates_;
+  certificate_names served_files_;
   /// HAProxy's errors, by pool.
   std::map<std::string, std::string> rejections_;
   std::set<uint16_t> taken_ports_;

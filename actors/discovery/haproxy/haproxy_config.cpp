@@ -104,6 +104,23 @@ std::string zone_lines(const zone_map& zones, match_kind kind) {
   return lines;
 }
 
+bool serves_https(const haproxy_layout& layout) {
+  return layout.https
+         && !(layout.served_certificates.empty()
+              && layout.automatic.directory.empty());
+}
+
+/// The answer to an HTTP-01 challenge follows from its token and the account
+/// (RFC 8555, 8.3). In the frontend, it precedes redirects and allowed
+/// networks.
+void write_challenge_rule(config_writer& out, const std::string& thumbprint,
+                          const std::string& hosts_file) {
+  out.line("  http-request return status 200 content-type text/plain lf-string "
+           "'%[path,field(4,/)].{}' if {{ var(txn.host) -m str -f {} }} "
+           "{{ path_reg '^/[.]well-known/acme-challenge/[-_A-Za-z0-9]+$' }}",
+           thumbprint, hosts_file);
+}
+
 void write_shared_frontend(config_writer& out, const haproxy_layout& layout,
                            const backend_map& backends,
                            haproxy_config& config) {
@@ -131,12 +148,23 @@ void write_shared_frontend(config_writer& out, const haproxy_layout& layout,
   out.line("\nfrontend agora-hosts from agora-http");
   if (layout.http)
     out.line("  bind {}", to_string(*layout.http));
-  if (layout.https && !layout.served_certificates.empty())
-    out.line("  bind {} ssl crt-list {} alpn h2,http/1.1",
-             to_string(*layout.https),
-             add_file(join_words(layout.served_certificates, "\n") + "\n"));
+  if (serves_https(layout)) {
+    std::string sources;
+    if (!layout.served_certificates.empty())
+      sources = " crt-list "
+                + add_file(join_words(layout.served_certificates, "\n") + "\n");
+    if (!layout.automatic.version.empty())
+      sources += " crt '" + layout.automatic.directory + "'";
+    // Only with strict-sni does HAProxy listen before it has a certificate.
+    out.line("  bind {} ssl{} alpn h2,http/1.1", to_string(*layout.https),
+             sources.empty() ? " strict-sni" : sources);
+  }
   out.line(
     "  http-request set-var(txn.host) req.hdr(host),field(1,:),lower,rtrim(.)");
+  if (const auto& words = layout.automatic.challenges; !words.empty())
+    write_challenge_rule(
+      out, words.front(),
+      add_file(join_words({words.begin() + 1, words.end()}, "\n") + "\n"));
   out.line("  http-request set-var(txn.backend) var(txn.host),map({})",
            add_file(hosts + dotted_hosts));
   if (!layout.zones.empty()) {
@@ -272,11 +300,13 @@ haproxy_config render_haproxy_config(const haproxy_layout& layout,
   out.line("\nbackend {} from agora-tcp", upgrades_table);
   out.line(
     "  stick-table type string len 512 size 20k expire 1d store conn_cnt");
-  if (layout.http || (layout.https && !layout.served_certificates.empty()))
+  if (layout.http || serves_https(layout))
     write_shared_frontend(out, layout, backends, config);
   for (const auto& [name, one] : backends)
     write_backend(out, layout, name, *one, taken_ports);
-  config.marker = "agora-" + fingerprint(out.without_servers + salt);
+  config.marker
+    = "agora-"
+      + fingerprint(out.without_servers + salt + layout.automatic.version);
   out.line("\nbackend {} from agora-tcp", config.marker);
   config.text = std::move(out.text);
   return config;

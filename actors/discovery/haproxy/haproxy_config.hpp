@@ -13,6 +13,14 @@ namespace agora::discovery {
 /// header. An old worker serves no new request after that.
 inline constexpr std::chrono::seconds haproxy_idle_timeout{10};
 
+/// What a certificate_follower has brought.
+struct automatic_https {
+  /// An absolute path without quotes; empty without a follower.
+  std::string directory;
+  std::string version;
+  std::vector<std::string> challenges;
+};
+
 struct haproxy_layout {
   /// Where service ports listen.
   std::string service_host = "127.0.0.1";
@@ -29,6 +37,7 @@ struct haproxy_layout {
   /// Networks whose forwarding headers are passed on.
   std::vector<std::string> trusted_proxies = {};
   zone_map zones = {};
+  automatic_https automatic = {};
 };
 
 /// The backends that go into one configuration, by name.

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/discovery/haproxy/haproxy_output.hpp"
 
+#include "actors/discovery/certificate_follower.hpp"
 #include "actors/discovery/haproxy/config_file.hpp"
 #include "actors/discovery/haproxy/worker_tracker.hpp"
 #include "runtime/base/await_condition.hpp"
@@ -49,7 +50,13 @@ public:
     take_changes(batch.pools);
     meter_.take_changes(batch.pools);
     output_report report;
+    // Before the first install, the follower would take all hosts for removed.
+    if (options_.follower && is_loaded_.has_value()
+        && options_.follower->poll(*is_loaded_))
+      routes_have_changed_ = true;
     auto bad = apply(now);
+    if (is_loaded_.has_value())
+      is_loaded_ = !bad && config_error_.empty();
     if (!bad)
       bad = workers_.find_busy(batch.draining, report.busy);
     if (bad)
@@ -58,8 +65,11 @@ public:
       report.traffic = read_traffic();
     report.applied = !bad;
     report.error = bad ? text_of(bad) : config_error_;
-    if (reported_findings_ != file_.findings())
-      report.findings = reported_findings_ = file_.findings();
+    auto findings = file_.findings();
+    if (options_.follower)
+      options_.follower->report(findings, report);
+    if (reported_findings_ != findings)
+      report.findings = reported_findings_ = std::move(findings);
     report.reloads = reloads_;
     report.certificates = file_.take_certificates();
     return report;
@@ -132,9 +142,16 @@ private:
     routes_have_changed_ = file_is_stale_ = false;
     recheck_at_ = now + recheck_interval;
     auto holds_ports = workers_.worker() != 0 || !options_.layout.is_standalone;
+    const auto& follower = options_.follower;
+    if (follower)
+      file_.set_automatic({follower->certificates(), follower->version(),
+                           follower->challenges()});
     auto marker
       = file_.install(pools_, holds_ports ? workers_.loaded().frontends
                                           : std::set<std::string>{});
+    if (follower && options_.layout.https)
+      follower->want(pools_, file_.served_files());
+    is_loaded_ = false;
     config_error_ = marker ? "" : text_of(marker.error());
     return marker ? *marker : "";
   }
@@ -237,6 +254,8 @@ private:
   std::map<std::string, std::string> changed_backends_;
   bool routes_have_changed_ = true;
   bool file_is_stale_ = false;
+  /// Whether HAProxy runs with the file. Unset before the first install.
+  std::optional<bool> is_loaded_;
   steady_time recheck_at_;
   std::string config_error_;
   pool_findings reported_findings_;

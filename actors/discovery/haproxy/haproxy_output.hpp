@@ -8,6 +8,8 @@
 
 namespace agora::discovery {
 
+class certificate_follower;
+
 struct haproxy_options {
   /// With `is_standalone`, the output starts and supervises HAProxy in the
   /// directory of the two files below.
@@ -15,6 +17,8 @@ struct haproxy_options {
   std::filesystem::path config_file;
   /// Of the master CLI.
   std::filesystem::path socket;
+  /// Null without the masters of a secure cluster.
+  std::shared_ptr<certificate_follower> follower = {};
 };
 
 /// Changes servers through HAProxy's runtime API, and reloads it for all else.

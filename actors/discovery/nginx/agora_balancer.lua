@@ -11,6 +11,7 @@
 --   z:HOST, z:*SUFFIX
 --              ",TENANT,TENANT,": whose patterns may match these hosts
 --   s:BACKEND  "NAME ADDRESS PORT WEIGHT;" for each server
+--   a:HOST     the thumbprint that answers its HTTP-01 challenges
 --   boot       differs for each start of nginx
 --   routes, servers
 --              counters, by which workers notice that their cache is stale
@@ -382,6 +383,12 @@ end
 
 function M.route()
   local ctx = { host = ngx.var.host, path = ngx.var.uri }
+  local token = ctx.path:match("^/%.well%-known/acme%-challenge/([%w_-]+)$")
+  local thumbprint = token and shared:get("a:" .. ctx.host)
+  if thumbprint then
+    ngx.print(token, ".", thumbprint)
+    return ngx.exit(ngx.HTTP_OK)
+  end
   local servers = servers_for(ctx)
   ctx.cookie = servers and ctx.backend.sticky and ngx.var["cookie_" .. COOKIE]
   if not servers or (#servers == 0 and not servers.by_name[ctx.cookie]) then

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/discovery/nginx/nginx_output.hpp"
 
+#include "actors/discovery/certificate_follower.hpp"
 #include "actors/discovery/traffic_meter.hpp"
 #include "runtime/base/await_condition.hpp"
 #include "runtime/base/text_file.hpp"
@@ -48,11 +49,14 @@ std::vector<pool_finding> nginx_findings(const pool& which) {
 
 class nginx_output final : public output {
 public:
-  nginx_output(nginx_site site, std::unique_ptr<proxy_process> daemon)
+  nginx_output(nginx_site site, std::unique_ptr<proxy_process> daemon,
+               std::shared_ptr<certificate_follower> follower)
     : control_(std::move(site.control)),
       marker_(std::move(site.marker)),
-      daemon_(std::move(daemon)) {
-    // nop
+      daemon_(std::move(daemon)),
+      follower_(std::move(follower)) {
+    if (follower_)
+      set_challenges();
   }
 
   std::string kind() const override {
@@ -69,6 +73,8 @@ public:
       findings_.set(name, std::move(found));
     }
     meter_.take_changes(batch.pools);
+    if (follower_ && follower_->poll(!boot_.empty()))
+      set_challenges();
     auto busy = apply(batch.draining);
     if (!busy && code_of(busy.error()) == errc::conflict)
       busy = apply(batch.draining);
@@ -87,6 +93,14 @@ public:
   }
 
 private:
+  void set_challenges() {
+    auto words = follower_->challenges();
+    key_values keys;
+    for (size_t i = 1; i < words.size(); ++i)
+      keys["a:" + words[i]] = words.front();
+    keys_.set(":challenges", std::move(keys));
+  }
+
   std::optional<traffic_reading> read_traffic() {
     auto now = std::chrono::steady_clock::now();
     if (!counts_traffic_ || !meter_.is_due(now))
@@ -233,6 +247,7 @@ private:
   steady_time reload_at_;
   uint64_t reloads_ = 0;
   std::unique_ptr<proxy_process> daemon_;
+  std::shared_ptr<certificate_follower> follower_;
   key_mirror keys_;
   traffic_meter meter_;
   /// An existing nginx may have loaded the files of an older release.
@@ -276,8 +291,10 @@ key_values nginx_keys_of(const pool& which) {
 }
 
 std::unique_ptr<output>
-make_nginx_output(nginx_site site, std::unique_ptr<proxy_process> daemon) {
-  return std::make_unique<nginx_output>(std::move(site), std::move(daemon));
+make_nginx_output(nginx_site site, std::unique_ptr<proxy_process> daemon,
+                  std::shared_ptr<certificate_follower> follower) {
+  return std::make_unique<nginx_output>(std::move(site), std::move(daemon),
+                                        std::move(follower));
 }
 
 } // namespace agora::discovery

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/operator/operator_table.hpp"
 
+#include "actors/master/access/certificate_rules.hpp"
 #include "actors/master/demands/demand_listings.hpp"
 #include "actors/master/operator/cluster_changes.hpp"
 #include "actors/master/operator/tool_desk.hpp"
@@ -107,6 +108,8 @@ std::span<const operator_row> operator_table() {
      &by<&offer_desk::list_offers>},
     {"get_node_reports", kind::read, action::view,
      &by<&tool_desk::get_node_reports>},
+    // https::check_access has the permissions of its parts.
+    {"https", kind::read, action::administer, &by<&tool_desk::answer_https>},
     {"get_orphans", kind::read, action::view, &get_orphans},
     {"explain_framework", kind::read, action::view, &query_allocator},
     {"get_demands", kind::read, action::view_cluster, &get_demands},
@@ -186,7 +189,7 @@ const operator_row* row_of(const ToolRequest& request) {
 
 tool_request_class class_of(const ToolRequest& request) {
   const auto* row = row_of(request);
-  if (row == nullptr)
+  if (row == nullptr || https::is_configuration(request.https()))
     return tool_request_class::change;
   if (row->has_forecast && request.dry_run())
     return tool_request_class::read;

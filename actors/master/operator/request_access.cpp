@@ -4,6 +4,7 @@
 
 #include "actors/allocator/allocation_explainer.hpp"
 #include "actors/master/access/call_access.hpp"
+#include "actors/master/access/certificate_rules.hpp"
 #include "actors/master/access/framework_names.hpp"
 #include "actors/master/operator/node_report_table.hpp"
 #include "actors/master/operator/operator_table.hpp"
@@ -160,6 +161,7 @@ struct response_filter {
       case ToolResponse::kMasters:
       case ToolResponse::kDemands:
       case ToolResponse::kHistory:
+      case ToolResponse::kHttps:
       case ToolResponse::kFrameworkState:
       case ToolResponse::kAccess:
       case ToolResponse::kRetained:
@@ -220,6 +222,8 @@ request_target target_of(const ToolRequest& request,
       return {request.set_secret().role(),
               request.set_secret().name()
                 + (request.set_secret().has_value() ? "" : " (removed)")};
+    case ToolRequest::kHttps:
+      return {"", https::audit_text(request.https())};
     case ToolRequest::kGetRetained:
       return {request.get_retained().role()};
     case ToolRequest::kPurgeRetained:
@@ -261,6 +265,8 @@ status authorize_request(const principal_ptr& who, ToolRequest& request,
     return {};
   if (row == nullptr || doctor::asks_for_logs(request.get_node_reports()))
     return authorize(who, permission::administer);
+  if (request.has_https())
+    return https::check_access(who, request.https());
   if (auto* listing = access_listing_in(request);
       listing != nullptr && listing->role().empty())
     listing->set_role(who->role());

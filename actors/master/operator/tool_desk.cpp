@@ -65,6 +65,7 @@ void tool_desk::applied(const applied_entry& what,
   const auto* asked = std::get_if<proposed_for_tool>(&why);
   if (asked == nullptr)
     return;
+  certificates_.applied(*asked);
   if (what.rejected)
     return failed(asked->session, asked->request_id, what.rejected);
   auto& response = context_.out.to_tool(asked->session, asked->request_id);

@@ -4,6 +4,7 @@
 
 #include "actors/master/agents/maintenance_handler.hpp"
 #include "actors/master/frameworks/framework_desk.hpp"
+#include "actors/master/https/certificate_handler.hpp"
 #include "actors/master/operator/node_report_table.hpp"
 #include "actors/master/rotation/rotation_handler.hpp"
 
@@ -49,6 +50,10 @@ public:
 
   status get_node_reports(const operator_call& call);
 
+  status answer_https(const operator_call& call) {
+    return certificates_.handle(call);
+  }
+
   /// Calls a method of the operator table on the handler that has it.
   template <class Subject>
   status pass(status (Subject::*method)(const operator_call&),
@@ -65,6 +70,7 @@ private:
              maintenance_handler&, rotation_handler&>
     subjects_;
   doctor::node_report_table node_reports_{context_};
+  https::certificate_handler certificates_{context_};
 };
 
 /// Has the allocator answer first; see `explained` and `shares_known`.

@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/master/access/certificate_rules.hpp"
 #include "actors/master/access/cluster_authority.hpp"
 #include "actors/master/access/launch_access.hpp"
 #include "actors/master/rotation/rotation_handler.hpp"
@@ -249,6 +250,8 @@ status list_access(const operator_call& call) {
       role = query.role();
     if (!is_within_role(role, query.role())
         && !(record.has_policy() && is_within_role(query.role(), role)))
+      continue;
+    if (record.secret().role() == https::secret_role)
       continue;
     // get_credentials lists certificates.
     if (record.token().principal().level() == Principal::MASTER)

@@ -67,8 +67,9 @@ result<running_node> start_discovery(const discovery_node_settings& settings,
   auto options = read_discovery_options(settings);
   auto stored = options ? discovery::open_catalog_store(work_dir / "catalog")
                         : options.error();
-  auto outputs
-    = stored ? make_discovery_outputs(settings, work_dir) : stored.error();
+  auto link = std::make_shared<https::link_slot>();
+  auto outputs = stored ? make_discovery_outputs(settings, work_dir, link)
+                        : stored.error();
   if (!outputs)
     return outputs.error();
   const auto& listen = settings.common.listens_at();
@@ -103,6 +104,8 @@ result<running_node> start_discovery(const discovery_node_settings& settings,
     caf::anon_send_exit(actor, caf::exit_reason::user_shutdown);
     return security.error();
   }
+  if (*security)
+    link->set((*security)->masters());
   end_with_actor(control, actor);
   http_server_options limits;
   limits.any_host = !is_loopback(listen.host);

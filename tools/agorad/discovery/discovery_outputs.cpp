@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/discovery/discovery_outputs.hpp"
 
+#include "actors/discovery/certificate_follower.hpp"
 #include "actors/discovery/haproxy/haproxy_output.hpp"
 #include "actors/discovery/nginx/nginx_directory.hpp"
 #include "actors/discovery/nginx/nginx_output.hpp"
@@ -20,6 +21,7 @@ namespace {
 namespace fs = std::filesystem;
 using output_result = result<std::unique_ptr<discovery::output>>;
 using process_result = result<std::unique_ptr<discovery::proxy_process>>;
+using follower_ptr = std::shared_ptr<discovery::certificate_follower>;
 
 fs::path absolute_or_empty(const fs::path& path) {
   std::error_code ignored;
@@ -57,8 +59,12 @@ make_proxy(const fs::path& program, const fs::path& directory, mode_t mode,
 }
 
 output_result make_haproxy(const discovery_node_settings& settings,
-                           const fs::path& directory) {
+                           const fs::path& directory, follower_ptr follower) {
+  if (follower && settings.https_listen
+      && directory.string().find_first_of("'\n\r") != std::string::npos)
+    return fail(errc::invalid_config, "--work-dir: the path has a quote");
   discovery::haproxy_options options;
+  options.follower = std::move(follower);
   auto& layout = options.layout;
   layout.http = settings.http_listen;
   layout.https = settings.https_listen;
@@ -95,10 +101,11 @@ output_result make_haproxy(const discovery_node_settings& settings,
 }
 
 output_result make_nginx(const discovery_node_settings& settings,
-                         const fs::path& directory) {
+                         const fs::path& directory,
+                         const follower_ptr& follower) {
   if (!settings.nginx_socket.empty())
     return discovery::make_nginx_output(
-      {absolute_or_empty(settings.nginx_socket)}, nullptr);
+      {absolute_or_empty(settings.nginx_socket)}, nullptr, follower);
   auto listen = settings.nginx_listen.value_or(
     settings.http_listen.value_or(node_address{}));
   auto program = find_program(settings.nginx_program);
@@ -112,7 +119,7 @@ output_result make_nginx(const discovery_node_settings& settings,
                                                  trusted_networks(settings));
   if (!site)
     return site.error();
-  return make_nginx_output(*site, std::move(*proxy));
+  return make_nginx_output(*site, std::move(*proxy), follower);
 }
 
 bool is_domain(const std::string& name) {
@@ -167,8 +174,10 @@ status check_output_settings(const discovery_node_settings& settings) {
        && (settings.https_listen || !settings.certificates.empty()
            || !settings.service_host.empty()),
      "--https-listen, --certificates and --service-host need --haproxy"},
-    {settings.https_listen && settings.certificates.empty(),
-     "--https-listen needs --certificates"},
+    {settings.https_listen && settings.certificates.empty()
+       && !settings.common.security.secure,
+     "--https-listen needs --certificates, or the --master of a secure "
+     "cluster"},
     {settings.http_listen && !haproxy && !nginx_takes_http,
      "--http-listen needs --haproxy, or --nginx without --nginx-listen"},
     {settings.nginx_listen && !own_nginx,
@@ -209,8 +218,15 @@ status check_output_settings(const discovery_node_settings& settings) {
 
 result<std::vector<std::shared_ptr<discovery::output>>>
 make_discovery_outputs(const discovery_node_settings& settings,
-                       const fs::path& work_dir) {
+                       const fs::path& work_dir,
+                       const std::shared_ptr<https::link_slot>& masters) {
   stop_unwanted_proxies(settings, work_dir);
+  auto follower = [&](const char* proxy) -> follower_ptr {
+    if (!settings.common.security.secure)
+      return nullptr;
+    return std::make_shared<discovery::certificate_follower>(
+      absolute_or_empty(work_dir / "https" / proxy), masters);
+  };
   std::vector<std::shared_ptr<discovery::output>> outputs;
   status bad;
   auto add = [&](output_result made) {
@@ -224,9 +240,9 @@ make_discovery_outputs(const discovery_node_settings& settings,
   if (!bad && settings.dns_listen)
     add(make_dns(settings));
   if (!bad && settings.uses_haproxy())
-    add(make_haproxy(settings, work_dir / "haproxy"));
+    add(make_haproxy(settings, work_dir / "haproxy", follower("haproxy")));
   if (!bad && (settings.nginx || !settings.nginx_socket.empty()))
-    add(make_nginx(settings, work_dir / "nginx"));
+    add(make_nginx(settings, work_dir / "nginx", follower("nginx")));
   if (bad)
     return bad;
   return outputs;

@@ -14,6 +14,7 @@
 #include "runtime/validation/network_options.hpp"
 #include "tools/agorad/child.hpp"
 #include "tools/agorad/security/secure_start.hpp"
+#include "tools/agorad/services/acme_orders.hpp"
 #include "tools/agorad/services/host_directory.hpp"
 #include "tools/agorad/software.hpp"
 
@@ -155,10 +156,14 @@ result<running_node> start_services(services_node_settings settings,
   logfmt::info("services up listen={} name={}",
                to_string(node_address{listen.host, listener->port}),
                settings.name);
+  auto orders = std::make_shared<std::jthread>();
+  if (settings.is_root && *security)
+    *orders = std::jthread{run_acme_orders, (*security)->masters()};
   running_node running;
-  running.shut_down = [hosts, security = std::move(*security),
+  running.shut_down = [hosts, orders, security = std::move(*security),
                        stop = std::move(*started)]() mutable {
     hosts->stop();
+    *orders = {};
     security.reset();
     stop();
   };

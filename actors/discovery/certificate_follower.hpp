@@ -1,0 +1,65 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/discovery/output.hpp"
+#include "actors/security/https_poll.hpp"
+
+#include <filesystem>
+
+namespace agora::discovery {
+
+/// One proxy's part of automatic HTTPS. It tells the leader which hosts the
+/// proxy routes, and keeps their certificates and the challenges in files, so
+/// that a restart needs no master. It runs on its output's thread.
+class certificate_follower {
+public:
+  /// Reads what an earlier process has left in `directory`.
+  certificate_follower(const std::filesystem::path& directory,
+                       std::shared_ptr<const https::link_slot> masters);
+
+  /// Asks for the hosts of `pools` that none of the operator's `files` covers.
+  void want(const pool_changes& pools, const certificate_names& files);
+
+  /// @param is_loaded The proxy runs with all that earlier calls have brought.
+  /// @returns whether the certificates or the challenges have changed.
+  bool poll(bool is_loaded);
+
+  /// Has one PEM file for each host, and nothing else.
+  const std::filesystem::path& certificates() const {
+    return certificates_;
+  }
+
+  /// Changes with the certificates; empty if there is none.
+  std::string version() const;
+
+  /// The account's thumbprint, then the hosts whose challenges to answer.
+  std::vector<std::string> challenges() const;
+
+  /// Adds a note for each missing or stale certificate, and the metrics.
+  void report(pool_findings& findings, output_report& to) const;
+
+private:
+  struct held_file {
+    std::string digest;
+    std::time_t expiry = 0;
+  };
+
+  https::Request make_request(bool is_loaded) const;
+  void take(const https::Response& response);
+  status store(const https::Certificate& one);
+  std::filesystem::path file_of(const std::string& host) const;
+
+  https::leader_poll leader_;
+  std::filesystem::path certificates_;
+  std::filesystem::path challenges_file_;
+  /// By host: the pools that route it, each with its tenant.
+  std::map<std::string, std::map<std::string, std::string>> wanted_;
+  std::map<std::string, held_file> held_;
+  std::map<std::string, std::string> problems_;
+  std::string challenges_;
+  /// Unset until the leader has answered.
+  std::optional<bool> is_enabled_;
+};
+
+} // namespace agora::discovery

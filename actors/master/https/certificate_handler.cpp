@@ -1,0 +1,291 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/master/https/certificate_handler.hpp"
+
+#include "actors/master/access/certificate_rules.hpp"
+#include "actors/master/access/cluster_authority.hpp"
+#include "actors/master/access/launch_access.hpp"
+#include "actors/master/security/security_requests.hpp"
+#include "runtime/base/utf8.hpp"
+#include "runtime/resources/role_name.hpp"
+#include "runtime/security/app_certificates.hpp"
+#include "runtime/security/crypto.hpp"
+
+#include <algorithm>
+
+namespace agora::https {
+
+namespace {
+
+/// No host has this name.
+constexpr const char* settings_name = ":settings";
+/// After this silence, a proxy or a scheduler counts as gone. A proxy that does
+/// not take new challenges delays orders by as much.
+constexpr std::chrono::seconds poll_timeout{15};
+/// Finds new agents' names. A review walks all agents.
+constexpr std::chrono::minutes host_review_interval{1};
+/// Of proxies and of schedulers, each.
+constexpr size_t pollers_limit = 1'024;
+constexpr size_t request_bytes_limit = size_t{1} << 20;
+constexpr size_t pem_bytes_limit = size_t{32} << 10;
+constexpr size_t pems_per_response = 50;
+
+std::string bounded_problem(const std::string& text) {
+  constexpr size_t problem_bytes = 500;
+  return printable(text.substr(0, problem_bytes));
+}
+
+/// One file that HAProxy rejects would block all changes of routes.
+void verify_result(Work::Result& outcome) {
+  outcome.clear_expires_ns();
+  outcome.set_error(bounded_problem(outcome.error()));
+  auto terms = read_key_pair(outcome.pem());
+  if (terms && outcome.pem().size() <= pem_bytes_limit
+      && terms->hosts == std::vector{outcome.order().host()})
+    outcome.set_expires_ns(to_nanoseconds(terms->until));
+  else if (outcome.error().empty())
+    outcome.set_error("the CA's certificate is not for this host and key");
+}
+
+} // namespace
+
+status certificate_handler::handle(const operator_call& call) {
+  if (!context_.settings.authority)
+    return fail(errc::invalid_argument,
+                "automatic HTTPS needs masters with --secure");
+  if (auto bad = call.check_secure())
+    return bad;
+  Request request;
+  if (call.request.https().size() > request_bytes_limit
+      || !request.ParseFromString(call.request.https()))
+    return fail(errc::malformed_message,
+                "the request is malformed, or larger than 1 MiB");
+  if (auto bad = load())
+    return bad;
+  forget_silent();
+  switch (request.request_case()) {
+    case Request::kConfigure:
+      return configure(call, request.configure());
+    case Request::kWork:
+      return take_work(call, request.work());
+    case Request::kSync:
+      return take_sync(call, request.sync());
+    case Request::kList:
+      return list(call);
+    default:
+      return fail(errc::invalid_argument,
+                  "the master does not know this request");
+  }
+}
+
+void certificate_handler::applied(const proposed_for_tool& why) {
+  if (in_flight_ == std::pair{why.session, why.request_id})
+    in_flight_.reset();
+}
+
+status certificate_handler::load() {
+  const auto& key = context_.settings.authority->key();
+  view_.now_ns = to_nanoseconds(context_.wall);
+  view_.cluster_issuer = "cluster " + key_id_of(key.fingerprint());
+  if (loaded_ == context_.state.credentials_version())
+    return {};
+  view_.records.clear();
+  for (const auto& entry : context_.state.access().range(
+         std::string{access_keys::secrets} + secret_role + " ")) {
+    const auto& name = entry.second.secret().name();
+    auto value = key.unseal(secret_context(secret_role, name),
+                            entry.second.secret().sealed());
+    if (!value
+        || !(name == settings_name
+               ? view_.settings.ParseFromString(*value)
+               : view_.records[name].ParseFromString(*value)))
+      return fail(errc::conflict, "the certificates cannot be decrypted");
+  }
+  loaded_ = context_.state.credentials_version();
+  review_at_.reset();
+  return {};
+}
+
+void certificate_handler::forget_silent() {
+  if (!view_.is_enabled())
+    enabled_at_.reset();
+  else if (!enabled_at_)
+    enabled_at_ = context_.now;
+  auto oldest = context_.now - poll_timeout;
+  view_.is_settled = enabled_at_.value_or(context_.started) < oldest;
+  auto lost = std::erase_if(proxies_, [&](const auto& entry) {
+    return !enabled_at_ || entry.second.at < oldest;
+  });
+  if (lost > 0)
+    review_at_.reset();
+  std::erase_if(schedulers_heard_, [&](const auto& entry) {
+    return entry.second < oldest;
+  });
+  std::erase_if(view_.schedulers, [&](const auto& entry) {
+    return !schedulers_heard_.contains(entry.first);
+  });
+}
+
+void certificate_handler::review_hosts() {
+  if (review_at_ && context_.now < *review_at_)
+    return;
+  review_at_ = context_.now + host_review_interval;
+  view_.wanted.clear();
+  auto nodes
+    = proxies_.empty() ? std::set<std::string>{} : node_names(context_.state);
+  // Of several tenants that route a host, one that may have it counts.
+  for (const auto& entry : proxies_)
+    for (const auto& wish : entry.second.said.hosts())
+      if (auto [at, is_new] = view_.wanted.try_emplace(wish.host());
+          is_new || !at->second.refusal.empty())
+        at->second = {wish.tenant(),
+                      refusal_of(wish, view_.settings, context_.state, nodes)};
+  if (auto text = challenges_of(view_);
+      std::exchange(challenges_, text) != text)
+    challenges_since_ = context_.now;
+}
+
+void certificate_handler::put(cluster::AccessChanged& change,
+                              const std::string& name,
+                              const google::protobuf::Message& value) const {
+  auto& secret = *change.add_put()->mutable_secret();
+  secret.set_role(secret_role);
+  secret.set_name(name);
+  secret.set_sealed(context_.settings.authority->key().seal(
+    secret_context(secret_role, name), value.SerializeAsString()));
+}
+
+void certificate_handler::sign(Record& record) const {
+  const auto& authority = *context_.settings.authority;
+  auto key = make_private_key();
+  auto until = context_.wall + authority.settings().certificate_ttl;
+  auto chain = issue_certificate(authority.key().text(), public_key_of(key),
+                                 {std::string{app_unit},
+                                  "Agora app",
+                                  {record.host()},
+                                  context_.wall,
+                                  until});
+  Work::Result outcome;
+  if (chain) {
+    outcome.set_pem(key + *chain);
+    outcome.set_expires_ns(to_nanoseconds(until));
+  } else {
+    outcome.set_error(text_of(chain.error()));
+  }
+  finish_order(record, outcome, view_.now_ns);
+}
+
+status certificate_handler::configure(const operator_call& call,
+                                      const Configure& wanted) {
+  if (!wanted.has_settings() && !view_.is_enabled())
+    return fail(errc::conflict,
+                "automatic HTTPS is off; see `agora certificate configure`");
+  if (auto bad = validate_settings(wanted.settings()))
+    return bad;
+  auto settings = wanted.has_settings() ? wanted.settings() : view_.settings;
+  // CAs limit new accounts, so the key outlives changes of the settings.
+  acme_account account{view_.settings.account_key(),
+                       view_.settings.thumbprint()};
+  if (account.key.empty() || wanted.new_account())
+    account = make_acme_account();
+  settings.set_account_key(account.key);
+  settings.set_thumbprint(account.thumbprint);
+  settings.set_revision(view_.now_ns);
+  cluster::AccessChanged change;
+  put(change, settings_name, settings);
+  return propose_access(call, std::move(change));
+}
+
+status certificate_handler::take_work(const operator_call& call, Work work) {
+  if (schedulers_heard_.size() >= pollers_limit
+      && !schedulers_heard_.contains(work.process()))
+    return fail(errc::limit_reached, "too many schedulers ask for orders");
+  schedulers_heard_[work.process()] = context_.now;
+  view_.schedulers[work.process()] = bounded_problem(work.problem());
+  review_hosts();
+  auto is_ready = [digest = sha256_of(challenges_)](const auto& entry) {
+    return entry.second.said.challenges_digest() == digest;
+  };
+  view_.are_proxies_ready = std::ranges::all_of(proxies_, is_ready)
+                            || context_.now > challenges_since_ + poll_timeout;
+  std::ranges::for_each(*work.mutable_results(), verify_result);
+  auto plan = in_flight_ ? order_plan{} : plan_orders(view_, work);
+  for (auto& record : plan.sign)
+    sign(plan.put.emplace_back(std::move(record)));
+  cluster::AccessChanged change;
+  for (const auto& record : plan.put)
+    put(change, record.host(), record);
+  if (!plan.erase.empty()) {
+    change.mutable_erase()->mutable_secret()->set_role(secret_role);
+    change.mutable_erase()->mutable_secret()->set_name(plan.erase);
+  }
+  if (change.ByteSizeLong() > 0) {
+    auto bad = propose_access(call, std::move(change));
+    if (!bad)
+      in_flight_ = {call.session, call.request.id()};
+    return bad;
+  }
+  Response response;
+  for (const auto& entry : view_.records)
+    if (const auto& order = entry.second.order();
+        order.process() == work.process() && view_.is_open(order)) {
+      *response.add_orders() = order;
+      *response.mutable_settings() = view_.settings;
+    }
+  return respond(call, std::move(response));
+}
+
+status certificate_handler::take_sync(const operator_call& call,
+                                      const Sync& sync) {
+  if (!view_.is_enabled()
+      || !scope_of(context_.principal_of(call.session)).empty()) {
+    call.answer().set_https("");
+    return {};
+  }
+  if (proxies_.size() >= pollers_limit && !proxies_.contains(sync.process()))
+    return fail(errc::limit_reached, "too many proxies ask for certificates");
+  auto before = std::exchange(proxies_[sync.process()], {sync, context_.now});
+  if (before.said.SerializeAsString() != sync.SerializeAsString())
+    review_at_.reset();
+  review_hosts();
+  Response response;
+  response.set_challenges(challenges_);
+  auto all = describe_certificates(view_);
+  size_t pems = 0;
+  for (const auto& wish : sync.hosts()) {
+    auto one = all.at(wish.host());
+    const auto& pem = view_.record_of(wish.host()).pem();
+    if (!pem.empty() && one.state() != "refused"
+        && sha256_of(pem) != wish.digest() && pems++ < pems_per_response)
+      one.set_pem(pem);
+    if (one.has_pem() || one.state() != "valid")
+      *response.add_certificates() = std::move(one);
+  }
+  return respond(call, std::move(response));
+}
+
+status certificate_handler::list(const operator_call& call) {
+  review_hosts();
+  auto who = context_.principal_of(call.session);
+  Response response;
+  for (auto& [host, one] : describe_certificates(view_))
+    if (is_within_role(one.tenant(), who->role()))
+      *response.add_certificates() = std::move(one);
+  if (who->role().empty() && view_.is_enabled()) {
+    *response.mutable_settings() = view_.settings;
+    response.mutable_settings()->clear_account_key();
+    response.mutable_settings()->clear_acme_ca();
+  }
+  if (view_.is_enabled() && view_.is_settled && proxies_.empty())
+    response.set_problem("no balancer asks for certificates");
+  return respond(call, std::move(response));
+}
+
+status certificate_handler::respond(const operator_call& call,
+                                    Response response) const {
+  response.set_enabled(view_.is_enabled());
+  call.answer().set_https(response.SerializeAsString());
+  return {};
+}
+
+} // namespace agora::https

@@ -1,0 +1,214 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agorad/services/acme_orders.hpp"
+
+#include "actors/security/https_poll.hpp"
+#include "runtime/base/logfmt.hpp"
+#include "runtime/base/stoppable_sleep.hpp"
+#include "runtime/base/words.hpp"
+#include "runtime/security/private_file.hpp"
+#include "tools/agorad/child.hpp"
+#include "tools/agorad/discovery/supervised_proxy.hpp"
+
+#include <sys/wait.h>
+
+#include <algorithm>
+#include <csignal>
+#include <list>
+
+namespace agora {
+
+namespace {
+
+constexpr std::chrono::milliseconds acme_tick{200};
+constexpr std::chrono::minutes http_order_timeout{2};
+/// A hook waits until its record is published.
+constexpr std::chrono::minutes dns_order_timeout{10};
+
+/// For env(1), which sets lego's variables. Paths are relative to the run's
+/// directory.
+std::vector<std::string> lego_command(const https::Settings& settings,
+                                      const std::string& program,
+                                      const std::string& host) {
+  std::vector<std::string> words{"EXEC_PATH=" + settings.dns_hook()};
+  if (settings.has_acme_ca())
+    words.emplace_back("LEGO_CA_CERTIFICATES=ca.pem");
+  words.insert(words.end(),
+               {program, "--path=.", "--accept-tos", "--filename=new",
+                "--server=" + settings.acme_directory(),
+                "--email=" + settings.acme_email(), "--domains=" + host});
+  // Nothing reads the web root: the proxies compute their answers.
+  if (settings.dns_hook().empty())
+    words.insert(words.end(), {"--http", "--http.webroot=."});
+  else
+    words.insert(words.end(), {"--dns=exec", "--dns.disable-cp"});
+  if (!settings.dns_resolver().empty())
+    words.push_back("--dns.resolvers=" + settings.dns_resolver());
+  words.emplace_back("run");
+  return words;
+}
+
+/// Given the key alone, lego registers it again, and the CA returns the
+/// existing account (RFC 8555, 7.3.1).
+std::filesystem::path lego_key_file(const https::Settings& settings) {
+  auto server = split_words(settings.acme_directory(), "/").at(1);
+  std::ranges::replace(server, ':', '_');
+  return std::filesystem::path{"accounts"} / server / settings.acme_email()
+         / "keys" / (settings.acme_email() + ".key");
+}
+
+/// One run of lego, in a private temporary directory.
+class lego_run {
+public:
+  lego_run(const https::Settings& settings, const https::Order& order) {
+    *outcome_.mutable_order() = order;
+    logfmt::info("app certificate ordered host={} attempt={}", order.host(),
+                 order.attempts());
+    if (auto bad = start(settings))
+      outcome_.set_error(text_of(bad));
+  }
+
+  lego_run(const lego_run&) = delete;
+  lego_run& operator=(const lego_run&) = delete;
+
+  ~lego_run() {
+    clean_up();
+  }
+
+  bool is_for(const https::Order& order) const {
+    return order.host() == outcome_.order().host()
+           && order.started_ns() == outcome_.order().started_ns();
+  }
+
+  /// Null while it runs.
+  const https::Work::Result* outcome() const {
+    return pid_ == 0 ? &outcome_ : nullptr;
+  }
+
+  /// @returns whether it has ended since the last call.
+  bool reap() {
+    if (pid_ == 0)
+      return false;
+    if (int how = 0; ::waitpid(pid_, &how, WNOHANG) != 0) {
+      pid_ = 0;
+      read_outcome(how);
+    } else if (std::chrono::steady_clock::now() > deadline_) {
+      outcome_.set_error("the CA or the DNS hook has not finished in time");
+    } else {
+      return false;
+    }
+    clean_up();
+    if (outcome_.has_pem())
+      logfmt::info("app certificate issued host={}", outcome_.order().host());
+    else
+      logfmt::warn("app certificate not issued host={} reason=\"{}\"",
+                   outcome_.order().host(), outcome_.error());
+    return true;
+  }
+
+private:
+  status start(const https::Settings& settings) {
+    auto program = find_program("lego");
+    if (!program)
+      return program.error();
+    std::error_code error;
+    std::string path
+      = std::filesystem::temp_directory_path(error) / "agora-acme-XXXXXX";
+    if (error || ::mkdtemp(path.data()) == nullptr)
+      return fail(errc::io_failed, "cannot create a temporary directory");
+    directory_ = path;
+    if (auto bad = write_private_file(directory_ / lego_key_file(settings),
+                                      settings.account_key()))
+      return bad;
+    if (auto bad
+        = write_private_file(directory_ / "ca.pem", settings.acme_ca()))
+      return bad;
+    auto pid = spawn_child(
+      {.program = "/usr/bin/env",
+       .arguments = lego_command(settings, *program, outcome_.order().host()),
+       .log_file = directory_ / "log",
+       .directory = directory_});
+    if (!pid)
+      return pid.error();
+    pid_ = *pid;
+    deadline_ = std::chrono::steady_clock::now()
+                + (settings.dns_hook().empty() ? http_order_timeout
+                                               : dns_order_timeout);
+    return {};
+  }
+
+  void read_outcome(int how) {
+    auto key = read_private_file(directory_ / "certificates/new.key");
+    auto chain = read_private_file(directory_ / "certificates/new.crt");
+    if (how == 0 && key && chain)
+      return outcome_.set_pem(*key + *chain);
+    // Tenants read the error, and earlier lines have the hook's output.
+    auto line = WIFEXITED(how) ? last_line(directory_ / "log") : "";
+    line.erase(0, line.find_first_not_of("0123456789/: \t"));
+    outcome_.set_error(line.empty() ? "lego " + describe_end(how) : line);
+  }
+
+  void clean_up() {
+    if (pid_ > 0) {
+      // Its process group includes the hook.
+      ::kill(-pid_, SIGKILL);
+      ::waitpid(std::exchange(pid_, 0), nullptr, 0);
+    }
+    if (std::error_code ignored; !directory_.empty())
+      std::filesystem::remove_all(std::exchange(directory_, {}), ignored);
+  }
+
+  https::Work::Result outcome_;
+  std::filesystem::path directory_;
+  pid_t pid_ = 0;
+  std::chrono::steady_clock::time_point deadline_;
+};
+
+https::Request make_work(const std::string& process,
+                         const std::list<lego_run>& runs) {
+  https::Request request;
+  auto& work = *request.mutable_work();
+  work.set_process(process);
+  if (!find_program("lego"))
+    work.set_problem("lego is not installed where the root's schedulers run");
+  for (const auto& run : runs)
+    if (const auto* outcome = run.outcome())
+      *work.add_results() = *outcome;
+  return request;
+}
+
+void follow_orders(const https::Response& response, std::list<lego_run>& runs) {
+  std::list<lego_run> listed;
+  for (const auto& order : response.orders()) {
+    auto found = std::ranges::find_if(runs, [&](const lego_run& run) {
+      return run.is_for(order);
+    });
+    if (found == runs.end())
+      listed.emplace_back(response.settings(), order);
+    else
+      listed.splice(listed.end(), runs, found);
+  }
+  runs.swap(listed);
+}
+
+} // namespace
+
+void run_acme_orders(const std::stop_token& stop,
+                     const std::shared_ptr<master_link>& masters) {
+  auto slot = std::make_shared<https::link_slot>();
+  slot->set(masters);
+  https::leader_poll leader{slot};
+  std::list<lego_run> runs;
+  do {
+    for (auto& run : runs)
+      if (run.reap())
+        leader.hurry();
+    auto response = leader.step([&] {
+      return make_work(leader.name(), runs);
+    });
+    if (response)
+      follow_orders(*response, runs);
+  } while (sleep_unless_stopped(stop, acme_tick));
+}
+
+} // namespace agora
