@@ -4,7 +4,7 @@ find_package(OpenSSL 3 REQUIRED)
 
 agora_library(runtime/security
   SOURCES access_guard.cpp authorization.cpp certificates.cpp
-          client_credentials.cpp cluster_key.cpp crypto.cpp private_file.cpp
+          client_credentials.cpp cluster_key.cpp crypto.cpp private_file.cpp pinned_token.cpp
           tls.cpp tls_acceptor.cpp tls_resumption.cpp
           audit_queue.cpp handshake_queue.cpp http_certificate.cpp
           revoked_servers.cpp security_counters.cpp served_names.cpp

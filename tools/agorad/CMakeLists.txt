@@ -7,6 +7,7 @@ agora_library(tools/agorad_supervisor
           restart_policy.cpp security/key_files.cpp check/check_report.cpp
           local_overrides.cpp supervisor.cpp work_directory.cpp
           services/cluster_hosts.cpp
+          setup/machine_plan.cpp setup/settings_file.cpp
   DEPENDS agora::actors_master_decisions agora::runtime_json
           agora::runtime_messaging agora::runtime_node agora::runtime_process
           agora::runtime_resources agora::actors_security)
@@ -23,6 +24,11 @@ agora_program(agorad ACTORS
           agent/protected_ports.cpp master/scheduled_backups.cpp
           services/acme_orders.cpp
           master/master_reports.cpp
+          setup/cluster_access.cpp setup/enrollment.cpp setup/machine_files.cpp
+          setup/machine_lock.cpp setup/machine_removal.cpp
+          setup/machine_setup.cpp setup/machine_start.cpp setup/node_runner.cpp
+          setup/prerequisites.cpp setup/root_login.cpp setup/setup_command.cpp
+          setup/setup_request.cpp
   DEPENDS agora::actors_agent agora::actors_agent_isolation agora::runtime_devices
           agora::actors_client agora::actors_discovery
           agora::actors_frameworks_job agora::actors_frameworks_service

@@ -9,6 +9,7 @@
 #include "tools/agorad/master_node.hpp"
 #include "tools/agorad/restore.hpp"
 #include "tools/agorad/services/services_node.hpp"
+#include "tools/agorad/setup/setup_command.hpp"
 #include "tools/agorad/software.hpp"
 #include "tools/version/version.hpp"
 
@@ -17,6 +18,9 @@
 int main(int argc, char** argv) {
   using namespace agora;
   command_line line{"agorad", "Runs a node of an Agora cluster."};
+
+  setup::setup_settings machine;
+  setup::add_setup_commands(line, machine, {argv, argv + argc});
 
   master_node_settings master;
   auto& master_command

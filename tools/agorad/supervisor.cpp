@@ -39,10 +39,6 @@ sigset_t awaited_signals() {
   return set;
 }
 
-void tell(const std::string& text) {
-  std::fprintf(stderr, "agorad local: %s\n", printable(text).c_str());
-}
-
 int wait_for(std::chrono::nanoseconds longest) {
   auto set = awaited_signals();
   auto rest = std::max(longest, std::chrono::nanoseconds{0});
@@ -53,9 +49,14 @@ int wait_for(std::chrono::nanoseconds longest) {
 
 } // namespace
 
-supervisor::supervisor(std::vector<supervised_part> parts) {
+supervisor::supervisor(std::vector<supervised_part> parts, std::string command)
+  : command_(std::move(command)) {
   for (auto& part : parts)
-    parts_.push_back({std::move(part), {}, -1, clock::now()});
+    parts_.push_back({part, {}, part.pid, clock::now()});
+}
+
+void supervisor::tell(const std::string& text) const {
+  std::fprintf(stderr, "%s: %s\n", command_.c_str(), printable(text).c_str());
 }
 
 void supervisor::block_signals() {
@@ -67,6 +68,8 @@ void supervisor::block_signals() {
 }
 
 int supervisor::run() {
+  // A part that was handed over may have ended before SIGCHLD was blocked.
+  reap();
   while (!ending_) {
     start_due_parts();
     if (ending_)
@@ -90,7 +93,8 @@ void supervisor::start_due_parts() {
   for (auto& part : parts_) {
     if (part.pid > 0 || part.start_at > clock::now())
       continue;
-    auto pid = spawn_self(part.what.arguments, part.what.log_file);
+    auto pid = spawn_child(
+      {part.what.program, part.what.arguments, part.what.log_file});
     if (!pid) {
       give_up(part, text_of(pid.error()), exit_failed);
       return;

@@ -22,6 +22,9 @@ struct supervised_part {
   std::string log_file;
   /// If it is given up, the others go on.
   bool optional = false;
+  std::string program = "/proc/self/exe";
+  /// Of a child of this process that runs already; -1: none.
+  pid_t pid = -1;
 };
 
 /// Keeps processes of this program running, starts them again with backoff when
@@ -34,7 +37,9 @@ public:
   /// below the 5 s that a user waits at most.
   static constexpr std::chrono::milliseconds end_timeout{4'200};
 
-  explicit supervisor(std::vector<supervised_part> parts);
+  /// @param command Begins each of its lines.
+  explicit supervisor(std::vector<supervised_part> parts,
+                      std::string command = "agorad local");
 
   /// Runs until a signal, or until a part has to be given up. Signals must be
   /// blocked (block_ending_signals) and adopt_orphans must have been called.
@@ -63,7 +68,9 @@ private:
   void give_up(running_part& part, const std::string& why, int code);
   void end_all();
   bool any_alive() const;
+  void tell(const std::string& text) const;
 
+  std::string command_;
   std::vector<running_part> parts_;
   bool ending_ = false;
   int exit_code_ = 0;

@@ -160,6 +160,7 @@ void take(master_ptr self, const log_leadership& note) {
   if (note.leads) {
     if (state.leading) {
       if (state.newest_term == note.term) {
+        state.leading->machine.set_master_addresses(note.masters);
         if (renamed)
           tell_everybody(self);
         return raise_version(self, note.entry_version);
@@ -168,6 +169,8 @@ void take(master_ptr self, const log_leadership& note) {
       step_down(self, {});
     }
     take_over(self, note.term);
+    if (state.leading)
+      state.leading->machine.set_master_addresses(note.masters);
     return raise_version(self, note.entry_version);
   }
   if (state.leading)

@@ -125,7 +125,31 @@ status maintenance_handler::change_resources(const operator_call& call) {
 }
 
 status maintenance_handler::set_maintenance(const operator_call& call) {
-  const auto& change = call.request.set_maintenance();
+  return change_maintenance(call, call.request.set_maintenance());
+}
+
+status maintenance_handler::leave_cluster(const operator_call& call) {
+  if (auto bad = call.check_secure())
+    return bad;
+  auto node = context_.principal_of(call.session)->id();
+  session::SetMaintenance change;
+  context_.state.for_each_agent([&](const agent_record& agent) {
+    if (!node.empty() && agent.node == node
+        && agent.state != cluster::AGENT_GONE)
+      change.mutable_agent_id()->set_value(agent.id.text());
+    return !change.has_agent_id();
+  });
+  if (!change.has_agent_id())
+    return fail(errc::not_found, "the cluster has no agent of this machine");
+  change.set_mode(session::SetMaintenance::DRAINING);
+  change.mutable_drain()->set_mark_gone(true);
+  change.set_deadline_ns(call.request.leave_cluster().deadline_ns());
+  return change_maintenance(call, change);
+}
+
+status
+maintenance_handler::change_maintenance(const operator_call& call,
+                                        const session::SetMaintenance& change) {
   if (auto bad = check_maintenance(context_.state, change))
     return bad;
   if (call.request.dry_run()) {

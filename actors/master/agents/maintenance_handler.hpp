@@ -19,6 +19,7 @@ public:
 
   status change_resources(const operator_call& call);
   status set_maintenance(const operator_call& call);
+  status leave_cluster(const operator_call& call);
   status change_machines(const operator_call& call);
   status mark_gone(const operator_call& call);
 
@@ -26,6 +27,8 @@ public:
   void applied(const applied_entry& what, const cluster::Entry& entry);
 
 private:
+  status change_maintenance(const operator_call& call,
+                            const session::SetMaintenance& change);
   status propose(const operator_call& call, cluster::Entry entry,
                  const agent_id& agent);
   void withhold(const agent_id& agent);

@@ -164,6 +164,10 @@ public:
     context_.rotation.members = std::move(addresses);
   }
 
+  void set_master_addresses(std::vector<std::string> addresses) {
+    context_.master_addresses = std::move(addresses);
+  }
+
 private:
   void handle(const agent_id& agent, session::AgentMessage& message);
   void handle(const call_origin& from, v1::scheduler::Call& call);

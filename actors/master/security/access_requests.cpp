@@ -20,6 +20,8 @@ status bad_request(std::string text) {
   return fail(errc::invalid_argument, std::move(text));
 }
 
+} // namespace
+
 status check_new_token(const session::CreateToken& wanted) {
   constexpr std::chrono::years longest{100};
   auto level = wanted.level();
@@ -52,7 +54,12 @@ void put_token(cluster::AccessChanged& change, const Principal& claims,
   stored.set_hash(sha256_of(token));
 }
 
-} // namespace
+std::string sign_with_addresses(const master_context& context,
+                                Principal claims) {
+  claims.mutable_hosts()->Assign(context.master_addresses.begin(),
+                                 context.master_addresses.end());
+  return sign_token(context.settings.authority->key().token_key(), claims);
+}
 
 status propose_access(const operator_call& call, cluster::AccessChanged change,
                       std::shared_ptr<const session::TokenInfo> token) {
@@ -113,8 +120,7 @@ status create_token(const operator_call& call) {
   claims.set_name(wanted.name().empty() ? default_name : wanted.name());
   if (wanted.has_ttl_ns())
     claims.set_expires_ns(to_nanoseconds(call.context.wall) + wanted.ttl_ns());
-  info->set_token(joins ? sign_token(
-                    call.context.settings.authority->key().token_key(), claims)
+  info->set_token(joins ? sign_with_addresses(call.context, claims)
                         : make_stored_token(claims.id(), secure_random(32)));
   cluster::AccessChanged change;
   put_token(change, claims, info->token());

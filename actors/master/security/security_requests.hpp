@@ -20,6 +20,10 @@ status list_access(const operator_call& call);
 status get_credentials(const operator_call& call);
 status record_credential(const operator_call& call);
 
+// Logins that work once: invitation_requests.cpp.
+status create_invitation(const operator_call& call);
+status accept_invitation(const operator_call& call);
+
 // Task policies: policy_requests.cpp.
 status set_policy(const operator_call& call);
 
@@ -29,6 +33,17 @@ status set_sso_grant(const operator_call& call);
 status get_sso_client(const operator_call& call);
 status create_login(const operator_call& call);
 status end_login(const operator_call& call);
+
+/// @returns errc::invalid_argument for a token that nobody may create.
+status check_new_token(const session::CreateToken& wanted);
+
+/// Adds the record that makes `token` valid.
+void put_token(cluster::AccessChanged& change, const session::Principal& claims,
+               const std::string& token);
+
+/// A signed token that also tells its holder where the masters are.
+std::string sign_with_addresses(const master_context& context,
+                                session::Principal claims);
 
 /// Proposes the change, unless the access table would reject it.
 /// @param token The answer, if the change creates a token.

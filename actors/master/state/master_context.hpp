@@ -91,6 +91,8 @@ struct master_context {
   master_counters counters = {};
 
   demand_registry demands = {};
+  /// HOST:PORT of all masters, for join tokens and invitations.
+  std::vector<std::string> master_addresses = {};
 
   bool is_full(session_number session) const {
     auto found = sending.find(session);

@@ -38,12 +38,14 @@ void credential_recorder::operator()() const {
 
 std::string make_first_join_token(const cluster_authority& authority,
                                   session::Principal::Level level,
-                                  const std::filesystem::path& directory) {
+                                  const std::filesystem::path& directory,
+                                  const std::vector<node_address>& masters) {
   auto until
     = std::chrono::system_clock::now() + cluster_authority::join_token_ttl;
-  auto token
-    = sign_token(authority.key().token_key(),
-                 make_join_claims(level, authority.ca_fingerprint(), until));
+  auto claims = make_join_claims(level, authority.ca_fingerprint(), until);
+  for (const auto& master : masters)
+    claims.add_hosts(to_string(master));
+  auto token = sign_token(authority.key().token_key(), claims);
   const auto* name = level == session::Principal::JOIN_AGENT
                        ? "join.token"
                        : "join-master.token";

@@ -26,6 +26,7 @@ struct credential_recorder {
 /// the recorder.
 std::string make_first_join_token(const cluster_authority& authority,
                                   session::Principal::Level level,
-                                  const std::filesystem::path& directory);
+                                  const std::filesystem::path& directory,
+                                  const std::vector<node_address>& masters);
 
 } // namespace agora

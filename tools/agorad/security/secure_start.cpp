@@ -141,8 +141,8 @@ void print_join_commands(const cluster_authority& authority,
                          const std::filesystem::path& work_dir,
                          const std::vector<node_address>& masters) {
   auto token = [&](Principal::Level level) {
-    return make_first_join_token(authority, level,
-                                 security_directory(work_dir));
+    return make_first_join_token(authority, level, security_directory(work_dir),
+                                 masters);
   };
   std::string all;
   for (const auto& master : masters)

@@ -154,10 +154,15 @@ struct access_builder {
   }
 
   void add_tokens(command& line) const {
-    add(line, "login", log_in,
-        "Saves --master, --ca-file and a token for later commands; reads the "
-        "token from standard input unless it is given.")
-      .flag("--sso", with.by_sso, "log in at the identity provider instead");
+    auto& login = add(
+      line, "login", log_in,
+      "Logs in with an invitation. Without one, it saves --master, --ca-file "
+      "and a token, which it reads from standard input unless it is given.");
+    login.argument("INVITATION", with.name,
+                   "from `agorad init` or `agora token create --invite`; "
+                   "file://PATH; or - for standard input",
+                   false);
+    login.flag("--sso", with.by_sso, "log in at the identity provider instead");
     add(line, "logout", log_out,
         "Forgets what login has saved, and ends a login by single sign-on.");
     add(line, "whoami", show_principal, "Shows whom the token stands for.");
@@ -170,11 +175,15 @@ struct access_builder {
     create.choice("--level", with.level,
                   {"admin", "operator", "viewer", "metrics", "balancer"},
                   "what it may do; for a tenant, operator by default");
-    create.choice("--join", with.join, {"agent", "master"},
-                  "a join token for this kind of node");
-    create.option(
-      "--ttl", with.ttl,
-      "how long it is valid; by default for ever, and a join token for 24h");
+    create.choice("--join", with.join, {"server", "worker", "master", "agent"},
+                  "a join token for a server or its master, or for a worker or "
+                  "its agent");
+    create.flag("--invite", with.invites,
+                "print an invitation instead, which `agora login` exchanges "
+                "for the token: once, and within 24h");
+    create.option("--ttl", with.ttl,
+                  "how long it is valid; by default for ever, a join token for "
+                  "24h, and that of an invitation for 365d");
     with_role(add(token, "list", list_tokens, "Lists the tokens."))
       .flag("--all", with.all,
             "also those of schedulers and executors, and the certificates of "

@@ -22,6 +22,7 @@ struct access_settings {
   std::optional<std::chrono::milliseconds> ttl;
   bool by_name = false;
   bool by_sso = false;
+  bool invites = false;
   bool all = false;
 
   std::vector<std::string> users;

@@ -4,6 +4,7 @@
 #include "runtime/base/words.hpp"
 #include "runtime/security/authorization.hpp"
 #include "runtime/security/cluster_key.hpp"
+#include "runtime/security/pinned_token.hpp"
 #include "tools/agora/client/login_file.hpp"
 #include "tools/agora/client/lookup.hpp"
 #include "tools/agora/commands/access/access_commands.hpp"
@@ -43,6 +44,40 @@ tool_exit send_revocation(access_call& call, const std::string& id,
   return call.change(std::move(request), done);
 }
 
+tool_exit log_in_by_invitation(const access_call& call) {
+  auto given = read_pinned_token(call.with.name);
+  if (!given)
+    return report(given.error());
+  const auto& hosts = given->claims.hosts();
+  auto masters = parse_addresses(join_words({hosts.begin(), hosts.end()}, ","));
+  if (given->claims.level() != session::Principal::INVITED || !masters)
+    return report(fail(errc::invalid_config,
+                       "login: this token is for `agorad join`; use the line "
+                       "that begins with `agora login`"));
+  if (call.with.by_sso)
+    return report(
+      fail(errc::invalid_config, "login: --sso takes no invitation"));
+  // Through a tunnel, the masters have other addresses than they know.
+  auto saved = read_login();
+  if (call.tool.masters != (saved ? saved->masters : tool_settings{}.masters))
+    masters = call.tool.masters;
+  set_process_credentials(given->credentials);
+  session::ToolRequest request;
+  request.mutable_accept_invitation();
+  auto answer = cluster_client{*masters, call.tool.timeout}.ask(request);
+  if (!answer)
+    return report(explain_refusal(*given, answer.error()));
+  const auto& info = answer->token();
+  if (auto bad = write_login({*masters, info.token(), info.keys().ca()}))
+    return report(bad);
+  return call.tool.json() ? print_json(info.principal())
+                          : print_text(principal_line(info.principal()));
+}
+
+std::string level_of_join(const std::string& kind) {
+  return kind == "server" || kind == "master" ? "join-master" : "join-agent";
+}
+
 } // namespace
 
 tool_exit show_principal(access_call& call) {
@@ -53,6 +88,8 @@ tool_exit show_principal(access_call& call) {
 }
 
 tool_exit log_in(access_call& call) {
+  if (!call.with.name.empty())
+    return log_in_by_invitation(call);
   auto given = read_credentials(call.tool.ca_file, call.tool.token_file,
                                 read_login().value_or(saved_login{}).ca);
   if (!given || !*given)
@@ -101,9 +138,10 @@ tool_exit create_token(access_call& call) {
   if (!with.join.empty() && !with.level.empty())
     return report(
       fail(errc::invalid_config, "token create: a join token has no --level"));
-  auto level = with.join.empty() ? with.level : "join-" + with.join;
+  auto level = with.join.empty() ? with.level : level_of_join(with.join);
   session::ToolRequest request;
-  auto& wanted = *request.mutable_create_token();
+  auto& wanted = with.invites ? *request.mutable_create_invitation()
+                              : *request.mutable_create_token();
   for (int one = 0; session::Principal::Level_IsValid(one); ++one)
     if (name_of(static_cast<session::Principal::Level>(one))
         == (level.empty() ? "operator" : level))

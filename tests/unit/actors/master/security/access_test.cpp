@@ -50,10 +50,11 @@ request_names allowed_to(Principal::Level level, const std::string& role = {}) {
 
 /// Their answers are totals, or are limited to the caller's role.
 request_names listings_and(request_names more) {
-  more.insert({"check_token", "get_agents", "get_frameworks", "get_machines",
-               "get_masters", "get_offers", "get_reservations", "get_roles",
-               "get_status", "get_tasks", "get_volumes", "end_login",
-               "get_demands", "preview_demand", "query_history"});
+  more.insert({"accept_invitation", "check_token", "get_agents",
+               "get_frameworks", "get_machines", "get_masters", "get_offers",
+               "get_reservations", "get_roles", "get_status", "get_tasks",
+               "get_volumes", "end_login", "get_demands", "preview_demand",
+               "query_history"});
   return more;
 }
 
@@ -79,16 +80,20 @@ TEST(OperatorAccess, EachLevelHasTheseRequestsAndNoOthers) {
                           "get_secrets", "get_retained", "purge_retained",
                           "issue_certificate", "set_secret"}));
   EXPECT_EQ(allowed_to(Principal::METRICS),
-            (request_names{"check_token", "get_metrics"}));
+            (request_names{"accept_invitation", "check_token", "get_metrics"}));
+  EXPECT_EQ(allowed_to(Principal::AGENT),
+            (request_names{"accept_invitation", "append_audit", "check_token",
+                           "issue_certificate", "leave_cluster"}));
+  EXPECT_EQ(allowed_to(Principal::INVITED),
+            (request_names{"accept_invitation", "check_token"}));
   EXPECT_EQ(
-    allowed_to(Principal::AGENT),
-    (request_names{"append_audit", "check_token", "issue_certificate"}));
-  EXPECT_EQ(allowed_to(Principal::JOIN_AGENT),
-            (request_names{"check_token", "issue_certificate"}));
+    allowed_to(Principal::JOIN_AGENT),
+    (request_names{"accept_invitation", "check_token", "issue_certificate"}));
   auto of_admin = allowed_to(Principal::ADMIN);
-  for (const auto* only_for_masters :
-       {"copy_history", "create_login", "get_sso_client", "record_credential"})
-    EXPECT_TRUE(of_admin.insert(only_for_masters).second);
+  for (const auto* only_for_nodes :
+       {"copy_history", "create_login", "get_sso_client", "leave_cluster",
+        "record_credential"})
+    EXPECT_TRUE(of_admin.insert(only_for_nodes).second);
   EXPECT_EQ(of_admin.size(), every_request().size());
 }
 

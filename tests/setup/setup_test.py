@@ -1,0 +1,302 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+"""`agorad init`, `join` and `leave`, with --foreground and --prefix.
+
+Each machine is a network namespace. tests/machines and tests/packages have the
+same commands with units, users, containers and load.
+"""
+import contextlib
+import json
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+from cluster import eventually
+from network import Network, run
+
+PROGRAMS = pathlib.Path(os.environ["AGORA_BIN_DIR"]).resolve()
+TRIAL = ("--foreground", "--no-install", "--agent-setting=isolation=none")
+
+
+class Machine:
+    def __init__(self, cleanup, network, number):
+        self.address = f"10.0.0.{number}"
+        self.namespace = network.connect(cleanup, number)
+        self.root = pathlib.Path(
+            cleanup.enter_context(tempfile.TemporaryDirectory()))
+        self.root.chmod(0o755)
+        self._cleanup = cleanup
+
+    def spawn(self, *words):
+        process = self._cleanup.enter_context(subprocess.Popen(
+            ["nsenter", f"--net=/run/netns/{self.namespace}", *words],
+            env={"HOME": self.root, "PATH": f"{PROGRAMS}:/usr/bin",
+                 "https_proxy": "http://127.0.0.1:1",
+                 "ASAN_OPTIONS": "verify_asan_link_order=0"}, text=True,
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT, umask=0o077))
+        self._cleanup.callback(process.terminate)
+        return process
+
+    def run(self, *words, text=""):
+        process = self.spawn(*words)
+        output = process.communicate(text, timeout=200)[0]
+        return process.returncode, output
+
+    def agora(self, *words, text=""):
+        code, output = self.run("agora", *words, text=text)
+        assert code == 0, output
+        return output
+
+    def read(self, *words):
+        return json.loads(self.agora("--output=json", *words))
+
+    def agorad(self, *words):
+        return ["agorad", *words, f"--prefix={self.root}",
+                *(() if words[0] == "leave" else TRIAL)]
+
+    def start(self, *words, until="Ready:"):
+        """Returns the tokens that the command prints."""
+        self.process = self.spawn(*self.agorad(*words))
+        output = ""
+        while until not in output:
+            line = self.process.stdout.readline()
+            assert line, output
+            output += line
+        return re.findall(r"agoras_\w+", output)
+
+    def stop(self, how=subprocess.Popen.terminate):
+        how(self.process)
+        self.process.wait()
+        eventually(lambda: not subprocess.check_output(
+            ["ip", "netns", "pids", self.namespace]))
+
+    def files(self, pattern="**/*"):
+        return {path: path.is_file() and path.read_bytes()
+                for path in self.root.glob(pattern)}
+
+
+def make_machines(cleanup, count):
+    network = Network(cleanup)
+    return [Machine(cleanup, network, n) for n in range(1, count + 1)]
+
+
+class Refusals(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cleanup = cls.enterClassContext(contextlib.ExitStack())
+        cls.network = Network(cleanup)
+        cls.first = Machine(cleanup, cls.network, 1)
+        cls.server, cls.worker, cls.invitation = cls.first.start("init")
+
+    def setUp(self):
+        self.new = Machine(self.enterContext(contextlib.ExitStack()),
+                           self.network, 2)
+
+    def refused(self, reason, *words, before=()):
+        """With one line that has no token, and without a change."""
+        files = self.new.files()
+        code, output = self.new.run(*before, *self.new.agorad(*words))
+        self.assertNotEqual(code, 0)
+        self.assertRegex(output, rf"\Aagorad {words[0]}: .*{reason}.*\n\Z")
+        self.assertNotRegex(output, r"agoras_\w")
+        self.assertEqual(self.new.files(), files)
+
+    def create(self, *flags):
+        return self.first.read("token", "create", *flags)["token"]
+
+    def test_a_token_is_only_for_its_purpose(self):
+        self.refused("cannot join a server", "join", "--server", self.worker)
+        self.refused("add --server", "join", self.server)
+        self.refused("for `agora login`", "join", self.invitation)
+        self.assertIn("for `agorad join`",
+                      self.new.run("agora", "login", self.worker)[1])
+        # The level is signed: 9 is a worker's, and 10 a server's.
+        self.refused("mistyped", "join", "--server",
+                     self.worker.replace("_0809", "_080a"))
+
+    def test_a_mistyped_expired_or_revoked_token(self):
+        self.refused("copy the whole word", "join", self.worker[:80])
+        self.refused("mistyped", "join", self.worker[:-1])
+        self.refused("has expired; run `agora token create --join worker`",
+                     "join", self.create("--join=worker", "--ttl=1ms"))
+        token = self.create("--join=server")
+        self.first.agora("token", "revoke", token)
+        self.refused("was revoked", "join", "--server", token)
+
+    def test_a_token_of_another_cluster(self):
+        other, = make_machines(self.enterContext(contextlib.ExitStack()), 1)
+        foreign = other.start("init")[1]
+        self.refused("of another cluster", "join", foreign)
+        self.new.start("join", self.worker)
+        self.new.stop()
+        self.refused("belongs to another cluster", "join", foreign)
+        self.refused("has joined a cluster as a worker", "init")
+
+    def test_a_wrong_clock(self):
+        for offset in ("+10m", "-10m", "-2d", "+2d", "+2y"):
+            with self.subTest(offset):
+                self.refused("clock.*timedatectl", "join", "--server",
+                             self.server, before=["faketime", "-m",
+                                                  "--exclude-monotonic", "-f",
+                                                  offset])
+
+    def test_an_unreachable_server(self):
+        self.refused("10.0.0.1:1.*firewall", "join", self.worker,
+                     "--master=10.0.0.1:1")
+
+    def test_a_taken_port(self):
+        self.new.spawn("python3", "-uc", "import socket\n"
+                       "s = socket.create_server(('', 443)); print(); input()"
+                       ).stdout.readline()
+        self.refused("443.*--discovery-setting https-listen", "init")
+
+    def test_wrong_settings(self):
+        self.refused("resorces", "init", "--agent-setting=resorces=cpus:1")
+        self.refused("offer-timeout", "init",
+                     "--master-setting=offer-timeout=soon")
+        self.refused("cannot hold", "init", "--agent-setting=domain=a\nb=c")
+        self.refused("only an agent", "join", self.worker,
+                     "--master-setting=log-level=debug")
+        self.refused("give --address 10.0.0.2", "init", "--address=10.0.0.9")
+        self.refused("acme-email", "init", "--acme-email=ops",
+                     "--acme-directory=https://127.0.0.1:1/dir")
+
+    def test_of_several_addresses_one_must_be_named(self):
+        run("ip", "-n", self.new.namespace, "address", "add", "10.1.0.2/24",
+            "dev", "eth0")
+        self.refused("10.0.0.2, 10.1.0.2.*--address", "init")
+        code, output = self.new.run(*self.new.agorad("join", "-", "--dry-run"),
+                                    text=f"{self.worker}\r\n")
+        self.assertIn("listen = 10.0.0.2:7051", output)
+        self.assertEqual((code, self.new.files()), (0, {}))
+
+    def test_a_cluster_that_was_set_up_by_hand_is_left_alone(self):
+        (self.new.root / "etc/agora").mkdir(parents=True)
+        (self.new.root / "etc/agora/agent.conf").write_text("master = a:1\n")
+        self.refused("settings of an existing cluster", "init")
+        (self.new.root / "var/lib/agora/master/data").mkdir(parents=True)
+        self.refused("data of an existing cluster", "init")
+        self.refused("has not set this machine up", "leave")
+
+    def test_an_invitation_works_once_and_gives_only_its_level(self):
+        invitation = self.create("--invite", "--level=viewer", "--name=ann")
+        self.assertIn("lacks the permission", self.first.run(
+            "env", f"AGORA_TOKEN={invitation}", "agora", "status")[1])
+        with ThreadPoolExecutor(4) as pool:
+            codes = pool.map(lambda _: self.new.run(
+                "agora", "login", invitation)[0], range(4))
+        self.assertEqual(list(codes).count(0), 1)
+        self.assertIn("has been used",
+                      self.new.run("agora", "login", invitation)[1])
+        who = self.new.read("whoami")
+        self.assertEqual((who["name"], who["level"]), ("ann", "VIEWER"))
+        self.assertIn("expires_ns", who)
+
+    def test_the_last_server_stays(self):
+        self.assertIn("last server",
+                      self.first.run(*self.first.agorad("leave"))[1])
+        self.assertIn("another `agorad init`",
+                      self.first.run(*self.first.agorad("init"))[1])
+
+
+class Life(unittest.TestCase):
+    def setUp(self):
+        self.all = make_machines(self.enterContext(contextlib.ExitStack()), 4)
+
+    def leave(self, machine, *flags):
+        code, output = machine.run(*machine.agorad("leave", *flags))
+        self.assertEqual(code, 0, output)
+        self.assertNotIn("Warning", output)
+        self.assertEqual(machine.process.wait(60), 0)
+
+    def test_a_cluster_grows_restarts_and_shrinks(self):
+        first, second, third, fourth = self.all
+        server, worker, invitation = first.start("init")
+        commands = {second: ["join", "--server", server],
+                    third: ["join", "--server", server],
+                    fourth: ["join", worker]}
+        first.agora("app", "deploy", "-", "--wait",
+                    text="{id: /a, cmd: sleep 999, cpus: 0.1}")
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(lambda one: one.start(*commands[one]), commands))
+        fourth.agora("login", invitation)
+        self.assertEqual(len(fourth.read("masters")["masters"]), 3)
+        for machine in self.all:
+            self.assertNotIn("agoras_", pathlib.Path(
+                f"/proc/{machine.process.pid}/cmdline").read_text())
+            for pattern in ("var/log/agora/*/*", "etc/agora/*.conf"):
+                self.assertNotRegex(b"".join(machine.files(pattern).values()),
+                                    rb"agoras?_[0-9a-f]{16}|bootstrap =")
+
+        self.leave(first)
+        self.assertEqual(len(second.read("agents")["agents"]), 3)
+        self.assertEqual(len(second.read("tasks", "--state=running")["tasks"]),
+                         1)
+        self.assertNotRegex(second.agora("token", "list", "--all"),
+                            r"@10.0.0.1|10.0.0.1:7050")
+        # The tokens name only the server that has left.
+        for machine in commands:
+            machine.stop()
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(lambda one: one.start(*commands[one]), commands))
+        first.start("join", "--server", server, "--master=10.0.0.2:7050")
+        self.assertEqual(len(first.read("masters")["masters"]), 3)
+        self.leave(fourth)
+        third.stop()
+        self.assertIn("no quorum", second.run(*second.agorad("leave"))[1])
+        number, = (one["number"] for one in second.read("masters")["masters"]
+                   if third.address in one["address"])
+        second.agora("masters", "remove", str(number))
+        third.start(*commands[third], until="has removed this master")
+        self.leave(third)
+
+    def test_an_interrupted_run_is_finished_and_keeps_the_operators_lines(self):
+        first, second = self.all[:2]
+        file = first.root / "etc/agora/agent.conf"
+        file.parent.mkdir(parents=True)
+        file.write_text("# Ours\nAttributes = rack:a")
+        steps = ["Starting master", "Starting agent", "Starting discovery"]
+        for step in ["Creating", *steps]:
+            first.start("init", until=step)
+            first.stop(subprocess.Popen.kill)
+        server = first.start("init")[0]
+        for step in steps:
+            second.start("join", "--server", server, until=step)
+            second.stop(subprocess.Popen.kill)
+        second.start("join", "--server", server)
+        self.assertEqual(second.agora("token", "list").count("services@"), 2)
+        self.assertEqual(len(second.read("agents")["agents"]), 2)
+        self.assertIn("# Ours\nAttributes = rack:a\n", file.read_text())
+
+    def test_a_volume_keeps_its_machine_and_is_never_deleted(self):
+        first, second = self.all[:2]
+        second.start("join", first.start("init")[1])
+        first.agora("app", "deploy", "-", "--wait", text="""{id: /db, cpus: 0.1,
+            cmd: 'echo kept >data/row; sleep 999', volumes: {data: 1MiB},
+            constraints: [[hostname, IS, 10.0.0.2]]}""")
+        code, output = second.run(*second.agorad("leave"))
+        self.assertRegex(output, "volumes.*--force")
+        self.assertEqual(code, 1)
+        self.leave(second, "--force", "--deadline=0s")
+        self.assertIn(b"kept\n", second.files("**/left-*/**/row").values())
+        self.leave(first, "--offline")
+        first.start("init")
+        self.assertEqual(first.read("app", "list")["apps"], [])
+
+
+if __name__ == "__main__":
+    if os.getpid() != 2:
+        # The end of these namespaces removes all machines and their processes.
+        private = ["unshare", "--net", "--pid", "--mount-proc", "--kill-child"]
+        if os.geteuid() or subprocess.run([*private, "true"]).returncode:
+            sys.exit(77)
+        os.execvp("unshare", [*private, "bash", "-c", '"$@"; exit', "init",
+                              sys.executable, "-B", *sys.argv])
+    run("mount", "-t", "tmpfs", "tmpfs", "/run")
+    unittest.main()

@@ -1,0 +1,239 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agorad/setup/machine_setup.hpp"
+
+#include "runtime/base/words.hpp"
+#include "runtime/node/node_config.hpp"
+#include "tools/agorad/child.hpp"
+#include "tools/agorad/security/key_files.hpp"
+#include "tools/agorad/setup/enrollment.hpp"
+#include "tools/agorad/setup/machine_lock.hpp"
+#include "tools/agorad/setup/machine_removal.hpp"
+#include "tools/agorad/setup/machine_start.hpp"
+#include "tools/agorad/setup/prerequisites.hpp"
+#include "tools/agorad/setup/setup_request.hpp"
+
+#include <spdlog/fmt/fmt.h>
+
+namespace agora::setup {
+
+namespace {
+
+using session::Principal;
+
+std::vector<std::string> acme_flags(const setup_settings& settings) {
+  std::vector<std::string> flags;
+  for (const auto& [flag, value] : settings.acme)
+    if (!value.empty())
+      flags.push_back(fmt::format("{}={}", flag, value));
+  return flags;
+}
+
+void show_plan(const setup_request& request) {
+  const auto& own = request.own;
+  if (auto missing = missing_packages(own); !missing.empty())
+    say((request.settings.no_install ? "Missing: " : "Would install ")
+        + join_words(missing));
+  for (const auto& node : own.nodes) {
+    say((node.changes.empty() ? "Would keep " : "Would write to ")
+        + node.file.string());
+    for (const auto& [name, value] : node.changes)
+      say(fmt::format("  {} = {}", name, value));
+  }
+  say(fmt::format("Would keep keys and tokens in {} and {}, and start {}",
+                  own.paths.etc().string(), own.paths.data().string(),
+                  join_words(node_kinds(own.record.is_server), ", ")));
+}
+
+/// A machine can do without images, but a server not without its balancer.
+status provide_packages(const setup_request& request) {
+  auto missing = missing_packages(request.own);
+  if (!missing.empty() && !request.settings.no_install) {
+    say("Installing " + join_words(missing));
+    if (auto bad = install_packages(missing))
+      say("Warning: " + text_of(bad));
+    missing = missing_packages(request.own);
+  }
+  auto remedy = "programs are missing; run `apt-get install "
+                + join_words(missing) + "`, or your system's equivalent";
+  for (const auto& name : missing)
+    if (name == "haproxy"
+        || (name == "lego" && !acme_flags(request.settings).empty()))
+      return fail(errc::not_found, remedy);
+  if (!missing.empty())
+    say("Warning: for images and HTTPS, " + remedy);
+  return {};
+}
+
+status prepare_machine(setup_request& request) {
+  auto& own = request.own;
+  auto lacking = check_machine(own);
+  if (lacking && !request.settings.dry_run && !missing_packages(own).empty()) {
+    if (auto bad = provide_packages(request))
+      return bad;
+    lacking = check_machine(own);
+  }
+  if (!lacking)
+    return lacking.error();
+  for (const auto& line : *lacking)
+    say(line.starts_with(' ') ? line : "Note: the agent " + line);
+  if (request.settings.dry_run)
+    return {};
+  // The units of an archive come with settings files.
+  auto bad = provide_users_and_units(own, !request.settings.foreground);
+  return bad ? bad : own.plan(request.overrides);
+}
+
+/// Nothing for a machine that has its keys: it may restart without a quorum,
+/// and long after its token has expired.
+result<std::optional<enrollment>> use_token(caf::actor_system& system,
+                                            const setup_request& request) {
+  const std::optional<enrollment> nothing;
+  if (!request.token || access_as_agent(system, request.own)
+      || (request.own.record.is_server
+          && request.own.record.stage == setup_stage::ready))
+    return nothing;
+  if (auto bad = check_join_token(system, request.own, *request.token))
+    return bad;
+  if (request.settings.dry_run)
+    return nothing;
+  auto given = enroll(system, request.own, *request.token, request.is_new);
+  if (!given)
+    return given.error();
+  return std::optional{*given};
+}
+
+status configure_https(const cluster_access& admin,
+                       const setup_request& request) {
+  auto words = acme_flags(request.settings);
+  // A repeated command must not undo what was configured since.
+  if (request.own.record.stage == setup_stage::ready) {
+    if (!words.empty())
+      say("Note: the cluster keeps its settings for HTTPS; to replace them, "
+          "run `agora certificate configure "
+          + join_words(words) + "`");
+    return {};
+  }
+  if (words.empty())
+    words = {"--private=*"};
+  words.insert(words.begin(), {"certificate", "configure"});
+  return admin.run_tool(words);
+}
+
+status print_next_commands(const cluster_access& admin, const machine& own) {
+  auto server = admin.create_token(Principal::JOIN_MASTER, "");
+  auto worker = server ? admin.create_token(Principal::JOIN_AGENT, "") : server;
+  session::ToolRequest request;
+  request.mutable_create_invitation()->set_level(Principal::ADMIN);
+  auto invitation = worker ? admin.ask(request) : worker.error();
+  if (!invitation)
+    return invitation.error();
+  fmt::print("\nThese commands work for 24 hours.\n"
+             "On two more machines, so that any one may fail:\n"
+             "  agorad join --server {}\n"
+             "On any further machine:\n  agorad join {}\n"
+             "On your own computer, once:\n  agora login {}\n\n",
+             *server, *worker, invitation->token().token());
+  say("Keep a copy of " + key_file_in(own.node("master").work_dir()).string()
+      + ": backups need it.");
+  return {};
+}
+
+/// @returns the end of the line that says that the server is ready.
+result<std::string> finish_server(caf::actor_system& system,
+                                  const setup_request& request) {
+  const auto& own = request.own;
+  auto admin = access_by_key(system, own);
+  if (!admin)
+    return admin.error();
+  if (auto bad = request.token ? status{} : configure_https(*admin, request))
+    return bad;
+  // A supervisor's output often goes to a log, at each start.
+  auto is_restart
+    = request.settings.foreground && own.record.stage == setup_stage::ready;
+  if (!request.token && !is_restart)
+    if (auto bad = print_next_commands(*admin, own))
+      return bad;
+  auto list = admin->masters();
+  if (!list)
+    return list.error();
+  if (list->masters_size() == 2)
+    say("Note: two servers stop deciding if either fails; add a third.");
+  auto web = own.node("master").listeners()["http-listen"];
+  return "a server; the web UI is at https://"
+         + to_string(node_address{own.record.address, web.port});
+}
+
+status start_machine(caf::actor_system& system, setup_request& request,
+                     node_runner& runner) {
+  auto& own = request.own;
+  if (auto bad = machine_start{system, own, runner}.run())
+    return bad;
+  auto what = own.record.is_server ? finish_server(system, request)
+                                   : result<std::string>{"a worker"};
+  if (auto bad = what ? own.advance_to(setup_stage::ready) : what.error())
+    return bad;
+  say("Ready: " + own.record.address + " is " + *what);
+  return {};
+}
+
+/// @returns the machine's lock; none after a dry run.
+result<unique_fd> bring_up(setup_request& request, node_runner& runner) {
+  node_config config{2};
+  caf::actor_system system{config};
+  auto& own = request.own;
+  auto given = use_token(system, request);
+  if (auto bad = given ? prepare_machine(request) : given.error())
+    return bad;
+  if (request.settings.dry_run) {
+    show_plan(request);
+    return unique_fd{};
+  }
+  auto lock = lock_machine(own.paths);
+  if (!lock)
+    return lock;
+  auto bad = own.advance_to(own.record.stage);
+  bad = bad ? bad : own.write_settings();
+  if (!bad && *given)
+    bad = store_enrollment(own, **given);
+  bad = bad ? bad : start_machine(system, request, runner);
+  if (!bad)
+    return lock;
+  // A member must keep running, or the others could never reach a quorum.
+  if (runner.children().empty() || own.record.stage != setup_stage::ready)
+    return fail(code_of(bad),
+                text_of(bad) + "; then repeat this command, which goes on");
+  say("Warning: " + text_of(bad));
+  return lock;
+}
+
+status set_up(const setup_settings& settings,
+              std::optional<pinned_token> token) {
+  auto request = make_request(settings, std::move(token));
+  if (!request)
+    return request.error();
+  if (settings.foreground)
+    adopt_orphans();
+  node_runner runner{!settings.foreground};
+  auto lock = bring_up(*request, runner);
+  if (!lock || runner.children().empty())
+    return status_of(lock);
+  supervisor::block_signals();
+  auto code = supervisor{runner.children(), "agorad"}.run();
+  clean_up_containers(request->own);
+  return code == 0 ? status{}
+                   : fail(errc::launch_failed, "a node does not stay up");
+}
+
+} // namespace
+
+status init_machine(const setup_settings& settings) {
+  return set_up(settings, std::nullopt);
+}
+
+status join_machine(const setup_settings& settings) {
+  auto token = read_join_token(settings.token, settings.is_server);
+  return token ? set_up(settings, *token) : token.error();
+}
+
+} // namespace agora::setup

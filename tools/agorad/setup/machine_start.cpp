@@ -1,0 +1,244 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agorad/setup/machine_start.hpp"
+
+#include "runtime/base/text_file.hpp"
+#include "runtime/http/http_client.hpp"
+#include "runtime/messaging/tcp_socket.hpp"
+#include "runtime/security/authorization.hpp"
+#include "runtime/security/private_file.hpp"
+#include "tools/agorad/security/key_files.hpp"
+#include "tools/agorad/setup/enrollment.hpp"
+#include "tools/agorad/setup/root_login.hpp"
+
+namespace agora::setup {
+
+namespace {
+
+using session::Principal;
+
+constexpr std::chrono::seconds node_timeout{90};
+constexpr std::chrono::seconds probe_timeout{5};
+
+/// A master that made the key itself would print join tokens into its log.
+status provide_first_key(const node_plan& master) {
+  if (is_present(key_file_in(master.work_dir())))
+    return {};
+  auto key = cluster_key::generate(std::chrono::system_clock::now());
+  auto bad
+    = write_for_node(master, "admin.token", key.first_admin_token() + "\n");
+  return bad ? bad : write_for_node(master, key_file_in(""), key.text());
+}
+
+/// Stock images need root, which a task must not have on the host. Apps with a
+/// volume have the role `services`.
+status allow_stock_images(const cluster_access& admin) {
+  for (const auto* role : {"*", "services"}) {
+    session::ToolRequest request;
+    auto& change = *request.mutable_change_policy();
+    change.mutable_policy()->set_role(role);
+    change.mutable_policy()->set_user_namespace(true);
+    change.add_fields("user_namespace");
+    if (auto bad = admin.change(request))
+      return bad;
+  }
+  return {};
+}
+
+status check_listening(const machine& own, const std::string& kind) {
+  return status_of(
+    tcp_connect(own.node(kind).reached_at(own.record.address), probe_timeout));
+}
+
+} // namespace
+
+status machine_start::run() {
+  if (own_.record.stage == setup_stage::bootstrapping)
+    if (auto bad = bootstrap())
+      return bad;
+  // Balancers and tasks must not wait for a quorum after a restart.
+  if (own_.record.stage == setup_stage::ready)
+    for (const auto& node : own_.nodes)
+      if (auto bad = launch(node.kind))
+        return bad;
+  auto bad = own_.record.is_server ? start_server() : launch("agent");
+  return bad ? bad : await_agent();
+}
+
+status machine_start::bootstrap() {
+  // The flag stays out of the settings file: a master that has it would create
+  // a second cluster after the loss of its disk.
+  say("Creating the cluster");
+  const auto& master = own_.node("master");
+  if (auto bad = provide_first_key(master))
+    return bad;
+  auto admin = access_by_key(system_, own_);
+  node_runner once{false};
+  if (auto bad = admin ? once.start(master, {"--bootstrap"}) : admin.error())
+    return bad;
+  auto bad = retry(node_timeout, std::bind_front(allow_stock_images, *admin),
+                   std::bind_front(&node_runner::check_running, &once, master));
+  static_cast<void>(once.stop(master));
+  return bad ? bad : own_.advance_to(setup_stage::starting);
+}
+
+status machine_start::start_server() {
+  auto admin = access_by_key(system_, own_);
+  if (auto bad = admin ? become_voter(*admin) : admin.error())
+    return bad;
+  if (auto bad
+      = write_private_file(own_.paths.etc() / "ca.pem",
+                           admin->credentials().tls->material().ca, 0644))
+    return bad;
+  // The leader may change while other servers join.
+  auto bad = await("master", [&] {
+    if (auto failed = provide_agent_certificate())
+      return failed;
+    auto failed = provide_token(*admin, "services", Principal::OPERATOR);
+    return failed ? failed
+                  : provide_token(*admin, "discovery", Principal::BALANCER);
+  });
+  for (const auto* kind : {"agent", "services", "discovery"})
+    bad = bad ? bad : launch(kind);
+  bad = bad ? bad : await_answer("services", "/v2/deployments");
+  bad = bad ? bad : await_answer("discovery", "/status");
+  return bad ? bad : log_root_in(*admin, own_);
+}
+
+status machine_start::become_voter(const cluster_access& admin) {
+  if (auto bad = launch("master"))
+    return bad;
+  return await("master", [&] {
+    auto bad = check_listening(own_, "master");
+    return bad ? bad : ask_for_membership(admin);
+  });
+}
+
+status machine_start::ask_for_membership(const cluster_access& admin) {
+  auto list = admin.masters();
+  if (!list)
+    return list.error();
+  auto pending = fail(errc::timeout, "it has not caught up with the leader; "
+                                     "see `agora masters`");
+  auto address = to_string(own_.node("master").reached_at(own_.record.address));
+  uint32_t number = 1;
+  for (const auto& member : list->masters()) {
+    if (member.address() == address) {
+      own_.record.master_id = std::to_string(member.number());
+      return member.learner() || !member.connected() ? pending : status{};
+    }
+    number = std::max(number, member.number() + 1);
+  }
+  if (own_.record.stage == setup_stage::ready)
+    return fail(errc::launch_failed,
+                "the cluster has removed this master; run `agorad "
+                "leave`, and join again");
+  // A server that joins at the same time may take the number first.
+  if (auto id = std::to_string(number);
+      id != own_.node("master").values.at("id")) {
+    auto bad = own_.plan({{"master", {{"id", id}}}});
+    bad = bad ? bad : own_.write_settings();
+    bad = bad ? bad : runner_.restart(own_.node("master"));
+    return bad ? bad : pending;
+  }
+  session::ToolRequest request;
+  auto& added = *request.mutable_change_masters()->mutable_add();
+  added.set_number(number);
+  added.set_address(address);
+  auto bad = admin.change(request);
+  if (code_of(bad) == errc::invalid_config
+      || code_of(bad) == errc::version_mismatch)
+    return fail(errc::launch_failed, text_of(bad));
+  if (code_of(bad) == errc::unreachable || code_of(bad) == errc::timeout)
+    return fail(errc::unreachable, "the leader does not reach " + address
+                                     + "; open that port in the firewall");
+  return bad ? bad : pending;
+}
+
+status machine_start::provide_agent_certificate() {
+  if (access_as_agent(system_, own_))
+    return {};
+  auto joiner = access_by_key(system_, own_, Principal::JOIN_AGENT);
+  auto given = joiner ? enroll_agent(*joiner, own_) : joiner.error();
+  return given ? store_enrollment(own_, *given) : given.error();
+}
+
+status machine_start::provide_token(const cluster_access& admin,
+                                    const std::string& kind,
+                                    Principal::Level level) {
+  const auto& node = own_.node(kind);
+  const auto& file = node.values.at("token-file");
+  if (auto stored = read_private_file(file)) {
+    session::ToolRequest request;
+    request.mutable_check_token()->set_token(std::string{trim_blanks(*stored)});
+    if (auto bad = admin.change(request); !is_access_refusal(bad))
+      return bad ? bad : write_for_group(node, file, *stored);
+  }
+  // An interrupted run may have created one, and not stored it.
+  auto name = token_name(kind, own_);
+  if (auto bad = admin.revoke_named(name))
+    return bad;
+  auto token = admin.create_token(level, name);
+  if (auto bad
+      = token ? write_for_group(node, file, *token + "\n") : token.error())
+    return bad;
+  return launched_.contains(kind) ? runner_.restart(node) : status{};
+}
+
+status machine_start::await_agent() {
+  auto cluster = access_as_agent(system_, own_);
+  if (!cluster)
+    return cluster.error();
+  // Only a registered agent gets this forecast.
+  session::ToolRequest request;
+  request.mutable_leave_cluster();
+  request.set_dry_run(true);
+  return await("agent", [&] {
+    auto bad = check_listening(own_, "agent");
+    return bad ? bad : cluster->change(request);
+  });
+}
+
+status machine_start::await_answer(const std::string& kind,
+                                   const std::string& path) {
+  auto url = "https://"
+             + to_string(own_.node(kind).reached_at(own_.record.address))
+             + path;
+  // Discovery faces the public, and must not see an administrator's token.
+  auto viewer = access_by_key(system_, own_, Principal::VIEWER);
+  if (!viewer)
+    return viewer.error();
+  http_client_options options;
+  options.timeout = probe_timeout;
+  options.ca = viewer->credentials().tls->material().ca;
+  options.token = viewer->credentials().token;
+  return await(kind, [&] {
+    auto answer = http_exchange({"GET", url, {}, {}, {}}, options);
+    if (!answer || answer->status == 200)
+      return status_of(answer);
+    return fail(errc::unreachable, std::string{trim_blanks(answer->body)});
+  });
+}
+
+status machine_start::launch(const std::string& kind) {
+  if (!launched_.insert(kind).second)
+    return {};
+  const auto& node = own_.node(kind);
+  if (own_.record.stage == setup_stage::ready && node.changes.empty())
+    return runner_.start(node);
+  say("Starting " + kind);
+  return runner_.restart(node);
+}
+
+status machine_start::await(const std::string& kind,
+                            const std::function<status()>& attempt) {
+  auto bad = retry(node_timeout, attempt, [&] {
+    return runner_.check_running(own_.node(kind));
+  });
+  if (!bad || code_of(bad) == errc::launch_failed)
+    return bad;
+  return fail(errc::timeout,
+              "the " + kind + " node is not ready: " + text_of(bad));
+}
+
+} // namespace agora::setup

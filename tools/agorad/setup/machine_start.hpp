@@ -1,0 +1,45 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "tools/agorad/setup/cluster_access.hpp"
+#include "tools/agorad/setup/node_runner.hpp"
+
+namespace agora::setup {
+
+/// Starts the nodes of a machine whose settings are written, and waits until
+/// they serve. Each step first looks whether it is done, so a run that was
+/// interrupted can be repeated.
+class machine_start {
+public:
+  machine_start(caf::actor_system& system, machine& own, node_runner& runner)
+    : system_(system), own_(own), runner_(runner) {
+    // nop
+  }
+
+  status run();
+
+private:
+  status bootstrap();
+  status start_server();
+  status become_voter(const cluster_access& admin);
+  status ask_for_membership(const cluster_access& admin);
+  status provide_agent_certificate();
+  status provide_token(const cluster_access& admin, const std::string& kind,
+                       session::Principal::Level level);
+  status await_agent();
+  status await_answer(const std::string& kind, const std::string& path);
+
+  /// Restarts a node that may run with older settings, once.
+  status launch(const std::string& kind);
+
+  /// Repeats `attempt` for a limited time, while the node runs.
+  status await(const std::string& kind, const std::function<status()>& attempt);
+
+  caf::actor_system& system_;
+  machine& own_;
+  node_runner& runner_;
+  std::set<std::string> launched_;
+};
+
+} // namespace agora::setup

@@ -1,0 +1,223 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agorad/setup/prerequisites.hpp"
+
+#include "runtime/base/text_file.hpp"
+#include "runtime/base/words.hpp"
+#include "runtime/isolation/host_program.hpp"
+#include "runtime/messaging/tcp_socket.hpp"
+#include "runtime/node/command_line.hpp"
+#include "runtime/process/user_lookup.hpp"
+#include "tools/agorad/agent_node.hpp"
+#include "tools/agorad/discovery/discovery_node.hpp"
+#include "tools/agorad/master_node.hpp"
+#include "tools/agorad/services/services_node.hpp"
+#include "tools/agorad/setup/node_runner.hpp"
+
+#include <arpa/inet.h>
+#include <net/if.h>
+#include <spdlog/fmt/fmt.h>
+
+#include <ifaddrs.h>
+#include <iostream>
+#include <netdb.h>
+#include <unistd.h>
+
+namespace agora::setup {
+
+namespace {
+
+std::vector<std::string> own_addresses() {
+  std::vector<std::pair<std::string, std::string>> found;
+  ifaddrs* all = nullptr;
+  if (::getifaddrs(&all) != 0)
+    return {};
+  for (const auto* one = all; one != nullptr; one = one->ifa_next)
+    if (std::array<char, NI_MAXHOST> host{};
+        one->ifa_addr != nullptr && (one->ifa_flags & IFF_UP) != 0
+        && ::getnameinfo(one->ifa_addr, sizeof(sockaddr_in6), host.data(),
+                         host.size(), nullptr, 0, NI_NUMERICHOST)
+             == 0)
+      found.emplace_back(one->ifa_name, host.data());
+  ::freeifaddrs(all);
+  return candidate_addresses(found);
+}
+
+std::vector<std::string> with_flags(std::vector<std::string> words,
+                                    const node_plan& node) {
+  for (const auto& [name, value] : node.values)
+    if (!value.empty())
+      words.push_back(fmt::format("--{}={}", name, value));
+  return words;
+}
+
+/// The nodes' users and tenants' tasks run this program too.
+status check_program_is_public() {
+  namespace fs = std::filesystem;
+  std::error_code ignored;
+  for (auto path = own_program("agorad"); path.has_relative_path();
+       path = path.parent_path())
+    if ((fs::status(path, ignored).permissions() & fs::perms::others_exec)
+        == fs::perms::none)
+      return fail(errc::permission_denied,
+                  "the nodes' users cannot run programs in " + path.string()
+                    + "; unpack the archive into /opt/agora");
+  return {};
+}
+
+std::string value_or(const node_plan& node, const std::string& name,
+                     const std::string& otherwise) {
+  return node.values.contains(name) ? node.values.at(name) : otherwise;
+}
+
+} // namespace
+
+result<std::string> choose_address() {
+  auto found = own_addresses();
+  if (found.size() == 1)
+    return found.front();
+  if (found.empty())
+    return fail(errc::invalid_config,
+                "this machine has no network address; for a cluster on this "
+                "machine alone, add --address 127.0.0.1");
+  if (::isatty(STDIN_FILENO) != 0) {
+    std::cerr << "At which address do the other machines reach this one ("
+              << join_words(found, ", ") << ")? ";
+    if (std::string answer; std::getline(std::cin, answer) && !answer.empty())
+      return std::string{trim_blanks(answer)};
+  }
+  return fail(errc::invalid_config,
+              "this machine has the addresses " + join_words(found, ", ")
+                + "; name the one that the other machines reach with "
+                  "--address");
+}
+
+status check_own_address(const std::string& address) {
+  in6_addr bytes{};
+  auto is_numeric = ::inet_pton(AF_INET, address.c_str(), &bytes) == 1
+                    || ::inet_pton(AF_INET6, address.c_str(), &bytes) == 1;
+  if (is_numeric && !means_all_addresses(address) && tcp_listen(address, 0))
+    return {};
+  auto found = own_addresses();
+  return fail(errc::invalid_config,
+              quoted_excerpt(address)
+                + " is not an IP address of this machine; give --address "
+                + (found.empty() ? "127.0.0.1" : join_words(found, " or ")));
+}
+
+status check_node_settings(const machine& planned) {
+  for (const auto& node : planned.nodes) {
+    master_node_settings master;
+    agent_node_settings agent;
+    services_node_settings services;
+    discovery_node_settings discovery;
+    command_line line{"agorad", ""};
+    add_master_options(line.subcommand("master", ""), master);
+    add_agent_options(line.subcommand("agent", ""), agent);
+    add_services_options(line.subcommand("services", ""), services);
+    add_discovery_options(line.subcommand("discovery", ""), discovery);
+    if (auto outcome = line.parse(with_flags({node.kind}, node), {});
+        outcome.exit_code)
+      return fail(
+        errc::invalid_config,
+        fmt::format("correct --{}-setting or {}: {}", node.kind,
+                    node.file.string(),
+                    outcome.error.substr(0, outcome.error.find('\n'))));
+    if (!node.listeners().contains("listen"))
+      return fail(errc::invalid_config,
+                  "the " + node.kind + " node needs a fixed port in `listen`");
+  }
+  return planned.paths.root == "/" ? check_program_is_public() : status{};
+}
+
+status check_ports(const machine& planned) {
+  std::vector<bound_socket> held;
+  for (const auto& node : planned.nodes)
+    for (const auto& [name, address] : node.listeners()) {
+      auto socket = tcp_listen(address.host, address.port);
+      if (!socket)
+        return fail(
+          errc::conflict,
+          fmt::format("{}; stop the program that `ss -ltnp sport {}` shows, or "
+                      "choose another port with --{}-setting {}=HOST:PORT",
+                      text_of(socket.error()), address.port, node.kind, name));
+      held.push_back(std::move(*socket));
+    }
+  return {};
+}
+
+result<std::vector<std::string>> check_machine(const machine& planned) {
+  auto report = run_program(
+    with_flags({own_program("agorad"), "check"}, planned.node("agent")));
+  if (!report) {
+    auto text = text_of(report.error());
+    auto failed = text.find("FAILED: ");
+    return fail(errc::launch_failed, failed == std::string::npos
+                                       ? text
+                                       : "agorad check " + text.substr(failed));
+  }
+  auto lines = split_words(*report, "\n");
+  std::erase_if(lines, [](const std::string& line) {
+    return !line.starts_with("lacks ") && !line.starts_with("  remedy: ");
+  });
+  return lines;
+}
+
+std::vector<std::string> missing_packages(const machine& planned) {
+  std::vector<std::string> missing{"iptables", "skopeo", "umoci"};
+  if (planned.record.is_server) {
+    missing.emplace_back("lego");
+    if (const auto& discovery = planned.node("discovery");
+        discovery.values.at("haproxy") == "true"
+        && !discovery.values.contains("haproxy-program"))
+      missing.emplace_back("haproxy");
+  }
+  std::erase_if(missing, [](const std::string& name) {
+    return !find_host_program(name).empty();
+  });
+  auto plugins = value_or(planned.node("agent"), "cni-plugins", "/usr/lib/cni");
+  if (find_host_program("portmap", plugins).empty())
+    missing.emplace_back("containernetworking-plugins");
+  return missing;
+}
+
+status install_packages(const std::vector<std::string>& packages) {
+  // A new machine often runs its unattended upgrades just now.
+  std::vector<std::string> install{"apt-get", "install", "--yes",
+                                   "--no-install-recommends",
+                                   "-oDPkg::Lock::Timeout=300"};
+  install.insert(install.end(), packages.begin(), packages.end());
+  std::vector<std::string> environment{"DEBIAN_FRONTEND=noninteractive"};
+  for (const auto* name : {"http_proxy", "https_proxy", "no_proxy"})
+    if (const auto* value = std::getenv(name)) // NOLINT(concurrency-mt-unsafe)
+      environment.push_back(fmt::format("{}={}", name, value));
+  auto done = run_program(install, environment);
+  if (!done && run_program({"apt-get", "update"}, environment))
+    done = run_program(install, environment);
+  // Discovery starts its own HAProxy.
+  if (done && has_systemd() && std::ranges::count(packages, "haproxy") > 0)
+    done = run_program({"systemctl", "disable", "--now", "haproxy"});
+  return done ? status{} : done.error();
+}
+
+status provide_users_and_units(const machine& planned, bool uses_systemd) {
+  if (uses_systemd && !has_units()) {
+    auto installer = own_program("../install-units").lexically_normal();
+    if (!is_present(installer))
+      return fail(errc::not_found, "systemd has no units of Agora; install the "
+                                   "Debian package, or add --foreground");
+    if (auto done = run_program({installer}); !done)
+      return done.error();
+  }
+  for (const auto& node : planned.nodes)
+    if (!look_up_user(node.user))
+      if (auto done = run_program({"useradd", "--system", "--user-group",
+                                   "--home-dir=/nonexistent",
+                                   "--shell=/usr/sbin/nologin", node.user});
+          !done)
+        return fail(errc::launch_failed, "cannot add the user " + node.user
+                                           + ": " + text_of(done.error()));
+  return {};
+}
+
+} // namespace agora::setup

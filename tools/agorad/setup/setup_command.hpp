@@ -1,0 +1,51 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/messaging/address.hpp"
+
+#include <chrono>
+#include <filesystem>
+#include <map>
+#include <span>
+
+namespace agora {
+
+class command;
+
+} // namespace agora
+
+namespace agora::setup {
+
+/// What `agorad init`, `join` and `leave` are told.
+struct setup_settings {
+  std::filesystem::path prefix = "/";
+  bool dry_run = false;
+
+  // Of init and join.
+  std::string address;
+  bool foreground = false;
+  bool no_install = false;
+  /// NAME=VALUE, by the kind of node.
+  std::map<std::string, std::vector<std::string>> overrides;
+
+  // Of init: the flags of `agora certificate configure`.
+  std::map<std::string, std::string> acme;
+
+  // Of join.
+  std::string token;
+  bool is_server = false;
+  std::vector<node_address> masters;
+
+  // Of leave.
+  bool force = false;
+  bool offline = false;
+  std::chrono::milliseconds deadline = std::chrono::minutes{10};
+};
+
+/// Declares the three commands.
+/// @param arguments Of this process. `join` overwrites its token there.
+void add_setup_commands(command& line, setup_settings& settings,
+                        std::span<char*> arguments);
+
+} // namespace agora::setup

@@ -1,0 +1,172 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agorad/setup/setup_request.hpp"
+
+#include "actors/master/https/certificate_rules.hpp"
+#include "runtime/base/words.hpp"
+#include "runtime/messaging/tcp_socket.hpp"
+#include "runtime/security/crypto.hpp"
+#include "runtime/security/private_file.hpp"
+#include "tools/agorad/setup/enrollment.hpp"
+#include "tools/agorad/setup/node_runner.hpp"
+#include "tools/agorad/setup/prerequisites.hpp"
+
+#include <spdlog/fmt/fmt.h>
+
+namespace agora::setup {
+
+namespace {
+
+status wrong_flag(std::string text) {
+  return fail(errc::invalid_config, std::move(text));
+}
+
+status read_overrides(setup_request& request) {
+  const std::set<std::string> fixed{"bootstrap", "config",   "id",
+                                    "join",      "key-file", "peers"};
+  auto is_worker = request.token && !request.settings.is_server;
+  for (const auto& [kind, given] : request.settings.overrides)
+    for (const auto& one : given) {
+      auto equals = one.find('=');
+      auto name = canonical_name(one.substr(0, equals));
+      std::string problem;
+      if (equals == std::string::npos || equals + 1 == one.size()
+          || !is_token(name, "-", 64) || name.starts_with('-'))
+        problem = "write NAME=VALUE, as in log-level=debug";
+      else if (is_worker && kind != "agent")
+        problem = "a worker runs only an agent; add --server, or leave it out";
+      else if (fixed.contains(name))
+        problem = name + " is only for a cluster that is set up by hand";
+      if (!problem.empty())
+        return wrong_flag(fmt::format("--{}-setting: {}", kind, problem));
+      request.overrides[kind][name] = one.substr(equals + 1);
+    }
+  return {};
+}
+
+/// The leader would refuse these only when the cluster is made already.
+status check_acme_flags(const setup_settings& settings) {
+  https::Settings wanted;
+  wanted.set_acme_email(settings.acme.at("--acme-email"));
+  wanted.set_acme_directory(settings.acme.at("--acme-directory"));
+  if (wanted.acme_directory().empty() && !wanted.acme_email().empty())
+    wanted.set_acme_directory("https://default.example");
+  if (const auto& file = settings.acme.at("--acme-ca-file"); !file.empty()) {
+    auto ca = read_private_file(file);
+    if (!ca)
+      return wrong_flag("--acme-ca-file: " + text_of(ca.error()));
+    wanted.set_acme_ca(*ca);
+  }
+  auto bad = https::validate_settings(wanted);
+  return bad ? wrong_flag(text_of(bad)) : bad;
+}
+
+status check_way_to_run(const setup_settings& settings) {
+  if (!settings.foreground && settings.prefix != "/")
+    return wrong_flag("systemd's units know no --prefix; add --foreground");
+  if (!settings.foreground && !has_systemd())
+    return wrong_flag("this machine does not run systemd; add --foreground");
+  return {};
+}
+
+result<std::vector<node_address>> masters_to_ask(const setup_request& request) {
+  if (!request.settings.masters.empty())
+    return request.settings.masters;
+  const auto& hosts = request.token->claims.hosts();
+  auto named = parse_addresses(join_words({hosts.begin(), hosts.end()}, ","));
+  if (!named)
+    return wrong_flag("the token is mistyped; copy it again");
+  return named;
+}
+
+/// A machine that joins is reached at the address from which it reaches others.
+result<std::string> find_address(const setup_request& request) {
+  if (!request.settings.address.empty())
+    return request.settings.address;
+  if (!request.token)
+    return choose_address();
+  const auto& masters = request.own.record.masters;
+  for (const auto& master : masters)
+    if (auto address = own_address_towards(master); !address.empty())
+      return address;
+  return explain_refusal(
+    *request.token,
+    fail(errc::unreachable, "there is no route to " + address_list(masters)));
+}
+
+status plan_new_machine(setup_request& request) {
+  auto& own = request.own;
+  auto& record = own.record;
+  auto address = find_address(request);
+  if (auto bad = address ? check_own_address(*address) : address.error())
+    return bad;
+  record.address = *address;
+  record.is_server = !request.token || request.settings.is_server;
+  if (request.token) {
+    record.joined_ca = encode_hex(request.token->claims.ca_fingerprint());
+  } else {
+    record.stage = setup_stage::bootstrapping;
+    // The other nodes' settings follow from where the master listens.
+    if (auto bad = own.plan(request.overrides))
+      return bad;
+    record.masters = {own.node("master").reached_at(*address)};
+  }
+  auto bad = own.plan(request.overrides);
+  return bad ? bad : check_unused(own);
+}
+
+status plan_repetition(setup_request& request) {
+  const auto& [settings, token, own, is_new, overrides] = request;
+  if (auto bad = request.own.plan(overrides))
+    return bad;
+  auto kind = std::string{own.record.is_server ? "a server" : "a worker"};
+  std::string found;
+  if (own.record.stage >= setup_stage::leaving)
+    found = "has begun to leave its cluster";
+  else if (token.has_value() == own.record.joined_ca.empty())
+    found = token ? "is the first server of a cluster"
+                  : "has joined a cluster as " + kind;
+  else if (token && !is_of_own_cluster(own, *token))
+    found = "belongs to another cluster than this token";
+  else if (token && settings.is_server != own.record.is_server)
+    found = "is " + kind;
+  else if (!settings.address.empty() && settings.address != own.record.address)
+    found = "has the address " + own.record.address + " in its cluster";
+  if (found.empty())
+    return {};
+  return fail(errc::already_exists,
+              "this machine " + found + "; run `agorad leave` first");
+}
+
+} // namespace
+
+result<setup_request> make_request(const setup_settings& settings,
+                                   std::optional<pinned_token> token) {
+  setup_request request{settings, std::move(token)};
+  auto& own = request.own;
+  own.paths.root = settings.prefix;
+  auto stored = read_record(own.paths);
+  if (!stored)
+    return stored.error();
+  request.is_new = !stored->has_value();
+  own.record = stored->value_or(machine_record{});
+  if (request.token) {
+    auto masters = masters_to_ask(request);
+    if (!masters)
+      return masters.error();
+    own.record.masters = *masters;
+  }
+  auto bad = read_overrides(request);
+  bad = bad ? bad : check_acme_flags(settings);
+  bad = bad ? bad : check_way_to_run(settings);
+  if (!bad)
+    bad = request.is_new ? plan_new_machine(request) : plan_repetition(request);
+  bad = bad ? bad : check_node_settings(own);
+  if (!bad && request.is_new)
+    bad = check_ports(own);
+  if (bad)
+    return bad;
+  return request;
+}
+
+} // namespace agora::setup

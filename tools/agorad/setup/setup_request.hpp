@@ -1,0 +1,26 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/security/pinned_token.hpp"
+#include "tools/agorad/setup/machine_files.hpp"
+#include "tools/agorad/setup/setup_command.hpp"
+
+namespace agora::setup {
+
+/// A call of `init` or `join`, matched with what the machine has already.
+struct setup_request {
+  const setup_settings& settings;
+  /// Unset for `init`.
+  std::optional<pinned_token> token;
+  machine own = {};
+  /// No earlier run has left a record.
+  bool is_new = false;
+  std::map<std::string, setting_map> overrides = {};
+};
+
+/// Plans the nodes, and refuses what this machine alone can tell is wrong.
+result<setup_request> make_request(const setup_settings& settings,
+                                   std::optional<pinned_token> token);
+
+} // namespace agora::setup
