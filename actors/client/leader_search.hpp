@@ -55,6 +55,10 @@ public:
 
   // -- outputs ----------------------------------------------------------------
 
+  const std::vector<node_address>& nodes() const {
+    return nodes_;
+  }
+
   const node_address& next() const {
     return next_;
   }

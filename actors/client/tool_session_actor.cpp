@@ -5,6 +5,7 @@
 #include "runtime/security/revoked_servers.hpp"
 #include "actors/session/connector_actor.hpp"
 #include "runtime/base/transient_monitor.hpp"
+#include "runtime/messaging/seen_masters.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -87,11 +88,36 @@ void send(tool_session_self self, question what) {
   send_body(self, state.session, body);
 }
 
+void close_if_idle(tool_session_self self) {
+  auto& state = self->state;
+  state.close_at.reset();
+  if (!state.session || !state.asked.empty())
+    return;
+  self->send(std::exchange(state.session, nullptr),
+             session_close{fail(errc::shutting_down, "the session is idle")});
+  state.number = 0;
+}
+
+/// Starts over when the masters have changed. An open session ends too: if it
+/// was to the only master, it would take too long to notice that master's loss.
+void follow_masters(tool_session_self self) {
+  auto& state = self->state;
+  if (!state.asked.empty())
+    return;
+  auto nodes = with_seen_masters(state.given);
+  if (nodes == state.search->nodes())
+    return;
+  close_if_idle(self);
+  drop_connector(self);
+  state.search.emplace(std::move(nodes));
+}
+
 caf::result<session::ToolResponse> ask(tool_session_self self,
                                        session::ToolRequest& request) {
   auto& state = self->state;
   if (state.asked.size() + state.waiting.size() >= state.limits.open_requests)
     return fail(errc::limit_reached, "too many questions wait for an answer");
+  follow_masters(self);
   auto answer = self->make_response_promise<session::ToolResponse>();
   question what{std::move(request), answer,
                 self->clock().now() + state.limits.patience};
@@ -121,16 +147,6 @@ void leave_if_done(tool_session_self self) {
 void postpone_close(tool_session_self self) {
   if (auto idle = self->state.limits.idle_timeout)
     self->state.close_at = self->clock().now() + *idle;
-}
-
-void close_if_idle(tool_session_self self) {
-  auto& state = self->state;
-  state.close_at.reset();
-  if (!state.session || !state.asked.empty())
-    return;
-  self->send(std::exchange(state.session, nullptr),
-             session_close{fail(errc::shutting_down, "the session is idle")});
-  state.number = 0;
 }
 
 void answer_all(tool_session_self self, session::ToolResponses& responses) {
@@ -273,6 +289,7 @@ tool_session(tool_session_self self, const caf::strong_actor_ptr& user,
   auto& state = self->state;
   state.limits = limits;
   state.dial = std::move(dial);
+  state.given = nodes;
   state.search.emplace(std::move(nodes));
   if (user) {
     monitor_transiently(*self, user);
@@ -313,21 +330,21 @@ tool_session_actor spawn_tool_session(caf::actor_system& system,
                                       tool_session_limits limits) {
   connector_options options;
   options.session.kind = session::TOOL;
-  if (nodes.size() > 1) {
-    constexpr std::chrono::milliseconds shortest_silence{4'000};
-    auto& own = options.session.limits;
-    own.silence_timeout = std::max(shortest_silence, limits.patience / 3);
-    own.ping_interval = own.silence_timeout / 4;
-    own.keeps_shorter_times = true;
-  }
   options.backoff = backoff_of_few;
   options.introduction.set_protocol_version(session_protocol_version);
   options.introduction.set_kind(session::TOOL);
   options.introduction.set_software("agora tool");
-  auto dial = [&system, options, link](const tool_session_actor& owner,
-                                       const node_address& node) {
+  auto dial = [&system, options, link, nodes, limits](
+                const tool_session_actor& owner, const node_address& node) {
     auto with_address = options;
     with_address.addresses = {node};
+    if (with_seen_masters(nodes).size() > 1) {
+      constexpr std::chrono::milliseconds shortest_silence{4'000};
+      auto& own = with_address.session.limits;
+      own.silence_timeout = std::max(shortest_silence, limits.patience / 3);
+      own.ping_interval = own.silence_timeout / 4;
+      own.keeps_shorter_times = true;
+    }
     return spawn_connector<session::ToolResponses>(
       system, owner, std::move(with_address), link);
   };

@@ -68,6 +68,8 @@ struct tool_session_state {
 
   tool_session_limits limits;
   dial_function dial;
+  /// The search adds the masters that the process has seen since.
+  std::vector<node_address> given;
   std::optional<leader_search> search;
   /// Dials; null while a session is open, or nobody asks.
   connector_actor connector;

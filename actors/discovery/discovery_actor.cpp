@@ -21,20 +21,26 @@ namespace {
 
 constexpr std::chrono::seconds stop_timeout{15};
 
+struct running_watch {
+  master_watch_actor actor;
+  std::string root_id;
+};
+
 struct discovery_state {
   static inline const char* name = "discovery";
 
   std::optional<discovery_machine> machine;
   discovery_api api;
-  /// By number, each with the address that a tenant's was last told.
+  /// By number, each with the address that it was last told.
   std::map<size_t, std::pair<source_actor, std::string>> sources;
   /// What the options of all sources have in common.
   source_options common;
   /// The URLs of the configured sources, by number.
-  std::vector<std::vector<std::string>> configured;
+  std::vector<scheduler_urls_ptr> configured;
   std::vector<node_address> masters;
-  /// By number, for each root that is away.
-  std::map<size_t, master_watch_actor> watches;
+  /// By number, for each root or automatic source that is away.
+  std::map<size_t, running_watch> watches;
+  master_watch_actor membership;
   std::vector<output_actor> outputs;
   socket_prober prober;
   wakeup_timer timer;
@@ -66,6 +72,18 @@ void log_report(const output_state& output, const output_report& report) {
                   report.error);
 }
 
+/// Only an address that the operator has given may open loopback to tenants.
+std::vector<std::string> trusted_urls(const discovery_state& state,
+                                      const scheduler_urls& root) {
+  if (!root.is_automatic())
+    return root.get();
+  std::vector<std::string> urls;
+  urls.reserve(state.masters.size());
+  for (const auto& master : state.masters)
+    urls.push_back("https://" + to_string(master));
+  return urls;
+}
+
 void start_source(discovery_ptr self, size_t number,
                   const std::vector<std::string>& urls,
                   const source_state* tenant = nullptr) {
@@ -74,12 +92,25 @@ void start_source(discovery_ptr self, size_t number,
   options.urls = urls;
   if (tenant != nullptr) {
     options.framework = tenant->framework;
-    options.root_urls = self->state.configured.at(tenant->root.value_or(0));
+    options.root = self->state.configured.at(tenant->root.value_or(0));
+    options.trusted_urls = trusted_urls(self->state, *options.root);
     options.ticket = {tenant->root.value_or(0), tenant->role};
   }
   auto source = spawn_source(self->system(), self, std::move(options));
   self->link_to(source);
   self->state.sources[number] = {source, urls.front()};
+}
+
+void start_or_move_source(discovery_ptr self, size_t number,
+                          const std::string& url,
+                          const source_state* tenant = nullptr) {
+  auto& state = self->state;
+  if (url.empty() || state.is_stopping)
+    return;
+  if (auto known = state.sources.find(number); known == state.sources.end())
+    start_source(self, number, {url}, tenant);
+  else if (std::exchange(known->second.second, url) != url)
+    self->send(known->second.first, source_moved{url});
 }
 
 /// Starts, moves and ends sources as tenants come, move and go.
@@ -94,46 +125,68 @@ void follow_tenants(discovery_ptr self) {
     self->send_exit(entry.second.first, caf::exit_reason::user_shutdown);
     return true;
   });
-  for (const auto& one : wanted) {
-    if (one.announced_url.empty() || state.is_stopping)
-      continue;
-    if (auto known = state.sources.find(one.number);
-        known == state.sources.end())
-      start_source(self, one.number, {one.announced_url}, &one);
-    else if (std::exchange(known->second.second, one.announced_url)
-             != one.announced_url)
-      self->send(known->second.first, source_moved{one.announced_url});
-  }
+  for (const auto& one : wanted)
+    start_or_move_source(self, one.number, one.announced_url, &one);
 }
 
-/// Watches the masters for as long as the source is a root that is away.
+/// Watches the masters for as long as a root or an automatic source is away.
 void review_watch(discovery_ptr self, size_t source) {
   auto& state = self->state;
+  if (source >= state.configured.size())
+    return;
+  auto& urls = *state.configured[source];
+  const auto& followed = state.machine->sources().at(source);
+  if (followed.is_live)
+    urls.found_at(followed.url);
   const auto* root = state.machine->absent_root(source);
-  if (root == nullptr) {
-    if (auto ended = state.watches.extract(source)) {
-      self->unlink_from(ended.mapped());
-      self->send_exit(ended.mapped(), caf::exit_reason::user_shutdown);
-    }
-    return;
+  auto root_id = root != nullptr ? root->id : "";
+  auto is_needed
+    = root != nullptr || (urls.is_automatic() && !followed.is_live);
+  if (auto watch = state.watches.find(source); watch != state.watches.end()) {
+    // Its facts are dropped from now on, so it cannot stand in again.
+    if (root == nullptr)
+      watch->second.root_id.clear();
+    if (is_needed && watch->second.root_id == root_id)
+      return;
+    self->unlink_from(watch->second.actor);
+    self->send_exit(watch->second.actor, caf::exit_reason::user_shutdown);
+    state.watches.erase(watch);
   }
-  if (state.watches.contains(source))
+  if (!is_needed)
     return;
-  auto masters
-    = state.masters.empty() ? parse_addresses(root->masters) : state.masters;
-  if (masters)
-    self->link_to(state.watches[source] = spawn_master_watch(
-                    self->system(), self, {source, root->id, *masters}));
+  auto masters = root != nullptr && state.masters.empty()
+                   ? parse_addresses(root->masters)
+                   : state.masters;
+  if (!masters)
+    return;
+  auto watch = spawn_master_watch(
+    self->system(), self, {source, root_id, *masters, urls.is_automatic()});
+  self->link_to(watch);
+  state.watches[source] = {watch, root_id};
+}
+
+/// Keeps idle sessions to the masters, which tell of new ones.
+void follow_membership(discovery_ptr self) {
+  auto& state = self->state;
+  if (state.masters.empty())
+    return;
+  state.membership
+    = spawn_master_watch(self->system(), self, {0, {}, state.masters});
+  self->link_to(state.membership);
 }
 
 void flush(discovery_ptr self);
 
+/// What an ended watch has sent may be older than the root's facts.
+bool is_from_watch(discovery_ptr self, size_t source) {
+  auto watch = self->state.watches.find(source);
+  return watch != self->state.watches.end()
+         && self->current_sender()
+              == caf::actor_cast<caf::strong_actor_ptr>(watch->second.actor);
+}
+
 void take_from_watch(discovery_ptr self, const master_update& update) {
-  auto watch = self->state.watches.find(update.root);
-  // What an ended watch has sent may be older than the root's facts.
-  if (watch == self->state.watches.end()
-      || self->current_sender()
-           != caf::actor_cast<caf::strong_actor_ptr>(watch->second))
+  if (!is_from_watch(self, update.root))
     return;
   self->state.machine->take_master_update(update, self->clock().now());
   follow_tenants(self);
@@ -201,6 +254,16 @@ void stop_outputs(discovery_ptr self, const caf::error& reason) {
         });
 }
 
+/// An automatic source begins as one that has failed, so that the catalog of
+/// other sources does not wait for it.
+void await_scheduler(discovery_ptr self, size_t source) {
+  source_update away;
+  away.source = source;
+  away.received = self->clock().now();
+  if (!self->state.machine->take_update(std::move(away)))
+    review_watch(self, source);
+}
+
 void start_parts(discovery_ptr self, const discovery_options& options) {
   auto& state = self->state;
   discovery_machine::settings settings{options.routing,
@@ -225,8 +288,12 @@ void start_parts(discovery_ptr self, const discovery_options& options) {
   state.common.keeps_proxies = options.keeps_proxies;
   state.masters = options.masters;
   state.configured = options.sources;
-  for (const auto& urls : options.sources)
-    start_source(self, state.sources.size(), urls);
+  for (size_t i = 0; i < options.sources.size(); ++i)
+    if (options.sources[i]->is_automatic())
+      await_scheduler(self, i);
+    else
+      start_source(self, i, options.sources[i]->get());
+  follow_membership(self);
 }
 
 discovery_actor::behavior_type
@@ -251,10 +318,16 @@ run_discovery(discovery_ptr self,
       take_from_watch(self, update);
       return caf::ok_atom::value;
     },
+    [self](const scheduler_found& found) {
+      if (!is_from_watch(self, found.source))
+        return;
+      self->state.configured.at(found.source)->found_at(found.url);
+      start_or_move_source(self, found.source, found.url);
+    },
     [self](const ticket_request& wanted) -> caf::result<std::string> {
       if (!self->state.watches.contains(wanted.root))
         return fail(errc::unreachable, "the masters are not being asked");
-      return self->delegate(self->state.watches.at(wanted.root), wanted);
+      return self->delegate(self->state.watches.at(wanted.root).actor, wanted);
     },
     [self](api_request& what) {
       self->state.api.handle(std::move(what.request), what.reply,

@@ -4,6 +4,7 @@
 
 #include "actors/discovery/interfaces.hpp"
 #include "actors/discovery/routing/app_routes.hpp"
+#include "actors/discovery/scheduler_urls.hpp"
 #include "runtime/messaging/address.hpp"
 
 #include <atomic>
@@ -16,8 +17,9 @@ struct discovery_options {
   /// Of this process' API.
   std::string url;
   /// For each framework, the URLs of its schedulers.
-  std::vector<std::vector<std::string>> sources;
-  /// If set, they replace those that a root names.
+  std::vector<scheduler_urls_ptr> sources;
+  /// If set, they replace those that a root names. An automatic source needs
+  /// them.
   std::vector<node_address> masters;
   routing_options routing;
   std::vector<std::shared_ptr<output>> outputs;

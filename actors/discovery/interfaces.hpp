@@ -33,6 +33,12 @@ struct ticket_request {
   std::string role;
 };
 
+/// The masters have named the active scheduler of an automatic source.
+struct scheduler_found {
+  size_t source = 0;
+  std::string url;
+};
+
 inline constexpr std::chrono::seconds ticket_timeout{2};
 
 /// DISCOVERY: owns the catalog and the routes.
@@ -41,6 +47,8 @@ using discovery_actor = caf::typed_actor<
   caf::replies_to<source_update>::with<caf::ok_atom>,
   // From a master watch, which waits for the answer.
   caf::replies_to<master_update>::with<caf::ok_atom>,
+  // From a master watch.
+  caf::reacts_to<scheduler_found>,
   // From a source. Fails: errc::unreachable, and as the master watch.
   caf::replies_to<ticket_request>::with<std::string>,
   // From the HTTP server's thread.
@@ -71,6 +79,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::exchange_event)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::master_update)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::output_batch)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::output_report)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::scheduler_found)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::source_moved)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::source_update)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::discovery::ticket_request)

@@ -94,19 +94,21 @@ master_link::await(const session::ToolRequest& request) const {
       promise->set_value(std::move(answer));
     });
     auto future = promise->get_future();
-    while (future.wait_for(100ms) != std::future_status::ready)
+    do {
       if (is_told_to_end())
         return fail(errc::shutting_down,
                     "the node was stopped while it waited for a master");
+    } while (future.wait_for(100ms) != std::future_status::ready);
     auto answer = future.get();
     auto refusal = answer ? error_of(*answer) : answer.error();
     if (!refusal)
       return answer;
     auto is_final = answer ? code_of(refusal) != errc::unreachable
                            : code_of(refusal) == errc::unauthenticated;
-    if (is_final || is_told_to_end()
-        || std::chrono::steady_clock::now() > deadline)
+    if (is_final)
       return refusal;
+    if (std::chrono::steady_clock::now() > deadline)
+      return fail(errc::unreachable, text_of(refusal));
     if (pause == 800ms)
       logfmt::warn("waiting for a master reason=\"{}\"", text_of(refusal));
     std::this_thread::sleep_for(pause);

@@ -25,6 +25,13 @@ void known_masters::told(std::vector<dialed_node> nodes) {
   told_ = std::move(nodes);
 }
 
+std::vector<node_address> known_masters::told_addresses() const {
+  std::vector<node_address> result;
+  for (const auto& node : told_)
+    result.push_back(node.address);
+  return result;
+}
+
 const dialed_node* known_masters::find(const std::vector<dialed_node>& nodes,
                                        const node_address& address) {
   auto found = std::find_if(nodes.begin(), nodes.end(), [&](auto& node) {

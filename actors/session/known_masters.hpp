@@ -57,6 +57,12 @@ public:
 
   void dialed(std::vector<dialed_node> nodes);
 
+  std::vector<node_address> told_addresses() const;
+
+  /// Those of `named` that are not dialed yet, within the limit.
+  std::vector<node_address>
+  unknown_of(const std::vector<node_address>& named) const;
+
   /// All connectors.
   template <class F>
   void for_each(F&& visit) const {
@@ -67,8 +73,6 @@ public:
 
 private:
   changes learn(const std::vector<node_address>& named);
-  std::vector<node_address>
-  unknown_of(const std::vector<node_address>& named) const;
 
   static const dialed_node* find(const std::vector<dialed_node>& nodes,
                                  const node_address& address);

@@ -3,6 +3,7 @@
 #include "actors/session/master_sessions.hpp"
 
 #include "runtime/base/logfmt.hpp"
+#include "runtime/messaging/seen_masters.hpp"
 
 #include <caf/send.hpp>
 
@@ -16,6 +17,7 @@ void master_sessions::start(
   dial_ = std::move(connect);
   outdated_timeout_ = outdated_timeout;
   known_.told(dial_({}));
+  dial(known_.unknown_of(with_seen_masters(known_.told_addresses())));
 }
 
 bool master_sessions::opened(const session_up& up, const session_actor& handle,
@@ -45,8 +47,11 @@ void master_sessions::said(session_number number,
   if (choice_.said(number, what.leads(), claimed, now))
     choice_changed(number, claimed, now);
   const auto& chosen = choice_.chosen();
-  auto changes
-    = known_.said(what, chosen.has_value(), chosen && chosen->number == number);
+  auto by_leader = chosen && chosen->number == number;
+  if (by_leader)
+    note_masters(known_.told_addresses(),
+                 {what.masters().begin(), what.masters().end()});
+  auto changes = known_.said(what, chosen.has_value(), by_leader);
   for (const auto& connector : changes.end)
     caf::anon_send_exit(connector, caf::exit_reason::user_shutdown);
   dial(std::move(changes.dial));

@@ -119,6 +119,7 @@ inline constexpr std::array known_variables = std::to_array<std::string_view>({
   "AGORA_ROOT",
   "AGORA_SERVICE_PORTS",
   "AGORA_TENANT_PROGRAM",
+  "AGORA_MASTERS_FILE",
   // agorad discovery
   "AGORA_CERTIFICATES",
   "AGORA_DNS_DOMAIN",

@@ -8,6 +8,7 @@
 #include "actors/gateway/gateway_actor.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/text_file.hpp"
+#include "runtime/messaging/seen_masters.hpp"
 #include "runtime/messaging/tcp_gate.hpp"
 #include "runtime/messaging/tcp_link_actor.hpp"
 #include "runtime/node/command_line.hpp"
@@ -255,6 +256,7 @@ result<running_node> start(const agent_node_settings& settings,
   auto opened = open_agent_store(*options, settings.write_buffer);
   if (!opened)
     return opened.error();
+  track_masters(settings.masters, work_dir / seen_masters_file);
   auto security
     = secure_agent(settings.common, work_dir, settings.masters, system);
   if (!security)

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/master_node.hpp"
 
+#include "runtime/messaging/seen_masters.hpp"
 #include "storage/backup/backup_schedule.hpp"
 #include "runtime/metrics/latencies.hpp"
 #include "actors/master/master_node.hpp"
@@ -197,6 +198,7 @@ result<running_node> start(const master_node_settings& settings,
   std::vector<node_address> masters{own};
   for (const auto& peer : replica->peers)
     masters.push_back(peer.address);
+  track_masters(masters);
   auto security = secure_master(settings.common, work_dir, masters, settings.id,
                                 settings.bootstrap, system);
   if (!security)

@@ -30,7 +30,7 @@ file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/conffiles "/etc/logrotate.d/agora\n")
 set(confined NoNewPrivileges=yes ProtectSystem=full ProtectHome=yes)
 agora_unit(master agora StateDirectory=agora/master StateDirectoryMode=0700
   ${confined})
-agora_unit(services agora ${confined})
+agora_unit(services agora StateDirectory=agora/services ${confined})
 set(discovery_unit_flags " --keep-proxies")
 # Its proxies face the public, and must not read the cluster's keys.
 agora_unit(discovery agora-discovery StateDirectory=agora/discovery ${confined}

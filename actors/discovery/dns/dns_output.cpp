@@ -37,7 +37,7 @@ public:
     return {};
   }
 
-  void follow_hosts(std::vector<std::string> urls) {
+  void follow_hosts(scheduler_urls_ptr urls) {
     hosts_ = std::make_unique<host_follower>(host_follower::options{
       std::move(urls), std::bind_front(&dns_output::is_served, this),
       [this](host_kind which, const host_records& records) {
@@ -101,9 +101,9 @@ private:
 
 } // namespace
 
-result<std::unique_ptr<output>>
-make_dns_output(const node_address& listen, const dns_options& options,
-                std::vector<std::string> schedulers) {
+result<std::unique_ptr<output>> make_dns_output(const node_address& listen,
+                                                const dns_options& options,
+                                                scheduler_urls_ptr schedulers) {
   auto listener = tcp_listen(listen.host, listen.port);
   if (!listener)
     return listener.error();
@@ -111,7 +111,7 @@ make_dns_output(const node_address& listen, const dns_options& options,
   if (auto err = made->serve(unique_fd{listener->socket.take()},
                              ascii_lower(options.domain)))
     return err;
-  if (!schedulers.empty())
+  if (schedulers)
     made->follow_hosts(std::move(schedulers));
   logfmt::info("dns up listen={} domain={}",
                to_string(node_address{listen.host, listener->port}),

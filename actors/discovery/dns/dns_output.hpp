@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/discovery/output.hpp"
+#include "actors/discovery/scheduler_urls.hpp"
 #include "runtime/messaging/address.hpp"
 
 namespace agora::discovery {
@@ -18,10 +19,10 @@ struct dns_options {
 
 /// Serves the catalog over DNS until it is destroyed.
 /// @param schedulers The URLs that are asked for masters, agents and
-/// frameworks.
+/// frameworks. May be null.
 /// @returns the errors of tcp_listen and dns_server::start.
-result<std::unique_ptr<output>>
-make_dns_output(const node_address& listen, const dns_options& options,
-                std::vector<std::string> schedulers);
+result<std::unique_ptr<output>> make_dns_output(const node_address& listen,
+                                                const dns_options& options,
+                                                scheduler_urls_ptr schedulers);
 
 } // namespace agora::discovery

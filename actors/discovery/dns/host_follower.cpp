@@ -85,13 +85,16 @@ void host_follower::poll(const std::stop_token& stop) {
   size_t next = 0;
   size_t failures = 0;
   do {
-    const auto& url = options_.urls[next];
+    auto urls = options_.urls->get();
+    if (urls.empty())
+      continue;
+    const auto& url = urls[next % urls.size()];
     if (auto hosts = fetch_hosts(url, stop)) {
       failures = 0;
       const std::lock_guard guard{mutex_};
       hosts_ = std::make_shared<json_value>(std::move(*hosts));
     } else {
-      next = (next + 1) % options_.urls.size();
+      ++next;
       if (++failures == failures_before_warning)
         logfmt::warn("dns names of masters, agents and frameworks not updated "
                      "url={} reason={}",

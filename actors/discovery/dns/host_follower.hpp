@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/discovery/dns/name_table.hpp"
+#include "actors/discovery/scheduler_urls.hpp"
 #include "runtime/json/json_value.hpp"
 
 #include <mutex>
@@ -17,8 +18,7 @@ class host_follower {
 public:
   /// Both functions are called on the follower's threads.
   struct options {
-    /// Of the framework's schedulers; at least one.
-    std::vector<std::string> urls;
+    scheduler_urls_ptr urls;
     std::function<bool(const std::string& tenant)> is_served;
     std::function<void(host_kind, const host_records&)> put;
   };

@@ -4,9 +4,12 @@
 
 #include "actors/client/tool_session_actor.hpp"
 #include "actors/discovery/source/placement_follower.hpp"
+#include "actors/discovery/source/source_follower.hpp"
+#include "actors/frameworks/service/framework_key.hpp"
 #include "actors/session/connector_actor.hpp"
 #include "actors/session/master_sessions.hpp"
 #include "runtime/base/logfmt.hpp"
+#include "runtime/security/client_credentials.hpp"
 
 #include <caf/actor_system.hpp>
 
@@ -22,6 +25,11 @@ struct master_watch_state {
   master_sessions masters;
   tool_session_actor tickets;
   placement_follower follower;
+  bool has_found_scheduler = false;
+
+  bool is_idle() const {
+    return options.root_id.empty() && !options.finds_scheduler;
+  }
 };
 
 using watch_ptr = master_watch_actor::stateful_pointer<master_watch_state>;
@@ -57,7 +65,7 @@ void pass_master_update(watch_ptr self, master_update update) {
 /// Begins a new watch whenever the leader changes.
 void watch_leader(watch_ptr self) {
   auto& state = self->state;
-  if (!state.masters.follow())
+  if (!state.masters.follow() || state.is_idle())
     return;
   master_update lost;
   lost.is_lost = true;
@@ -72,11 +80,39 @@ void watch_leader(watch_ptr self) {
   send_body(self, state.masters.to_leader(), body);
 }
 
+/// The scheduler gets this balancer's token, and any tenant can give a
+/// framework that name. But no tenant can subscribe with the role `*`, as the
+/// real one does.
+bool is_default_services(const v1::FrameworkStatus& one) {
+  return one.name() == service::default_framework_name && one.has_own_catalog()
+         && !one.has_lineage() && (one.role().empty() || one.role() == "*")
+         && (!uses_tls() || is_safe_tenant_url(one.webui_url()));
+}
+
+void find_scheduler(watch_ptr self,
+                    const v1::scheduler::Event::Frameworks& report) {
+  auto& state = self->state;
+  for (const auto& one : report.frameworks())
+    if (one.state() == v1::FrameworkStatus::CONNECTED
+        && is_default_services(one)) {
+      state.has_found_scheduler = true;
+      self->send(state.owner,
+                 scheduler_found{state.options.root, one.webui_url()});
+    }
+  if (report.ends_snapshot() && !state.has_found_scheduler)
+    logfmt::info("waiting for a scheduler framework={}",
+                 service::default_framework_name);
+}
+
 void take_watch_event(watch_ptr self, const v1::scheduler::Event& event) {
   auto& state = self->state;
   if (event.has_error())
     return logfmt::warn("placements not watched reason={}",
                         event.error().message());
+  if (state.options.finds_scheduler)
+    find_scheduler(self, event.frameworks());
+  if (state.options.root_id.empty())
+    return;
   if (event.frameworks().begins_snapshot())
     state.follower = placement_follower{state.options.root_id};
   auto update = state.follower.take(event.frameworks());
@@ -136,6 +172,10 @@ master_watch_actor::behavior_type watch_masters(watch_ptr self,
     },
     [self](const dial_failed& failure) {
       self->state.masters.not_reached(failure);
+      // The masters refuse a tenant's balancer, and would audit each attempt.
+      if (self->state.is_idle()
+          && code_of(failure.reason) == errc::permission_denied)
+        self->quit();
     },
     [self](const ticket_request& wanted) {
       return request_ticket(self, wanted.role);

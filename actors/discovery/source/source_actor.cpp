@@ -33,6 +33,7 @@ struct follower_state {
   wakeup_timer timer;
   bool was_live = false;
   std::string last_error;
+  std::vector<std::string> root_urls;
   std::string ticket;
   steady_time ticket_due;
   /// Shared with the client's thread.
@@ -49,21 +50,23 @@ using source_ptr = source_actor::stateful_pointer<follower_state>;
 std::optional<std::string> token_for_source(source_ptr self) {
   using namespace std::chrono_literals;
   auto& state = self->state;
-  if (state.options.root_urls.empty() || !uses_tls())
+  if (!state.options.root || !uses_tls())
     return std::nullopt;
   if (self->clock().now() < state.ticket_due)
     return state.ticket;
   auto path = "/tenants/" + state.options.framework + "/agora/catalog/events";
   http_client_options options;
   options.timeout = ticket_timeout;
-  for (auto& root : state.options.root_urls) {
+  if (state.root_urls.empty() || state.options.root->is_automatic())
+    state.root_urls = state.options.root->get();
+  for (auto& root : state.root_urls) {
     auto answer = http_exchange({"GET", root + path, {}, {}, {}},
                                 with_credentials(options));
     if (answer && !field_value(answer->headers, "Agora-Ticket").empty()) {
       state.ticket = field_value(answer->headers, "Agora-Ticket");
       state.ticket_due = self->clock().now() + 10min;
       // The next renewal need not wait for a silent scheduler again.
-      root.swap(state.options.root_urls.front());
+      root.swap(state.root_urls.front());
       return state.ticket;
     }
   }
@@ -84,8 +87,7 @@ std::optional<std::string> token_for_source(source_ptr self) {
 
 /// Asked for each request, because a redirect changes the URL too.
 bool may_request(const follower_state& state, const std::string& url) {
-  return state.options.root_urls.empty() || !uses_tls()
-         || is_safe_tenant_url(url);
+  return !state.options.root || !uses_tls() || is_safe_tenant_url(url);
 }
 
 void start_exchange(source_ptr self, source_request what) {
@@ -197,10 +199,10 @@ source_actor::behavior_type
 follow_source(source_ptr self, discovery_actor owner, source_options options) {
   auto& state = self->state;
   state.follower.emplace(options.urls, options.name, options.framework);
-  if (!options.root_urls.empty() && uses_tls()) {
+  if (options.root && uses_tls()) {
     utsname machine{};
     ::uname(&machine);
-    state.resolver.confine(options.root_urls, std::data(machine.nodename));
+    state.resolver.confine(options.trusted_urls, std::data(machine.nodename));
   }
   state.options = std::move(options);
   state.owner = std::move(owner);

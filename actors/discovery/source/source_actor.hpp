@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/discovery/interfaces.hpp"
+#include "actors/discovery/scheduler_urls.hpp"
 
 #include <atomic>
 
@@ -21,7 +22,9 @@ struct source_options {
   /// Of a tenant: the framework that must answer.
   std::string framework = {};
   /// Of a tenant: the schedulers of its root.
-  std::vector<std::string> root_urls = {};
+  scheduler_urls_ptr root = {};
+  /// Of a tenant: see host_resolver::confine.
+  std::vector<std::string> trusted_urls = {};
   /// Of a tenant: for when those give it no ticket.
   ticket_request ticket = {};
 };

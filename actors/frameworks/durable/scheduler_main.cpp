@@ -6,6 +6,7 @@
 #include "actors/security/secure_server.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/messaging/public_host.hpp"
+#include "runtime/messaging/seen_masters.hpp"
 #include "runtime/node/node_program.hpp"
 #include "runtime/resources/role_name.hpp"
 
@@ -90,6 +91,7 @@ result<running_node> start_program(const framework& what,
     return listener.error();
   auto address = settings.advertise.value_or(
     node_address{public_host(listen.host), listener->port});
+  track_masters(settings.cluster.masters);
   auto security = secure_server(settings.security, address.host,
                                 settings.cluster.masters, system);
   if (!security)

@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/service/api/service_api.hpp"
 #include "runtime/contract/markers.hpp"
+#include "runtime/messaging/seen_masters.hpp"
 
 namespace agora::service {
 
@@ -26,7 +27,14 @@ kit::host_options service_host_options(kit::node_description node,
         capability::LAUNCH_PROGRESS, capability::AGENT_FEATURES,
         capability::DISK_SOURCES})
     driver.info.add_capabilities()->set_type(type);
-  auto make = [scope, drain_timeout, masters = node.masters,
+  auto masters = [given = node.masters] {
+    std::vector<std::string> all;
+    if (auto parsed = parse_addresses(given))
+      for (const auto& master : with_seen_masters(std::move(*parsed)))
+        all.push_back(to_string(master));
+    return all;
+  };
+  auto make = [scope, drain_timeout, masters,
                hosts = std::move(hosts)](uint64_t seed) {
     auto machine
       = std::make_unique<service_machine>(seed, scope, drain_timeout, masters);

@@ -27,7 +27,7 @@ constexpr timestamp drain_repeat_timeout = 1'000;
 
 service_machine::service_machine(uint64_t seed, service_scope scope,
                                  std::chrono::milliseconds drain_timeout,
-                                 std::string masters)
+                                 master_source masters)
   : service_parts(seed, std::move(scope)), masters_(std::move(masters)) {
   context.drain_timeout = drain_timeout.count();
 }
@@ -42,10 +42,12 @@ void service_machine::subscribed(const v1::scheduler::Event::Subscribed& what) {
   // The masters that this process was told of may all have been replaced.
   auto leader = to_string(
     node_address{master.hostname(), static_cast<uint16_t>(master.port())});
-  auto all = split_words(masters_, ",");
-  if (std::ranges::count(all, leader) == 0 && master.port() != 0)
-    all.push_back(leader);
-  context.masters = join_words(all, ",");
+  context.masters = [known = masters_, leader, has_port = master.port() != 0] {
+    auto all = known ? known() : std::vector<std::string>{};
+    if (std::ranges::count(all, leader) == 0 && has_port)
+      all.push_back(leader);
+    return join_words(all, ",");
+  };
   if (has_begun_)
     resume();
 }
@@ -129,7 +131,7 @@ void service_machine::take_report(
 catalog::Facts service_parts::all_facts() const {
   auto all = directory.placements().facts();
   claims.add_all(all);
-  all.set_masters(context.masters);
+  all.set_masters(context.masters());
   all.set_root_id(context.framework_id);
   return all;
 }

@@ -15,11 +15,14 @@ class service_machine : public kit::scheduler_machine,
                         public kit::companion_client,
                         private service_parts {
 public:
+  /// Returns HOST:PORT of each master that the process knows now.
+  using master_source = std::function<std::vector<std::string>()>;
+
   /// @param masters HOST:PORT[,HOST:PORT...], as this process was told.
   explicit service_machine(uint64_t seed, service_scope scope = {},
                            std::chrono::milliseconds drain_timeout
                            = default_drain_timeout,
-                           std::string masters = {});
+                           master_source masters = {});
 
   void subscribed(const v1::scheduler::Event::Subscribed& what) override;
   void disconnected() override;
@@ -81,7 +84,7 @@ private:
   void follow_instances(service_entry& service);
   void conclude(service_entry& service, const rollout_plan& plan, bool may_end);
 
-  std::string masters_;
+  master_source masters_;
   bool has_begun_ = false;
   /// Services to look at again; an entry may be outdated.
   std::set<std::pair<timestamp, std::string>> wakeups_;

@@ -9,6 +9,7 @@
 #include "runtime/base/check.hpp"
 #include "runtime/base/generation.hpp"
 #include "runtime/base/logfmt.hpp"
+#include "runtime/messaging/seen_masters.hpp"
 #include "storage/cluster/format/stored_state.hpp"
 #include "storage/history/recorder.hpp"
 
@@ -157,6 +158,8 @@ void take(master_ptr self, const log_leadership& note) {
     state.standing.join(note.cluster_id);
   }
   auto renamed = state.standing.name_masters(note.masters);
+  if (renamed)
+    note_masters(tracked_masters(), note.masters);
   if (note.leads) {
     if (state.leading) {
       if (state.newest_term == note.term) {

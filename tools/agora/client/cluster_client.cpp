@@ -149,6 +149,8 @@ cluster_client::ask(session::ToolRequest request) {
   if (is_read && is_old_)
     request.set_may_be_old(true);
   auto answer = ask_all_pages(request, ask_one);
+  if (answer && on_answer != nullptr)
+    on_answer(*this, actors_->masters, request);
   if (answer || !is_read || is_old_ || !on_old_view_
       || code_of(answer.error()) != errc::unreachable || !turn_to_old_view())
     return answer;

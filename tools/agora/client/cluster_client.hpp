@@ -48,6 +48,12 @@ public:
   /// master refuses with, but never with errc::unreachable for that.
   result<session::ToolResponse> ask(session::ToolRequest request);
 
+  /// If set, it is called after each request that a master has granted.
+  static inline void (*on_answer)(cluster_client& cluster,
+                                  const std::vector<node_address>& masters,
+                                  const session::ToolRequest& answered)
+    = nullptr;
+
   /// Whether answers may be old, as on_old_view was told.
   bool shows_old_view() const {
     return is_old_;

@@ -7,6 +7,7 @@
 #include "actors/discovery/haproxy/certificate_directory.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/utf8.hpp"
+#include "runtime/messaging/seen_masters.hpp"
 #include "runtime/node/command_line.hpp"
 #include "tools/agorad/discovery/discovery_outputs.hpp"
 #include "tools/agorad/node_end.hpp"
@@ -42,10 +43,14 @@ read_discovery_options(const discovery_node_settings& settings) {
                 "--name: use up to 100 letters, digits, '.', '_' and '-'");
   discovery::discovery_options options;
   for (const auto& text : settings.services) {
-    auto urls = read_urls("--services", text);
+    if (text == "auto" && settings.masters.empty())
+      return fail(errc::invalid_config, "--services auto needs --master");
+    auto urls = text == "auto" ? std::vector<std::string>{}
+                               : read_urls("--services", text);
     if (!urls)
       return urls.error();
-    options.sources.push_back(std::move(*urls));
+    options.sources.push_back(
+      std::make_shared<discovery::scheduler_urls>(std::move(*urls)));
   }
   options.masters = settings.masters;
   options.routing = {split_words(settings.groups, ", "), settings.route_by_id};
@@ -59,6 +64,26 @@ read_discovery_options(const discovery_node_settings& settings) {
   return options;
 }
 
+/// Waits for a master for as long as it takes. The stored routes and names are
+/// served meanwhile, and giving up would end that.
+result<security_ptr> await_api_security(const discovery_node_settings& settings,
+                                        caf::actor_system& system) {
+  for (;;) {
+    auto security = secure_server(settings.common.security,
+                                  settings.common.advertised_at(0).host,
+                                  settings.masters, system);
+    if (security || code_of(security.error()) != errc::unreachable)
+      return security;
+  }
+}
+
+/// Signals are blocked while a node starts.
+bool is_interrupt_pending() {
+  sigset_t pending;
+  ::sigpending(&pending);
+  return ::sigismember(&pending, SIGINT) == 1;
+}
+
 result<running_node> start_discovery(const discovery_node_settings& settings,
                                      const std::filesystem::path& work_dir,
                                      bound_socket listener,
@@ -68,7 +93,8 @@ result<running_node> start_discovery(const discovery_node_settings& settings,
   auto stored = options ? discovery::open_catalog_store(work_dir / "catalog")
                         : options.error();
   auto link = std::make_shared<https::link_slot>();
-  auto outputs = stored ? make_discovery_outputs(settings, work_dir, link)
+  auto outputs = stored ? make_discovery_outputs(settings, work_dir, link,
+                                                 options->sources)
                         : stored.error();
   if (!outputs)
     return outputs.error();
@@ -93,14 +119,14 @@ result<running_node> start_discovery(const discovery_node_settings& settings,
       *keeps_proxies = false;
     return false;
   };
+  track_masters(settings.masters, work_dir / seen_masters_file);
   auto actor = spawn_discovery(system, std::move(*options));
-  // This waits for a master, while the stored routes are served already.
-  auto security = secure_server(settings.common.security,
-                                settings.common.advertised_at(0).host,
-                                settings.masters, system);
+  auto security = await_api_security(settings, system);
   if (!security) {
     if (code_of(security.error()) != errc::shutting_down)
       *keeps_proxies = true;
+    else if (is_interrupt_pending())
+      *keeps_proxies = false;
     caf::anon_send_exit(actor, caf::exit_reason::user_shutdown);
     return security.error();
   }
@@ -176,7 +202,8 @@ void add_output_options(command& cmd, discovery_node_settings& settings) {
 
 void add_discovery_options(command& cmd, discovery_node_settings& settings) {
   cmd.list("--services", settings.services, "URL[,URL...]",
-           "the schedulers of one service framework");
+           "the schedulers of one service framework; auto: ask --master for "
+           "those of the framework named services");
   cmd.option("--name", settings.name,
              "name of this balancer; by default the machine's, with a suffix");
   cmd.option(
@@ -190,8 +217,8 @@ void add_discovery_options(command& cmd, discovery_node_settings& settings) {
                            "the catalog and the proxies' files",
                            "the catalog, metrics and Bamboo's API");
   cmd.option("--master", settings.masters,
-             "masters of a secure cluster; with them, this process's own API "
-             "needs TLS and tokens");
+             "masters of the cluster; if it is secure, this process's own API "
+             "then needs TLS and tokens");
   add_client_security_options(cmd, settings.common.security);
   add_node_options(cmd, settings.common.node);
   cmd.accept_config_file();

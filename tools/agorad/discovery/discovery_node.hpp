@@ -14,7 +14,8 @@ namespace agora {
 /// What `agorad discovery` is told on its command line.
 struct discovery_node_settings {
   cluster_node_settings common{{"127.0.0.1", 0}};
-  /// For each framework, the URLs of its schedulers with commas between them.
+  /// For each framework, the URLs of its schedulers with commas between them,
+  /// or "auto".
   std::vector<std::string> services{"http://127.0.0.1:8080"};
   /// Of a secure cluster: they check the tokens of this process's clients.
   std::vector<node_address> masters;

@@ -127,16 +127,6 @@ bool is_domain(const std::string& name) {
          && ("." + name + ".").find("..") == std::string::npos;
 }
 
-output_result make_dns(const discovery_node_settings& settings) {
-  auto urls = settings.services.empty()
-                ? std::vector<std::string>{}
-                : read_urls("--services", settings.services.front());
-  if (!urls)
-    return urls.error();
-  return discovery::make_dns_output(*settings.dns_listen, settings.dns,
-                                    std::move(*urls));
-}
-
 output_result make_etcd(const discovery_node_settings& settings) {
   auto urls = read_urls("--etcd", settings.etcd);
   if (!urls)
@@ -216,10 +206,10 @@ status check_output_settings(const discovery_node_settings& settings) {
   return {};
 }
 
-result<std::vector<std::shared_ptr<discovery::output>>>
-make_discovery_outputs(const discovery_node_settings& settings,
-                       const fs::path& work_dir,
-                       const std::shared_ptr<https::link_slot>& masters) {
+result<std::vector<std::shared_ptr<discovery::output>>> make_discovery_outputs(
+  const discovery_node_settings& settings, const fs::path& work_dir,
+  const std::shared_ptr<https::link_slot>& masters,
+  const std::vector<discovery::scheduler_urls_ptr>& sources) {
   stop_unwanted_proxies(settings, work_dir);
   auto follower = [&](const char* proxy) -> follower_ptr {
     if (!settings.common.security.secure)
@@ -238,7 +228,9 @@ make_discovery_outputs(const discovery_node_settings& settings,
   if (!settings.etcd.empty())
     add(make_etcd(settings));
   if (!bad && settings.dns_listen)
-    add(make_dns(settings));
+    add(
+      discovery::make_dns_output(*settings.dns_listen, settings.dns,
+                                 sources.empty() ? nullptr : sources.front()));
   if (!bad && settings.uses_haproxy())
     add(make_haproxy(settings, work_dir / "haproxy", follower("haproxy")));
   if (!bad && (settings.nginx || !settings.nginx_socket.empty()))

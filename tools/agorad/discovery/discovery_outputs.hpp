@@ -14,10 +14,11 @@ status check_output_settings(const discovery_node_settings& settings);
 /// Makes the outputs that `settings` ask for. Only for the process that has
 /// locked `work_dir`, because they adopt the proxies that run there.
 /// @param masters Where the proxies of a secure cluster get certificates.
-result<std::vector<std::shared_ptr<discovery::output>>>
-make_discovery_outputs(const discovery_node_settings& settings,
-                       const std::filesystem::path& work_dir,
-                       const std::shared_ptr<https::link_slot>& masters);
+result<std::vector<std::shared_ptr<discovery::output>>> make_discovery_outputs(
+  const discovery_node_settings& settings,
+  const std::filesystem::path& work_dir,
+  const std::shared_ptr<https::link_slot>& masters,
+  const std::vector<discovery::scheduler_urls_ptr>& sources);
 
 /// Splits the value of `flag` at commas.
 /// @returns errc::invalid_config unless all parts are http or https URLs.

@@ -4,6 +4,7 @@
 
 #include "runtime/base/logfmt.hpp"
 #include "runtime/messaging/node_dialer.hpp"
+#include "runtime/messaging/seen_masters.hpp"
 #include "runtime/security/private_file.hpp"
 #include "tools/agorad/security/key_files.hpp"
 
@@ -149,7 +150,7 @@ void master_keys::try_staged_key() {
   if (&staged == &authority_->key())
     return;
   // There may be no leader to ask until this master votes.
-  if (is_shown_by_any(place_.masters, staged))
+  if (is_shown_by_any(with_seen_masters(place_.masters), staged))
     return authority_->keys().switch_to(staged.fingerprint());
   if (!trial_ || tried_ != &staged) {
     auto key = make_private_key();

@@ -9,6 +9,7 @@
 #include "actors/frameworks/service/service_host.hpp"
 #include "actors/scheduler/framework_program.hpp"
 #include "runtime/base/logfmt.hpp"
+#include "runtime/messaging/seen_masters.hpp"
 #include "runtime/node/command_line.hpp"
 #include "runtime/security/client_credentials.hpp"
 #include "runtime/validation/network_options.hpp"
@@ -133,6 +134,7 @@ result<running_node> start_services(services_node_settings settings,
     settings.name, to_string(advertised), software_name("agorad"), {}};
   for (const auto& master : settings.masters)
     node.masters += (node.masters.empty() ? "" : ",") + to_string(master);
+  track_masters(settings.masters, settings.masters_file);
   auto security = secure_server(settings.common.security, advertised.host,
                                 settings.masters, system);
   if (!security)
@@ -176,6 +178,9 @@ void add_services_options(command& cmd, services_node_settings& settings) {
   auto& common = settings.common;
   cmd.option("--master", settings.masters,
              "masters of the cluster, HOST:PORT[,HOST:PORT...]");
+  cmd.option("--masters-file", settings.masters_file,
+             "file in which to remember the current masters, for a restart "
+             "after those of --master are gone");
   cmd.option("--name", settings.name,
              "name of the framework; of the processes with one name, one is "
              "active and the others stand by");

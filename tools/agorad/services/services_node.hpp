@@ -14,6 +14,8 @@ namespace agora {
 struct services_node_settings {
   cluster_node_settings common{{"127.0.0.1", 8080}};
   std::vector<node_address> masters{{"127.0.0.1", 7050}};
+  /// Empty: the masters are not remembered.
+  std::filesystem::path masters_file;
   std::string name{service::default_framework_name};
   bool any_port_if_taken = false;
   bool is_root = false;

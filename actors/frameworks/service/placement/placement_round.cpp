@@ -31,7 +31,7 @@ task_variables scheduler_variables(const service_context& context,
   task_variables made{{managed_id_variable, child->framework_id().value()},
                       {managed_role_variable, app.role()},
                       {managed_path_variable, child->lineage().path()},
-                      {managed_masters_variable, context.masters}};
+                      {managed_masters_variable, context.masters()}};
   if (app.has_tenant())
     made["AGORA_SERVICE_PORTS"] = service_ports_text(service_ports_of(app));
   if (const auto& network = context.table.scope.default_network;

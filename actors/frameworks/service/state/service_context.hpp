@@ -7,6 +7,7 @@
 #include "actors/frameworks/service/state/service_table.hpp"
 #include "runtime/json/json_value.hpp"
 
+#include <functional>
 #include <random>
 
 namespace agora::service {
@@ -32,8 +33,11 @@ struct service_context {
   std::set<std::string> changed;
   std::mt19937_64 random;
   std::string framework_id;
-  /// HOST:PORT[,HOST:PORT...], for the schedulers of its children.
-  std::string masters;
+  /// HOST:PORT[,HOST:PORT...], for the schedulers of its children. Masters come
+  /// and go without an event for the scheduler, so each use asks anew.
+  std::function<std::string()> masters = [] {
+    return std::string{};
+  };
   /// The leading master's; empty if it has no fault domain.
   std::string home_region;
   /// How long a kill waits for the balancers, at most.
