@@ -3,6 +3,7 @@
 #include "actors/discovery/catalog/catalog_store.hpp"
 #include "actors/discovery/discovery_machine.hpp"
 #include "actors/discovery/traffic_meter.hpp"
+#include "runtime/contract/program_build.hpp"
 
 #include <algorithm>
 
@@ -123,6 +124,7 @@ discovery_machine::take_source_report(size_t source) {
     collect_findings();
   catalog::Report summary;
   summary.set_url(url_);
+  summary.set_software(own_software());
   for (const auto& output : outputs_) {
     if (output.kind == store_output_kind && output.last.error.empty())
       continue;

@@ -17,7 +17,10 @@ void examine_masters(const Snapshot& seen, Diagnosis& out);
 /// What each node has reported about itself.
 void examine_nodes(const Snapshot& seen, Diagnosis& out);
 
-/// Those two and all others, after the snapshot's own findings. Not ranked.
+/// What is left of an upgrade.
+void examine_versions(const Snapshot& seen, Diagnosis& out);
+
+/// Those and all others, after the snapshot's own findings. Not ranked.
 Diagnosis diagnose(const Snapshot& seen);
 
 std::string subject_of(const session::MasterEntry& master);

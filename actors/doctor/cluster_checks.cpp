@@ -1,12 +1,10 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/doctor/checks.hpp"
-#include "runtime/base/words.hpp"
 
 #include <spdlog/fmt/fmt.h>
 
 #include <algorithm>
-#include <map>
 #include <set>
 
 namespace agora::doctor {
@@ -60,33 +58,6 @@ void examine_frameworks(const Snapshot& seen, Diagnosis& out) {
                   "its scheduler has no standby",
                   "Start a second one with the same name on another machine.");
   }
-}
-
-void examine_versions(const Snapshot& seen, Diagnosis& out) {
-  std::map<std::string, std::vector<std::string>> nodes;
-  auto note = [&](const auto& node) {
-    // The program's name comes before the version.
-    if (auto at = node.software().find_first_of("0123456789");
-        at != std::string::npos)
-      nodes[node.software().substr(at)].push_back(subject_of(node));
-  };
-  for (const auto& one : seen.masters().masters())
-    note(one);
-  for (const auto& one : seen.agents().agents())
-    if (one.state() == "attached")
-      note(one);
-  if (nodes.size() < 2)
-    return;
-  std::vector<std::string> parts;
-  parts.reserve(nodes.size());
-  for (const auto& [version, names] : nodes)
-    parts.push_back(fmt::format(
-      "{} on {}{}", version, names[0],
-      names.size() > 1 ? fmt::format(" and {} more", names.size() - 1) : ""));
-  add_finding(out, Finding::WARNING, "versions", "cluster",
-              "runs " + join_words(parts, "; "),
-              "Finish the upgrade. `agora masters` and `agora agents` show "
-              "each version.");
 }
 
 double

@@ -5,6 +5,7 @@
 #include "actors/doctor/disk_trend.hpp"
 #include "runtime/base/recent_log.hpp"
 #include "runtime/base/wall_clock.hpp"
+#include "runtime/contract/program_build.hpp"
 #include "runtime/security/security_counters.hpp"
 
 #include <sys/statvfs.h>
@@ -115,6 +116,7 @@ node_probe::node_probe(const std::vector<std::filesystem::path>& directories,
 NodeReport node_probe::report() const {
   NodeReport made;
   made.set_clock_ns(own_clock_ns());
+  made.set_software(own_software());
   std::set<uint64_t> listed;
   for (const auto& cell : disks_)
     cell->add_to(made, listed);

@@ -31,6 +31,7 @@ agora_library(actors/master_decisions
           machine/master_calls.cpp machine/master_deadlines.cpp
           machine/master_machine.cpp
           nesting/child_handler.cpp nesting/watch_handler.cpp
+          nesting/tenant_upgrade_handler.cpp
           offers/accept_planner.cpp offers/accept_rules.cpp
           offers/check_validator.cpp offers/gang_launches.cpp
           offers/launch_outcomes.cpp offers/launch_terms.cpp

@@ -130,6 +130,14 @@ struct master_settings {
   /// This master's serialized report for `agora doctor`. It must not block, and
   /// may be null.
   std::function<std::string()> node_report = {};
+
+  /// Whether a fresh backup allows raising the cluster version to this one. If
+  /// not, it has one made. It must not block. Null: no backup is needed.
+  std::function<bool(uint32_t)> backup_before_raise = {};
+
+  /// This program's release, which tenants' schedulers follow; see
+  /// own_software(). Empty: they are left alone.
+  std::string release = {};
 };
 
 /// After so long without a word a session is given up: in time for the agent

@@ -6,6 +6,7 @@
 #include "actors/scheduler/scheduler_calls.hpp"
 #include "actors/session/connector_actor.hpp"
 #include "runtime/base/utf8.hpp"
+#include "runtime/contract/program_build.hpp"
 #include "runtime/messaging/tcp_link_actor.hpp"
 #include "runtime/node/node_program.hpp"
 
@@ -43,7 +44,8 @@ connect_function connect_to(std::vector<node_address> masters,
     options.backoff = backoff_of_few;
     options.introduction.set_protocol_version(session_protocol_version);
     options.introduction.set_kind(session::SCHEDULER);
-    options.introduction.set_software("agora framework");
+    options.introduction.set_software(own_software().empty() ? "agora framework"
+                                                             : own_software());
     auto link
       = spawn_tcp_link(system, driver.address(), {.credentials = credentials});
     return spawn_connectors<session::MasterToScheduler>(system, driver, options,

@@ -410,7 +410,10 @@ command_line::parse(const std::vector<std::string>& words,
         throw usage_error{"nothing is expected after --"};
       chosen.back()->rest->assign(marker + 1, arguments.end());
     }
-    refuse_unknown_variables(environment, variables());
+    // A newer parent or agent may give a managed scheduler variables that this
+    // release lacks. Refusing them would keep it down during an upgrade.
+    if (!environment.contains("AGORA_MANAGED_ID"))
+      refuse_unknown_variables(environment, variables());
     apply_all(chosen, environment);
   } catch (const usage_error& err) {
     outcome.exit_code = exit_usage;

@@ -178,14 +178,15 @@ status backup_directory::make_room(uint64_t bytes) const {
 
 /// Creates the directory, and deletes the drafts that a crash has left.
 /// @returns the last backup; an empty one if there is none.
-result<stored_backup> backup_directory::prepare() const {
+result<stored_backup>
+backup_directory::prepare(const std::string& label) const {
   if (::mkdir(options_.path.c_str(), 0700) == 0) {
     if (auto bad = sync_directory(options_.path / ".."))
       return bad;
   } else if (errno != EEXIST) {
     return errno_failure(errno, "create", options_.path);
   }
-  if (auto drafts = list_ending(".backup.partial"))
+  if (auto drafts = list_ending(label + ".backup.partial"))
     for (const auto& draft : *drafts)
       ::unlink(draft.path.c_str());
   auto all = list();
@@ -195,14 +196,15 @@ result<stored_backup> backup_directory::prepare() const {
 }
 
 result<stored_backup> backup_directory::add(const part_reader& read,
-                                            wall_time now) const {
-  auto last = prepare();
+                                            wall_time now,
+                                            const std::string& label) const {
+  auto last = prepare(label);
   if (!last)
     return last;
   auto sequence = last->sequence + 1;
-  auto path
-    = options_.path
-      / (time_in_name(now) + owner_ + std::to_string(sequence) + ".backup");
+  auto path = options_.path
+              / (time_in_name(now) + owner_ + std::to_string(sequence) + label
+                 + ".backup");
   auto draft = path.string() + ".partial";
   // The name is new, and some file systems can only rename by replacing.
   auto file = whole_file::begin(path, true);

@@ -62,9 +62,12 @@ public:
   std::optional<verified_backup> newest_intact() const;
 
   /// Writes a backup, which gets its name once it is durable and verified.
+  /// @param label Follows the sequence number. A backup with a label is neither
+  ///              listed nor ever deleted.
   /// @returns errc::store_full, errc::store_corrupt, errc::io_failed, or the
   ///          error of `read`. The newest intact backup survives any failure.
-  result<stored_backup> add(const part_reader& read, wall_time now) const;
+  result<stored_backup> add(const part_reader& read, wall_time now,
+                            const std::string& label = {}) const;
 
   /// Deletes all but the newest `keep`. Call it only after add() has succeeded.
   status rotate() const;
@@ -72,7 +75,7 @@ public:
 private:
   result<std::vector<stored_backup>>
   list_ending(const std::string& suffix) const;
-  result<stored_backup> prepare() const;
+  result<stored_backup> prepare(const std::string& label) const;
   result<wall_time> verify(const std::string& path, uint64_t bytes) const;
   status make_room(uint64_t bytes) const;
 

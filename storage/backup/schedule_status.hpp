@@ -3,6 +3,7 @@
 #pragma once
 
 #include "runtime/base/wall_clock.hpp"
+#include "storage/backup/raise_gate.hpp"
 
 #include <cstdint>
 #include <mutex>
@@ -44,7 +45,12 @@ public:
     status_ = std::move(latest);
   }
 
+  raise_gate& gate() {
+    return gate_;
+  }
+
 private:
+  raise_gate gate_;
   mutable std::mutex mutex_;
   schedule_status status_;
 };

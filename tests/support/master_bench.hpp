@@ -156,10 +156,10 @@ public:
 
   // -- sessions ---------------------------------------------------------------
 
-  session_number open() {
+  session_number open(const std::string& scheduler_software = {}) {
     auto number = ++last_session_;
     sessions_.insert(number);
-    machine_->session_opened(number);
+    machine_->session_opened(number, {}, scheduler_software);
     return number;
   }
 

@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "runtime/contract/program_build.hpp"
 #include "runtime/node/command_line.hpp"
 #include "tools/agorad/agent_node.hpp"
 #include "tools/agorad/discovery/discovery_node.hpp"
@@ -17,6 +18,7 @@
 
 int main(int argc, char** argv) {
   using namespace agora;
+  own_software() = dated_version("agorad");
   command_line line{"agorad", "Runs a node of an Agora cluster."};
 
   setup::setup_settings machine;

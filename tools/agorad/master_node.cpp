@@ -3,6 +3,7 @@
 #include "tools/agorad/master_node.hpp"
 
 #include "runtime/messaging/seen_masters.hpp"
+#include "runtime/contract/program_build.hpp"
 #include "storage/backup/backup_schedule.hpp"
 #include "runtime/metrics/latencies.hpp"
 #include "actors/master/master_node.hpp"
@@ -253,6 +254,10 @@ result<running_node> start(const master_node_settings& settings,
   options.sessions.silence_timeout = silence;
   options.on_failure = [&control](const status& why) {
     control.fail_node(why);
+  };
+  options.settings.release = own_software();
+  options.settings.backup_before_raise = [backups](uint32_t version) {
+    return backups->gate().ask(version, std::chrono::steady_clock::now());
   };
   doctor::add_master_reports(options, data, backups);
   auto node = spawn_master_node(system, disk, std::move(options));

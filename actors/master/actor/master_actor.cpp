@@ -74,8 +74,11 @@ void open(master_ptr self, const session_up& up, const peer_actor& actor) {
   auto& state = self->state;
   auto& session = state.sessions[up.number];
   session = {{actor, up.kind, up.principal}, {}, false};
+  if (up.kind == session::SCHEDULER)
+    session.scheduler_software = up.peer_software;
   if (state.leading)
-    machine_at_now(self).session_opened(up.number, up.principal);
+    machine_at_now(self).session_opened(up.number, up.principal,
+                                        session.scheduler_software);
   note_epoch(self, up);
   // One that is deposed has to hear from its log first what it is.
   if (!state.leading || is_acting(self))
@@ -118,6 +121,8 @@ void tick(master_ptr self) {
   if (leading == nullptr || !leading->timer.fired(self->clock().now()))
     return;
   machine_at_now(self).tick();
+  if (auto version = leading->machine.awaited_version(); version != 0)
+    raise_version(self, version);
   schedule_flush(self);
 }
 

@@ -96,6 +96,8 @@ struct master_session {
   /// might depend on one that was dropped before.
   bool ending = false;
   request_timer requests = {};
+  /// Empty unless the peer is a scheduler.
+  std::string scheduler_software = {};
 };
 
 /// What a log says to its owner.

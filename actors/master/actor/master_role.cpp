@@ -45,18 +45,6 @@ const std::string& cluster_id_of(const master_actor_state& state) {
   return known.empty() ? state.cluster_id : known;
 }
 
-void raise_version(master_ptr self, uint32_t understood) {
-  auto& state = self->state;
-  machine_at_now(self);
-  auto version = state.leading->machine.raise_version(understood);
-  if (!version)
-    return;
-  logfmt::info("raising the cluster's version from={} to={}; older programs "
-               "will not read it any more",
-               state.cluster().version(), *version);
-  schedule_flush(self);
-}
-
 void take_over(master_ptr self, uint64_t term) {
   auto& state = self->state;
   auto began = self->clock().now();
@@ -77,7 +65,8 @@ void take_over(master_ptr self, uint64_t term) {
   leading.allocator = state.new_allocator(master_actor{self});
   self->link_to(leading.allocator);
   for (auto& [number, session] : state.sessions)
-    leading.machine.session_opened(number, session.remote.principal());
+    leading.machine.session_opened(number, session.remote.principal(),
+                                   session.scheduler_software);
   AGORA_CHECK(!cluster_id_of(state).empty());
   leading.machine.begin(cluster_id_of(state));
   schedule_flush(self);
@@ -239,6 +228,17 @@ void take(master_ptr self, const state_installed& installed) {
 }
 
 } // namespace
+
+void raise_version(master_ptr self, uint32_t understood) {
+  auto& machine = machine_at_now(self);
+  auto version = machine.raise_version(understood);
+  if (version)
+    logfmt::info("raising the cluster's version from={} to={}; older programs "
+                 "will not read it any more",
+                 machine.state().version(), *version);
+  if (version || machine.awaited_version() != 0)
+    schedule_flush(self);
+}
 
 void take_news(master_ptr self, log_news news) {
   if (!self->state.log) {

@@ -22,4 +22,7 @@ void tell_leadership(master_ptr self, const master_session& session);
 /// Tells the gateway how this node stands, if it does not know.
 void tell_gateway(master_ptr self);
 
+/// See master_machine::raise_version. This master must lead.
+void raise_version(master_ptr self, uint32_t understood);
+
 } // namespace agora

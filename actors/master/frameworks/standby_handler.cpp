@@ -31,6 +31,28 @@ status standby_handler::add(const call_origin& from,
   return {};
 }
 
+void standby_handler::list_schedulers(
+  session::FrameworkSummary& summary) const {
+  auto add = [&](session_number session, const v1::FrameworkInfo& info) {
+    constexpr size_t host_bytes = 255;
+    auto software = context_.scheduler_software.find(session);
+    if (software == context_.scheduler_software.end())
+      return;
+    auto& one = *summary.add_schedulers();
+    one.set_software(software->second);
+    one.set_host(info.hostname().substr(0, host_bytes));
+  };
+  const auto* framework
+    = context_.state.find_framework(id_of<framework_id>(summary.info().id()));
+  if (framework == nullptr || framework->has_ended())
+    return;
+  if (auto session = context_.frameworks.session_of(framework->id))
+    add(*session, framework->info);
+  if (auto of = groups_.find(framework->key); of != groups_.end())
+    for (const auto& one : of->second.waiting)
+      add(one.from.session, one.call.framework_info());
+}
+
 void standby_handler::heartbeat(session_number session) {
   auto found = members_.find(session);
   if (found == members_.end())

@@ -4,6 +4,8 @@
 
 #include "actors/master/state/master_context.hpp"
 
+#include "agora/session/listings.pb.h"
+
 #include <chrono>
 #include <deque>
 #include <map>
@@ -52,6 +54,9 @@ public:
     auto found = groups_.find(key);
     return found != groups_.end() ? found->second.waiting.size() : 0;
   }
+
+  /// Adds the programs of its active scheduler and of its standbys.
+  void list_schedulers(session::FrameworkSummary& summary) const;
 
   void heartbeat(session_number session);
   void session_lost(session_number session);

@@ -23,6 +23,7 @@ void master_machine::tick() {
   frameworks_.promote_standbys();
   frameworks_.disconnect_silent();
   watches_.tick();
+  tenant_upgrades_.tick();
   tasks_.go_on_reconciling();
 }
 
@@ -34,7 +35,8 @@ master_machine::next_deadline() const {
         context_.frameworks.awaited.next(), frameworks_.next_promotion(),
         frameworks_.next_silence(), drains_.next_deadline(),
         preemptions_.next_deadline(), restored_gangs_.next_deadline(),
-        watches_.next_deadline(), tasks_.next_deadline()})
+        watches_.next_deadline(), tasks_.next_deadline(),
+        tenant_upgrades_.next_deadline(), backup_poll_})
     if (next && (!earliest || *next < *earliest))
       earliest = next;
   return earliest;

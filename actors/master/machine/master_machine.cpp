@@ -26,6 +26,8 @@ namespace {
 /// memory of its bytes.
 constexpr size_t kept_messages_bytes = size_t{1} << 20;
 
+constexpr std::chrono::milliseconds backup_poll_interval{10};
+
 /// Both times are the log's, so a launch may span a failover.
 void record_launches(const cluster_state& state, const applied_entry& applied) {
   for (const auto& change : applied.transitions)
@@ -80,8 +82,17 @@ void master_machine::begin(const std::string& cluster_id) {
 std::optional<uint32_t> master_machine::raise_version(uint32_t understood) {
   auto before = context_.state.version();
   auto version = std::min(understood, cluster_version);
+  awaited_version_ = 0;
+  backup_poll_.reset();
   if (before == 0 || version <= std::max(before, raised_version_))
     return std::nullopt;
+  // Older programs refuse a raised state, so the backup is the only way back.
+  if (const auto& is_backed_up = context_.settings.backup_before_raise;
+      is_backed_up && !is_backed_up(version)) {
+    awaited_version_ = version;
+    backup_poll_ = context_.now + backup_poll_interval;
+    return std::nullopt;
+  }
   raised_version_ = version;
   cluster::Entry raised;
   raised.mutable_cluster_version_raised()->set_version(version);
@@ -91,7 +102,10 @@ std::optional<uint32_t> master_machine::raise_version(uint32_t understood) {
 
 // -- sessions -----------------------------------------------------------------
 
-void master_machine::session_opened(session_number session, principal_ptr who) {
+void master_machine::session_opened(session_number session, principal_ptr who,
+                                    const std::string& scheduler_software) {
+  if (!scheduler_software.empty())
+    context_.scheduler_software[session] = scheduler_software;
   if (who)
     context_.principals[session] = std::move(who);
   context_.open_sessions.insert(session);
@@ -99,6 +113,7 @@ void master_machine::session_opened(session_number session, principal_ptr who) {
 
 void master_machine::session_lost(const session_down& down) {
   context_.open_sessions.erase(down.number);
+  context_.scheduler_software.erase(down.number);
   calls_of_.erase(down.number);
   receipts_.session_lost(down.number);
   context_.watchers.erase(down.number);
@@ -331,6 +346,7 @@ void master_machine::spread(const applied_entry& what,
   begin_security(context_, what);
   context_.counters.count(what);
   watches_.applied(what);
+  tenant_upgrades_.applied(what, entry);
   listing_.applied(what, entry);
   frameworks_.gate().applied(what, entry);
   demands_.applied(what, entry);

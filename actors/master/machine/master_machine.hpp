@@ -9,6 +9,7 @@
 #include "actors/master/agents/agent_listing.hpp"
 #include "actors/master/agents/drain_handler.hpp"
 #include "actors/master/machine/call_receipts.hpp"
+#include "actors/master/nesting/tenant_upgrade_handler.hpp"
 #include "actors/master/state/master_context.hpp"
 #include "actors/master/framework_state/framework_state_desk.hpp"
 #include "actors/master/frameworks/framework_desk.hpp"
@@ -60,9 +61,16 @@ public:
   /// @returns the version that the cluster is raised to; nothing if it stays.
   std::optional<uint32_t> raise_version(uint32_t understood);
 
+  /// The version that waits for its backup; 0 for none. The caller repeats
+  /// raise_version() with it at each tick.
+  uint32_t awaited_version() const {
+    return awaited_version_;
+  }
+
   // -- sessions ---------------------------------------------------------------
 
-  void session_opened(session_number session, principal_ptr who = {});
+  void session_opened(session_number session, principal_ptr who = {},
+                      const std::string& scheduler_software = {});
   void session_lost(const session_down& down);
   /// The session has answered a request of master_outbox::drains.
   void session_drained(session_number session);
@@ -203,6 +211,7 @@ private:
   drain_handler drains_{context_};
   child_handler children_{context_, frameworks_, roles_};
   watch_handler watches_{context_};
+  tenant_upgrade_handler tenant_upgrades_{context_};
   agent_listing listing_{context_};
   orphan_handler orphans_{context_, roles_};
   demand_handler demands_{context_};
@@ -222,6 +231,9 @@ private:
   call_receipts receipts_;
   /// What this leadership has raised the cluster's version to; 0 for nothing.
   uint32_t raised_version_ = 0;
+  uint32_t awaited_version_ = 0;
+  /// When to ask for its backup again.
+  std::optional<time_point> backup_poll_;
   uint64_t first_own_ = 0;
   /// Whether entries of earlier leaderships have been applied since it began.
   bool overtaken_ = false;

@@ -92,6 +92,7 @@ result<std::string> node_report_table::answer(const std::string& query,
   if (!parsed)
     return parsed.error();
   auto out = reports_of_masters(context_.settings, *parsed);
+  out.set_cluster_version(context_.state.version());
   for (const auto& id : parsed->agent_logs())
     add_agent(agent_id{id}, *parsed, out);
   if (!parsed->agent_logs().empty())

@@ -89,9 +89,12 @@ void tool_desk::explained(session_number session, uint64_t request_id,
 void tool_desk::shares_known(session_number session,
                              const session::ToolRequest& request,
                              const share_report& shares) {
+  auto& response = context_.out.to_tool(session, request.id());
   std::get<operator_row::share_listing>(row_of(request)->handler)(
-    tool_listings{context_}, shares, request,
-    context_.out.to_tool(session, request.id()));
+    tool_listings{context_}, shares, request, response);
+  if (response.has_frameworks())
+    for (auto& one : *response.mutable_frameworks()->mutable_frameworks())
+      standbys_.list_schedulers(one);
 }
 
 } // namespace agora

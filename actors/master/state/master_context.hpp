@@ -78,6 +78,9 @@ struct master_context {
   /// Of the open sessions of a secure master.
   std::map<session_number, principal_ptr> principals = {};
 
+  /// How the open sessions of schedulers have introduced themselves.
+  std::map<session_number, std::string> scheduler_software = {};
+
   /// Of the open sessions of agents and schedulers. Offers, launches and
   /// updates are counted, and wait while their session is full.
   std::map<session_number, send_backlog> sending = {};

@@ -20,6 +20,8 @@ void add_master_reports(master_node_options& options,
           out.set_newest_ns(to_nanoseconds(*schedule.newest));
         out.set_problem(schedule.problem);
         out.set_shares_disk(schedule.shares_disk);
+        out.set_raise_problem(
+          backups->gate().problem(std::chrono::steady_clock::now()));
         if (recorder)
           report.set_history_problem(recorder->health().problem);
       };

@@ -3,7 +3,6 @@
 #include "tools/agorad/master/scheduled_backups.hpp"
 
 #include "runtime/base/logfmt.hpp"
-#include "runtime/base/stoppable_sleep.hpp"
 #include "runtime/node/command_line.hpp"
 #include "storage/backup/backup_schedule.hpp"
 
@@ -16,6 +15,7 @@ namespace agora::backup {
 
 namespace {
 
+using std::chrono::steady_clock;
 using std::chrono::system_clock;
 
 constexpr std::chrono::seconds log_timeout{20};
@@ -91,36 +91,77 @@ struct schedule_worker {
     published->set(state);
   }
 
+  result<stored_backup> write(const backup_directory& directory, wall_time now,
+                              const std::string& label = {}) const {
+    auto made = directory.add(
+      [this](const session::ReadBackup& part) {
+        return ask<session::BackupPart>(part);
+      },
+      now, label);
+    if (made)
+      logfmt::info("backup written path={} bytes={}", made->path.string(),
+                   made->bytes);
+    return made;
+  }
+
   status back_up() {
     auto own = ask<session::LogStatus>(session::GetLogStatus{});
     if (auto bad = own ? check_current(*own) : own.error())
       return bad;
     const backup_directory directory{options, own->cluster_id(), own->uid()};
     auto now = system_clock::now();
-    auto made = directory.add(
-      [this](const session::ReadBackup& part) {
-        return ask<session::BackupPart>(part);
-      },
-      now);
-    if (made) {
+    auto made = write(directory, now);
+    if (made)
       state.newest = now;
-      logfmt::info("backup written path={} bytes={}", made->path.string(),
-                   made->bytes);
-    }
     auto bad = made ? directory.rotate() : made.error();
     measure(directory);
     return bad;
   }
 
+  status back_up_before(uint32_t version) const {
+    auto own = ask<session::LogStatus>(session::GetLogStatus{});
+    if (!own)
+      return own.error();
+    // Another leader may have raised the version since the order.
+    if (own->leader() != own->number())
+      return fail(errc::not_leader, "this master no longer leads");
+    auto made
+      = write({options, own->cluster_id(), own->uid()}, system_clock::now(),
+              "-before-version-" + std::to_string(version));
+    return made ? status{} : made.error();
+  }
+
+  /// Waits for `pause`, and meanwhile makes the backups that a raise orders.
+  /// @returns false as soon as the thread must stop.
+  bool serve_raises(std::chrono::nanoseconds pause) {
+    auto deadline = steady_clock::now() + pause;
+    while (auto version = published->gate().await_order(stop, deadline)) {
+      auto bad = back_up_before(version);
+      if (stop.stop_requested())
+        break;
+      published->gate().finish(bad, steady_clock::now());
+      if (!bad)
+        continue;
+      ++state.failures;
+      published->set(state);
+      logfmt::warn("backup failed; the cluster version is not raised yet "
+                   "reason={}",
+                   text_of(bad));
+    }
+    return !stop.stop_requested();
+  }
+
   void operator()(std::stop_token token) {
     stop = std::move(token);
+    while (state.interval.count() == 0)
+      if (!serve_raises(std::chrono::hours{1}))
+        return;
     recover();
     uint32_t failures = 0;
     // No sleep of a healthy schedule is longer, since the clock may be set.
     auto poll = retry_pause(state.interval, 0);
     auto pause = poll;
-    while (sleep_unless_stopped(
-      stop, std::chrono::ceil<std::chrono::milliseconds>(pause))) {
+    while (serve_raises(pause)) {
       pause = std::min(poll, time_until_due(state, system_clock::now()));
       if (pause.count() > 0)
         continue;
@@ -182,8 +223,6 @@ std::jthread start_schedule(schedule_settings settings,
   state.directory = settings.directory.path;
   state.started = system_clock::now();
   published->set(state);
-  if (settings.interval.count() == 0)
-    return {};
   return std::jthread{schedule_worker{std::move(settings.directory), data,
                                       system, std::move(log),
                                       std::move(published), std::move(state)}};

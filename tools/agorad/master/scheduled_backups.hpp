@@ -31,9 +31,9 @@ void add_schedule_options(command& cmd, schedule_settings& settings);
 status check_schedule(const schedule_settings& settings,
                       const std::filesystem::path& data);
 
-/// Backs up this master's copy of the log. Only the returned thread touches the
-/// directory, so a disk that hangs delays nothing else. It must end before
-/// `system`.
+/// Backs up this master's copy of the log, on schedule and before a raise of
+/// the cluster version. Only the returned thread touches the directory, so a
+/// disk that hangs delays nothing else. It must end before `system`.
 std::jthread start_schedule(schedule_settings settings,
                             const std::filesystem::path& work_dir,
                             const std::filesystem::path& data,

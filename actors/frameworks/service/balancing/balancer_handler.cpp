@@ -64,6 +64,8 @@ status balancer_handler::take_report(const std::string& name,
     from.record.set_measures(measures);
     context_.table.save_balancer(name);
   }
+  constexpr size_t software_bytes = 256;
+  from.software = report.software().substr(0, software_bytes);
   from.expires_at = context_.now + lease;
   from.outputs.assign(report.outputs().begin(), report.outputs().end());
   from.drained = {report.drained().begin(), report.drained().end()};

@@ -121,6 +121,8 @@ struct child_entry {
 /// new scheduler.
 struct balancer {
   BalancerRecord record;
+  /// Its release; empty for one that does not report it.
+  std::string software;
   timestamp expires_at = 0;
   std::vector<catalog::Report::Output> outputs;
   std::set<std::string> drained;

@@ -97,8 +97,37 @@ TEST_F(DoctorTest, OnlyWorkingVotersCountForTheQuorum) {
   EXPECT_EQ(with(member(), "address: '2:7051'"), "WARNING spread");
 }
 
+TEST_F(DoctorTest, NamesWhatAnUpgradeHasLeft) {
+  // The commit's time decides, not its name.
+  const std::string newest = "1.0 (commit a, cluster version 18)";
+  for (auto& one : *seen.mutable_masters()->mutable_masters())
+    one.set_software(newest);
+  for (auto& one : *seen.mutable_agents()->mutable_agents())
+    one.set_software(newest);
+  of_master().set_software(newest + " committed 5");
+  agent().set_software("1.0 (commit b, cluster version 18)");
+  member().set_software("1.0 (commit c, cluster version 17)");
+  merge_text(seen, R"(reports { cluster_version: 17 } frameworks {
+    frameworks { key: 'services:s' info { name: 's' } state: 'connected'
+      schedulers { software: '1.0 (commit a, cluster version 18)' }
+      schedulers { software: 'agora framework' host: 'x' } }
+    frameworks { state: 'connected' schedulers { host: 'y' }
+      lineage { path: 't' declaration { tenancy {} } } }
+    frameworks { state: 'connected' schedulers { software: 'spark 0.1' } } })");
+  auto all = diagnose(seen);
+  std::vector<std::string> subjects;
+  for (const auto& one : all.findings())
+    subjects.push_back(one.subject());
+  ASSERT_THAT(subjects,
+              testing::ElementsAre("cluster", "master 1 (1:7050)", "agent 1 ()",
+                                   "standby of framework s (x)",
+                                   "scheduler of tenant t (y)"));
+  EXPECT_THAT(all.findings(0).problem(),
+              testing::HasSubstr("waits for master 1"));
+}
+
 TEST_F(DoctorTest, FindsWhatTheLeaderKnows) {
-  EXPECT_EQ(with(agent(), "software: 'agent 1.1'"), "WARNING versions");
+  EXPECT_EQ(with(agent(), "software: 'agent 0.9'"), "WARNING versions");
   EXPECT_EQ(with(agent(), "problem: 'full'"),
             "CRITICAL agent, WARNING capacity");
   EXPECT_EQ(with(agent(), "state: 'unreachable' maintenance: 'drained'"),

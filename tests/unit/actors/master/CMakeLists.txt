@@ -26,4 +26,5 @@ agora_test(actors_master_test
           tasks/executor_shutdown_test.cpp tasks/kill_cause_test.cpp
           tasks/batched_updates_test.cpp
           tasks/tasks_test.cpp tasks/usage_test.cpp tasks/spare_updates_test.cpp
+          frameworks/tenant_upgrade_test.cpp
   DEPENDS agora::actors_master_decisions agora::actors_allocator)

@@ -23,8 +23,9 @@ cluster_state founded_at(uint32_t version) {
 
 class leader {
 public:
-  explicit leader(cluster_state state, uint32_t understood = cluster_version)
-    : machine_({}, std::move(state), epoch{1, 2}, {}, {}) {
+  explicit leader(cluster_state state, uint32_t understood = cluster_version,
+                  master_settings settings = {})
+    : machine_(std::move(settings), std::move(state), epoch{1, 2}, {}, {}) {
     machine_.begin("c1u57e12");
     understood_by_all(understood);
   }
@@ -75,6 +76,10 @@ public:
     auto entries = proposed();
     EXPECT_EQ(entries.size(), 1u);
     return entries.at(0).framework_subscribed();
+  }
+
+  const master_machine& machine() const {
+    return machine_;
   }
 
   uint32_t version() const {
@@ -131,6 +136,23 @@ TEST(cluster_version, is_raised_once_to_what_all_members_understand) {
   master.proposed();
   master.apply();
   EXPECT_EQ(master.version(), cluster_version);
+}
+
+TEST(cluster_version, WaitsForItsBackupAndThenForAllMasters) {
+  auto is_written = false;
+  master_settings settings;
+  settings.backup_before_raise = [&](uint32_t) {
+    return is_written;
+  };
+  leader master{founded_at(cluster_version - 1), cluster_version, settings};
+  EXPECT_EQ(master.proposed().size(), 1u);
+  EXPECT_EQ(master.machine().awaited_version(), cluster_version);
+  EXPECT_TRUE(master.machine().next_deadline());
+  is_written = true;
+  master.understood_by_all(0);
+  EXPECT_EQ(master.machine().awaited_version(), 0u) << "a master went away";
+  master.understood_by_all(cluster_version);
+  EXPECT_TRUE(master.proposed().at(0).has_cluster_version_raised());
 }
 
 TEST(cluster_version, of_a_log_of_this_program_stays) {

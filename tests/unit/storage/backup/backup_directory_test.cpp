@@ -178,5 +178,21 @@ TEST(BackupScheduleTest, RetriesWithinTheInterval) {
   EXPECT_EQ(retry_pause(5s, 3), 5s);
 }
 
+TEST(RaiseGateTest, OpensOnlyForAFreshBackupOfThatVersion) {
+  raise_gate gate;
+  raise_gate::time_point now;
+  EXPECT_FALSE(gate.ask(17, now));
+  gate.finish(fail(errc::store_full, "full"), now);
+  EXPECT_FALSE(gate.ask(17, now));
+  EXPECT_EQ(gate.problem(now), "full");
+  EXPECT_EQ(gate.await_order({}, {}), 0U);
+  EXPECT_FALSE(gate.ask(17, now += raise_gate::retry_interval));
+  EXPECT_EQ(gate.await_order({}, {}), 17U);
+  gate.finish({}, now);
+  EXPECT_TRUE(gate.ask(17, now));
+  EXPECT_FALSE(gate.ask(18, now));
+  EXPECT_FALSE(gate.ask(17, now + raise_gate::outcome_lifetime));
+}
+
 } // namespace
 } // namespace agora::backup

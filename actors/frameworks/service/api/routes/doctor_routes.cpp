@@ -4,6 +4,7 @@
 #include "actors/frameworks/service/api/health_judge.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
 #include "runtime/base/recent_log.hpp"
+#include "runtime/contract/program_build.hpp"
 
 #include <spdlog/fmt/fmt.h>
 
@@ -99,6 +100,21 @@ struct service_examiner {
   }
 };
 
+/// The masters do not know the balancers, so their releases are checked here.
+void examine_balancer_versions(const api_call& call, doctor::Diagnosis& out) {
+  // Each tenant would repeat its root's findings.
+  if (!call.table().scope.path.empty())
+    return;
+  const program_build own{own_software()};
+  for (const auto& [name, one] : call.table().balancers)
+    if (const program_build build{one.software};
+        call.view.balancers.is_connected(one) && build.is_older_than(own))
+      doctor::add_finding(
+        out, Finding::WARNING, "versions", "balancer " + name,
+        fmt::format("runs {}, not {}", build.text(), own.text()),
+        "Install the new release on its machine.");
+}
+
 } // namespace
 
 http_response diagnose_services(api_call& call) {
@@ -121,6 +137,7 @@ http_response diagnose_services(api_call& call) {
     }
     examiner.examine_deployment();
   }
+  examine_balancer_versions(call, found);
   doctor::rank_findings(found);
   return {200, {{"Content-Type", "application/json"}}, to_json_answer(found)};
 }
