@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/setup/setup_request.hpp"
 
-#include "actors/master/https/certificate_rules.hpp"
+#include "actors/master/access/certificate_rules.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/messaging/tcp_socket.hpp"
 #include "runtime/security/crypto.hpp"
