@@ -111,18 +111,16 @@ status check_node_settings(const machine& planned) {
     agent_node_settings agent;
     services_node_settings services;
     discovery_node_settings discovery;
-    command_line line{"agorad", ""};
+    command_line line{
+      "correct --" + node.kind + "-setting or " + node.file.string(), ""};
     add_master_options(line.subcommand("master", ""), master);
     add_agent_options(line.subcommand("agent", ""), agent);
     add_services_options(line.subcommand("services", ""), services);
     add_discovery_options(line.subcommand("discovery", ""), discovery);
     if (auto outcome = line.parse(with_flags({node.kind}, node), {});
-        outcome.exit_code)
-      return fail(
-        errc::invalid_config,
-        fmt::format("correct --{}-setting or {}: {}", node.kind,
-                    node.file.string(),
-                    outcome.error.substr(0, outcome.error.find('\n'))));
+        outcome.commands.empty())
+      return fail(errc::invalid_config,
+                  std::string{trim_blanks(outcome.error)});
     if (!node.listeners().contains("listen"))
       return fail(errc::invalid_config,
                   "the " + node.kind + " node needs a fixed port in `listen`");
