@@ -10,6 +10,7 @@ import json
 import os
 import pathlib
 import re
+import struct
 import subprocess
 import sys
 import tempfile
@@ -139,12 +140,14 @@ class Refusals(unittest.TestCase):
         self.refused("has joined a cluster as a worker", "init")
 
     def test_a_wrong_clock(self):
-        for offset in ("+10m", "-10m", "-2d", "+2d", "+2y"):
-            with self.subTest(offset):
-                self.refused("clock.*timedatectl", "join", "--server",
-                             self.server, before=["faketime", "-m",
-                                                  "--exclude-monotonic", "-f",
-                                                  offset])
+        file = self.new.root / "clock"
+        library = PROGRAMS.parent / "tests/libclock_step.so"
+        for seconds, word in ((600, "ahead"), (-600, "behind"),
+                              (200_000, "ahead")):
+            file.write_bytes(struct.pack("q", seconds * 10**9))
+            self.refused(f"clock.*{word}.*timedatectl", "join", "--server",
+                         self.server, before=["env", f"CLOCK_STEP_FILE={file}",
+                                              f"LD_PRELOAD={library}"])
 
     def test_an_unreachable_server(self):
         self.refused("10.0.0.1:1.*firewall", "join", self.worker,
@@ -274,15 +277,34 @@ class Life(unittest.TestCase):
         self.assertEqual(len(second.read("agents")["agents"]), 2)
         self.assertIn("# Ours\nAttributes = rack:a\n", file.read_text())
 
+    def test_a_second_server_that_fails_late_keeps_the_quorum(self):
+        first, second = self.all[:2]
+        second.start("join", "--server", first.start("init")[0],
+                     "--discovery-setting=name=not a name",
+                     until="going on without discovery")
+        first.agora("token", "create", "--level=viewer")
+
     def test_a_volume_keeps_its_machine_and_is_never_deleted(self):
         first, second = self.all[:2]
-        second.start("join", first.start("init")[1])
+        worker = first.start("init")[1]
+        second.start("join", worker)
         first.agora("app", "deploy", "-", "--wait", text="""{id: /db, cpus: 0.1,
             cmd: 'echo kept >data/row; sleep 999', volumes: {data: 1MiB},
+            constraints: [[hostname, IS, 10.0.0.2]]}""")
+        first.agora("app", "deploy", "-", "--wait", text="""{id: /tied,
+            cmd: sleep 999, cpus: 0.1,
             constraints: [[hostname, IS, 10.0.0.2]]}""")
         code, output = second.run(*second.agorad("leave"))
         self.assertRegex(output, "volumes.*--force")
         self.assertEqual(code, 1)
+        # An interrupted drain is cancelled, and the machine stays.
+        leaving = second.spawn(*second.agorad("leave", "--force"))
+        self.assertTrue(any("Tasks left" in line for line in leaving.stdout))
+        leaving.kill()
+        first.agora("reactivate", "S1")
+        second.stop()
+        self.assertIn("not connected", second.run(*second.agorad("leave"))[1])
+        second.start("join", worker)
         self.leave(second, "--force", "--deadline=0s")
         self.assertIn(b"kept\n", second.files("**/left-*/**/row").values())
         self.leave(first, "--offline")

@@ -18,7 +18,6 @@ public:
   /// Returns HOST:PORT of each master that the process knows now.
   using master_source = std::function<std::vector<std::string>()>;
 
-  /// @param masters HOST:PORT[,HOST:PORT...], as this process was told.
   explicit service_machine(uint64_t seed, service_scope scope = {},
                            std::chrono::milliseconds drain_timeout
                            = default_drain_timeout,

@@ -141,6 +141,10 @@ status maintenance_handler::leave_cluster(const operator_call& call) {
   });
   if (!change.has_agent_id())
     return fail(errc::not_found, "the cluster has no agent of this machine");
+  // Its drain would never end.
+  if (!context_.agents.attached(id_of<agent_id>(change.agent_id())))
+    return fail(errc::conflict, "the agent " + change.agent_id().value()
+                                  + " is not connected to the masters");
   change.set_mode(session::SetMaintenance::DRAINING);
   change.mutable_drain()->set_mark_gone(true);
   change.set_deadline_ns(call.request.leave_cluster().deadline_ns());

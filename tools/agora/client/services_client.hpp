@@ -61,6 +61,11 @@ public:
   /// scheduler recognize its repeats.
   void repeat_under_key();
 
+  /// What the API has warned of so far.
+  const std::set<std::string>& warnings() const {
+    return printed_warnings_;
+  }
+
 private:
   /// Also gets the ticket.
   result<std::string> locate();

@@ -5,6 +5,7 @@
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/security/crypto.hpp"
+#include "runtime/security/pinned_token.hpp"
 #include "runtime/security/private_file.hpp"
 
 #include <atomic>
@@ -36,19 +37,14 @@ result<credentials_ptr> join_credentials(const security_flags& flags,
   auto given = expand_file_value(flags.join, ' ');
   if (!given)
     return fail(errc::invalid_config, "join: " + text_of(given.error()));
-  const std::string token{trim_blanks(*given)};
-  auto claims = claims_of_token(token);
-  if (!claims || claims->level() != level || claims->ca_fingerprint().empty())
+  auto token = read_pinned_token(*given);
+  if (!token || token->claims.level() != level)
     return fail(
       errc::invalid_config,
       std::string{
         "join: this node needs a token of `agora token create --join "}
         + (level == Principal::JOIN_AGENT ? "agent`" : "master`"));
-  auto pinned = std::make_shared<tls_context>(claims->ca_fingerprint());
-  if (auto bad = pinned->update({}))
-    return bad;
-  return std::make_shared<const client_credentials>(
-    client_credentials{pinned, token});
+  return token->credentials;
 }
 
 certificate_keeper::issuer

@@ -35,7 +35,7 @@ status check_not_member(const cluster_access& admin, const machine& own) {
   auto list = admin.masters();
   if (!list)
     return list.error();
-  auto address = to_string(own.node("master").reached_at(own.record.address));
+  auto address = to_string(own.master_address());
   for (const auto& member : list->masters())
     if (member.address() == address)
       return fail(errc::already_exists,

@@ -13,6 +13,12 @@ struct machine {
   machine_paths paths;
   machine_record record;
   std::vector<node_plan> nodes = {};
+  /// This run has found its master among the cluster's.
+  bool is_member = false;
+
+  node_address master_address() const {
+    return node("master").reached_at(record.address);
+  }
 
   /// @pre The machine has a node of this kind.
   const node_plan& node(std::string_view kind) const;

@@ -4,6 +4,7 @@
 
 #include "runtime/base/words.hpp"
 #include "runtime/node/node_program.hpp"
+#include "runtime/node/setting_values.hpp"
 
 #include <algorithm>
 #include <array>
@@ -35,10 +36,7 @@ std::string user_of(const machine_paths& paths, const std::string& kind) {
 } // namespace
 
 std::string address_list(const std::vector<node_address>& addresses) {
-  std::string list;
-  for (const auto& one : addresses)
-    list += (list.empty() ? "" : ",") + to_string(one);
-  return list;
+  return setting_codec<std::vector<node_address>>::render(addresses);
 }
 
 std::string render_record(const machine_record& record) {

@@ -20,6 +20,8 @@ namespace agora::setup {
 namespace {
 
 constexpr std::chrono::minutes removal_timeout{1};
+/// For an agent that has just started, or whose leader has just changed.
+constexpr std::chrono::seconds reconnect_timeout{10};
 
 /// The masters, as one that leaves sees them.
 struct membership {
@@ -42,7 +44,7 @@ result<membership> read_membership(const cluster_access& admin,
     auto address = parse_address(member.address());
     if (!address)
       return address.error();
-    if (*address == own.node("master").reached_at(own.record.address)) {
+    if (*address == own.master_address()) {
       seen.own_number = member.number();
       seen.leads = list->leader() == member.number();
     } else if (!member.learner()) {
@@ -57,9 +59,16 @@ result<membership> read_membership(const cluster_access& admin,
 }
 
 status cannot_ask(const status& reason) {
-  return fail(errc::unreachable,
-              text_of(reason)
-                + "; to leave without the cluster, add --offline");
+  const auto* remedy
+    = "; start the masters, or add --offline if the cluster is gone for good";
+  if (code_of(reason) == errc::permission_denied)
+    remedy = "; upgrade the masters first";
+  else if (code_of(reason) == errc::conflict)
+    remedy = "; start it, or remove it with `agora gone`";
+  else if (code_of(reason) == errc::unauthenticated)
+    remedy = "; renew it by `agorad join` with a new token, or add --offline "
+             "to kill its tasks";
+  return fail(errc::unreachable, text_of(reason) + remedy);
 }
 
 /// Refuses before the drain what the leader would refuse after it.
@@ -147,10 +156,15 @@ status leave_cluster(caf::actor_system& system, machine& own,
     if (auto bad = check_server_may_leave(system, own))
       return bad;
   auto agent = access_as_agent(system, own);
-  auto asked = agent ? forecast_drain(*agent) : agent.error();
-  if (!asked)
-    return cannot_ask(asked.error());
-  auto forecast = asked->value_or(session::Forecast{});
+  session::Forecast forecast;
+  auto ask = [&] {
+    auto answer = forecast_drain(*agent);
+    if (answer && *answer)
+      forecast = **answer;
+    return status_of(answer);
+  };
+  if (auto bad = agent ? retry(reconnect_timeout, ask) : agent.error())
+    return cannot_ask(bad);
   if (const auto& risks = forecast.warnings();
       !risks.empty() && !settings.force)
     return fail(errc::conflict, join_words({risks.begin(), risks.end()}, "; ")
@@ -160,8 +174,9 @@ status leave_cluster(caf::actor_system& system, machine& own,
                   tasks_in(forecast), render_duration(settings.deadline)));
   if (settings.dry_run)
     return {};
-  auto bad = own.advance_to(setup_stage::leaving);
-  bad = bad ? bad : drain_agent(*agent, settings.deadline);
+  // Until the drain has ended, `agora reactivate` undoes everything.
+  auto bad = drain_agent(*agent, settings.deadline);
+  bad = bad ? bad : own.advance_to(setup_stage::leaving);
   if (!bad && own.record.is_server) {
     say("Removing the master");
     auto admin = access_by_key(system, own);
@@ -192,8 +207,7 @@ void revoke_server(caf::actor_system& system, const machine& own) {
   auto admin = access_by_key(system, own);
   for (const auto& name :
        {token_name("services", own), token_name("discovery", own),
-        token_name("root", own),
-        to_string(own.node("master").reached_at(own.record.address))})
+        token_name("root", own), to_string(own.master_address())})
     if (auto bad = admin ? admin->revoke_named(name) : admin.error())
       say(
         fmt::format("Warning: {} may still be in `agora token list --all`: {}",

@@ -15,6 +15,8 @@
 
 #include <spdlog/fmt/fmt.h>
 
+#include <unistd.h>
+
 namespace agora::setup {
 
 namespace {
@@ -148,10 +150,10 @@ result<std::string> finish_server(caf::actor_system& system,
     return admin.error();
   if (auto bad = request.token ? status{} : configure_https(*admin, request))
     return bad;
-  // A supervisor's output often goes to a log, at each start.
-  auto is_restart
-    = request.settings.foreground && own.record.stage == setup_stage::ready;
-  if (!request.token && !is_restart)
+  // What a script repeats at each boot often goes to a log.
+  if (!request.token
+      && (own.record.stage != setup_stage::ready
+          || ::isatty(STDOUT_FILENO) != 0))
     if (auto bad = print_next_commands(*admin, own))
       return bad;
   auto list = admin->masters();
@@ -192,15 +194,18 @@ result<unique_fd> bring_up(setup_request& request, node_runner& runner) {
   auto lock = lock_machine(own.paths);
   if (!lock)
     return lock;
-  auto bad = own.advance_to(own.record.stage);
+  // Nodes read new keys only when they start.
+  auto bad = own.advance_to(*given ? setup_stage::starting : own.record.stage);
   bad = bad ? bad : own.write_settings();
   if (!bad && *given)
     bad = store_enrollment(own, **given);
   bad = bad ? bad : start_machine(system, request, runner);
   if (!bad)
     return lock;
-  // A member must keep running, or the others could never reach a quorum.
-  if (runner.children().empty() || own.record.stage != setup_stage::ready)
+  // A member must keep running, or the others may lose their quorum.
+  auto is_needed = own.record.stage == setup_stage::ready
+                   || (request.token && own.is_member);
+  if (runner.children().empty() || !is_needed)
     return fail(code_of(bad),
                 text_of(bad) + "; then repeat this command, which goes on");
   say("Warning: " + text_of(bad));

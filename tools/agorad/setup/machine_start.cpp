@@ -45,11 +45,6 @@ status allow_stock_images(const cluster_access& admin) {
   return {};
 }
 
-status check_listening(const machine& own, const std::string& kind) {
-  return status_of(
-    tcp_connect(own.node(kind).reached_at(own.record.address), probe_timeout));
-}
-
 } // namespace
 
 status machine_start::run() {
@@ -109,8 +104,8 @@ status machine_start::become_voter(const cluster_access& admin) {
   if (auto bad = launch("master"))
     return bad;
   return await("master", [&] {
-    auto bad = check_listening(own_, "master");
-    return bad ? bad : ask_for_membership(admin);
+    auto open = tcp_connect(own_.master_address(), probe_timeout);
+    return open ? ask_for_membership(admin) : open.error();
   });
 }
 
@@ -120,10 +115,11 @@ status machine_start::ask_for_membership(const cluster_access& admin) {
     return list.error();
   auto pending = fail(errc::timeout, "it has not caught up with the leader; "
                                      "see `agora masters`");
-  auto address = to_string(own_.node("master").reached_at(own_.record.address));
+  auto address = to_string(own_.master_address());
   uint32_t number = 1;
   for (const auto& member : list->masters()) {
     if (member.address() == address) {
+      own_.is_member = true;
       own_.record.master_id = std::to_string(member.number());
       return member.learner() || !member.connected() ? pending : status{};
     }
@@ -160,7 +156,10 @@ status machine_start::provide_agent_certificate() {
     return {};
   auto joiner = access_by_key(system_, own_, Principal::JOIN_AGENT);
   auto given = joiner ? enroll_agent(*joiner, own_) : joiner.error();
-  return given ? store_enrollment(own_, *given) : given.error();
+  if (auto bad = given ? store_enrollment(own_, *given) : given.error())
+    return bad;
+  return launched_.contains("agent") ? runner_.restart(own_.node("agent"))
+                                     : status{};
 }
 
 status machine_start::provide_token(const cluster_access& admin,
@@ -189,13 +188,12 @@ status machine_start::await_agent() {
   auto cluster = access_as_agent(system_, own_);
   if (!cluster)
     return cluster.error();
-  // Only a registered agent gets this forecast.
+  // Only a connected agent gets this forecast.
   session::ToolRequest request;
   request.mutable_leave_cluster();
   request.set_dry_run(true);
   return await("agent", [&] {
-    auto bad = check_listening(own_, "agent");
-    return bad ? bad : cluster->change(request);
+    return cluster->change(request);
   });
 }
 

@@ -27,6 +27,8 @@ status systemctl(std::vector<std::string> words, const node_plan& node) {
 /// The child gets the user and the capability that its unit would have.
 supervised_part child_for(const node_plan& node) {
   supervised_part part{node.kind, {}, node.values.at("log-file")};
+  // After an upgrade, a restarted node runs the new program.
+  part.program = own_program("agorad");
   if (node.user != "root") {
     part.program = find_host_program("setpriv");
     part.arguments = {"--reuid=" + node.user, "--regid=" + node.user,
@@ -98,7 +100,8 @@ std::vector<supervised_part> node_runner::children() const {
   std::vector<supervised_part> parts;
   parts.reserve(children_.size());
   for (const auto& [kind, part] : children_)
-    parts.push_back(part);
+    parts.emplace_back(part).optional
+      = kind != "master" && children_.contains("master");
   return parts;
 }
 

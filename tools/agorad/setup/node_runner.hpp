@@ -31,7 +31,7 @@ public:
   /// @returns errc::launch_failed with the node's last words, if it has ended.
   status check_running(const node_plan& node);
 
-  /// The children, for a supervisor.
+  /// The children, for a supervisor. A master outlasts the others' failures.
   std::vector<supervised_part> children() const;
 
 private:

@@ -109,7 +109,7 @@ status plan_new_machine(setup_request& request) {
     // The other nodes' settings follow from where the master listens.
     if (auto bad = own.plan(request.overrides))
       return bad;
-    record.masters = {own.node("master").reached_at(*address)};
+    record.masters = {own.master_address()};
   }
   auto bad = own.plan(request.overrides);
   return bad ? bad : check_unused(own);
@@ -127,7 +127,11 @@ status plan_repetition(setup_request& request) {
     found = token ? "is the first server of a cluster"
                   : "has joined a cluster as " + kind;
   else if (token && !is_of_own_cluster(own, *token))
-    found = "belongs to another cluster than this token";
+    return fail(
+      errc::already_exists,
+      "this machine belongs to another cluster than this token, and must "
+      "`agorad leave` first; if a worker has only missed a key rotation, add "
+      "`join = TOKEN` to its agent.conf and restart it");
   else if (token && settings.is_server != own.record.is_server)
     found = "is " + kind;
   else if (!settings.address.empty() && settings.address != own.record.address)
@@ -155,6 +159,10 @@ result<setup_request> make_request(const setup_settings& settings,
     if (!masters)
       return masters.error();
     own.record.masters = *masters;
+    // Only this flag outranks the files: a token may be older than they are.
+    if (!settings.masters.empty())
+      for (const auto& kind : node_kinds(settings.is_server))
+        request.overrides[kind]["master"] = address_list(*masters);
   }
   auto bad = read_overrides(request);
   bad = bad ? bad : check_acme_flags(settings);

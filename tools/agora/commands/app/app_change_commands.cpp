@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/definition/service_id.hpp"
+#include "actors/frameworks/definition/short_keys.hpp"
 #include "actors/frameworks/service/codec/definition_kind.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
@@ -105,6 +106,21 @@ status check_deletions_confirmed(const tool_settings& tool,
                                  + (count == 1 ? " app?" : " apps?"));
 }
 
+/// During an upgrade, an older scheduler would run an app without its image or
+/// its volume. Its dry run calls such a key unknown.
+status check_keys_known(const services_client& api) {
+  for (const auto& warning : api.warnings())
+    for (const std::string key : service::app_short_keys)
+      if (auto at = warning.find("/" + key + ": unknown key");
+          at != std::string::npos
+          && warning.find_first_not_of("/()0123456789") == at + 1)
+        return fail(
+          errc::version_mismatch,
+          "the scheduler is too old for the key " + key
+            + "; finish the upgrade, or use --force to deploy without it");
+  return {};
+}
+
 /// A list of one {id, volumes}: those that the wipe at `path` would destroy.
 result<json_array> plan_wipe(services_client& api, const app_settings& app,
                              const std::string& path) {
@@ -167,6 +183,9 @@ tool_exit send_change(services_client& api, const tool_settings& tool,
   };
   if (!app.dry_run && (asks || (starts_services && !body.is_null()))) {
     auto plan = api.ask(method, path + "&dryRun=true&embed=agora", body);
+    if (auto old = check_keys_known(api);
+        old && !app.force && path.starts_with("/v2/apps"))
+      return report(old);
     // A lost answer need not stop a change that asks nothing.
     if (!plan && (asks || code_of(plan.error()) != errc::timeout))
       return report(plan.error());
