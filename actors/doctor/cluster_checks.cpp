@@ -56,7 +56,8 @@ void examine_frameworks(const Snapshot& seen, Diagnosis& out) {
     else if (alone.contains(id))
       add_finding(out, Finding::WARNING, "standby", subject_of(one),
                   "its scheduler has no standby",
-                  "Start a second one with the same name on another machine.");
+                  "Start a second one with the same name on another machine; "
+                  "`agorad join --server` does that for services.");
   }
 }
 

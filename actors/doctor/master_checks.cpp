@@ -67,7 +67,8 @@ void examine_quorum(const Snapshot& seen, Diagnosis& out) {
       out, Finding::WARNING, "quorum", "masters",
       fmt::format(
         "the cluster has only {}, so one failure stops all scheduling", voters),
-      "Run three masters on three machines; see `agora masters add`.");
+      "Run three masters on three machines; see `agorad join --server` or "
+      "`agora masters add`.");
   for (const auto& [host, count] : by_host)
     if (working - count < quorum)
       add_finding(

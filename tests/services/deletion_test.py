@@ -304,6 +304,15 @@ class Commands(DeletionTest):
         self.assertEqual(code, 0, shown)
         self.assertEqual(self.app("list"), "no apps\n")
 
+    def test_a_terminal_is_asked_before_a_short_key_is_ignored(self):
+        self.start()
+        file = self.file({"id": "/db", "image": "127.0.0.1:1/db", "health": "/",
+                          "instances": 0, "volumes": ["data:/data"]})
+        code, shown = self.on_terminal("", "app", "deploy", file)
+        self.assertEqual((code, self.app("list")), (1, "no apps\n"))
+        self.assertIn("Deploy without /volumes?", shown)
+        self.assertIn("/port: is not set", shown)
+
     def test_a_rollback_says_what_it_undoes(self):
         self.start()
 

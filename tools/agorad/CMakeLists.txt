@@ -27,7 +27,7 @@ agora_program(agorad ACTORS
           setup/cluster_access.cpp setup/enrollment.cpp setup/machine_files.cpp
           setup/machine_lock.cpp setup/machine_removal.cpp
           setup/machine_setup.cpp setup/machine_start.cpp setup/node_runner.cpp
-          setup/prerequisites.cpp setup/root_login.cpp setup/setup_command.cpp
+          setup/prerequisites.cpp setup/setup_command.cpp
           setup/setup_request.cpp
   DEPENDS agora::actors_agent agora::actors_agent_isolation agora::runtime_devices
           agora::actors_client agora::actors_discovery

@@ -6,6 +6,7 @@
 #include "runtime/node/command_line.hpp"
 #include "runtime/node/node_program.hpp"
 #include "runtime/process/user_lookup.hpp"
+#include "runtime/security/login_path.hpp"
 #include "tools/agorad/child.hpp"
 #include "tools/agorad/local_overrides.hpp"
 #include "tools/agorad/agent/resources_flag.hpp"
@@ -445,6 +446,11 @@ int run_local_cluster(
                  "agorad local: export AGORA_CA_FILE=%s/ca.pem "
                  "AGORA_TOKEN_FILE=%s/admin.token\n",
                  work_dir->c_str(), work_dir->c_str());
+  if (::access(login_path().c_str(), F_OK) == 0)
+    std::fprintf(stderr,
+                 "agorad local: warning: `agora` uses the cluster of your saved "
+                 "login; for this one, set AGORA_MASTER=%s\n",
+                 where.c_str());
   auto parts = local_parts(settings, *work_dir, masters);
   add_http_addresses(settings, http, parts);
   parts.push_back(part_of(

@@ -13,17 +13,6 @@
 
 namespace agora {
 
-std::filesystem::path login_path() {
-  // NOLINTBEGIN(concurrency-mt-unsafe): nothing sets these.
-  const auto* config = std::getenv("XDG_CONFIG_HOME");
-  const auto* home = std::getenv("HOME");
-  // NOLINTEND(concurrency-mt-unsafe)
-  if (config != nullptr && *config == '/')
-    return std::filesystem::path{config} / "agora/login";
-  return std::filesystem::path{home != nullptr ? home : "/"}
-         / ".config/agora/login";
-}
-
 std::optional<saved_login> read_login() {
   auto text = read_private_file(login_path());
   std::string_view rest = text ? *text : std::string_view{};

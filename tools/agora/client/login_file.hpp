@@ -4,6 +4,7 @@
 
 #include "runtime/messaging/address.hpp"
 #include "runtime/security/client_credentials.hpp"
+#include "runtime/security/login_path.hpp"
 #include "tools/agora/output/console.hpp"
 
 #include <filesystem>
@@ -19,9 +20,6 @@ struct saved_login {
   std::string token;
   std::string ca;
 };
-
-/// $XDG_CONFIG_HOME/agora/login, or that below ~/.config.
-std::filesystem::path login_path();
 
 /// Nothing if there is none that can be read.
 std::optional<saved_login> read_login();

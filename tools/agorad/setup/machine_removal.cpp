@@ -86,7 +86,7 @@ status check_server_may_leave(caf::actor_system& system, machine& own) {
                   + join_words(seen->missing, ", ")
                   + " back first, or use `agora masters remove` on it");
   if (seen->others.size() == 2)
-    say("Note: the two servers that are left stop deciding if either fails.");
+    say("Note: two servers will be left; if either fails, no task can start.");
   own.record.masters = seen->others;
   return {};
 }
@@ -121,6 +121,7 @@ status drain_agent(const cluster_access& agent,
     std::chrono::nanoseconds{deadline}.count());
   if (auto bad = agent.change(request); bad && code_of(bad) != errc::not_found)
     return bad;
+  say("To cancel, press Ctrl-C and run `agora reactivate AGENT`");
   int shown = 0;
   return retry(deadline + kill_timeout, [&] {
     auto left = forecast_drain(agent);
@@ -169,7 +170,7 @@ status leave_cluster(caf::actor_system& system, machine& own,
       !risks.empty() && !settings.force)
     return fail(errc::conflict, join_words({risks.begin(), risks.end()}, "; ")
                                   + "; add --force to leave anyway");
-  say(fmt::format("{} {} tasks; those left after {} are killed",
+  say(fmt::format("{} the tasks ({}); those left after {} are killed",
                   settings.dry_run ? "Would move" : "Moving",
                   tasks_in(forecast), render_duration(settings.deadline)));
   if (settings.dry_run)
@@ -256,7 +257,8 @@ status remove_machine(const setup_settings& settings) {
     return record.error();
   if (!*record)
     return fail(errc::not_found,
-                "`agorad init` or `join` has not set this machine up; remove "
+                "`agorad init` or `join` has not set this machine up, or it "
+                "has left already; remove "
                 "other machines with `agora drain --mark-gone` and `agora "
                 "masters remove`");
   machine own{paths, **record};

@@ -160,7 +160,8 @@ result<std::string> finish_server(caf::actor_system& system,
   if (!list)
     return list.error();
   if (list->masters_size() == 2)
-    say("Note: two servers stop deciding if either fails; add a third.");
+    say(
+      "Note: if either of two servers fails, no task can start; add a third.");
   auto web = own.node("master").listeners()["http-listen"];
   return "a server; the web UI is at https://"
          + to_string(node_address{own.record.address, web.port});

@@ -6,10 +6,10 @@
 #include "runtime/http/http_client.hpp"
 #include "runtime/messaging/tcp_socket.hpp"
 #include "runtime/security/authorization.hpp"
+#include "runtime/security/login_path.hpp"
 #include "runtime/security/private_file.hpp"
 #include "tools/agorad/security/key_files.hpp"
 #include "tools/agorad/setup/enrollment.hpp"
-#include "tools/agorad/setup/root_login.hpp"
 
 namespace agora::setup {
 
@@ -43,6 +43,29 @@ status allow_stock_images(const cluster_access& admin) {
       return bad;
   }
   return {};
+}
+
+/// So that `agora` works on a server. A login to another cluster is kept.
+status log_root_in(const cluster_access& admin, const machine& own) {
+  auto tool = own_program("agora");
+  auto masters = "--master=" + address_list(known_addresses(own));
+  // cloud-init sets no HOME.
+  auto path = login_path("/root");
+  auto home = "XDG_CONFIG_HOME=" + path.parent_path().parent_path().string();
+  if (auto file = path.string(); is_present(file)) {
+    if (run_program({tool, masters, "whoami"}, {home}))
+      return {};
+    if (std::rename(file.c_str(), (file + ".old").c_str()) == 0)
+      say("Your earlier login is now " + file + ".old");
+  }
+  auto token
+    = admin.create_token(session::Principal::ADMIN, token_name("root", own));
+  if (!token)
+    return token.error();
+  return status_of(
+    run_program({tool, masters, "login"},
+                {home, "AGORA_TOKEN=" + *token,
+                 "AGORA_CA_PEM=" + admin.credentials().tls->material().ca}));
 }
 
 } // namespace
@@ -141,6 +164,7 @@ status machine_start::ask_for_membership(const cluster_access& admin) {
   auto& added = *request.mutable_change_masters()->mutable_add();
   added.set_number(number);
   added.set_address(address);
+  say("Waiting until the leader reaches " + address);
   auto bad = admin.change(request);
   if (code_of(bad) == errc::invalid_config
       || code_of(bad) == errc::version_mismatch)

@@ -296,6 +296,13 @@ Spec read_short_app(const app_reader& reader, const json_value& given,
     else
       definition = std::move(expanded);
   }
+  // Compose's users expect an image to have ports of its own.
+  if (!given["image"].is_null() && given["port"].is_null()
+      && definition["networks"].is_null()
+      && !(given["domains"].is_null() && given["health"].is_null()))
+    found.warn(reader.path + "/port",
+               "is not set, so the image must listen on the host's $PORT0; for "
+               "a fixed port, write port: 8080");
   return reader.read(std::move(definition), found);
 }
 

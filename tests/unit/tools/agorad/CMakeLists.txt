@@ -5,4 +5,4 @@ agora_test(tools_agorad_test
           cluster_hosts_test.cpp machine_plan_test.cpp zookeeper_test.cpp
   DEPENDS agora::runtime_zookeeper agora::tools_agorad_supervisor)
 target_compile_definitions(tools_agorad_test PRIVATE
-  MACHINE_RECORD="${PROJECT_SOURCE_DIR}/tests/compatibility/machine/record-1.txt")
+  AGORA_MACHINE_RECORD="${PROJECT_SOURCE_DIR}/tests/compatibility/machine/record-1.txt")

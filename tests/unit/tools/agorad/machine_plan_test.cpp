@@ -11,7 +11,7 @@ namespace agora::setup {
 namespace {
 
 TEST(MachinePlan, ReadsTheRecordOfTheFirstRelease) {
-  auto text = read_text_file(MACHINE_RECORD, 1000);
+  auto text = read_text_file(AGORA_MACHINE_RECORD, 1000);
   ASSERT_TRUE(text);
   auto record = parse_record(*text, "");
   ASSERT_TRUE(record);

@@ -121,6 +121,17 @@ status check_keys_known(const services_client& api) {
   return {};
 }
 
+/// A mistyped short key is only a warning, but may cost an app its domain or
+/// its volume.
+status check_ignored_keys_confirmed(const tool_settings& tool,
+                                    const services_client& api) {
+  for (const auto& warning : api.warnings())
+    if (auto at = warning.find(": is ignored: "); at != std::string::npos)
+      return check_confirmed(tool,
+                             "Deploy without " + warning.substr(0, at) + "?");
+  return {};
+}
+
 /// A list of one {id, volumes}: those that the wipe at `path` would destroy.
 result<json_array> plan_wipe(services_client& api, const app_settings& app,
                              const std::string& path) {
@@ -191,6 +202,8 @@ tool_exit send_change(services_client& api, const tool_settings& tool,
       return report(plan.error());
     if (plan)
       warn_of(plan->body);
+    if (auto refused = check_ignored_keys_confirmed(tool, api))
+      return report(refused);
     if (asks)
       if (auto refused = check_deletions_confirmed(tool, plan->body))
         return report(refused);
