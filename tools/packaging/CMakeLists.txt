@@ -20,10 +20,6 @@ function(agora_unit node user)
   configure_file(agora-node.service.in agora-${node}.service @ONLY)
   install(FILES ${CMAKE_CURRENT_BINARY_DIR}/agora-${node}.service
           DESTINATION /lib/systemd/system ${system})
-  # It may hold a join token.
-  install(FILES ${made}/etc/${node}.conf DESTINATION /etc/agora
-          PERMISSIONS OWNER_READ OWNER_WRITE GROUP_READ ${system})
-  file(APPEND ${CMAKE_CURRENT_BINARY_DIR}/conffiles "/etc/agora/${node}.conf\n")
 endfunction()
 
 file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/conffiles "/etc/logrotate.d/agora\n")
@@ -52,6 +48,8 @@ install(FILES sysctl.conf DESTINATION /lib/sysctl.d RENAME 50-agora.conf
 configure_file(agora-tasks.service.in agora-tasks.service @ONLY)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/agora-tasks.service
         DESTINATION /lib/systemd/system ${system})
+# postinst fills it from share/agora/settings.
+install(DIRECTORY DESTINATION /etc/agora ${system})
 install(FILES logrotate DESTINATION /etc/logrotate.d RENAME agora ${system})
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION share/doc/agora
         RENAME copyright ${system})

@@ -56,7 +56,8 @@ def configuration(node: Command) -> str:
                 "--log-file": f"/var/log/agora/{name}/agorad.log"}
     text = (f"# The settings of agora-{name}.service, with their defaults.\n"
             "# See /usr/share/doc/agora/operating/production.md and\n"
-            "# reference/settings.md.\n")
+            "# reference/settings.md. An upgrade leaves this file as it is;\n"
+            f"# `agorad {name} --help` has the current defaults.\n")
     for option in node.options:
         if option.name in NOT_SETTINGS:
             continue
@@ -80,7 +81,7 @@ def main(programs: pathlib.Path, into: pathlib.Path) -> None:
                 (f"fish/vendor_completions.d/{name}.fish", completions.fish)):
             files[f"share/{path}"] = write(program).encode()
     for node in NODES:
-        files[f"etc/{node}.conf"] = configuration(
+        files[f"share/agora/settings/{node}.conf"] = configuration(
             read_command(programs, ["agorad", node])).encode()
     for path, content in files.items():
         (into / path).parent.mkdir(parents=True, exist_ok=True)
