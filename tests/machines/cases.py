@@ -222,10 +222,10 @@ def restore_masters(cluster, backup):
     first, *others = cluster.masters
     for host in cluster.masters:
         host.stop("master")
-        shutil.rmtree(host.disk / "master/data")
+        shutil.rmtree(host.data / "master/data")
     shutil.copy(backup, first.disk / "backup")
-    first.shell(f"""cd /srv/master
-        agorad restore /srv/backup --data /srv/master/data --id 1 \\
+    first.shell(f"""cd /var/lib/agora/master
+        agorad restore /srv/backup --data $PWD/data --id 1 \\
           --advertise {first.address}:7050 --key-file security/cluster.key
         chown -R --reference=. data""")
     first.start("master")
@@ -240,7 +240,7 @@ def restore(cluster):
     later = [App("later"), App("later-shop", TENANT)]
     cluster.agora("backup", cluster.directory / "backup")
     newcomer = cluster.add_host()
-    cluster.start_agent(newcomer)
+    cluster.join(newcomer, "worker")
     cluster.settle()
     later[0].fields["constraints"] = [["hostname", "CLUSTER", newcomer.address]]
     for app in later:
@@ -282,7 +282,7 @@ def missing_feature(cluster):
         return cluster.insist("explain", "app", "bridged", tenant=TENANT)
     host = cluster.hosts[-1]
     host.stop("agent")
-    host.start("agent", "--cni-plugins=/srv/cni")
+    host.start("agent", cni_plugins="/srv/cni")
     cluster.settle()
     file = cluster.directory / "bridged.json"
     file.write_text(json.dumps({
@@ -474,22 +474,6 @@ def short_tasks(cluster):
                 time.sleep(1)
                 host.start(unit)
             cluster.settle()
-
-
-@case
-def upgrade(cluster):
-    """The previous release is upgraded amid short tasks, machine by machine."""
-    with short_jobs(cluster):
-        cluster.programs = cluster.programs.with_name("current")
-        for host in leader_last(cluster):
-            host.install(cluster.programs)
-            restart(host, [unit for unit in host.units if unit != "discovery"])
-            if "discovery" in host.units:
-                # An old one may stop its proxy on SIGTERM.
-                host.stop("discovery", "KILL")
-                host.start("discovery", "--keep-proxies")
-            cluster.settle()
-    cluster.agora("framework", "restart", TENANT)
 
 
 def machine_fault(cluster, chance, fault):

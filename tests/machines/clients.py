@@ -9,6 +9,7 @@ import itertools
 import logging
 import math
 import os
+import ssl
 import threading
 import time
 
@@ -26,10 +27,22 @@ OPEN_REQUESTS_LIMIT = 256
 Instance = collections.namedtuple("Instance", "service host id")
 
 
-def fetch(balancer, service):
-    """The Instance that answered, or the error as text. It never retries."""
-    connection = http.client.HTTPConnection(balancer, timeout=TIMEOUT)
+def fetch(balancer, service, trust=None, expiries=None):
+    """The Instance that answered, or the error as text. It never retries.
+
+    With the TLS context `trust` it uses HTTPS, and notes in `expiries` when the
+    certificate ends.
+    """
+    connection = http.client.HTTPConnection(balancer, 443 if trust else 80,
+                                            timeout=TIMEOUT)
     try:
+        if trust:
+            connection.connect()
+            connection.sock = trust.wrap_socket(
+                connection.sock, server_hostname=f"{service}.example")
+            if expiries is not None:
+                expiries[balancer, service] = ssl.cert_time_to_seconds(
+                    connection.sock.getpeercert()["notAfter"])
         connection.request("GET", "/", headers={"Host": f"{service}.example"})
         response = connection.getresponse()
         words = response.read().decode().split()
@@ -53,11 +66,16 @@ def running_instances():
 
 
 class Clients:
-    """Fills `record`. Instances on the hosts in `lost` do not count."""
+    """Fills `record`. Instances on the hosts in `lost` do not count.
+
+    Requests use HTTPS once `trust` is a TLS context.
+    """
 
     def __init__(self, balancers):
         self.record = Record()
         self.lost = set()
+        self.trust = None
+        self._expiries = {}
         self._balancers = set(balancers)
         self._services = []
         self._serving = set()
@@ -85,6 +103,18 @@ class Clients:
                 self.record.requests += (len(self._balancers)
                                          * len(self._services))
 
+    def request_all(self):
+        """Makes one more round, with one request at a time."""
+        for pair in itertools.product(self._balancers, self._services):
+            self._request(*pair)
+            with self._lock:
+                self.record.requests += 1
+
+    def expiries(self):
+        """Of the certificates last seen at the balancers that are in use."""
+        return [self._expiries[pair] for pair
+                in itertools.product(self._balancers, self._services)]
+
     def _note(self, *fields):
         incident = Incident(*fields)
         self.record.incidents.append(incident)
@@ -93,7 +123,7 @@ class Clients:
 
     def _request(self, balancer, service):
         start = time.monotonic()
-        answer = fetch(balancer, service)
+        answer = fetch(balancer, service, self.trust, self._expiries)
         detail = f"{answer} through {balancer}"
         if not isinstance(answer, Instance):
             self._note(start, FAILED, service, detail)
@@ -162,21 +192,27 @@ class Clients:
         until("every instance answers through every balancer, and none is "
               "missing or surplus", is_steady)
 
-    @contextlib.contextmanager
-    def avoiding(self, balancer):
-        """Leaves a balancer out until it works, as one in front of it would."""
+    def add_balancer(self, balancer):
+        until(f"the balancer {balancer} works", lambda: all(
+            isinstance(fetch(balancer, service, self.trust), Instance)
+            for service in self._services))
         with self._lock:
-            was_used = balancer in self._balancers
+            self._balancers.add(balancer)
+
+    def remove_balancer(self, balancer):
+        with self._lock:
             self._balancers.discard(balancer)
             unanswered = list(self._open)
         concurrent.futures.wait(unanswered)
+
+    @contextlib.contextmanager
+    def avoiding(self, balancer):
+        """Leaves a balancer out until it works, as one in front of it would."""
+        was_used = balancer in self._balancers
+        self.remove_balancer(balancer)
         yield
         if was_used:
-            until(f"the balancer {balancer} works", lambda: all(
-                isinstance(fetch(balancer, service), Instance)
-                for service in self._services))
-            with self._lock:
-                self._balancers.add(balancer)
+            self.add_balancer(balancer)
 
     def mark_fault(self, name):
         logging.info("fault: %s", name)

@@ -21,7 +21,7 @@ def attach(host):
     """The mount does not come back by itself after a reboot."""
     host.shell(f"mkdir /srv/drive /srv/mount /srv/path; {MOUNT}")
     host.stop("agent")
-    host.start("agent", f"--resources={RESOURCES}")
+    host.start("agent", resources=RESOURCES)
 
 
 def stored_ids(cluster, directory):

@@ -48,8 +48,8 @@ def measure(host, kind, pid):
             len(os.listdir(process / "fd")), int(status["Threads"]),
             len((process / "mountinfo").read_text().splitlines()),
             # Logs reserve blocks that would hide what is written to them.
-            disk_use(host.disk / kind, "--apparent-size", "-m"),
-            disk_use(host.disk / kind, "--inodes"))
+            disk_use(host.data / kind, "--apparent-size", "-m"),
+            disk_use(host.data / kind, "--inodes"))
 
 
 @contextlib.contextmanager

@@ -3,49 +3,54 @@
 """A machine made of namespaces, which can lose power, freeze or be cut off.
 
 Unlike those of tests/packages, it boots no systemd, so that dozens fit on two
-cores. Its disk is a directory, which it sees as /srv.
+cores. Its disk is a directory, which it sees as /srv. Its changes to /etc and
+/var stay in overlays.
 """
 import contextlib
 import os
 import pathlib
-import shlex
 import shutil
 import signal
 import subprocess
 import time
 import uuid
 
-ENVIRONMENT = {"PATH": "/srv/bin:/usr/sbin:/usr/bin"}
-# As with the packages, only the agent is root. Debian always has these users.
-USERS = {"master": "daemon", "agent": "root", "services": "daemon",
-         "discovery": "www-data"}
-BOOT = """
+from network import run
+
+HERE = pathlib.Path(__file__).resolve().parent
+CLIENT = "10.0.0.100"
+REGISTRY = "registry.example"
+ENVIRONMENT = {"PATH": "/srv/bin:/usr/local/sbin:/usr/sbin:/usr/bin",
+               "HOME": "/srv/home"}
+USERS = {"master": "agora", "agent": "root", "services": "agora",
+         "discovery": "agora-discovery"}
+BOOT = f"""
 mount --bind "$1" /srv
+mount --bind "/run/$2/etc/merged" /etc
+mount --bind "/run/$2/var/merged" /var
+mount --bind --mkdir /srv/settings /etc/agora
+mount --bind --mkdir /srv/data /var/lib/agora
+mount --bind --mkdir /srv/logs /var/log/agora
+mount --bind /srv/sbin /usr/local/sbin
 mount -t tmpfs tmpfs /run
+mkdir -p /run/systemd/system
 mount --bind /srv/boot_id /proc/sys/kernel/random/boot_id
 hostname "$2"
+rm -f /etc/hosts /etc/resolv.conf
+printf '%s\\n' '127.0.0.1 localhost' '{CLIENT} {REGISTRY}' >/etc/hosts
+echo 'nameserver 127.0.0.1' >/etc/resolv.conf
 echo up
 exec env --ignore-signal=CHLD sleep infinity
 """
-# What systemd does for Restart=always and KillMode=process.
-UNIT = """
-cd /srv; exec >>$0.log 2>&1
-while [ -e $0.enabled ]; do
-  sh -c 'echo $$ >$0.pid; exec "$@"' $0 "$@"
-  code=$?
-  [ ! -e $0.enabled ] || { echo $0 $code >>exits; sleep 2; }
-done
-rm $0.pid
-"""
 
 
-def until(what, condition, timeout=120):
+def until(what, condition, timeout=120, longest_pause=2):
     """Returns the first true result of `condition`."""
     deadline = time.monotonic() + timeout
     pause = 0.1
     while not (result := condition()):
         assert time.monotonic() < deadline, f"waited {timeout} s until {what}"
-        time.sleep(pause := min(1.3 * pause, 2))
+        time.sleep(pause := min(1.3 * pause, longest_pause))
     return result
 
 
@@ -62,23 +67,42 @@ def descendants(pid):
         yield from descendants(child)
 
 
+def mount_overlay(lower, directory):
+    for part in ("upper", "work", "merged"):
+        (directory / part).mkdir(parents=True)
+    run("mount", "-t", "overlay", "overlay", directory / "merged", "-o",
+        f"lowerdir={lower},upperdir={directory}/upper,workdir={directory}/work")
+
+
 class Host:
-    """`units` has the flags of each kind of node that runs here."""
+    """`settings`, `data` and `logs` are Agora's parts of its /etc and /var."""
 
     def __init__(self, network, directory, number):
         self.number = number
         self.address = f"10.0.0.{number}"
         self.disk = directory / f"machine{number}"
-        self.units = {}
+        self.settings = self.disk / "settings"
+        self.data = self.disk / "data"
+        self.logs = self.disk / "logs"
+        # The machines share one kernel, and so its cgroups.
+        self.cgroups = "-".join(self.disk.parts[-3:])
         self.boot_script = ":"
         self._network = network
         self._cable = contextlib.ExitStack()
-        (self.disk / "bin").mkdir(parents=True)
+        for name in ("bin", "sbin", "home", "settings", "data", "logs"):
+            (self.disk / name).mkdir(parents=True)
         (self.disk / "exits").touch()
-        for unit, user in USERS.items():
-            (self.disk / unit).mkdir()
-            shutil.chown(self.disk / unit, user, user)
+        shutil.copy(HERE / "systemctl", self.disk / "sbin")
+        # In the case's own tmpfs, because not every disk can hold an overlay.
+        for lower in ("/etc", "/var"):
+            mount_overlay(lower, pathlib.Path(f"/run/{self.disk.name}{lower}"))
         self.power_on()
+
+    @property
+    def units(self):
+        """The kinds of node that start at a boot."""
+        return [unit for unit in USERS
+                if (self.disk / f"{unit}.enabled").exists()]
 
     def install(self, programs):
         """Replaces the files below running programs, as dpkg does."""
@@ -92,22 +116,15 @@ class Host:
             env=ENVIRONMENT, text=True, check=True, timeout=120,
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE).stdout
 
-    def start(self, unit, *more_flags):
-        """The flags also hold for later starts."""
-        flags = self.units[unit] = [*self.units.get(unit, ()), *more_flags]
-        (self.disk / f"{unit}.enabled").touch()
-        self.shell(shlex.join([
-            "setsid", "--fork", "sh", "-c", UNIT, unit, "setpriv",
-            f"--reuid={USERS[unit]}", f"--regid={USERS[unit]}",
-            "--clear-groups", *(f"--{kind}-caps=+net_bind_service" for kind
-                                in ("inh", "ambient") if unit == "discovery"),
-            "agorad", unit, *flags]))
+    def start(self, unit, **more_settings):
+        """The settings also hold for later starts."""
+        with open(self.settings / f"{unit}.conf", "a") as file:
+            for name, value in more_settings.items():
+                print(name, "=", value, file=file)
+        self.shell(f"systemctl enable --now agora-{unit}")
 
     def stop(self, unit, how="TERM"):
-        (self.disk / f"{unit}.enabled").unlink()
-        self.shell(f"kill -{how} $(cat /srv/{unit}.pid) || true")
-        until(f"{unit} stops on {self.address}",
-              lambda: not (self.disk / f"{unit}.pid").exists())
+        self.shell(f"SIGNAL={how} systemctl stop agora-{unit}")
 
     def crashes(self):
         """The nodes that a signal has ended, other than by stop()."""
@@ -146,6 +163,13 @@ class Host:
 
     def processes(self):
         return descendants(self._init)
+
+    def runs(self, program):
+        for pid in self.processes():
+            with contextlib.suppress(OSError):
+                if program.samefile(f"/proc/{pid}/exe"):
+                    return True
+        return False
 
     def _signal_processes(self, number):
         for pid in self.processes():

@@ -94,7 +94,7 @@ class JobWorkload:
 
     def _executions(self):
         found = collections.defaultdict(list)
-        for file in self._cluster.directory.glob("machine*/agent/**/stdout"):
+        for file in self._cluster.directory.glob("*/data/agent/**/stdout"):
             for name, planned, start, end in re.findall(
                     r"began (\S+) (\S+) (\S+)\n(?:ended (\S+))?",
                     file.read_text()):

@@ -19,6 +19,9 @@ import tempfile
 import time
 
 from cases import AFTERMATH, CASES, case, play
+from first_day import first_day, start_with_stopwatch
+from https_case import https, start_with_acme
+from lifecycle_cases import replace_servers, start_previous_release, upgrade
 from production import Production
 from soak import soak
 from verdict import COLUMNS, SLOW
@@ -28,6 +31,11 @@ PROGRAMS = ("agora", "agorad", "agora-shim", "agora-fetch")
 UNSHARE = ["setpriv", "--pdeathsig=KILL", "unshare", "--net", "--pid",
            "--mount-proc", "--kill-child"]
 SKIPPED = 77
+# These cases build their clusters in their own ways.
+STARTS = {upgrade: start_previous_release, https: start_with_acme,
+          first_day: start_with_stopwatch}
+for further in (replace_servers, *STARTS):
+    case(further)
 # The soak takes hours, so it runs only by name.
 DEFAULT_CASES = list(CASES)
 case(soak)
@@ -44,12 +52,13 @@ def parse_options():
     add("--list", action="store_true", help="only print the chosen cases")
     add("--nginx", action="store_true", help="in place of HAProxy")
     add("--jobs", type=int, default=4, help="cases at a time (4)")
-    add("--minutes", type=float, default=20, help="of mix and soak (20)")
+    add("--minutes", type=float, default=20, help="of https, mix and soak (20)")
     add("--seed", type=int, default=1, help="of mix, soak and jobs (1)")
     add("--plot", type=pathlib.Path, default=BUILD / "soak.svg",
         help="for the soak's figures, with a CSV file beside it")
     add("--quick", action="store_true",
-        help="for busy cores: allow slow requests, and skip the aftermath")
+        help="for busy cores: allow slow requests, skip the aftermath, and "
+             "renew short certificates only twice")
     add("--keep", action="store_true", help="keep the logs even if all pass")
     add("--bin", type=pathlib.Path, default=BUILD / "release/bin",
         help="the directory of the programs")
@@ -77,8 +86,7 @@ def parse_options():
 def play_inside(directory, options):
     """Plays the case that `directory` is named after."""
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(message)s")
-    release = "previous" if directory.name == "upgrade" else "current"
-    cluster = Production(directory, directory.with_name(release), options)
+    cluster = Production(directory, directory.with_name("current"), options)
     problems = []
     try:
         if options.quick:
@@ -86,7 +94,7 @@ def play_inside(directory, options):
         # Only a start takes much CPU, so clusters start one at a time.
         with open(directory.with_name("start.lock"), "w") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
-            cluster.start()
+            STARTS.get(CASES[directory.name], Production.start)(cluster)
         play(cluster, directory.name)
         if not options.quick:
             time.sleep(AFTERMATH)
@@ -101,11 +109,11 @@ def play_inside(directory, options):
     problems += cluster.clients.record.violations()
     problems += [crash for host in cluster.hosts for crash in host.crashes()]
     (directory / "result.json").write_text(
-        json.dumps([cluster.clients.record.figures(), problems]))
+        json.dumps([cluster.clients.record.figures(), problems, cluster.notes]))
 
 
 def play_in_namespaces(directory, options):
-    """Returns the figures of a case, and its problems."""
+    """Returns the figures of a case, its problems and its notes."""
     directory.mkdir()
     try:
         with open(directory / "case.log", "w") as log:
@@ -116,7 +124,7 @@ def play_in_namespaces(directory, options):
         result = json.loads((directory / "result.json").read_text())
     except subprocess.SubprocessError:
         result = ["-"] * len(COLUMNS), [
-            (directory / "case.log").read_text()[-1000:]]
+            (directory / "case.log").read_text()[-1000:]], []
     print(f"{directory.name}: {'FAILED' if result[1] else 'ok'}",
           file=sys.stderr)
     return result
@@ -137,9 +145,11 @@ def play_all(top, options):
             shutil.copy(source / program, top / release)
     pool = concurrent.futures.ThreadPoolExecutor(options.jobs)
     try:
-        # The mix takes longest, so it starts first.
+        # The longest cases start first.
+        names = sorted(options.cases,
+                       key=lambda one: one not in ("https", "mix"))
         jobs = {name: pool.submit(play_in_namespaces, top / name, options)
-                for name in sorted(options.cases, key=lambda one: one != "mix")}
+                for name in names}
         return {name: jobs[name].result() for name in options.cases}
     finally:
         pool.shutdown(cancel_futures=True)
@@ -149,13 +159,13 @@ def play_all(top, options):
 def print_results(results):
     rows = [["case", *COLUMNS, "rules"], ["---"] * (len(COLUMNS) + 2)]
     rows += [[name, *figures, "BROKEN" if problems else "kept"]
-             for name, (figures, problems) in results.items()]
+             for name, (figures, problems, _) in results.items()]
     for row in rows:
         print("|", " | ".join(map(str, row)), "|")
     print()
-    for name, (_, problems) in results.items():
-        for problem in problems:
-            print(f"- {name}: {problem}")
+    for name, (_, problems, notes) in results.items():
+        for line in notes + problems:
+            print(f"- {name}: {line}")
 
 
 def main():
@@ -170,7 +180,7 @@ def main():
     print(f"logs, kept after a failure: {top}", file=sys.stderr)
     results = play_all(top, options)
     print_results(results)
-    failed = any(problems for _, problems in results.values())
+    failed = any(problems for _, problems, _ in results.values())
     if not failed and not options.keep:
         shutil.rmtree(top)
     return int(failed)

@@ -3,11 +3,12 @@
 """The secure cluster of docs/operating/production.md, and a fourth machine."""
 import contextlib
 import http.client
+import itertools
 import json
 import logging
 import os
-import pathlib
 import re
+import shlex
 import shutil
 import socket
 import ssl
@@ -15,21 +16,26 @@ import subprocess
 import time
 
 from clients import Clients
-from host import Host, until
+from host import HERE, Host, until
 from network import Network, run
 from workload import SERVICES, TENANT
 
-MASTERS = "10.0.0.1:7050,10.0.0.2:7050,10.0.0.3:7050"
-PEERS = "1=10.0.0.1:7050,2=10.0.0.2:7050,3=10.0.0.3:7050"
-SCHEDULERS = "https://10.0.0.1:8080,https://10.0.0.2:8080,https://10.0.0.3:8080"
-HERE = pathlib.Path(__file__).resolve().parent
 SERVERS = HERE.parents[1] / "build/servers"
+
+
+def printed_tokens(output):
+    """Those of the three commands that `agorad init` prints."""
+    return {kind: re.search(rf"(?m)^  {command} (\S+)$", output)[1]
+            for kind, command in (("server", "agorad join --server"),
+                                  ("worker", "agorad join"),
+                                  ("login", "agora login"))}
 
 
 class Production:
     """This process is the client and the operator, at 10.0.0.100.
 
     It must be the first of new namespaces, whose end removes the machines.
+    `notes` are printed below the table of results.
     """
 
     def __init__(self, directory, programs, options):
@@ -37,79 +43,76 @@ class Production:
             socket.if_nameindex()).values(), "start this with play.py"
         self.directory, self.programs = directory, programs
         self.options = options
+        self.tokens, self.notes = {}, []
+        self.proxy_settings = {
+            "haproxy": "false", "nginx": "true",
+            "nginx-program": SERVERS / "usr/sbin/nginx"
+        } if options.nginx else {}
+        self._tenants = [""]
         run("mount", "-t", "tmpfs", "tmpfs", "/run")
         self._network = Network(contextlib.ExitStack())
         self._network.connect(contextlib.ExitStack(), 100, os.getpid())
+        self._numbers = itertools.count(1)
         self.hosts = []
         self.masters = [self.add_host() for _ in range(3)]
         self.clients = Clients(host.address for host in self.masters)
 
-    def start(self):
-        self._start_masters()
-        for host in self.masters:
-            self.start_agent(host)
-            self._start_services(host)
+    @property
+    def master_list(self):
+        return ",".join(f"{host.address}:7050" for host in self.masters)
+
+    def start(self, *init_flags):
+        first, *others = self.masters
+        self.tokens = printed_tokens(
+            first.shell(self.setup_command(first, "init", *init_flags)))
+        self.copy_credentials()
+        for host in others:
+            self.join(host, "server")
+        self.start_services()
+        # It comes last, so that each master's machine has every service.
+        self.join(self.add_host(), "worker")
+        self.settle()
+
+    def start_services(self):
         self.insist("app", "list")
         self.agora("tenant", "create", TENANT)
+        self._tenants.append(TENANT)
         for service in SERVICES:
             self.deploy(service)
         for service in SERVICES:
             self.clients.add(service.name)
-        # It comes last, so that each master's machine has every service.
-        self.start_agent(self.add_host())
-        self.settle()
 
     def add_host(self):
-        host = Host(self._network, self.directory, len(self.hosts) + 1)
+        host = Host(self._network, self.directory, next(self._numbers))
         host.install(self.programs)
         shutil.copy(HERE / "server.py", host.disk)
         self.hosts.append(host)
         return host
 
-    def _start_masters(self):
-        def start(host, *flags):
-            host.start("master", f"--id={host.number}", f"--peers={PEERS}",
-                       "--work-dir=/srv/master", *flags)
-        first, *others = self.masters
-        start(first, "--secure", "--bootstrap")
-        log = first.disk / "master.log"
-        until("there are keys", lambda: "Keep a copy" in log.read_text())
-        self._agent_join, join = re.findall(r"--join (\S+)", log.read_text())
+    def setup_command(self, host, *words):
+        """`agorad init` or `join`, with the flags that these machines need."""
+        flags = ["--no-install", f"--agent-setting=cgroups-root={host.cgroups}"]
+        if "init" in words or "--server" in words:
+            flags += [f"--discovery-setting={name}={value}"
+                      for name, value in self.proxy_settings.items()]
+        return shlex.join(["agorad", *words, *flags])
+
+    def join(self, host, kind):
+        """Makes a machine a "server" or a "worker"."""
+        flags = ["--server"] if kind == "server" else []
+        logging.info("%s", host.shell(
+            self.setup_command(host, "join", *flags, self.tokens[kind])))
+
+    def copy_credentials(self):
         for name in ("ca.pem", "admin.token"):
-            shutil.copy(first.disk / "master" / name, self.directory)
-        for host in others:
-            start(host, f"--join={join}")
-
-    def start_agent(self, host):
-        # The machines share one kernel, and so its cgroups.
-        cgroups = "-".join(host.disk.parts[-3:])
-        host.start("agent", f"--master={MASTERS}", "--work-dir=/srv/agent",
-                   f"--listen={host.address}:7051",
-                   f"--join={self._agent_join}", f"--cgroups-root={cgroups}")
-
-    def _start_services(self, host):
-        def login(name, level):
-            (host.disk / f"{name}.token").write_text(self.insist(
-                "token", "create", "--name", name, "--level", level))
-            return "--ca-file=/srv/ca.pem", f"--token-file=/srv/{name}.token"
-        shutil.copy(self.directory / "ca.pem", host.disk)
-        host.start("services", f"--master={MASTERS}", "--root",
-                   f"--listen={host.address}:8080",
-                   *login("services", "operator"))
-        flags = (["--nginx", f"--nginx-program={SERVERS}/usr/sbin/nginx"]
-                 if self.options.nginx else ["--haproxy"])
-        if "--keep-proxies" in host.shell("agorad discovery --help"):
-            flags.append("--keep-proxies")
-        host.start("discovery", f"--services={SCHEDULERS}", *flags,
-                   f"--http-listen={host.address}:80",
-                   "--work-dir=/srv/discovery", *login("discovery", "balancer"))
+            shutil.copy(self.masters[0].data / "master" / name, self.directory)
 
     def _call_tool(self, call, words, **options):
         return call(
-            [self.programs / "agora", "--master", MASTERS, "--ca-file=ca.pem",
-             "--token-file=admin.token", *words], cwd=self.directory,
-            env={"HOME": self.directory}, stdin=subprocess.DEVNULL, text=True,
-            **options)
+            [self.programs / "agora", "--master", self.master_list,
+             "--ca-file=ca.pem", "--token-file=admin.token", *words],
+            cwd=self.directory, env={"HOME": self.directory},
+            stdin=subprocess.DEVNULL, text=True, **options)
 
     def start_tool(self, *arguments):
         return self._call_tool(subprocess.Popen, arguments)
@@ -169,12 +172,18 @@ class Production:
                 for agent in self.read("agents")["agents"]}
 
     def deployments(self):
-        return [one for tenant in ("", TENANT) for one
+        return [one for tenant in self._tenants for one
                 in self.read("deployments", tenant=tenant)["deployments"]]
 
+    def _member_number(self, host):
+        return next(one["number"] for one in self.read("masters")["masters"]
+                    if one["address"] == f"{host.address}:7050")
+
     def leader(self):
-        return self.masters[int(until(
-            "a master leads", lambda: self.read("masters").get("leader"))) - 1]
+        number = until("a master leads",
+                       lambda: self.read("masters").get("leader"))
+        return next(host for host in self.masters
+                    if self._member_number(host) == number)
 
     def active_scheduler(self):
         url, = (one["info"]["webui_url"]
@@ -184,7 +193,7 @@ class Production:
 
     def lead_from(self, host):
         if self.leader() is not host:
-            self.insist("masters", "transfer", host.number)
+            self.insist("masters", "transfer", self._member_number(host))
             until(f"{host.address} leads", lambda: self.leader() is host)
 
     def settle(self):

@@ -10,8 +10,7 @@ import re
 import shutil
 import threading
 
-from host import until
-from production import HERE
+from host import HERE, until
 from workload import TENANT
 
 NAME = "my-queue"
@@ -21,7 +20,7 @@ DEFINITION = HERE.parents[1] / "tools/agora/template/framework.json"
 def printed(word, hosts):
     """How often each item's tasks have printed `word` on these machines."""
     return collections.Counter(
-        item for host in hosts for file in host.disk.glob("agent/**/stdout")
+        item for host in hosts for file in host.data.glob("agent/**/stdout")
         for item in re.findall(rf"item (\S+) {word}", file.read_text()))
 
 

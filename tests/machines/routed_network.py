@@ -3,13 +3,13 @@
 """A network as in docs/operating/networks.md: machine N has 10.80.N.0/24."""
 import json
 import re
-import shutil
 import subprocess
 
 import dns.exception
 import dns.message
 import dns.query
-from production import SCHEDULERS, SERVERS
+import manual_setup
+from production import SERVERS
 from workload import TENANT, App, Pod
 
 NAME = "backend"
@@ -38,7 +38,7 @@ def join(cluster, host):
         for other in cluster.hosts if other is not host)
     host.shell(host.boot_script)
     host.stop("agent")
-    host.start("agent", "--cni-config-dir=/srv/cni")
+    host.start("agent", cni_config_dir="/srv/cni")
 
 
 def start_dns_and_etcd(cluster, host):
@@ -47,12 +47,8 @@ def start_dns_and_etcd(cluster, host):
         [SERVERS / "usr/bin/etcd", f"--data-dir={cluster.directory}/etcd",
          f"--listen-client-urls={ETCD}", f"--advertise-client-urls={ETCD}"],
         stderr=subprocess.DEVNULL)
-    for name in ("ca.pem", "discovery.token"):
-        shutil.copy(cluster.masters[0].disk / name, host.disk)
-    host.start("discovery", f"--services={SCHEDULERS}", f"--etcd={ETCD}",
-               f"--dns-listen={host.address}:53", f"--dns-tenants={TENANT}",
-               "--work-dir=/srv/discovery", "--ca-file=/srv/ca.pem",
-               "--token-file=/srv/discovery.token")
+    manual_setup.start_discovery(cluster, host, etcd=ETCD, dns_tenants=TENANT,
+                                 dns_listen=f"{host.address}:53")
 
 
 def addresses_in(text):

@@ -106,13 +106,13 @@ def start_work(cluster):
     for host in cluster.masters:
         host.stop("master")
         # The default sizes would still be filling after two hours.
-        host.start("master", "--write-buffer=1MiB", "--block-cache=1MiB",
-                   "--retained-entries=2000")
+        host.start("master", write_buffer="1MiB", block_cache="1MiB",
+                   retained_entries=2000)
         cluster.settle()
     for host in cluster.hosts:
         host.stop("agent")
         # The default of a week would hide whether sandboxes are removed.
-        host.start("agent", "--sandbox-age=5m", "--write-buffer=1MiB")
+        host.start("agent", sandbox_age="5m", write_buffer="1MiB")
     cluster.settle()
     for tenant in ("", TENANT):
         deploy(cluster, "job", JOB, tenant)
