@@ -15,6 +15,9 @@ from network import Network, run
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 PACKAGES = SOURCE / "build" / "packages"
 ROOT = SOURCE / "build" / "debian-root"
+# `agorad init` installs these. The machines find them in apt's cache.
+SERVER_PACKAGES = ("containernetworking-plugins", "haproxy", "iptables", "lego",
+                   "skopeo", "umoci")
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin", "HOME": "/root",
                "DEBIAN_FRONTEND": "noninteractive"}
 
@@ -40,7 +43,7 @@ def prepare_root(*more):
     shutil.copy("/etc/hosts", ROOT / "etc")
     run("chroot", ROOT, "sh", "-c",
         "apt-get update && apt-get install --yes --download-only "
-        f"/root/*.deb {' '.join(more)}")
+        "$(find /root -name '*.deb') " + " ".join(SERVER_PACKAGES + more))
 
 
 class Machine:
@@ -50,13 +53,16 @@ class Machine:
         self.number = number
         self.address = f"10.0.0.{number}"
         name = network.connect(cleanup, number)
-        self.root, upper, work = (directory / f"{part}{number}"
-                                  for part in ("root", "upper", "work"))
-        for part in (self.root, upper, work):
+        self.root, upper, work, data = parts = [
+            directory / f"{part}{number}"
+            for part in ("root", "upper", "work", "data")]
+        for part in parts:
             part.mkdir()
         run("mount", "-t", "overlay", "overlay", self.root, "-o",
             f"lowerdir={ROOT},upperdir={upper},workdir={work}")
         cleanup.callback(run, "umount", "--lazy", self.root)
+        # An agent on an overlay cannot run images.
+        run("mount", "--bind", "--mkdir", data, self.root / "var/lib/agora")
         (self.root / "etc/machine-id").write_text(os.urandom(16).hex() + "\n")
         self._boot(cleanup, name)
 
@@ -81,6 +87,8 @@ class Machine:
             ["systemd-nspawn", "--boot", "--quiet", "--register=no",
              "--keep-unit", "--console=passive", "--link-journal=no",
              f"--machine={name}", f"--directory={self.root}",
+             # It lets the agent set up a bridge in the machine's own network.
+             "--private-network",
              f"--network-namespace-path=/run/netns/{name}"],
             preexec_fn=enter_groups, stdin=subprocess.DEVNULL, stderr=console,
             stdout=console)

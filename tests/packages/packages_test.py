@@ -5,18 +5,35 @@ import re
 import shutil
 import unittest
 
+import images
 from cluster import eventually
 from machines import SOURCE, machines, prepare_root
 
 INSTALL = "apt-get install --yes ./agora_*.deb"
+# The same programs, as earlier releases packed them: with other settings
+# files, which are conffiles.
+INSTALL_EARLIER = """
+dpkg-deb --raw-extract agora_*.deb earlier
+mv earlier/usr/share/agora/settings/* earlier/etc/agora
+sed -i '1i # An earlier comment.' earlier/etc/agora/*
+find earlier/etc -type f -printf '/etc/%P\\n' >earlier/DEBIAN/conffiles
+sed -i '/^Version:/s/$/~earlier/' earlier/DEBIAN/control
+dpkg-deb -Znone --build earlier
+apt-get install --yes ./earlier.deb
+"""
 TASKS = "agora tasks --state running | awk 'NR > 1 {print $1}' | sort"
 DISCOVERY_IS_READY = (
     'curl -fs $(grep -oP "discovery up listen=\\K\\S+" '
     '/var/log/agora/discovery/agorad.log | tail -n 1)/status')
+READ_BY_DISCOVERY = (
+    "runuser -u agora-discovery -- find /etc/agora /var/lib/agora/master "
+    "-type f -readable 2>/dev/null | sort")
+OF_DISCOVERY = [f"/etc/agora/{name}"
+                for name in ("ca.pem", "discovery.conf", "discovery.token")]
 
 
 def setUpModule():
-    prepare_root("cmake", "curl", "fish", "g++", "haproxy", "logrotate", "make",
+    prepare_root("cmake", "curl", "fish", "g++", "logrotate", "make",
                  "man-db", "python3", "zsh")
 
 
@@ -24,9 +41,80 @@ def until(condition):
     return f"timeout 300 bash -c 'until {condition}; do sleep 0.2; done'"
 
 
-class Production(unittest.TestCase):
+def publish_web_image(machine, all_machines):
+    """Makes one machine registry.example, with the image `web`."""
+    for one in all_machines:
+        one.shell(f"""echo {machine.address} registry.example >>/etc/hosts
+            printf '%s\\n' '[[registry]]' 'location = "registry.example"' \\
+              'insecure = true' >/etc/containers/registries.conf.d/test.conf""")
+    images.write_layout(machine.root / "root/web",
+                        [images.entry("index.html", b"hello")], User="root",
+                        Cmd=["/bin/httpd", "-f", "-p", "8080", "-h", "/"])
+    shutil.copy(images.SERVERS / "usr/bin/docker-registry",
+                machine.root / "usr/bin")
+    machine.shell(f"""
+        printf '%s\\n' 'version: 0.1' 'storage: inmemory' \\
+          'http: {{addr: "{machine.address}:80"}}' >/registry.yml
+        systemd-run docker-registry serve /registry.yml
+        {until("skopeo copy oci:web:latest docker://registry.example/web")}""")
+
+
+class ProductionTest(unittest.TestCase):
+    def follow_page(self, servers, worker):
+        """Returns the page's request. The worker is the laptop too."""
+        page = (SOURCE / "docs/operating/production.md").read_text()
+        install, init, *commands, deploy, request = (
+            line.split("#")[0].strip() for line in "".join(
+                re.findall(r"```sh\n([^`]*)```", page)).splitlines())
+        for machine in (*servers, worker):
+            machine.shell(f"{install} curl")
+        # Without flags, the cluster's CA signs. tests/machines has ACME.
+        printed = servers[0].shell(init.split(" --")[0])
+        join_server, join_worker, login = (
+            re.search(rf"(?m)^  {one.rsplit(' ', 1)[0]} \S+$", printed)[0]
+            for one in commands)
+        for machine in servers[1:]:
+            machine.shell(join_server)
+        worker.shell(join_worker)
+        publish_web_image(worker, [*servers, worker])
+        worker.shell(f"{login}\n{deploy} --wait-timeout 2m")
+        for machine in (*servers, worker):
+            logs = machine.shell("journalctl; cat /var/log/agora/*/*")
+            for command in (join_server, join_worker, login):
+                self.assertFalse(command[-20:] in logs, "a log has a token")
+        return f"{request} -fsSm 30 --cacert /etc/agora/ca.pem"
+
+    def test_the_page_leads_to_https_an_upgrade_and_a_removal(self):
+        *servers, worker = self.enterContext(machines(4))
+        first, second, _ = servers
+        request = self.follow_page(servers, worker)
+
+        def check_balancers(balancers):
+            for one in balancers:
+                self.assertEqual(second.shell(until(
+                    f"{request} --resolve web.example:443:{one.address}")),
+                    "hello")
+        check_balancers(servers)
+        self.assertEqual(first.shell(READ_BY_DISCOVERY).split(), OF_DISCOVERY)
+
+        tasks = first.shell(TASKS)
+        for machine in (*servers, worker):
+            machine.shell("dpkg --install agora_*.deb\n"
+                          + until("agora app list"))
+        check_balancers(servers)
+        self.assertEqual(first.shell(TASKS), tasks)
+
+        first.shell("agorad leave\n"
+                    + until('! grep -sqxE "agorad|haproxy" /proc/*/comm'))
+        self.assertEqual(first.shell("find /etc/systemd -name 'agora*'"), "")
+        check_balancers(servers[1:])
+        second.shell("apt-get purge --yes agora")
+        self.assertFalse((second.root / "etc/agora").exists())
+
+
+class ManualSetupTest(unittest.TestCase):
     def follow_manual(self, all_three):
-        manual = (SOURCE / "docs/operating/production.md").read_text()
+        manual = (SOURCE / "docs/reference/manual-setup.md").read_text()
         for place, block in re.findall(r"```sh\n# On (.*)\n([^`]*)```", manual):
             copies = re.findall(r"^scp -r (\S+) (\S+):$", block, re.MULTILINE)
             for machine in all_three:
@@ -59,12 +147,7 @@ class Production(unittest.TestCase):
         self.assertIn("401", first.shell(
             "curl -si --cacert /etc/agora/ca.pem https://10.0.0.2:8080/v2/apps"
         ))
-        self.assertEqual(first.shell(
-            "runuser -u agora-discovery -- find /etc/agora "
-            "/var/lib/agora/master -type f -readable 2>/dev/null "
-            "| sort").split(),
-            [f"/etc/agora/{name}"
-             for name in ("ca.pem", "discovery.conf", "discovery.token")])
+        self.assertEqual(first.shell(READ_BY_DISCOVERY).split(), OF_DISCOVERY)
         tasks = first.shell(TASKS)
         self.assertEqual(len(tasks.split()), 3)
         pid = "systemctl show --property MainPID agora-agent"
@@ -107,6 +190,17 @@ class OneMachine(unittest.TestCase):
             systemctl start agora-agent &&
             cat epoll/max_user_watches pipe-user-pages-soft
             """).split(), [str(2**40), "0"])
+
+    def test_an_upgrade_keeps_changed_settings_without_a_question(self):
+        shell = self.machine.shell
+        settings = "ls -l /etc/agora; cat /etc/agora/*"
+        shell(f"{INSTALL_EARLIER} echo 'id = 2' >>/etc/agora/master.conf")
+        before = shell(settings)
+        # A question fails, because there is no input.
+        shell(f"{INSTALL}; dpkg --install agora_*.deb")
+        self.assertEqual(shell(settings), before)
+        shell("touch /etc/agora/site.pem; apt-get purge --yes agora")
+        self.assertEqual(shell("ls /etc/agora"), "site.pem\n")
 
     def test_manuals_completions_logs_and_removal(self):
         shell = self.machine.shell

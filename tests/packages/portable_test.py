@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 import unittest
 
-from machines import PACKAGES, SOURCE, machines, make_root
+from machines import PACKAGES, SOURCE, machines, prepare_root
 
 HERE = pathlib.Path(__file__).resolve().parent
 PRELUDE = """
@@ -111,19 +111,17 @@ class Debian13Test(Debian12Test):
 
 
 class UnitsTest(unittest.TestCase):
-    def test_an_upgrade_keeps_settings_and_tasks(self):
+    def test_init_installs_them_and_an_upgrade_keeps_settings_and_tasks(self):
         manual = (SOURCE / "docs/operating/portable.md").read_text()
         install = manual.split("## With systemd")[1].split("```")[1][2:]
-        make_root()
+        prepare_root()
         with machines(1) as [machine]:
             shutil.copy(archive(), machine.root / "root")
             machine.shell(f"""{PRELUDE}
                 PATH=$PATH:/usr/local/bin
-                {install}
-                echo 'bootstrap = true' >>/etc/agora/master.conf
-                systemctl enable --now agora-{{master,agent,services}}
+                {install.replace("/opt/agora/install-units", "")}
+                /opt/agora/bin/agorad init
                 app 'cmd: exec 3>>/tmp/runs; flock 3; echo 1 >&3; sleep 600'
-                eventually agora app list
                 agora app deploy /tmp/app.yml --wait
                 eventually test -s /tmp/runs
                 echo '# mine' >>/etc/agora/agent.conf
@@ -132,6 +130,6 @@ class UnitsTest(unittest.TestCase):
                 [[ $(systemctl show --property MainPID agora-agent) != $old ]]
                 grep '# mine' /etc/agora/agent.conf
                 eventually agora run -- true
-                if flock --nonblock /tmp/runs true; then exit 1; fi
+                if flock --nonblock 0 </tmp/runs; then exit 1; fi
                 [[ $(cat /tmp/runs) == 1 ]]
                 eventually agora app scale /app 0 --wait""")

@@ -17,7 +17,7 @@ from registries import registry
 
 
 def main(root):
-    machines.prepare_root("kmod", "skopeo", "umoci")
+    machines.prepare_root("kmod")
     run("cp", "-a", machines.ROOT, root)
     image = real_images.build(real_images.postgres)
     # The client is the image's psql.
@@ -30,15 +30,13 @@ def main(root):
         PATH=$PATH:$(echo /usr/lib/postgresql/*/bin)
         PGDATA=/seed docker-entrypoint.sh true""")
     (root / "client/rootfs/seed").rename(root / "seed")
-    work_dir = root / "var/lib/agora/agent"
-    work_dir.mkdir(parents=True)
     with Cluster() as cluster:
         address = cluster.reserve()
         with registry(cluster.directory, address):
             name = images.copy(image, f"docker://{address}/postgres:1")
             cluster.agora("run", "--image", name, "--mem", "400", "--", "true")
         (root / "image").write_text(name)
-        run("cp", "-a", cluster.directory / "agent1/images", work_dir)
+        run("cp", "-a", cluster.directory / "agent1/images", root)
 
 
 if __name__ == "__main__":
