@@ -18,8 +18,8 @@ import routed_network
 from batch_workload import short_jobs
 from host import until
 from job_workload import JobWorkload
-from outages import (OUTAGE, RETRIED_AFTER, cut_agent, freeze, isolate, lose,
-                     power_off)
+from outages import (OUTAGE, RETRIED_AFTER, cut_agent, freeze, isolate,
+                     leader_last, leading_machine, lose, power_off, restart)
 from queue_workload import QueueWorkload, printed
 from verdict import FAILED, KILLED, SHORT, SLOW
 from workload import RESIDENT, SERVICES, TENANT, App
@@ -33,25 +33,6 @@ CASES = {}
 def case(function):
     CASES[function.__name__.replace("_", "-")] = function
     return function
-
-
-def leading_machine(cluster):
-    """Gives one machine both the leader and the active scheduler."""
-    host = cluster.active_scheduler()
-    cluster.lead_from(host)
-    cluster.settle()
-    return host
-
-
-def leader_last(cluster):
-    leader = cluster.leader()
-    return sorted(cluster.hosts, key=lambda host: host is leader)
-
-
-def restart(host, units):
-    for unit in units:
-        host.stop(unit)
-        host.start(unit)
 
 
 @case

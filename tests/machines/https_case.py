@@ -6,10 +6,9 @@ import itertools
 import time
 
 import internet
-from cases import leading_machine
 from clients import Instance, fetch
 from host import until
-from outages import RETRIED_AFTER, lose
+from outages import RETRIED_AFTER, leading_machine, lose
 from workload import SERVICES, TENANT
 
 

@@ -6,8 +6,8 @@ import json
 
 import manual_setup
 from batch_workload import short_jobs
-from cases import leader_last, leading_machine, restart
 from host import until
+from outages import leader_last, leading_machine, restart
 from verdict import FAILED, KILLED, SHORT, SLOW
 
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
-"""The ways to lose a machine, and what clients may see of each."""
+"""The ways to pick and lose a machine, and what clients may see of each."""
 import contextlib
 import time
 
@@ -13,6 +13,25 @@ REPLACED_WITHIN = 90
 RETRIED_AFTER = 1
 # Longer than it takes for an agent to become unreachable.
 OUTAGE = 120
+
+
+def leading_machine(cluster):
+    """Gives one machine both the leader and the active scheduler."""
+    host = cluster.active_scheduler()
+    cluster.lead_from(host)
+    cluster.settle()
+    return host
+
+
+def leader_last(cluster):
+    leader = cluster.leader()
+    return sorted(cluster.hosts, key=lambda host: host is leader)
+
+
+def restart(host, units):
+    for unit in units:
+        host.stop(unit)
+        host.start(unit)
 
 
 def lose(cluster, host, fault, seconds, failing=UNROUTED_WITHIN):

@@ -70,7 +70,11 @@ def parse_options():
         parser.error(f"no such case: {', '.join(unknown)}; --help lists them")
     if options.jobs < 1:
         parser.error("--jobs must be at least 1")
-    options.cases = list(dict.fromkeys(options.cases or DEFAULT_CASES))
+    unfit = {"https", "first-day"} if options.nginx else set()
+    if unfit & set(options.cases):
+        parser.error("only HAProxy serves HTTPS; leave out --nginx")
+    options.cases = [name for name in dict.fromkeys(
+        options.cases or DEFAULT_CASES) if name not in unfit]
     if options.list:
         print(*options.cases, sep="\n")
         parser.exit()
