@@ -154,7 +154,15 @@ result<node_plan> plan_node(const machine_record& record,
     return before.error();
   auto values = overrides;
   values.insert(before->begin(), before->end());
-  values.merge(cluster_settings(record, paths, kind));
+  auto defaults = cluster_settings(record, paths, kind);
+  // Discovery refuses the settings of a proxy that it does not run.
+  if (values.contains("haproxy") && values["haproxy"] == "false") {
+    defaults.erase("https-listen");
+    defaults.erase("service-host");
+    if (!values.contains("nginx"))
+      defaults.erase("http-listen");
+  }
+  values.merge(defaults);
   values.emplace("log-file",
                  paths.root / "var/log/agora" / kind / "agorad.log");
   if (kind != "services")

@@ -37,6 +37,13 @@ TEST(MachinePlan, FlagsOutrankTheFileAndTheFileOutranksTheDefaults) {
   EXPECT_TRUE(again->changes.empty());
 }
 
+TEST(MachinePlan, NginxGetsNoSettingsOfHaproxy) {
+  auto plan = plan_node({true, {}, "10.0.0.1", {}, ""}, {}, "discovery",
+                        "nginx = true", {{"haproxy", "false"}});
+  EXPECT_EQ(plan->values.at("http-listen"), "0.0.0.0:80");
+  EXPECT_FALSE(plan->values.contains("https-listen"));
+}
+
 TEST(MachinePlan, AValueReadsBackOrIsRefused) {
   constexpr std::string_view alphabet = "ab #;:='\"\n";
   std::mt19937 random{1};
