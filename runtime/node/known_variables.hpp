@@ -52,6 +52,7 @@ inline constexpr std::array known_variables = std::to_array<std::string_view>({
   "AGORA_BACKUP_INTERVAL",
   "AGORA_BACKUP_KEEP",
   "AGORA_BLOCK_CACHE",
+  "AGORA_SECRETS_KEY_FILE",
   "AGORA_BOOTSTRAP",
   "AGORA_DATA",
   "AGORA_DEFAULT_REFUSE",
@@ -146,6 +147,9 @@ inline constexpr std::array known_variables = std::to_array<std::string_view>({
   // agorad local
   "AGORA_AGENTS",
   "AGORA_AGENT_SETTING",
+  "AGORA_BALANCER",
+  "AGORA_BALANCER_LISTEN",
+  "AGORA_DISCOVERY_SETTING",
   "AGORA_MASTER_SETTING",
   "AGORA_SERVICES_SETTING",
   "AGORA_MASTERS",

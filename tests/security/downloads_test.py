@@ -326,9 +326,10 @@ class DownloadsTest(TwoTenantsTest):
             self.expect("alpha", app, text)
         self.set_secret("alpha", "bad", login_file(self.web, "echoed"))
         self.expect("alpha", image(f"{self.web}/none", "bad"), "withheld")
+        # Without an entry, pullConfig names the secret itself.
         del app["secrets"]
-        answer = marathon(self.root, "POST", "/v2/apps", {"id": "/x", **app})
-        self.assertRefused(answer, 422, "/container/docker/pullConfig")
+        app["container"]["docker"]["pullConfig"]["secret"] = "bad"
+        self.expect("alpha", app, "logins for")
 
     def test_pods_have_logins(self):
         pulled = {"id": self.push("pod"), "pullConfig": {"secret": "pull"}}

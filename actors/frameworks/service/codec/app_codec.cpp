@@ -297,7 +297,7 @@ Spec read_short_app(const app_reader& reader, const json_value& given,
       definition = std::move(expanded);
   }
   // Compose's users expect an image to have ports of its own.
-  if (!given["image"].is_null() && given["port"].is_null()
+  if (!must_stay_valid && !given["image"].is_null() && given["port"].is_null()
       && definition["networks"].is_null()
       && !(given["domains"].is_null() && given["health"].is_null()))
     found.warn(reader.path + "/port",

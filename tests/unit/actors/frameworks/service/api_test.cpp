@@ -77,7 +77,7 @@ TEST_F(ApiTest, RefusesBadDefinitionsByPathAndStoresNothing) {
     {"'instances':1.5", "/instances"},
     {"'instances':1000000000", "/instances"},
     {"'env':{'A':'\\u0000'}", "/env/A"},
-    {"'env':{'A':{'secret':'s'}}", "/env/A"},
+    {"'env':{'A':{'secret':''}}", "/env/A"},
     {"'ports':[70000]", "/portDefinitions(0)/port"},
     {"'ports':[1,1]", "/portDefinitions"},
     {"'constraints':[['a','LIKE','(a{1000}){1000}']]", "/constraints(0)"},
