@@ -22,7 +22,8 @@ int main(int argc, char** argv) {
   command_line line{"agorad", "Runs a node of an Agora cluster."};
 
   setup::setup_settings machine;
-  setup::add_setup_commands(line, machine, {argv, argv + argc});
+  machine.arguments = {argv, argv + argc};
+  setup::add_setup_commands(line, machine);
 
   master_node_settings master;
   auto& master_command

@@ -90,7 +90,7 @@ status prepare_machine(setup_request& request) {
 /// and long after its token has expired.
 result<std::optional<enrollment>> use_token(caf::actor_system& system,
                                             const setup_request& request) {
-  const std::optional<enrollment> nothing;
+  std::optional<enrollment> nothing;
   if (!request.token || access_as_agent(system, request.own)
       || (request.own.record.is_server
           && request.own.record.stage == setup_stage::ready))

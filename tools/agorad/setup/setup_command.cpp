@@ -18,18 +18,17 @@ namespace agora::setup {
 
 namespace {
 
-using setup_action = std::function<status(const setup_settings&)>;
+using setup_action = status (*)(const setup_settings&);
 
 /// With --foreground, every user could read the token in the process list.
-status hide_token_and_join(std::span<char*> arguments,
-                           const setup_settings& settings) {
-  for (auto* word : arguments)
+status hide_token_and_join(const setup_settings& settings) {
+  for (auto* word : settings.arguments)
     if (word == settings.token)
       std::fill_n(word, settings.token.size(), '*');
   return join_machine(settings);
 }
 
-int run_action(const std::string& name, const setup_action& action,
+int run_action(const std::string& name, setup_action action,
                setup_settings settings) {
   spdlog::set_level(spdlog::level::off);
   std::signal(SIGPIPE, SIG_IGN);
@@ -50,7 +49,7 @@ int run_action(const std::string& name, const setup_action& action,
 }
 
 command& add_command(command& line, setup_settings& settings, const char* name,
-                     const setup_action& action, const char* help) {
+                     setup_action action, const char* help) {
   auto& cmd = line.subcommand(name, help);
   cmd.flags_only();
   cmd.on_run([&settings, name, action] {
@@ -74,8 +73,7 @@ void add_machine_options(command& cmd, setup_settings& settings) {
 
 } // namespace
 
-void add_setup_commands(command& line, setup_settings& settings,
-                        std::span<char*> arguments) {
+void add_setup_commands(command& line, setup_settings& settings) {
   auto& init = add_command(
     line, settings, "init", init_machine,
     "Makes this machine the first server of a secure cluster, with a balancer, "
@@ -90,7 +88,7 @@ void add_setup_commands(command& line, setup_settings& settings,
   add_machine_options(init, settings);
 
   auto& join = add_command(
-    line, settings, "join", std::bind_front(hide_token_and_join, arguments),
+    line, settings, "join", hide_token_and_join,
     "Adds this machine to a cluster, as a worker or as a server.");
   join.argument("TOKEN", settings.token,
                 "from `agorad init` or `agora token create --join`; "

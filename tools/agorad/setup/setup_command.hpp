@@ -34,6 +34,8 @@ struct setup_settings {
 
   // Of join.
   std::string token;
+  /// Those of this process, in which the token is overwritten.
+  std::span<char*> arguments;
   bool is_server = false;
   std::vector<node_address> masters;
 
@@ -44,8 +46,6 @@ struct setup_settings {
 };
 
 /// Declares the three commands.
-/// @param arguments Of this process. `join` overwrites its token there.
-void add_setup_commands(command& line, setup_settings& settings,
-                        std::span<char*> arguments);
+void add_setup_commands(command& line, setup_settings& settings);
 
 } // namespace agora::setup
