@@ -297,8 +297,8 @@ Spec read_short_app(const app_reader& reader, const json_value& given,
       definition = std::move(expanded);
   }
   // Compose's users expect an image to have ports of its own.
-  if (!must_stay_valid && !given["image"].is_null() && given["port"].is_null()
-      && definition["networks"].is_null()
+  if (definition["cmd"].is_null() && !given["image"].is_null()
+      && given["port"].is_null() && definition["networks"].is_null()
       && !(given["domains"].is_null() && given["health"].is_null()))
     found.warn(reader.path + "/port",
                "is not set, so the image must listen on the host's $PORT0; for "
