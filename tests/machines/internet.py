@@ -76,7 +76,10 @@ def browser_trust(cluster):
         CLIENT, ROOTS_PORT, timeout=60,
         context=ssl.create_default_context(cafile=site_certificate(cluster)))
     api.request("GET", "/roots/0")
-    return ssl.create_default_context(cadata=api.getresponse().read().decode())
+    trust = ssl.create_default_context(cadata=api.getresponse().read().decode())
+    # Each request has a handshake, and the host may prefer the costly P-384.
+    trust.set_ecdh_curve("prime256v1")
+    return trust
 
 
 def point_domains_at(host):

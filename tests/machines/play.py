@@ -62,7 +62,9 @@ def parse_options():
     add("cases", nargs="*", metavar="CASE", help="default: all but the soak")
     add("--list", action="store_true", help="only print the chosen cases")
     add("--nginx", action="store_true", help="in place of HAProxy")
-    add("--jobs", type=int, default=4, help="cases at a time (4)")
+    # With more, one case's load makes the requests of another slow.
+    add("--jobs", type=int, default=len(os.sched_getaffinity(0)),
+        help="cases at a time (one for each core)")
     add("--minutes", type=float, default=20, help="of https, mix and soak (20)")
     add("--seed", type=int, default=1, help="of mix, soak and jobs (1)")
     add("--plot", type=pathlib.Path, default=BUILD / "soak.svg",
