@@ -58,6 +58,8 @@ status measure(load_cluster& cluster, RestartFigures& figures) {
   if (!used)
     return used.error();
   figures.set_master_rss_bytes(used->resident_bytes);
+  figures.set_master_cpu_seconds(
+    rounded(std::chrono::duration<double>{used->cpu}.count()));
   if (auto err = cluster.finish_tasks())
     return err;
   if (auto err = cluster.settle())
