@@ -8,7 +8,6 @@ if(AGORA_HAS_MOLD AND NOT AGORA_FUZZ)
 endif()
 
 agora_precompiled_header(agora_test_pch test_pch.hpp agora::proto GTest::gmock)
-target_include_directories(agora_test_pch PRIVATE ${PROJECT_SOURCE_DIR})
 target_compile_options(agora_test_pch PRIVATE -O0)
 
 # These suites run one at a time, and their sum decides how long all tests take.

@@ -42,7 +42,9 @@ agora_program(agorad ACTORS
 # The agent starts each task below a shim, which it looks for beside itself,
 # like the fetcher.
 add_dependencies(agorad agora-fetch agora-shim)
-target_compile_options(agorad PRIVATE ${AGORA_COLD_CODE})
+foreach(cold agorad agora_tools_agorad_supervisor)
+  target_compile_options(${cold} PRIVATE ${AGORA_COLD_CODE})
+endforeach()
 # A tenant's scheduler must fit into 128 MiB. With this sanitizer, relocating a
 # position-independent program alone takes 110.
 if(CMAKE_CXX_FLAGS MATCHES "sanitize=[^ ]*address")

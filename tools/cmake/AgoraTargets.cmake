@@ -26,6 +26,7 @@ function(agora_precompiled_header name header)
   add_library(${name} OBJECT ${PROJECT_SOURCE_DIR}/tools/cmake/pch.cpp)
   target_precompile_headers(${name} PRIVATE
     ${PROJECT_SOURCE_DIR}/tools/cmake/${header})
+  target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(${name} PRIVATE agora_compile_options agora::proto
                         CAF::core spdlog::spdlog ${ARGN})
   # Without timestamps, ccache recognizes a header that was built again.

@@ -2,18 +2,27 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The messages that most units need. Those of the log, the admin tool and the
+// What most units need. The messages of the log, the admin tool and the
 // frameworks change too often: each change here rebuilds everything.
 #include "agora/session/agent.pb.h"
+#include "agora/session/demands.pb.h"
 #include "agora/session/executor.pb.h"
+#include "agora/session/masters.pb.h"
 #include "agora/session/replica.pb.h"
 #include "agora/session/scheduler.pb.h"
+#include "runtime/base/ids.hpp"
+#include "runtime/base/result.hpp"
+#include "runtime/json/json_value.hpp"
+#include "runtime/resources/resources.hpp"
+#include "runtime/resources/role_config.hpp"
+#include "runtime/security/authorization.hpp"
 
 #include <caf/all.hpp>
 #include <google/protobuf/message.h>
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <charconv>
 #include <chrono>
 #include <cstdint>
 #include <deque>

@@ -4,6 +4,9 @@
 
 #include "tools/cmake/pch.hpp"
 
+#include "agora/cluster/entries.pb.h"
+#include "agora/session/tool.pb.h"
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

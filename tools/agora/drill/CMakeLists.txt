@@ -6,3 +6,4 @@ agora_library(tools/agora_drill
   DEPENDS agora::actors_allocator agora::actors_frameworks_kit_placement
           agora::actors_master_decisions agora::doctor_proto
           agora::actors_frameworks_service_names)
+target_compile_options(agora_tools_agora_drill PRIVATE ${AGORA_COLD_CODE})
