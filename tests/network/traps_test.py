@@ -59,6 +59,20 @@ class TrapsTest(fixture.TwoMachinesTest):
             self.site.insist("app", "restart", "/stats", "--wait")
         self.web.await_answer("stats", *find("/stats"), **flow)
 
+    def test_unanswered_connection_does_not_tie_its_port_to_an_instance(self):
+        dead, = self.deploy(app("/cache", self.one))
+        self.web.await_answer("cache", dead)
+        flow = dict(source=("", next(PORTS)))
+        with changed(self.one, f"ip rule add blackhole to {dead.address}",
+                     f"ip rule del blackhole to {dead.address}"):
+            self.assertEqual(self.web.ask("cache", timeout=1, **flow),
+                             ["TimeoutError"])
+            self.site.insist("app", "restart", "/cache", "--wait")
+            self.web.await_answer("cache", *find("/cache"), **flow)
+        # Answered connections must keep their instance.
+        self.assertIn("ASSURED",
+                      self.two.shell(f"conntrack -L -p tcp -r {dead.address}"))
+
     def test_fixed_ports_work_after_an_app_had_no_instance(self):
         """kubernetes/kubernetes#48370 and #101607"""
         self.site.insist("app", "scale", "/db", "0", "--wait")

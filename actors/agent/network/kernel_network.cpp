@@ -165,10 +165,16 @@ void open_iptables(const node_layout& layout) {
       attempt("iptables -w " + rule);
 }
 
-std::set<ipv4> datagram_targets(const subnet& own) {
+std::vector<std::string> movable_flows(const subnet& own) {
+  auto from = " --dst-nat -s " + own.text();
+  // A UDP client with a fixed port would stay with its instance for ever. An
+  // unanswered SYN would send its port's next connections there for minutes.
+  return {"-p udp" + from, "-p tcp --state SYN_SENT" + from};
+}
+
+std::set<ipv4> flow_targets(const std::string& filter) {
   std::set<ipv4> all;
-  for (const auto& line :
-       output_lines("conntrack -L -p udp --dst-nat -s " + own.text())) {
+  for (const auto& line : output_lines("conntrack -L " + filter)) {
     // The source of the replies.
     auto at = line.rfind("src=") + 4;
     if (auto address = at < line.size()
@@ -176,15 +182,13 @@ std::set<ipv4> datagram_targets(const subnet& own) {
                          : std::nullopt)
       all.insert(*address);
   }
-  all.erase(gateway_of(own.first));
   return all;
 }
 
-void forget_datagram_flows(const subnet& own, const std::set<ipv4>& instances) {
+void forget_flows(const std::string& filter, const std::set<ipv4>& instances) {
   std::string lines;
   for (auto address : instances)
-    lines += fmt::format("-D -p udp --dst-nat -s {} -r {}\n", own.text(),
-                         ipv4_text(address));
+    lines += fmt::format("-D {} -r {}\n", filter, ipv4_text(address));
   if (!lines.empty())
     attempt("conntrack -R -", lines);
 }

@@ -48,11 +48,15 @@ private:
 /// needed.
 void open_iptables(const node_layout& layout);
 
-/// The instances to which conntrack sends the UDP flows of this agent's tasks.
-std::set<ipv4> datagram_targets(const subnet& own);
+/// conntrack's filters for the flows of this agent's tasks that must leave an
+/// instance when it stops being ready.
+std::vector<std::string> movable_flows(const subnet& own);
 
-/// Makes conntrack choose again for the UDP flows to these instances.
-void forget_datagram_flows(const subnet& own, const std::set<ipv4>& instances);
+/// The instances to which conntrack sends these flows.
+std::set<ipv4> flow_targets(const std::string& filter);
+
+/// Makes conntrack choose again for the flows to these instances.
+void forget_flows(const std::string& filter, const std::set<ipv4>& instances);
 
 /// Keeps the next task with this address out of its predecessor's connections.
 void forget_connections(ipv4 task);

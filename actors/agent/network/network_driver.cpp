@@ -13,7 +13,7 @@ namespace {
 
 using steady = std::chrono::steady_clock;
 
-/// For flushed rules, drains, stale UDP flows and probes.
+/// For flushed rules, drains, stale flows and probes.
 constexpr std::chrono::milliseconds check_interval{250};
 constexpr std::chrono::seconds survey_interval{5};
 constexpr std::chrono::seconds lookup_interval{60};
@@ -279,12 +279,15 @@ void network_driver::survey(guard& lock) {
     without(lock, std::bind_front(open_iptables, *in_force_.layout));
 }
 
-/// A UDP client with a fixed port would stay with its instance for ever.
-void network_driver::move_datagram_flows(guard& lock) {
+void network_driver::move_flows(guard& lock) {
   auto own = in_force_.layout->own;
-  auto targets = without(lock, std::bind_front(datagram_targets, own));
-  without(lock, std::bind_front(forget_datagram_flows, own,
-                                unrouted_among(machine_.inputs(), targets)));
+  for (const auto& filter : movable_flows(own)) {
+    auto targets = without(lock, std::bind_front(flow_targets, filter));
+    // Name lookups go there.
+    targets.erase(gateway_of(own.first));
+    without(lock, std::bind_front(forget_flows, filter,
+                                  unrouted_among(machine_.inputs(), targets)));
+  }
 }
 
 void network_driver::check_drains(guard& lock) {
@@ -339,7 +342,7 @@ void network_driver::do_slow_work(const std::stop_token& stop) {
     if (has_come(survey_due, survey_interval) || machine_.needs_facts())
       survey(lock);
     if (std::exchange(has_stale_flows_, false) && in_force_.layout)
-      move_datagram_flows(lock);
+      move_flows(lock);
     check_drains(lock);
     for (const auto& probe : std::exchange(probes_, {}))
       run_probe(lock, probe);
