@@ -4,6 +4,7 @@
 
 import json
 import signal
+from collections import Counter
 
 from cluster import eventually
 from log_fixture import LogTools
@@ -94,5 +95,6 @@ class FollowingTest(LogTools, TwoTenantsTest):
         written = sorted(self.written())
         eventually(lambda: len(follower.lines()) >= len(written))
         by_task = sorted(follower.lines(), key=lambda line: line.split()[0])
+        self.assertFalse(Counter(by_task) - Counter(written))
         self.assertTrue(by_task == written)
         self.assertIsNone(follower.poll())

@@ -22,6 +22,8 @@ import time
 
 BIN = pathlib.Path(os.environ["AGORA_BIN_DIR"]).resolve()
 SECURE_BY_DEFAULT = bool(os.environ.get("SECURE_CLUSTER"))
+# On a nearly full disk, agents would remove sandboxes that a test still reads.
+NODE_SETTINGS = {"AGORA_SANDBOX_DISK_HEADROOM": "0"}
 # The secure cluster that serves each of these addresses.
 SECURE_ADDRESSES = {}
 
@@ -243,7 +245,7 @@ class Cluster:
             self._processes[name] = subprocess.Popen(
                 [BIN / "agorad", *arguments, *more, "--end-with-parent",
                  str(os.getpid())], stdout=log, stderr=log,
-                env={**os.environ, **self.environment})
+                env={**NODE_SETTINGS, **os.environ, **self.environment})
 
     def restore(self, backup):
         """Replaces the data of the only master, and starts it again."""
