@@ -5,6 +5,7 @@ import csv
 import io
 import json
 
+from sanitizers import needs_full_speed
 from tool_fixture import SLEEPER, ToolTest
 
 
@@ -51,6 +52,7 @@ class HistoryFilters(ToolTest):
             self.assertIn("Nothing matches", self.agora("usage", flag))
         self.assertEqual(self.rows("history", "--agent=S0", "--kind=task"), [])
 
+    @needs_full_speed
     def test_the_pages_of_each_format_join(self):
         names = [f"/j{i:04}" for i in range(5_100)]
         self.agora("apply", "-", stdin=json.dumps(

@@ -4,6 +4,7 @@
 import json
 import os
 
+from sanitizers import needs_full_speed
 from tool_fixture import SLEEPER, ToolTest
 
 IDLE = {**SLEEPER, "instances": 0, "portDefinitions": []}
@@ -35,10 +36,12 @@ class LargeSites(ToolTest):
         self.assertIn(" 0 objects", self.agora(
             "export", "--out", self.cluster.directory / "out"))
 
+    @needs_full_speed
     def test_more_jobs_than_a_scheduler_holds(self):
         self.assertRefused("would have 26000 jobs; its limit is 25000",
                            jobs(26_000))
 
+    @needs_full_speed
     def test_a_tenants_jobs_count_with_those_that_it_has(self):
         tenant = {"kind": "tenant", "id": "shop"}
         self.assertRefused(
@@ -56,6 +59,7 @@ class LargeSites(ToolTest):
         self.assertIn("1000 to create, 1000 to update",
                       self.agora("apply", self.site))
 
+    @needs_full_speed
     def test_apps_that_exceed_a_limit_only_together(self):
         def apps(more):
             return [{"id": f"/a{i}", **IDLE, **more(i)} for i in range(650)]
@@ -71,6 +75,7 @@ class LargeSites(ToolTest):
         self.write(apps(lambda i: {"role": f"r{i % 64}"}))
         self.assertIn("650 to create", self.agora("apply", self.site))
 
+    @needs_full_speed
     def test_more_roles_than_the_masters_hold(self):
         roles = [{"kind": "role", "id": f"all/r{i}", "weight": 2}
                  for i in range(10_001)]
@@ -89,6 +94,7 @@ class LargeSites(ToolTest):
         self.write([tenant, {**nested, "guarantees": {"cpus": 0.9}}])
         self.agora("apply", self.site, "--wait")
 
+    @needs_full_speed
     def test_aliases_are_bounded_for_all_files_together(self):
         for i in range(100):
             (self.site / f"{i}.yaml").write_text(ALIASES)

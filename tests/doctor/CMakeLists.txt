@@ -9,3 +9,8 @@ foreach(suite drill findings secure_cluster upgrade)
     TIMEOUT ${timeout} LABELS integration ${uses_default_ports}
     ENVIRONMENT "AGORA_BIN_DIR=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=../support:../services:../security")
 endforeach()
+# The master drills at a low priority. Beside other tests, an instrumented
+# program would not even start in time.
+if(AGORA_TEST_PATIENCE GREATER 1)
+  set_tests_properties(doctor.drill PROPERTIES RUN_SERIAL ON)
+endif()

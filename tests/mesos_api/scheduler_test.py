@@ -6,6 +6,7 @@ import socket
 from client import (JSON, ApiTest, Scheduler, Stream, post, scalars,
                     subscription, task)
 from cluster import eventually, request
+from sanitizers import needs_full_speed
 
 PATH = Scheduler.PATH
 
@@ -146,6 +147,7 @@ class SchedulerTest(ApiTest):
         self.assertRefused(scheduler.send("UPDATE_FRAMEWORK", update), 400,
                            "checkpoint")
 
+    @needs_full_speed
     def test_a_large_reconciliation_waits_for_its_reader(self):
         scheduler = self.scheduler()
         names = [f"{i:0250}" for i in range(25_000)]
