@@ -281,10 +281,13 @@ void network_driver::survey(guard& lock) {
 
 void network_driver::move_flows(guard& lock) {
   auto own = in_force_.layout->own;
+  auto range = in_force_.layout->range;
   for (const auto& filter : movable_flows(own)) {
     auto targets = without(lock, std::bind_front(flow_targets, filter));
-    // Name lookups go there.
-    targets.erase(gateway_of(own.first));
+    // Name lookups, and host ports of other networks, are translated too.
+    std::erase_if(targets, [&](ipv4 target) {
+      return target == gateway_of(own.first) || !range.contains(target);
+    });
     without(lock, std::bind_front(forget_flows, filter,
                                   unrouted_among(machine_.inputs(), targets)));
   }
