@@ -49,6 +49,7 @@ endforeach()
 # position-independent program alone takes 110.
 if(CMAKE_CXX_FLAGS MATCHES "sanitize=[^ ]*address")
   add_library(address_options OBJECT ../sanitizers/address_options.cpp)
+  target_link_libraries(agora PRIVATE address_options)
   target_link_libraries(agorad PRIVATE address_options)
   target_link_options(agorad PRIVATE -no-pie)
 endif()
