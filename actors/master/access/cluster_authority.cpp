@@ -8,6 +8,7 @@
 #include "runtime/security/certificates.hpp"
 #include "runtime/security/client_credentials.hpp"
 #include "runtime/security/crypto.hpp"
+#include "runtime/security/openssl_handles.hpp"
 
 namespace agora {
 
@@ -73,6 +74,14 @@ std::shared_ptr<const credential_table> cluster_authority::table() const {
 std::string cluster_authority::trusted() const {
   auto own = keys_.authorities();
   return without_superseded(tls_ ? tls_->material().ca : "", own) + own;
+}
+
+bool cluster_authority::has_retired_ca(const Principal& who) const {
+  auto is_its_own = [&](const x509_ptr& ca) {
+    return fingerprint_of(ca.get()) == who.ca_fingerprint();
+  };
+  return !who.ca_fingerprint().empty() && !key().retired().empty()
+         && std::ranges::none_of(read_certificates(trusted()), is_its_own);
 }
 
 result<Principal> cluster_authority::check_token(std::string_view token,

@@ -42,6 +42,9 @@ public:
   /// The contents of ca.pem: the site's CAs, and the built-in ones.
   std::string trusted() const;
 
+  /// Whether the CA of `who` is retired. Its sessions end only a moment later.
+  bool has_retired_ca(const session::Principal& who) const;
+
   /// This master's own, in PEM.
   std::string certificate() const {
     return tls_ ? tls_->material().certificate : "";

@@ -265,10 +265,11 @@ public:
                          request_type& request) override {
     const auto& state = self_->state;
     const auto& who = state.sessions.at(number).remote.principal();
-    // A standby may have missed that the old key is retired, and would trade
-    // credentials of that key for new ones.
+    // A standby may have missed that the old key is retired, or have only just
+    // learned it, and would trade credentials of that key for new ones.
     if (who && !is_acting(self_)
-        && state.settings.authority->keys().accepted().size() > 1)
+        && (state.settings.authority->keys().accepted().size() > 1
+            || state.settings.authority->has_retired_ca(*who)))
       return refuse(self_, number, request.id(), state.standing.refusal());
     auto issued
       = who ? state.settings.authority->issue(*who, request.issue_certificate(),
