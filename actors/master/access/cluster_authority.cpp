@@ -189,6 +189,10 @@ cluster_authority::issue(const Principal& who,
   }
   if (who.level() == Principal::PLAINTEXT)
     return fail(errc::permission_denied, "a certificate needs a token");
+  // Its sessions end only a moment after the retirement.
+  if (who.level() == Principal::AGENT && has_retired_ca(who))
+    return fail(errc::unauthenticated,
+                "this session was opened under a CA that is retired");
   if (!state.supports(feature::security))
     return fail(errc::unreachable,
                 "security begins when every master runs and is upgraded");

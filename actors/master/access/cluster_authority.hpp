@@ -42,9 +42,6 @@ public:
   /// The contents of ca.pem: the site's CAs, and the built-in ones.
   std::string trusted() const;
 
-  /// Whether the CA of `who` is retired. Its sessions end only a moment later.
-  bool has_retired_ca(const session::Principal& who) const;
-
   /// This master's own, in PEM.
   std::string certificate() const {
     return tls_ ? tls_->material().certificate : "";
@@ -77,7 +74,7 @@ public:
 
   /// Answers issue_certificate.
   /// @returns errc::invalid_argument, errc::permission_denied,
-  ///          errc::unauthenticated for the key of a revoked agent.
+  ///          errc::unauthenticated for a revoked agent, or one of a retired CA.
   result<session::IssuedCertificate>
   issue(const session::Principal& who, const session::IssueCertificate& request,
         const cluster_state& state, wall_time now) const;
@@ -90,6 +87,7 @@ public:
   std::shared_ptr<const credential_table> table() const;
 
 private:
+  bool has_retired_ca(const session::Principal& who) const;
   result<session::Principal> check_token(std::string_view token,
                                          std::string_view audience,
                                          wall_time now) const;

@@ -118,12 +118,22 @@ void ask_barrier(master_ptr self) {
       });
 }
 
+/// A standby may have missed that the old key is retired. It must not trade
+/// credentials of that key for new ones.
+bool may_accept_retired_key(master_ptr self) {
+  const auto& authority = self->state.settings.authority;
+  return authority && !is_acting(self)
+         && authority->keys().accepted().size() > 1;
+}
+
 /// Whoever asks like that was told already that no master leads, or would
 /// rather have an old answer than none: nothing is proved, nobody is waited
 /// for.
 status answer_from_own_view(master_ptr self, session_number number,
                             const session::ToolRequest& request) {
   auto& state = self->state;
+  if (request.get_agents().with_tickets() && may_accept_retired_key(self))
+    return state.standing.refusal();
   auto answer
     = own_view(request, state.cluster(), state.applied_index, state.settings);
   if (!answer)
@@ -265,11 +275,7 @@ public:
                          request_type& request) override {
     const auto& state = self_->state;
     const auto& who = state.sessions.at(number).remote.principal();
-    // A standby may have missed that the old key is retired, or have only just
-    // learned it, and would trade credentials of that key for new ones.
-    if (who && !is_acting(self_)
-        && (state.settings.authority->keys().accepted().size() > 1
-            || state.settings.authority->has_retired_ca(*who)))
+    if (may_accept_retired_key(self_))
       return refuse(self_, number, request.id(), state.standing.refusal());
     auto issued
       = who ? state.settings.authority->issue(*who, request.issue_certificate(),

@@ -258,7 +258,7 @@ protected:
   }
 
   template <class Body>
-  peer<Body> open(session::PeerKind kind) {
+  peer<Body> open(session::PeerKind kind, principal_ptr who = {}) {
     peer<Body> result;
     result.number = ++last_session_;
     result.got = std::make_shared<session_record<Body>>();
@@ -266,6 +266,7 @@ protected:
     session_up up;
     up.number = result.number;
     up.kind = kind;
+    up.principal = std::move(who);
     tell(master_, up, result.session);
     return result;
   }
