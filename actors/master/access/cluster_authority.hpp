@@ -74,7 +74,7 @@ public:
 
   /// Answers issue_certificate.
   /// @returns errc::invalid_argument, errc::permission_denied,
-  ///          errc::unauthenticated for a revoked agent, or one of a retired CA.
+  ///          errc::unauthenticated for a revoked agent, or a retired CA.
   result<session::IssuedCertificate>
   issue(const session::Principal& who, const session::IssueCertificate& request,
         const cluster_state& state, wall_time now) const;
