@@ -72,6 +72,12 @@ node_network& node_network::of(caf::actor_system& system) {
   return reinterpret_cast<node_network&>(system.network_manager());
 }
 
+std::shared_ptr<shutdown_guard>
+node_network::guard_of(caf::actor_system& system) {
+  return system.has_network_manager() ? of(system).shutdown_
+                                      : std::make_shared<shutdown_guard>();
+}
+
 node_network::node_network(caf::actor_system& system)
   : system_(system),
     poll_(::epoll_create1(EPOLL_CLOEXEC)),
@@ -98,6 +104,7 @@ void node_network::start() {
 
 /// The workers still run, and may come to the source, until their end.
 void node_network::stop() {
+  shutdown_->close();
   decltype(connections_) connections;
   decltype(entrances_) entrances;
   {

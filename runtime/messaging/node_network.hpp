@@ -4,6 +4,7 @@
 
 #include "runtime/messaging/node_dialer.hpp"
 #include "runtime/messaging/peer_connection.hpp"
+#include "runtime/messaging/shutdown_guard.hpp"
 #include "runtime/security/tls_acceptor.hpp"
 #include "runtime/workers/event_source.hpp"
 
@@ -32,6 +33,9 @@ public:
 
   /// That of `system`, whose configuration names `make`.
   static node_network& of(caf::actor_system& system);
+
+  /// It closes when the network of `system` stops, if there is one.
+  static std::shared_ptr<shutdown_guard> guard_of(caf::actor_system& system);
 
   explicit node_network(caf::actor_system& system);
 
@@ -97,6 +101,8 @@ private:
   caf::actor_system& system_;
   const owned_socket poll_;
   const owned_socket interrupt_;
+  const std::shared_ptr<shutdown_guard> shutdown_
+    = std::make_shared<shutdown_guard>();
   stream_handler on_stream_;
 
   std::mutex mutex_;

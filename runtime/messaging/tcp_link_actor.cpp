@@ -28,6 +28,7 @@ status dial_in_background(self_ptr self, uint64_t number,
                           const node_address& to) {
   auto options = self->state.options;
   auto link = caf::actor_cast<caf::actor_addr>(self);
+  auto guard = node_network::guard_of(self->system());
   auto dial = [=] {
     dial_outcome outcome{number, {}, {}};
     auto credentials = options.credentials
@@ -42,8 +43,10 @@ status dial_in_background(self_ptr self, uint64_t number,
     else
       outcome.failed = made.error();
     // If the link has ended, nobody takes the socket, which closes it.
-    if (auto alive = caf::actor_cast<local_link_actor>(link))
-      caf::anon_send(alive, std::move(outcome));
+    guard->unless_closed([&] {
+      if (auto alive = caf::actor_cast<local_link_actor>(link))
+        caf::anon_send(alive, std::move(outcome));
+    });
   };
   // Signals are for the program's own threads.
   sigset_t all;

@@ -284,6 +284,14 @@ TEST_F(link_test, a_port_without_a_listener_refuses) {
   EXPECT_EQ(dial(taken.bind()), errc::unreachable);
 }
 
+// The thread sanitizer sees it if the dial's thread touches an ended node.
+TEST_F(link_test, a_node_may_end_as_soon_as_its_dial_does) {
+  plain_socket taken;
+  auto port = taken.bind();
+  for (auto life = 0; life < 200; ++life)
+    EXPECT_EQ(dialing_node{}.dial(port).get(), errc::unreachable);
+}
+
 TEST_F(link_test, a_listener_that_says_nothing_is_given_up_and_hung_up_on) {
   plain_socket mute;
   auto port = mute.bind();
