@@ -52,11 +52,12 @@ def read_all(client):
     return b"".join(iter(lambda: client.recv(1 << 20), b""))
 
 
-def next_port(tool):
-    return int(tool.stdout.readline().split()[0].split(":")[1])
-
-
 class Client:
+    def next_port(self, tool):
+        line = tool.stdout.readline()
+        self.assertTrue(line, self.errors.read_text())
+        return int(line.split()[0].split(":")[1])
+
     def forward(self, *arguments, **variables):
         """Returns the tool, and its first local port once the task answers."""
         self.errors = self.cluster.directory / "forward.log"
@@ -67,7 +68,7 @@ class Client:
             env={**self.cluster.environment, **variables,
                  "AGORA_MASTER": self.cluster.master_list}))
         self.addCleanup(tool.terminate)
-        port = next_port(tool)
+        port = self.next_port(tool)
         eventually(lambda: self.greeting(port))
         return tool, port
 
@@ -132,6 +133,8 @@ class ForwardTest(Client, ContainerTest):
         self.await_connections(0)
 
     def test_connections_are_limited(self):
+        # The next test must not meet an agent that is still closing them.
+        self.addCleanup(self.await_connections, 0)
         _, other = self.forward("/db", ":5432")
         _, port = self.forward("/db", ":5432")
         self.await_connections(0)
@@ -164,10 +167,10 @@ class ForwardTest(Client, ContainerTest):
         both["cmd"] = "IP=$(hostname -I); " + both["cmd"]
         self.deploy("apps", both)
         tool, _ = self.forward("/web", ":80", ":81", ":6001")
-        port = next_port(tool)
+        port = self.next_port(tool)
         eventually(lambda: self.greeting(port))
         with socket.create_server(("127.0.0.1", 6001)):
-            self.assertRaises(OSError, self.greeting, next_port(tool))
+            self.assertRaises(OSError, self.greeting, self.next_port(tool))
         self.assertIn("nothing listens on the task's port 6001",
                       self.errors.read_text())
 
