@@ -51,7 +51,8 @@ int next_signal(std::chrono::nanoseconds longest) {
 // Ends the process when `deadline` has passed or another signal comes, however
 // much of it hangs. Detached: in the good case the process ends first.
 void start_watchdog(std::chrono::milliseconds deadline) {
-  std::thread{[deadline] {
+  // It keeps the logger, since exit() destroys spdlog's registry meanwhile.
+  std::thread{[deadline, logger = spdlog::default_logger()] {
     using clock = std::chrono::steady_clock;
     auto begun = clock::now();
     auto end = begun + deadline;
@@ -62,11 +63,11 @@ void start_watchdog(std::chrono::milliseconds deadline) {
     while (signal == 0 ? clock::now() < end
                        : clock::now() - begun < signal_repeat_grace);
     if (signal != 0)
-      logfmt::warn("ended by a second signal signal={}", signal);
+      logger->warn("ended by a second signal signal={}", signal);
     else
-      logfmt::error("shutdown overdue, ending now after_ms={}",
+      logger->error("shutdown overdue, ending now after_ms={}",
                     deadline.count());
-    spdlog::default_logger_raw()->flush();
+    logger->flush();
     _exit(exit_shutdown_overdue);
   }}.detach();
 }

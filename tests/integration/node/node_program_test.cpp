@@ -43,6 +43,14 @@ TEST(node_program, is_cut_short_if_something_hangs) {
   EXPECT_THAT(node.err(), HasSubstr("error shutdown overdue"));
 }
 
+TEST(node_program, still_logs_an_overdue_shutdown_after_main_has_returned) {
+  auto node = run_sample("stuck-in-exit", "1000");
+  ASSERT_TRUE(node.wait_for_output("up\n")) << node.err();
+  node.signal(SIGTERM);
+  EXPECT_EQ(node.wait(), exit_shutdown_overdue);
+  EXPECT_THAT(node.err(), HasSubstr("shutdown overdue"));
+}
+
 TEST(node_program, is_cut_short_by_a_second_signal) {
   auto node = run_sample("stuck", "60000");
   ASSERT_TRUE(node.wait_for_output("up\n")) << node.err();

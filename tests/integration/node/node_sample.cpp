@@ -83,6 +83,12 @@ result<running_node> start(const std::string& mode, caf::actor_system& system,
 
 int main(int argc, char** argv) {
   std::string mode = argc > 1 ? argv[1] : "idle";
+  // Registered first, so it runs after the static objects are destroyed.
+  if (mode == "stuck-in-exit")
+    std::atexit([] {
+      for (;;)
+        pause();
+    });
   node_settings settings;
   settings.program = "sample";
   if (argc > 2)
