@@ -119,7 +119,9 @@ class Production:
         return call(
             [self.programs / "agora", "--master", self.master_list,
              "--ca-file=ca.pem", f"--token-file={token}.token", *words],
-            cwd=self.directory, env={"HOME": self.directory},
+            cwd=self.directory,
+            env={"HOME": self.directory,
+                 "TSAN_OPTIONS": os.environ.get("TSAN_OPTIONS", "")},
             stdin=subprocess.DEVNULL, text=True, **options)
 
     def start_tool(self, *arguments, **options):

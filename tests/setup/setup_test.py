@@ -41,6 +41,7 @@ class Machine:
             ["nsenter", f"--net=/run/netns/{self.namespace}", *words],
             env={"HOME": self.root, "PATH": f"{self.programs}:/usr/bin",
                  "https_proxy": "http://127.0.0.1:1",
+                 "TSAN_OPTIONS": os.environ.get("TSAN_OPTIONS", ""),
                  "ASAN_OPTIONS": "verify_asan_link_order=0"}, text=True,
             stdin=subprocess.PIPE, stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT, umask=0o077))
