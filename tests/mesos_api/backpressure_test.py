@@ -45,7 +45,7 @@ class BackpressureTest(ApiTest):
         self.cluster.start("agent1")
         # The scheduler reads nothing until the master has logged every update.
         eventually(lambda: self.cluster.metric("master/tasks_finished")
-                   == len(TASKS), timeout=600)
+                   == len(TASKS))
         ended = set()
         while len(ended) < len(TASKS):
             status = scheduler.expect("UPDATE")["status"]
