@@ -42,6 +42,9 @@ public:
   /// The contents of ca.pem: the site's CAs, and the built-in ones.
   std::string trusted() const;
 
+  /// Whether the CA of `who` is retired. Its sessions end only a moment later.
+  bool has_retired_ca(const session::Principal& who) const;
+
   /// This master's own, in PEM.
   std::string certificate() const {
     return tls_ ? tls_->material().certificate : "";
@@ -87,7 +90,6 @@ public:
   std::shared_ptr<const credential_table> table() const;
 
 private:
-  bool has_retired_ca(const session::Principal& who) const;
   result<session::Principal> check_token(std::string_view token,
                                          std::string_view audience,
                                          wall_time now) const;

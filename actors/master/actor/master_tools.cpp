@@ -275,7 +275,9 @@ public:
                          request_type& request) override {
     const auto& state = self_->state;
     const auto& who = state.sessions.at(number).remote.principal();
-    if (may_accept_retired_key(self_))
+    if (may_accept_retired_key(self_)
+        || (who && !is_acting(self_)
+            && state.settings.authority->has_retired_ca(*who)))
       return refuse(self_, number, request.id(), state.standing.refusal());
     auto issued
       = who ? state.settings.authority->issue(*who, request.issue_certificate(),

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 
-// No master trades credentials of a retired key for new ones.
+// What masters refuse to issue around the retirement of a key.
 #include "actors/master/access/cluster_authority.hpp"
 #include "runtime/security/certificates.hpp"
 #include "tests/actor/master/master_actor_fixture.hpp"
@@ -56,7 +56,7 @@ TEST_F(MasterRotationTest, NoMasterRenewsACertificateOfARetiredCa) {
   EXPECT_EQ(renew_certificate_of(old_key), "unauthenticated");
   EXPECT_EQ(renew_certificate_of(new_key), "ok");
   follow(other);
-  EXPECT_EQ(renew_certificate_of(old_key), "unauthenticated");
+  EXPECT_EQ(renew_certificate_of(old_key), "not_leader");
   EXPECT_EQ(renew_certificate_of(new_key), "ok");
 }
 
