@@ -11,6 +11,11 @@ namespace agora {
 
 namespace {
 
+/// Debian 13's RE2 does not convert a std::string_view by itself.
+re2::StringPiece to_piece(std::string_view text) {
+  return {text.data(), text.size()};
+}
+
 /// Texts of which every match contains one; the empty text unless the pattern
 /// is simple. memmem finds up to three of them faster than RE2 finds a match.
 std::vector<std::string> required_literals(const std::string& expression) {
@@ -65,7 +70,8 @@ result<line_search> compile_line_search(const std::string& expression) {
           bytes = hit - rest.data();
         }
       if (re2::StringPiece match; in_block)
-        hit = in_block->Match(rest, 0, rest.size(), RE2::UNANCHORED, &match, 1)
+        hit = in_block->Match(to_piece(rest), 0, rest.size(), RE2::UNANCHORED,
+                              &match, 1)
                 ? match.data()
                 : nullptr;
       if (hit == nullptr) {
@@ -74,7 +80,7 @@ result<line_search> compile_line_search(const std::string& expression) {
       }
       at += rest.substr(0, hit - rest.data()).rfind('\n') + 1;
       auto line = text.substr(at, text.find('\n', at) - at);
-      if (in_block || RE2::PartialMatch(line, *in_line))
+      if (in_block || RE2::PartialMatch(to_piece(line), *in_line))
         return at;
       at += line.size() + 1;
     }
