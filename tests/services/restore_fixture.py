@@ -39,6 +39,8 @@ class RestoreTest(ServicesTest):
             *self.late_agent, "--attributes", "joined:late"]
         (cluster.make_secure if cluster.secure else cluster.start)("agent2")
         eventually(lambda: cluster.metric("master/slaves_active") == 2)
+        # If it is killed before it has stored its id, it gets another one.
+        eventually(lambda: cluster.metric("slave/registered", "agent2"))
 
     def apply(self, *definitions, tenant=None, wait=True):
         file = self.cluster.directory / "app.json"
