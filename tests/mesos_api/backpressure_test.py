@@ -6,6 +6,7 @@ import os
 
 from client import ApiTest, Stream, post, scalars, task
 from cluster import eventually
+from sanitizers import IS_SANITIZED
 
 PATH = "/api/v1/executor"
 TASKS = [f"t{i}" for i in range(100)]
@@ -45,7 +46,7 @@ class BackpressureTest(ApiTest):
         self.cluster.start("agent1")
         # The scheduler reads nothing until the master has logged every update.
         eventually(lambda: self.cluster.metric("master/tasks_finished")
-                   == len(TASKS))
+                   == len(TASKS), timeout=600 if IS_SANITIZED else 60)
         ended = set()
         while len(ended) < len(TASKS):
             status = scheduler.expect("UPDATE")["status"]

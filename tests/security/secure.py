@@ -90,6 +90,7 @@ class SecureTest(unittest.TestCase):
             env=env
             or {
                 **cls.cluster.environment,
+                "TSAN_OPTIONS": os.environ.get("TSAN_OPTIONS", ""),
                 "AGORA_MASTER": cls.cluster.master_list,
                 **({"AGORA_TOKEN": token} if token else {}),
             },
