@@ -117,9 +117,11 @@ TEST_F(AutoscaleTest, RequestsAreSharedByTheInstancesThatServe) {
   auto app = target().app();
   app.mutable_autoscale()->clear_cpu_percent();
   app.mutable_autoscale()->set_requests_per_second(4);
-  auto estimate
-    = estimate_load(app, {.instances = 4, .available = 2, .starting = 2}, 11,
-                    traffic_coverage::complete);
+  usage_survey used;
+  used.instances = 4;
+  used.available = 2;
+  used.starting = 2;
+  auto estimate = estimate_load(app, used, 11, traffic_coverage::complete);
   EXPECT_EQ(estimate.figures,
             "requestsPerSecond is 5.5 on 2 instances (target 4)");
   EXPECT_EQ(estimate.at_least, 2.75);
