@@ -34,6 +34,13 @@ constexpr std::string_view tcp_hold_rules = R"(  tcp-request inspect-delay 70s
   tcp-request content lua.agora-hold if { nbsrv eq 0 }
 )";
 
+// A server at 0.0.0.0 connects to the request's destination. The id is above
+// those of take_server_id.
+constexpr std::string_view spare_rules
+  = R"(  {0} set-dst var(txn.spare_address) if {{ var(txn.spare_address) -m found }}
+  {0} set-dst-port var(txn.spare_port) if {{ var(txn.spare_port) -m found }}
+  server {1} 0.0.0.0:0 id 2000000 disabled)";
+
 } // namespace
 
 std::string hold_sections(const std::string& script_file) {
@@ -41,12 +48,14 @@ std::string hold_sections(const std::string& script_file) {
 }
 
 std::string hold_rules(const route& routing) {
-  // The id is above those of take_server_id.
+  auto is_http = routing.settings.is_http;
   return fmt::format(
-    "{}{}  server {} 127.0.0.1:1 id 2000000 disabled",
+    "{}{}{}",
     routing.health_path.empty() ? ""
                                 : fmt::format(probe_rule, routing.health_path),
-    routing.settings.is_http ? http_hold_rules : tcp_hold_rules, spare_server);
+    is_http ? http_hold_rules : tcp_hold_rules,
+    fmt::format(spare_rules, is_http ? "http-request" : "tcp-request content",
+                spare_server));
 }
 
 void request_holder::poll(const haproxy_processes& running, steady_time now,
