@@ -6,6 +6,7 @@
 """
 import json
 import os
+import select
 import subprocess
 import sys
 
@@ -91,9 +92,19 @@ class SleepTest(SleepingTest):
             held += [self.send(proxy, proxy, "/", body)
                      for body in (None, b"x" * 30_000)]
             eventually(lambda: "asleep" not in self.health(proxy))
+        idle, _ = connect(self.proxies["haproxy"])
+        self.addCleanup(idle.close)
+        idle.connect()
         self.add("other", instances=0)
         self.await_routes("other")
         gate.unlink()
+        self.assertEqual(held[0].getresponse().read(), b"awake")
+        # This reaches the old worker after it has released the others, unless
+        # the machine is so slow that the idle connection has timed out.
+        if select.select([idle.sock], [], [], 0)[0]:
+            idle.close()
+        idle.request("GET", "/", headers={"Host": "haproxy"})
+        held[0] = idle
         self.assertEqual([one.getresponse().read() for one in held],
                          [b"awake"] * 4)
 

@@ -14,7 +14,7 @@ local has_waited, asleep_until = {}, {}
 -- By backend, in an old worker: the address and port of an instance.
 local destinations = {}
 
--- In an old worker, nbsrv is always 0.
+-- In an old worker of HAProxy 2.6, nbsrv is always 0.
 ---@param txn table
 ---@param name string
 local function has_server(txn, name)

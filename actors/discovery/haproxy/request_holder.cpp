@@ -25,20 +25,21 @@ constexpr std::string_view probe_rule
 
 constexpr std::string_view http_hold_rules
   = R"(  http-request track-sc1 be_name table agora-use unless { var(txn.probe) -m found }
-  http-request lua.agora-hold if { nbsrv eq 0 }
+  http-request lua.agora-hold if { nbsrv eq 0 } || { stopping }
   http-request return status 200 content-type text/plain string asleep if { var(txn.asleep) -m found }
 )";
 
 constexpr std::string_view tcp_hold_rules = R"(  tcp-request inspect-delay 70s
   tcp-request content track-sc1 be_name table agora-use
-  tcp-request content lua.agora-hold if { nbsrv eq 0 }
+  tcp-request content lua.agora-hold if { nbsrv eq 0 } || { stopping }
 )";
 
-// A server at 0.0.0.0 connects to the request's destination. The id is above
-// those of take_server_id.
+// A server at 0.0.0.0 connects to the request's destination. The default leads
+// nowhere, since the client's destination would lead back into the proxy. The
+// id is above those of take_server_id.
 constexpr std::string_view spare_rules
-  = R"(  {0} set-dst var(txn.spare_address) if {{ var(txn.spare_address) -m found }}
-  {0} set-dst-port var(txn.spare_port) if {{ var(txn.spare_port) -m found }}
+  = R"(  {0} set-dst var(txn.spare_address,127.0.0.1)
+  {0} set-dst-port var(txn.spare_port,1)
   server {1} 0.0.0.0:0 id 2000000 disabled)";
 
 } // namespace
