@@ -71,7 +71,7 @@ void record_operator_latency(std::string_view request,
   observe_latency(series_of(family, {{"request", std::string{request}}}), took);
 }
 
-void record_http_latency(std::string_view method, int status,
+void record_http_latency(std::string_view method, int code,
                          std::chrono::nanoseconds took) {
   static auto& family
     = add_family("agora_http_request_duration_seconds",
@@ -82,7 +82,7 @@ void record_http_latency(std::string_view method, int status,
     method = "other";
   observe_latency(
     series_of(family, {{"method", std::string{method}},
-                       {"code", std::to_string(status / 100) + "xx"}}),
+                       {"code", std::to_string(code / 100) + "xx"}}),
     took);
 }
 

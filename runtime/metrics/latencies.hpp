@@ -24,7 +24,7 @@ void record_operator_latency(std::string_view request,
                              std::chrono::nanoseconds took);
 
 /// @param method As the client sent it; unusual ones count as "other".
-void record_http_latency(std::string_view method, int status,
+void record_http_latency(std::string_view method, int code,
                          std::chrono::nanoseconds took);
 
 /// All of them, in the text format of Prometheus.
