@@ -18,6 +18,8 @@ PERIOD = 15
 POINTS = 80
 # These grow by design, up to limits of their own.
 BOUNDED = ("history", "backups")
+# Twice the soak's sandbox age. Younger files follow the placement of tasks.
+OLD_MINUTES = 10
 
 
 def daemons(host):
@@ -30,13 +32,22 @@ def daemons(host):
                 yield words[0] if program == "agorad" else "tenant", pid
 
 
-def disk_use(directory, *unit):
+def disk_use(directory):
     # Files vanish meanwhile, which du reports as a failure.
     printed = subprocess.run(
-        ["du", "-sx", *unit, directory,
+        # Logs reserve blocks that would hide what is written to them.
+        ["du", "-sxm", "--apparent-size", directory,
          *(f"--exclude={directory / name}" for name in BOUNDED)],
         capture_output=True, text=True).stdout
     return int(printed.split()[0]) if printed else 0
+
+
+def old_files(directory):
+    pruned = [word for name in BOUNDED
+              for word in ("-path", directory / name, "-prune", "-o")]
+    return len(subprocess.run(
+        ["find", directory, "-xdev", *pruned, "-cmin", f"+{OLD_MINUTES}",
+         "-printf", "."], capture_output=True).stdout)
 
 
 def measure(host, kind, pid):
@@ -47,9 +58,7 @@ def measure(host, kind, pid):
     return (round(int(status["RssAnon"]) / 1024, 1),
             len(os.listdir(process / "fd")), int(status["Threads"]),
             len((process / "mountinfo").read_text().splitlines()),
-            # Logs reserve blocks that would hide what is written to them.
-            disk_use(host.data / kind, "--apparent-size", "-m"),
-            disk_use(host.data / kind, "--inodes"))
+            disk_use(host.data / kind), old_files(host.data / kind))
 
 
 @contextlib.contextmanager

@@ -6,6 +6,9 @@ import collections
 # What a daemon may gain in a quarter of its life. Memory and disk are in MiB.
 SLACK = {"memory": 4, "descriptors": 3, "threads": 1, "mounts": 1, "disk": 8,
          "files": 200}
+# These may also rise in one step: a pool starts its threads at their first
+# use, and a standby gains connections when it takes over.
+STEPPED = ("descriptors", "threads")
 
 Sample = collections.namedtuple("Sample", ["minute", "daemon", "pid", *SLACK])
 
@@ -35,12 +38,23 @@ def levels(life, measure):
     return third[len(third) // 4], min(values[3 * len(values) // 4:])
 
 
+def largest_step(life, measure, low, high):
+    """The most that a measure rose at once and for good, from low to high."""
+    floor, step = high, 0
+    for one in reversed(life):
+        value = max(low, getattr(one, measure))
+        floor, step = min(floor, value), max(step, floor - value)
+    return step
+
+
 def leaks(samples):
     """One line for each measure whose level rises by more than SLACK."""
     lines = []
     for daemon, life in long_lives(samples).items():
         for measure, slack in SLACK.items():
             before, last = levels(life, measure)
+            if measure in STEPPED:
+                slack += largest_step(life, measure, before, last)
             if last - before > slack:
                 lines.append(f"{daemon} grows in {measure}: {before}, {last}")
     return lines

@@ -18,10 +18,25 @@ class GrowthTest(unittest.TestCase):
     def test_reports_a_leak_that_begins_late(self):
         self.assertTrue(leaks(samples(lambda minute: max(30, minute - 40))))
 
+    def test_a_takeover_does_not_hide_a_leak(self):
+        self.assertTrue(leaks(samples(
+            lambda minute: (33 if minute > 76 else 20) + minute // 5)))
+
+    def test_accepts_one_step_of_threads_but_not_two(self):
+        def grown_at(*minutes):
+            return leaks([
+                one._replace(threads=43 + sum(3 for at in minutes
+                                              if one.minute > at))
+                for one in samples(lambda minute: 30)])
+        self.assertEqual(grown_at(76), [])
+        self.assertEqual(grown_at(76, 82),
+                         ["master 1 grows in threads: 43, 49"])
+
     def test_accepts_what_is_bounded(self):
         for name, descriptors in {
                 "warm-up": lambda minute: 10 * min(minute, 30),
                 "sawtooth": lambda minute: 10 * (minute % 20),
+                "takeover": lambda minute: 33 if minute > 76 else 20,
                 "spike": lambda minute: 900 if minute > 110 else 30,
                 "one step and noise": lambda minute: (
                     (90 if minute > 60 else 30) + minute // 50)}.items():
