@@ -26,3 +26,8 @@ if(AGORA_INSTALL)
   set_tests_properties(install.frameworks_outside_the_tree PROPERTIES
     TIMEOUT ${timeout} LABELS install ENVIRONMENT GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
 endif()
+
+add_test(NAME install.long_parts
+         COMMAND /usr/bin/python3 -B -m unittest long_parts_test
+         WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+set_tests_properties(install.long_parts PROPERTIES TIMEOUT 120 LABELS install)
