@@ -9,7 +9,7 @@ import tempfile
 import unittest
 
 SCRIPT = pathlib.Path(__file__).resolve().parents[2] / "tools/test-long"
-# The others begin with tools/setup.
+# tools/setup, and the scripts that begin with it.
 INSTALLERS = ("setup", "test", "fuzz", "package")
 
 
