@@ -71,7 +71,10 @@ inline constexpr cluster_feature
   transfers{21, "moves and restores of volumes"},
   volume_backups{21, "backups of volumes"},
   external_volumes{21, "external volumes"},
-  lending{22, "tasks on lent room"};
+  lending{22, "tasks on lent room"},
+  // Restores also have a trial, and can be undone.
+  volume_data{23, "records of the data in volumes"},
+  volume_growth{23, "changes of volumes that are in use"};
 // clang-format on
 
 } // namespace feature
