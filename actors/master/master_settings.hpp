@@ -20,6 +20,7 @@ namespace agora {
 class access_guard;
 class cluster_authority;
 class cluster_key;
+class cluster_state;
 
 namespace history {
 class recorder;
@@ -134,6 +135,10 @@ struct master_settings {
   /// Whether a fresh backup allows raising the cluster version to this one. If
   /// not, it has one made. It must not block. Null: no backup is needed.
   std::function<bool(uint32_t)> backup_before_raise = {};
+
+  /// Gets the state of a secure leader whenever a secret may have changed, and
+  /// null while this master does not lead. It must not block, and may be null.
+  std::function<void(const cluster_state*)> follow_secrets = {};
 
   /// This program's release, which tenants' schedulers follow; see
   /// own_software(). Empty: they are left alone.

@@ -72,6 +72,7 @@ inline constexpr cluster_feature
   volume_backups{21, "backups of volumes"},
   external_volumes{21, "external volumes"},
   lending{22, "tasks on lent room"},
+  backup_uploads{23, "backups of the cluster in a repository"},
   // Restores also have a trial, and can be undone.
   volume_data{23, "records of the data in volumes"},
   volume_growth{23, "changes of volumes that are in use"};
