@@ -89,6 +89,23 @@ struct node_examiner {
       "Run `agora backup FILE` now. Then check its --backup-dir and its log.");
   }
 
+  void examine_uploads(const NodeReport::Backups& backups,
+                       int64_t clock_ns) const {
+    const auto& sent = backups.uploads();
+    auto age
+      = time_between(std::max(sent.newest_ns(), sent.started_ns()), clock_ns);
+    auto is_late = backups.has_uploads() && backups.interval_ns() > 0
+                   && age.count() / 2 > backups.interval_ns();
+    if (is_late || !sent.problem().empty())
+      add_finding(
+        out, Finding::WARNING, "backup", "repository " + sent.repository(),
+        sent.problem().empty()
+          ? subject + " has sent no backup for " + rough_duration(age)
+          : subject + " cannot back the cluster up there: " + sent.problem(),
+        "Repair the repository, and test it with `agora backup --to "
+          + sent.repository() + "`.");
+  }
+
   /// It is critical in the last seventh of `notice`.
   void examine_expiry(const std::string& what, int64_t until_ns,
                       nanoseconds notice, const char* remedy) const {
@@ -126,6 +143,7 @@ struct node_examiner {
     examine_expiry("its HTTP certificate", report.http_certificate_until_ns(),
                    days{14}, "Replace the file of its --http-cert.");
     examine(report.backups(), report.clock_ns());
+    examine_uploads(report.backups(), report.clock_ns());
     if (!report.history_problem().empty())
       add(false, "history",
           "its history is not recorded: " + report.history_problem(),
@@ -142,7 +160,7 @@ void examine_backup_plan(const Reports& reports, Diagnosis& out) {
   for (const auto& [number, one] : reports.masters()) {
     if (one.backups().interval_ns() == 0)
       continue;
-    if (!one.backups().shares_disk())
+    if (!one.backups().shares_disk() || one.backups().has_uploads())
       return;
     is_scheduled = true;
   }
@@ -150,8 +168,8 @@ void examine_backup_plan(const Reports& reports, Diagnosis& out) {
               "masters",
               is_scheduled ? "their backups are on the same disks as their logs"
                            : "none that answered makes scheduled backups",
-              is_scheduled ? "Put --backup-dir on another disk, or copy its "
-                             "files to another machine."
+              is_scheduled ? "Run `agora backup --to REPOSITORY`, or put "
+                             "--backup-dir on another disk."
                            : "Set --backup-interval.");
 }
 

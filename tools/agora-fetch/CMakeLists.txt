@@ -4,7 +4,8 @@ find_package(LibArchive REQUIRED)
 find_package(ZLIB REQUIRED)
 
 agora_program(agora-fetch
-  SOURCES disk_guard.cpp download_cache.cpp extraction.cpp image_pull.cpp
+  SOURCES cluster_runner.cpp
+          disk_guard.cpp download_cache.cpp extraction.cpp image_pull.cpp
           layer_check.cpp main.cpp manifest_head.cpp
           dump_stream.cpp restic.cpp volume_runner.cpp
   DEPENDS agora::runtime_backup agora::runtime_http_client agora::runtime_isolation

@@ -13,6 +13,7 @@
 #include "runtime/process/fetch_protocol.hpp"
 #include "runtime/process/unique_fd.hpp"
 #include "runtime/process/user_lookup.hpp"
+#include "tools/agora-fetch/cluster_runner.hpp"
 #include "tools/agora-fetch/disk_guard.hpp"
 #include "tools/agora-fetch/download_cache.hpp"
 #include "tools/agora-fetch/extraction.hpp"
@@ -171,6 +172,9 @@ int main(int count, char** arguments) {
   };
   if (count == 2 && std::string_view{arguments[1]} == "volume")
     return agora::report(agora::run_volume_work());
+  if (count > 1 && std::string_view{arguments[1]} == "cluster")
+    return agora::report(
+      agora::run_cluster_work({arguments + 2, arguments + count}));
   if (count < 2 || std::string_view{arguments[1]} != "image")
     return agora::fetch(agora::read_fetch_plan(variable));
   std::optional<std::string> login;

@@ -70,6 +70,7 @@ agora_library(tools/agora_commands
           commands/app/app_wait_command.cpp commands/secret_commands.cpp
           commands/app/app_history_commands.cpp commands/import_command.cpp
           commands/backup_command.cpp commands/change_commands.cpp
+          commands/upload_command.cpp
           commands/container/container_commands.cpp commands/entry_printer.cpp
           commands/container/forward_command.cpp commands/advise/advise_command.cpp
           commands/app/rebalance_command.cpp commands/replay_command.cpp

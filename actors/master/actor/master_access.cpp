@@ -26,6 +26,8 @@ void publish_credentials(master_ptr self, bool is_forced) {
                                "cluster's; copy that of another master"));
   authority->publish({cluster, is_current});
   state.settings.guard->recheck(true);
+  if (state.settings.follow_secrets)
+    state.settings.follow_secrets(is_current ? &cluster : nullptr);
 }
 
 status admit_request(master_ptr self, const principal_ptr& who,

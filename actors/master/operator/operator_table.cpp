@@ -11,6 +11,7 @@
 #include "actors/master/operator/tool_desk.hpp"
 #include "actors/master/operator/tool_listings.hpp"
 #include "actors/master/orphans/orphan_handler.hpp"
+#include "actors/master/security/backup_target.hpp"
 #include "actors/master/security/security_requests.hpp"
 #include "actors/master/tasks/task_kills.hpp"
 #include "actors/master/transfers/transfer_handler.hpp"
@@ -181,6 +182,7 @@ std::span<const operator_row> operator_table() {
      &log_requests::compact_log},
     {"read_backup", kind::members, action::administer,
      &log_requests::read_backup},
+    {"set_backup_target", kind::change, action::administer, &set_backup_target},
     {"query_history", kind::read, action::view_cluster,
      &log_requests::read_history},
     {"copy_history", kind::members, action::replicate,

@@ -4,6 +4,7 @@
 #include "actors/master/access/cluster_authority.hpp"
 #include "actors/master/access/launch_access.hpp"
 #include "actors/master/rotation/rotation_handler.hpp"
+#include "actors/master/security/backup_target.hpp"
 #include "actors/master/security/security_requests.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/resources/role_name.hpp"
@@ -265,7 +266,7 @@ status list_access(const operator_call& call) {
         && !(record.has_policy() && is_within_role(query.role(), role)))
       continue;
     if (record.secret().role() == https::secret_role
-        || role.starts_with(channel_role("")))
+        || role == backup_target_role || role.starts_with(channel_role("")))
       continue;
     // get_credentials lists certificates.
     if (record.token().principal().level() == Principal::MASTER)

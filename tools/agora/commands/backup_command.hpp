@@ -16,6 +16,10 @@ struct backup_query {
   bool force = false;
   /// The number of the master to read from; 0: the one that leads.
   uint32_t from = 0;
+  /// In place of a file: a repository and its role, or none from now on.
+  std::string to;
+  std::string role;
+  bool is_local_only = false;
 };
 
 /// Copies the cluster's state as a master has stored it, as of one moment, into

@@ -16,6 +16,7 @@
 #include "tools/agora/commands/schema/schema_command.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
 #include "tools/agora/commands/state_commands.hpp"
+#include "tools/agora/commands/upload_command.hpp"
 #include "tools/agora/commands/history_commands.hpp"
 #include "tools/agora/commands/doctor/doctor_command.hpp"
 #include "tools/agora/commands/doctor/drill_command.hpp"
@@ -298,16 +299,22 @@ void tool_commands::add_log() {
 
 void tool_commands::add_backup() {
   auto& cmd = line.subcommand(
-    "backup", "Copies the cluster's state into a file; 'agorad restore' makes "
-              "a cluster of it again.");
+    "backup", "Copies the cluster's state into a file or a repository, for "
+              "'agorad restore' or 'agorad init --restore'.");
   cmd.flags_only();
-  cmd.argument("FILE", backup.file, "where it is to be");
+  cmd.argument("FILE", backup.file, "where it is to be", false);
+  cmd.option("--to", backup.to,
+             "in place of FILE: a name from `agora repository add`. It gets a "
+             "backup now, and scheduled ones from now on");
+  cmd.option("--role", backup.role, "the role of that repository");
+  cmd.flag("--local-only", backup.is_local_only,
+           "send no more scheduled backups to a repository");
   cmd.flag("--force", backup.force, "replace FILE if it exists");
   cmd.option("--from", backup.from,
              "number of the master to read from, which may lack the newest; "
              "0: the one that leads");
   act(cmd, [this] {
-    return back_up(settings, backup);
+    return run_backup_command(settings, backup);
   });
 }
 
