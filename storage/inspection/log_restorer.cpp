@@ -325,7 +325,10 @@ result<member_uid> write_directory(const std::string& file,
                                           return status{};
                                         },
                                         [&](auto key, auto value) {
-                                          return writer.add(key, value);
+                                          std::string own{value};
+                                          return !who.edit || who.edit(key, own)
+                                                   ? writer.add(key, own)
+                                                   : status{};
                                         }});
   if (!counts)
     return std::move(counts.error());

@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
@@ -29,6 +30,9 @@ struct restored_master {
   std::string key_fingerprint = {};
   /// Those of the keys that it has replaced, whose backups it opens too.
   std::set<std::string> retired_keys = {};
+  /// If set, it may change each record, in the order of their keys. It returns
+  /// whether the record is kept.
+  std::function<bool(std::string_view key, std::string& value)> edit = {};
 };
 
 /// What was restored.

@@ -23,7 +23,8 @@ agora_program(agorad ACTORS
           check/machine_check.cpp services/host_directory.cpp
           agent/protected_ports.cpp master/scheduled_backups.cpp
           services/acme_orders.cpp
-          master/master_reports.cpp
+          master/master_reports.cpp master/backup_uploader.cpp
+          repository_work.cpp setup/site_records.cpp setup/site_restore.cpp
           setup/cluster_access.cpp setup/enrollment.cpp setup/machine_files.cpp
           setup/machine_removal.cpp
           setup/machine_setup.cpp setup/machine_start.cpp setup/node_runner.cpp
@@ -36,7 +37,7 @@ agora_program(agorad ACTORS
           agora::actors_gateway agora::actors_master agora::actors_mesos_api
           agora::runtime_resources agora::storage_inspection
           agora::storage_store agora::storage_backup
-          agora::runtime_machine_network
+          agora::runtime_machine_network agora::runtime_backup
           agora::tools_agorad_supervisor agora_allocator agora_version
           agora_web_ui)
 # The agent starts each task below a shim, which it looks for beside itself,

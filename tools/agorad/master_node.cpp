@@ -6,6 +6,7 @@
 #include "runtime/contract/program_build.hpp"
 #include "storage/backup/backup_schedule.hpp"
 #include "runtime/metrics/latencies.hpp"
+#include "actors/master/access/cluster_authority.hpp"
 #include "actors/master/master_node.hpp"
 #include "actors/replication/replica_options.hpp"
 #include "runtime/base/logfmt.hpp"
@@ -259,7 +260,13 @@ result<running_node> start(const master_node_settings& settings,
   options.settings.backup_before_raise = [backups](uint32_t version) {
     return backups->gate().ask(version, std::chrono::steady_clock::now());
   };
-  doctor::add_master_reports(options, data, backups);
+  auto uploads = std::make_shared<backup::backup_uploader>(
+    settings.backups, work_dir / "backup-upload", options.settings.address.host);
+  options.settings.follow_secrets
+    = [uploads, authority = options.settings.authority](const auto* state) {
+        uploads->follow(state, authority->key());
+      };
+  doctor::add_master_reports(options, data, backups, uploads);
   auto node = spawn_master_node(system, disk, std::move(options));
   if (!node)
     return node.error();
@@ -268,8 +275,15 @@ result<running_node> start(const master_node_settings& settings,
   if (!open)
     return open.error();
   auto backup_thread = std::make_shared<std::jthread>(backup::start_schedule(settings.backups, work_dir, data, system, node->log, backups));
-  http->operator_metrics = [backups] {
-    return backup::schedule_metrics(backups->get(), std::chrono::system_clock::now());
+  auto upload_thread = std::make_shared<std::jthread>(
+    [uploads, &system, log = node->log](std::stop_token stop) {
+      uploads->run({system, log, std::move(stop)});
+    });
+  http->operator_metrics = [backups, uploads] {
+    auto now = std::chrono::system_clock::now();
+    auto all = backup::schedule_metrics(backups->get(), now);
+    uploads->add_metrics(all, now);
+    return all;
   };
   declare_master_latencies();
   http->web_ui = web_ui_files();
@@ -283,9 +297,11 @@ result<running_node> start(const master_node_settings& settings,
                settings.max_sessions, connections);
   running_node running;
   running.shut_down
-    = [&system, link, backup_thread, node = std::move(*node), port = *open,
+    = [&system, link, backup_thread, upload_thread,
+       node = std::move(*node), port = *open,
        api = std::move(*api), security = std::move(*security)]() mutable {
         backup_thread->request_stop();
+        upload_thread->request_stop();
         security.reset();
         close_gate(system, port);
         constexpr auto reason = caf::exit_reason::user_shutdown;

@@ -41,33 +41,31 @@ status check_current(const session::LogStatus& log) {
   return {};
 }
 
+template <class Answer, class Question>
+result<Answer> ask_own_log(const own_log& log, const Question& question) {
+  result<Answer> answer
+    = fail(errc::timeout, "this master's log does not answer");
+  if (log.stop.stop_requested())
+    return answer;
+  const caf::scoped_actor self{log.system, true};
+  self->request(log.actor, log_timeout, question)
+    .receive(
+      [&](Answer& given) {
+        answer = std::move(given);
+      },
+      [&](caf::error& reason) {
+        if (code_of(reason) != errc::none)
+          answer = std::move(reason);
+      });
+  return answer;
+}
+
 struct schedule_worker {
   directory_options options;
   std::filesystem::path data;
-  caf::actor_system& system;
-  log_actor log;
+  own_log log;
   std::shared_ptr<status_cell> published;
   schedule_status state;
-  std::stop_token stop = {};
-
-  template <class Answer, class Question>
-  result<Answer> ask(const Question& question) const {
-    result<Answer> answer
-      = fail(errc::timeout, "this master's log does not answer");
-    if (stop.stop_requested())
-      return answer;
-    const caf::scoped_actor self{system, true};
-    self->request(log, log_timeout, question)
-      .receive(
-        [&](Answer& given) {
-          answer = std::move(given);
-        },
-        [&](caf::error& reason) {
-          if (code_of(reason) != errc::none)
-            answer = std::move(reason);
-        });
-    return answer;
-  }
 
   void measure(const backup_directory& directory) {
     state.shares_disk = share_disk(options.path, data);
@@ -81,7 +79,7 @@ struct schedule_worker {
 
   /// Finds the backups from before a restart.
   void recover() {
-    auto own = ask<session::LogStatus>(session::GetLogStatus{});
+    auto own = log.log_status();
     if (!own)
       return;
     const backup_directory directory{options, own->cluster_id(), own->uid()};
@@ -93,11 +91,7 @@ struct schedule_worker {
 
   result<stored_backup> write(const backup_directory& directory, wall_time now,
                               const std::string& label = {}) const {
-    auto made = directory.add(
-      [this](const session::ReadBackup& part) {
-        return ask<session::BackupPart>(part);
-      },
-      now, label);
+    auto made = directory.add(log.parts(), now, label);
     if (made)
       logfmt::info("backup written path={} bytes={}", made->path.string(),
                    made->bytes);
@@ -105,9 +99,9 @@ struct schedule_worker {
   }
 
   status back_up() {
-    auto own = ask<session::LogStatus>(session::GetLogStatus{});
-    if (auto bad = own ? check_current(*own) : own.error())
-      return bad;
+    auto own = log.current_status();
+    if (!own)
+      return own.error();
     const backup_directory directory{options, own->cluster_id(), own->uid()};
     auto now = system_clock::now();
     auto made = write(directory, now);
@@ -119,7 +113,7 @@ struct schedule_worker {
   }
 
   status back_up_before(uint32_t version) const {
-    auto own = ask<session::LogStatus>(session::GetLogStatus{});
+    auto own = log.log_status();
     if (!own)
       return own.error();
     // Another leader may have raised the version since the order.
@@ -135,9 +129,9 @@ struct schedule_worker {
   /// @returns false as soon as the thread must stop.
   bool serve_raises(std::chrono::nanoseconds pause) {
     auto deadline = steady_clock::now() + pause;
-    while (auto version = published->gate().await_order(stop, deadline)) {
+    while (auto version = published->gate().await_order(log.stop, deadline)) {
       auto bad = back_up_before(version);
-      if (stop.stop_requested())
+      if (log.stop.stop_requested())
         break;
       published->gate().finish(bad, steady_clock::now());
       if (!bad)
@@ -148,11 +142,11 @@ struct schedule_worker {
                    "reason={}",
                    text_of(bad));
     }
-    return !stop.stop_requested();
+    return !log.stop.stop_requested();
   }
 
   void operator()(std::stop_token token) {
-    stop = std::move(token);
+    log.stop = std::move(token);
     while (state.interval.count() == 0)
       if (!serve_raises(std::chrono::hours{1}))
         return;
@@ -166,7 +160,7 @@ struct schedule_worker {
       if (pause.count() > 0)
         continue;
       auto bad = back_up();
-      if (stop.stop_requested())
+      if (log.stop.stop_requested())
         return;
       state.problem = bad ? text_of(bad) : "";
       failures = bad ? failures + 1 : 0;
@@ -181,6 +175,22 @@ struct schedule_worker {
 };
 
 } // namespace
+
+result<session::LogStatus> own_log::log_status() const {
+  return ask_own_log<session::LogStatus>(*this, session::GetLogStatus{});
+}
+
+result<session::LogStatus> own_log::current_status() const {
+  auto own = log_status();
+  if (auto bad = own ? check_current(*own) : status{})
+    return bad;
+  return own;
+}
+
+part_reader own_log::parts() const {
+  return std::bind_front(ask_own_log<session::BackupPart, session::ReadBackup>,
+                         *this);
+}
 
 void add_schedule_options(command& cmd, schedule_settings& settings) {
   cmd.option("--backup-dir", settings.directory.path,
@@ -223,9 +233,11 @@ std::jthread start_schedule(schedule_settings settings,
   state.directory = settings.directory.path;
   state.started = system_clock::now();
   published->set(state);
-  return std::jthread{schedule_worker{std::move(settings.directory), data,
-                                      system, std::move(log),
-                                      std::move(published), std::move(state)}};
+  return std::jthread{schedule_worker{std::move(settings.directory),
+                                      data,
+                                      {system, std::move(log)},
+                                      std::move(published),
+                                      std::move(state)}};
 }
 
 } // namespace agora::backup

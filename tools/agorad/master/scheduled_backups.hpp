@@ -24,6 +24,20 @@ struct schedule_settings {
   directory_options directory;
 };
 
+/// Blocking requests to this master's copy of the log. They fail after a stop.
+struct own_log {
+  caf::actor_system& system;
+  log_actor actor;
+  std::stop_token stop = {};
+
+  result<session::LogStatus> log_status() const;
+
+  /// As log_status, but errc::conflict if the state may be stale.
+  result<session::LogStatus> current_status() const;
+
+  part_reader parts() const;
+};
+
 void add_schedule_options(command& cmd, schedule_settings& settings);
 
 /// @param data The log's directory.

@@ -149,6 +149,13 @@ status store_enrollment(const machine& own, const enrollment& given) {
   return write_private_file(directory / "node.pem", given.agent.certificate);
 }
 
+status store_first_key(const machine& own, const cluster_key& key) {
+  const auto& master = own.node("master");
+  auto bad
+    = write_for_node(master, "admin.token", key.first_admin_token() + "\n");
+  return bad ? bad : write_for_node(master, key_file_in(""), key.text());
+}
+
 bool is_of_own_cluster(const machine& own, const pinned_token& token) {
   const auto& pinned = token.claims.ca_fingerprint();
   // After a rotation, new tokens name another CA than the first one did.

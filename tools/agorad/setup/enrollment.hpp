@@ -37,6 +37,9 @@ result<enrollment> enroll_agent(const cluster_access& joiner,
 /// The agent's certificate comes last, and so proves that all is there.
 status store_enrollment(const machine& own, const enrollment& given);
 
+/// Gives the first server its cluster key, and the administrator's token.
+status store_first_key(const machine& own, const cluster_key& key);
+
 /// Whether `token` is of the cluster that this machine has joined.
 bool is_of_own_cluster(const machine& own, const pinned_token& token);
 

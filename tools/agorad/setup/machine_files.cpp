@@ -121,6 +121,12 @@ const node_plan& machine::node(std::string_view kind) const {
   return *std::ranges::find(nodes, kind, &node_plan::kind);
 }
 
+fs::path machine::master_data() const {
+  const auto& master = node("master");
+  return master.values.contains("data") ? fs::path{master.values.at("data")}
+                                        : master.work_dir() / "data";
+}
+
 status machine::plan(std::map<std::string, setting_map> overrides) {
   nodes.clear();
   for (const auto& kind : node_kinds(record.is_server)) {
@@ -229,6 +235,15 @@ status write_for_node(const node_plan& node, const fs::path& name,
     if (auto bad = give_to(node, owned, true))
       return bad;
   return {};
+}
+
+status give_tree_to(const node_plan& node, const fs::path& top) {
+  std::error_code error;
+  for (fs::recursive_directory_iterator at{top, error};
+       !error && at != fs::recursive_directory_iterator{}; at.increment(error))
+    if (auto bad = give_to(node, at->path(), true))
+      return bad;
+  return error ? file_error("list", top, error) : give_to(node, top, true);
 }
 
 status write_for_group(const node_plan& node, const fs::path& path,

@@ -21,6 +21,9 @@ struct machine {
     return node("master").reached_at(record.address);
   }
 
+  /// The directory of the master's log.
+  std::filesystem::path master_data() const;
+
   /// @pre The machine has a node of this kind.
   const node_plan& node(std::string_view kind) const;
 
@@ -54,6 +57,9 @@ status check_unused(const machine& planned);
 /// Writes a file of a node's own into its work directory.
 status write_for_node(const node_plan& node, const std::filesystem::path& name,
                       std::string_view contents);
+
+/// Makes a directory that root has filled the node's own, with all in it.
+status give_tree_to(const node_plan& node, const std::filesystem::path& top);
 
 /// Writes a file that the node can read and not change.
 status write_for_group(const node_plan& node, const std::filesystem::path& path,

@@ -41,13 +41,17 @@ std::string address_list(const std::vector<node_address>& addresses) {
 
 std::string render_record(const machine_record& record) {
   return *with_settings(
-    "# The state of agorad init, join and leave. Do not edit it.\n",
-    {{"kind", record.is_server ? "server" : "worker"},
-     {"stage", std::string{stage_names.at(static_cast<size_t>(record.stage))}},
-     {"address", record.address},
-     {"masters", address_list(record.masters)},
-     {"joined-ca", record.joined_ca},
-     {"master-id", record.master_id}});
+           "# The state of agorad init, join and leave. Do not edit it.\n",
+           {{"kind", record.is_server ? "server" : "worker"},
+            {"stage",
+             std::string{stage_names.at(static_cast<size_t>(record.stage))}},
+            {"address", record.address},
+            {"masters", address_list(record.masters)},
+            {"joined-ca", record.joined_ca},
+            {"master-id", record.master_id}})
+         + (record.is_restored()
+              ? "restored-from = " + record.restored_from + "\n"
+              : "");
 }
 
 result<machine_record> parse_record(std::string_view text,
@@ -67,7 +71,8 @@ result<machine_record> parse_record(std::string_view text,
                         values["address"],
                         *masters,
                         values["joined-ca"],
-                        values["master-id"]};
+                        values["master-id"],
+                        values["restored-from"]};
 }
 
 std::vector<std::filesystem::path> node_plan::directories() const {

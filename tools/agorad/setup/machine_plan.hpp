@@ -34,6 +34,12 @@ struct machine_record {
   /// Hexadecimal fingerprint of the CA in the join token; empty after `init`.
   std::string joined_ca;
   std::string master_id = "1";
+  /// After `init --restore`: a hash of the flags that chose the backup.
+  std::string restored_from = {};
+
+  bool is_restored() const {
+    return !restored_from.empty();
+  }
 };
 
 std::string render_record(const machine_record& record);

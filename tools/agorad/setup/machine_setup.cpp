@@ -10,6 +10,7 @@
 #include "tools/agorad/setup/prerequisites.hpp"
 #include "tools/agorad/setup/setup_command.hpp"
 #include "tools/agorad/setup/setup_request.hpp"
+#include "tools/agorad/setup/site_restore.hpp"
 
 #include <spdlog/fmt/fmt.h>
 
@@ -40,7 +41,8 @@ void show_plan(const setup_request& request) {
     for (const auto& [name, value] : node.changes)
       say(fmt::format("  {} = {}", name, value));
   }
-  if (request.is_new && !request.token && !request.settings.no_network)
+  if (request.is_new && !request.token && !own.record.is_restored()
+      && !request.settings.no_network)
     say("Would enable the cluster network");
   say(fmt::format("Would keep keys and tokens in {} and {}, and start {}",
                   own.paths.etc().string(), own.paths.data().string(),
@@ -109,7 +111,8 @@ result<std::optional<enrollment>> use_token(caf::actor_system& system,
 status configure_https(const cluster_access& admin,
                        const setup_request& request) {
   // A repeated command must not undo what was configured since.
-  if (request.own.record.stage == setup_stage::ready) {
+  if (request.own.record.stage == setup_stage::ready
+      || request.own.record.is_restored()) {
     if (auto words = acme_flags(request.settings); !words.empty())
       say("Note: the cluster keeps its settings for HTTPS; to replace them, "
           "run `agora certificate configure "
@@ -139,6 +142,9 @@ status print_next_commands(const cluster_access& admin, const machine& own) {
              *server, *worker, invitation->token().token());
   say("Keep a copy of " + key_file_in(own.node("master").work_dir()).string()
       + ": backups need it.");
+  if (own.record.is_restored() && own.record.stage != setup_stage::ready)
+    say("When the machines have joined, `agora volume restore --all` brings "
+        "the apps' data back.");
   return {};
 }
 
@@ -173,7 +179,7 @@ result<std::string> finish_server(caf::actor_system& system,
 status start_machine(caf::actor_system& system, setup_request& request,
                      node_runner& runner) {
   auto& own = request.own;
-  if (auto bad = machine_start{system, own, runner}.run())
+  if (auto bad = machine_start{system, request, runner}.run())
     return bad;
   auto what = own.record.is_server ? finish_server(system, request)
                                    : result<std::string>{"a worker"};
@@ -191,6 +197,10 @@ result<unique_fd> bring_up(setup_request& request, node_runner& runner) {
   auto given = use_token(system, request);
   if (auto bad = given ? prepare_machine(request) : given.error())
     return bad;
+  std::optional<site_backup> source;
+  if (auto bad
+      = awaits_backup(own) ? source.emplace(request).check() : status{})
+    return bad;
   if (request.settings.dry_run) {
     show_plan(request);
     return unique_fd{};
@@ -203,6 +213,9 @@ result<unique_fd> bring_up(setup_request& request, node_runner& runner) {
   bad = bad ? bad : own.write_settings();
   if (!bad && *given)
     bad = store_enrollment(own, **given);
+  if (!bad && source)
+    bad = source->install();
+  source.reset();
   bad = bad ? bad : start_machine(system, request, runner);
   if (!bad)
     return lock;
@@ -220,6 +233,8 @@ status set_up(const setup_settings& settings,
               std::optional<pinned_token> token) {
   auto request = make_request(settings, std::move(token));
   if (auto bad = request ? check_network_flags(*request) : request.error())
+    return bad;
+  if (auto bad = plan_restore(*request))
     return bad;
   if (settings.foreground)
     adopt_orphans();

@@ -3,6 +3,7 @@
 #include "tools/agorad/setup/machine_start.hpp"
 
 #include "runtime/base/text_file.hpp"
+#include "runtime/base/words.hpp"
 #include "runtime/http/http_client.hpp"
 #include "runtime/messaging/tcp_socket.hpp"
 #include "runtime/security/authorization.hpp"
@@ -10,6 +11,8 @@
 #include "runtime/security/private_file.hpp"
 #include "tools/agorad/security/key_files.hpp"
 #include "tools/agorad/setup/enrollment.hpp"
+#include "tools/agorad/setup/network_setup.hpp"
+#include "tools/agorad/setup/site_restore.hpp"
 
 namespace agora::setup {
 
@@ -18,16 +21,15 @@ namespace {
 using session::Principal;
 
 constexpr std::chrono::seconds node_timeout{90};
+constexpr std::chrono::seconds tenants_timeout{45};
 constexpr std::chrono::seconds probe_timeout{5};
 
 /// A master that made the key itself would print join tokens into its log.
-status provide_first_key(const node_plan& master) {
-  if (is_present(key_file_in(master.work_dir())))
+status provide_first_key(const machine& own) {
+  if (is_present(key_file_in(own.node("master").work_dir())))
     return {};
-  auto key = cluster_key::generate(std::chrono::system_clock::now());
-  auto bad
-    = write_for_node(master, "admin.token", key.first_admin_token() + "\n");
-  return bad ? bad : write_for_node(master, key_file_in(""), key.text());
+  return store_first_key(
+    own, cluster_key::generate(std::chrono::system_clock::now()));
 }
 
 /// Stock images need root, which a task must not have on the host. Apps with a
@@ -71,7 +73,7 @@ status log_root_in(const cluster_access& admin, const machine& own) {
 
 status machine_start::run() {
   if (own_.record.stage == setup_stage::bootstrapping)
-    if (auto bad = bootstrap())
+    if (auto bad = own_.record.is_restored() ? take_over() : bootstrap())
       return bad;
   // Balancers and tasks must not wait for a quorum after a restart.
   if (own_.record.stage == setup_stage::ready)
@@ -79,24 +81,68 @@ status machine_start::run() {
       if (auto bad = launch(node.kind))
         return bad;
   auto bad = own_.record.is_server ? start_server() : launch("agent");
-  return bad ? bad : await_agent();
+  bad = bad ? bad : await_agent();
+  if (bad || !own_.record.is_restored()
+      || own_.record.stage == setup_stage::ready)
+    return bad;
+  return await_recovery();
 }
 
 status machine_start::bootstrap() {
   // The flag stays out of the settings file: a master that has it would create
   // a second cluster after the loss of its disk.
   say("Creating the cluster");
-  const auto& master = own_.node("master");
-  if (auto bad = provide_first_key(master))
+  auto bad = provide_first_key(own_);
+  return bad ? bad : run_master_alone({"--bootstrap"}, allow_stock_images);
+}
+
+status machine_start::take_over() {
+  // No other node runs yet, so none learns the addresses of the old agents.
+  say("Marking the agents of the backup as gone");
+  if (auto bad = give_tree_to(own_.node("master"), own_.master_data()))
     return bad;
+  return run_master_alone({}, [this](const cluster_access& admin) {
+    auto bad = abandon_old_agents(admin);
+    return bad ? bad : move_network(admin, settings_, own_);
+  });
+}
+
+status machine_start::run_master_alone(
+  const std::vector<std::string>& flags,
+  const std::function<status(const cluster_access&)>& prepare) {
+  const auto& master = own_.node("master");
   auto admin = access_by_key(system_, own_);
   node_runner once{false};
-  if (auto bad = admin ? once.start(master, {"--bootstrap"}) : admin.error())
+  if (auto bad = admin ? once.start(master, flags) : admin.error())
     return bad;
-  auto bad = retry(node_timeout, std::bind_front(allow_stock_images, *admin),
+  auto bad = retry(node_timeout, std::bind_front(prepare, *admin),
                    std::bind_front(&node_runner::check_running, &once, master));
   static_cast<void>(once.stop(master));
   return bad ? bad : own_.advance_to(setup_stage::starting);
+}
+
+status machine_start::await_recovery() {
+  // A scheduler refuses this route for as long as it refuses changes.
+  constexpr auto route = "/agora/site";
+  if (auto bad = await_answer("services", route))
+    return bad;
+  auto viewer = access_by_key(system_, own_, Principal::VIEWER);
+  auto missing = viewer ? list_tenants(*viewer) : viewer.error();
+  if (!missing)
+    return missing.error();
+  // One machine may lack the room for all of them, which must not stop a join.
+  auto bad = retry(tenants_timeout, [&] {
+    std::erase_if(*missing, [&](const std::string& path) {
+      return !probe(*viewer, "services", "/tenants/" + path + route);
+    });
+    return missing->empty() ? status{}
+                            : fail(errc::timeout, join_words(*missing, ", "));
+  });
+  if (bad)
+    say("Warning: these tenants have no scheduler yet, and may need more "
+        "machines: "
+        + text_of(bad));
+  return {};
 }
 
 status machine_start::start_server() {
@@ -222,23 +268,29 @@ status machine_start::await_agent() {
 
 status machine_start::await_answer(const std::string& kind,
                                    const std::string& path) {
-  auto url = "https://"
-             + to_string(own_.node(kind).reached_at(own_.record.address))
-             + path;
   // Discovery faces the public, and must not see an administrator's token.
   auto viewer = access_by_key(system_, own_, Principal::VIEWER);
   if (!viewer)
     return viewer.error();
+  return await(kind, [&] {
+    return probe(*viewer, kind, path);
+  });
+}
+
+status machine_start::probe(const cluster_access& viewer,
+                            const std::string& kind,
+                            const std::string& path) const {
+  auto url = "https://"
+             + to_string(own_.node(kind).reached_at(own_.record.address))
+             + path;
   http_client_options options;
   options.timeout = probe_timeout;
-  options.ca = viewer->credentials().tls->material().ca;
-  options.token = viewer->credentials().token;
-  return await(kind, [&] {
-    auto answer = http_exchange({"GET", url, {}, {}, {}}, options);
-    if (!answer || answer->status == 200)
-      return status_of(answer);
-    return fail(errc::unreachable, std::string{trim_blanks(answer->body)});
-  });
+  options.ca = viewer.credentials().tls->material().ca;
+  options.token = viewer.credentials().token;
+  auto answer = http_exchange({"GET", url, {}, {}, {}}, options);
+  if (!answer || answer->status == 200)
+    return status_of(answer);
+  return fail(errc::unreachable, std::string{trim_blanks(answer->body)});
 }
 
 status machine_start::launch(const std::string& kind) {

@@ -4,6 +4,7 @@
 
 #include "tools/agorad/setup/cluster_access.hpp"
 #include "tools/agorad/setup/node_runner.hpp"
+#include "tools/agorad/setup/setup_request.hpp"
 
 namespace agora::setup {
 
@@ -12,8 +13,12 @@ namespace agora::setup {
 /// interrupted can be repeated.
 class machine_start {
 public:
-  machine_start(caf::actor_system& system, machine& own, node_runner& runner)
-    : system_(system), own_(own), runner_(runner) {
+  machine_start(caf::actor_system& system, setup_request& request,
+                node_runner& runner)
+    : system_(system),
+      settings_(request.settings),
+      own_(request.own),
+      runner_(runner) {
     // nop
   }
 
@@ -21,6 +26,14 @@ public:
 
 private:
   status bootstrap();
+  /// In place of bootstrap(), for a master that has a backup's data.
+  status take_over();
+  /// Runs the master until `prepare` succeeds, and ends the first stage.
+  status
+  run_master_alone(const std::vector<std::string>& flags,
+                   const std::function<status(const cluster_access&)>& prepare);
+  /// Waits until the schedulers of a restored site accept changes.
+  status await_recovery();
   status start_server();
   status become_voter(const cluster_access& admin);
   status ask_for_membership(const cluster_access& admin);
@@ -29,6 +42,8 @@ private:
                        session::Principal::Level level);
   status await_agent();
   status await_answer(const std::string& kind, const std::string& path);
+  status probe(const cluster_access& viewer, const std::string& kind,
+               const std::string& path) const;
 
   /// Restarts a node that may run with older settings, once.
   status launch(const std::string& kind);
@@ -37,6 +52,7 @@ private:
   status await(const std::string& kind, const std::function<status()>& attempt);
 
   caf::actor_system& system_;
+  const setup_settings& settings_;
   machine& own_;
   node_runner& runner_;
   std::set<std::string> launched_;

@@ -184,7 +184,7 @@ status configure_network(const cluster_access& admin,
           "--help` to change it");
     return {};
   }
-  if (flags.no_network
+  if (flags.no_network || own.record.is_restored()
       || (!is_asked_for && has_own_network(own.node("agent").values)))
     return {};
   auto wanted = settings_of_flags(flags);
@@ -204,6 +204,16 @@ status configure_network(const cluster_access& admin,
                   made.range(), network::address_plan{made}.subnets_limit(),
                   made.port() + (made.encrypt() ? 1 : 0)));
   return {};
+}
+
+status move_network(const cluster_access& admin, const setup_settings& flags,
+                    const machine& own) {
+  auto wanted = settings_of_flags(flags);
+  add_mesos_dns(own.node("discovery").values, own.record.address, wanted);
+  // An empty entry clears the stored servers.
+  if (wanted.mesos_dns().empty())
+    wanted.add_mesos_dns();
+  return enable_network(admin, wanted, !flags.encrypt && !flags.network_range);
 }
 
 void remove_network() {

@@ -17,6 +17,11 @@ status check_network_flags(const setup_request& request);
 status configure_network(const cluster_access& admin,
                          const setup_request& request);
 
+/// A restored site keeps its network, except for the flags and the old DNS
+/// servers. The range can change only while no task runs.
+status move_network(const cluster_access& admin, const setup_settings& flags,
+                    const machine& own);
+
 /// Removes the tunnel and the rules that a stopped agent has kept. Failures
 /// are warnings.
 void remove_network();

@@ -173,6 +173,8 @@ std::vector<std::string> missing_packages(const setup_request& request) {
         && !discovery.values.contains("haproxy-program"))
       missing.emplace_back("haproxy");
   }
+  if (planned.record.is_restored())
+    missing.emplace_back("restic");
   if (request.settings.encrypt)
     missing.emplace_back("wireguard-go");
   std::erase_if(missing, [](const std::string& name) {
@@ -184,6 +186,9 @@ std::vector<std::string> missing_packages(const setup_request& request) {
                                   {"wg", "wireguard-tools"}})
     if (!request.settings.no_network && find_host_program(program).empty())
       missing.emplace_back(package);
+  if (request.settings.restore.source.url().starts_with("sftp:")
+      && find_host_program("ssh").empty())
+    missing.emplace_back("openssh-client");
   auto plugins = value_or(planned.node("agent"), "cni-plugins", "/usr/lib/cni");
   if (find_host_program("portmap", plugins).empty())
     missing.emplace_back("containernetworking-plugins");

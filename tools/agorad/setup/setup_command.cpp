@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/setup/setup_command.hpp"
 
+#include "runtime/backup/repository_flags.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/node/command_line.hpp"
 #include "runtime/node/node_program.hpp"
@@ -70,6 +71,21 @@ void add_machine_options(command& cmd, setup_settings& settings) {
                  "NAME=VALUE", "a line for /etc/agora/" + kind + ".conf");
 }
 
+void add_restore_flags(command& cmd, restore_flags& flags) {
+  cmd.option(
+    "--restore", *flags.source.mutable_url(),
+    "bring a cluster back on new machines, from a backup's file or from "
+    "the URL of the repository of `agora backup --to`");
+  cmd.option("--key-file", flags.key_file,
+             "a copy of that cluster's cluster.key");
+  cmd.option(
+    "--backup", flags.backup,
+    "the id of a backup in the repository, or a lineage for its newest");
+  cmd.choice("--external-volumes", flags.external_volumes, {"take", "forget"},
+             "detach them from the old machines, or leave them alone");
+  add_repository_options(cmd, flags.source);
+}
+
 } // namespace
 
 void add_setup_commands(command& line, setup_settings& settings) {
@@ -91,6 +107,7 @@ void add_setup_commands(command& line, setup_settings& settings) {
             "encrypt the cluster network between machines, with WireGuard");
   init.flag("--no-network", settings.no_network,
             "leave the cluster network off");
+  add_restore_flags(init, settings.restore);
   add_machine_options(init, settings);
 
   auto& join = add_command(

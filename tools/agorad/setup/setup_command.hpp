@@ -4,6 +4,8 @@
 
 #include "runtime/messaging/address.hpp"
 
+#include "agora/volume/backups.pb.h"
+
 #include <chrono>
 #include <filesystem>
 #include <map>
@@ -17,6 +19,16 @@ class command;
 } // namespace agora
 
 namespace agora::setup {
+
+/// The flags of `agorad init --restore`.
+struct restore_flags {
+  /// As add_repository_options leaves it. Its URL may be a backup's file.
+  volume::Repository source;
+  std::string key_file;
+  std::string backup;
+  /// take, forget, or empty.
+  std::string external_volumes;
+};
 
 /// What `agorad init`, `join` and `leave` are told.
 struct setup_settings {
@@ -37,6 +49,8 @@ struct setup_settings {
   std::optional<std::string> network_range;
   bool encrypt = false;
   bool no_network = false;
+
+  restore_flags restore;
 
   // Of join.
   std::string token;

@@ -10,6 +10,18 @@
 namespace agora::setup {
 namespace {
 
+TEST(MachinePlan, ReadsTheRecordOfARestoredServer) {
+  auto text = read_text_file(
+    std::filesystem::path{AGORA_MACHINE_RECORD}.replace_filename(
+      "record-2.txt"),
+    1000);
+  ASSERT_TRUE(text);
+  auto record = parse_record(*text, "");
+  ASSERT_TRUE(record);
+  EXPECT_TRUE(record->is_restored());
+  EXPECT_EQ(render_record(*record), *text);
+}
+
 TEST(MachinePlan, ReadsTheRecordOfTheFirstRelease) {
   auto text = read_text_file(AGORA_MACHINE_RECORD, 1000);
   ASSERT_TRUE(text);
