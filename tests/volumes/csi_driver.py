@@ -12,6 +12,7 @@ judges that file too. Files in STORAGE:
   violations   a line for each call that came out of order, and has failed
   hang-METHOD  the method blocks while this exists
   fail-METHOD  the method fails with this text
+  code-METHOD  the method fails with this status, such as NOT_FOUND
   skip-METHOD  the method succeeds, but does nothing
   junk-METHOD  the method answers with these bytes
   dead-NODE    the node's volumes may be detached while they are staged
@@ -265,6 +266,8 @@ class Driver(grpc.GenericRpcHandler):
         def handle(data, context):
             request = self.types[f"agora.csi.{takes}"].FromString(data)
             call = Call(path.split("/")[1], request, context)
+            if (code := call.storage / f"code-{call.method}").exists():
+                context.abort(CODE[code.read_text()], "as the test wants")
             if (junk := call.storage / f"junk-{call.method}").exists():
                 return junk.read_bytes()
             fields = (call.about_volume(required) if required

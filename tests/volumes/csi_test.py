@@ -22,3 +22,22 @@ class LifeTest(CsiTest):
         self.deploy_writer(instances=0)
         eventually(lambda: self.methods().count(DOWN[-1]) == 2)
         self.assertEqual(self.methods(), ["CreateVolume", *(UP + DOWN) * 2])
+
+    def test_not_found_detaches_only_from_an_agent_that_is_gone(self):
+        self.prepare(agents=2)
+        self.deploy_writer()
+        task, agent = self.await_writer(1)
+        with self.fault("code-ControllerUnpublishVolume", "NOT_FOUND"):
+            self.deploy_writer(instances=0)
+            eventually(lambda: "as the test wants" in self.agora("volumes"))
+            self.cut_power(agent)
+            self.agora("gone", "--force", task["slaveId"])
+            self.await_unused()
+
+    def test_a_driver_that_does_not_attach_needs_no_node_id(self):
+        self.start(agents=1)
+        with self.fault("code-NodeGetInfo", "UNIMPLEMENTED"):
+            self.deploy_driver("plain")
+            self.create()
+            self.deploy_writer()
+            self.await_writer(1)

@@ -146,6 +146,13 @@ public:
                         .call<csi::Identity>("Node/NodeGetInfo", csi::Empty{},
                                              grpc_unimplemented)
                         .name());
+    // NodeGetInfo is optional unless the controller publishes. An empty id
+    // would tell the leader that there is no node service.
+    if (found.node_id().empty() && !found.publishes()) {
+      driver.call("Node/NodeGetCapabilities", csi::Empty{}, grpc_unimplemented);
+      if (driver.code != grpc_unimplemented)
+        found.set_node_id("unnamed");
+    }
     if (driver.failure)
       return driver.failure;
     return found;
