@@ -59,7 +59,6 @@ std::string mail_body(const Channel& channel, std::string subject,
 
 std::string encode_message(const Channel& channel,
                            const std::vector<Item>& items, int64_t now_ns) {
-  constexpr size_t items_limit = 50;
   std::string text;
   json_array shown;
   for (const auto& item :

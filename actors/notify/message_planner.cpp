@@ -100,6 +100,7 @@ message_plan plan_message(const Channel& channel,
   for (auto& [id, own] : open)
     for (auto& [subject, item] : own) {
       item.clear_reason();
+      item.clear_run();
       if (!sources.contains(id) || sources.at(id).has_resolved(item))
         plan.items.emplace_back(item).set_is_resolved(true);
       else

@@ -17,6 +17,9 @@ inline const std::map<std::string, int64_t> kinds{
   {"crashing", 0}, {"rolled-back", 0}, {"job-failed", 10}, {"never-fits", 30},
   {"halted", 30},  {"overdue", 30},    {"doctor", 45},     {"waiting", 120}};
 
+/// A message only counts further items.
+inline constexpr size_t items_limit = 50;
+
 /// Item.tenant and Item.services.
 using source_id = std::pair<std::string, std::string>;
 
@@ -39,6 +42,8 @@ struct source_table {
   std::map<std::string, int64_t> seen_ns;
   /// The newest of each subject.
   std::map<std::string, Item> events;
+  /// Of its scheduler; empty while that cannot be asked.
+  std::string url;
   int64_t read_ns = 0;
   /// Since when all readings have been complete.
   std::optional<int64_t> complete_ns;

@@ -51,7 +51,8 @@ class TenantTest(two_tenants.TwoTenantsTest):
         self.assertEqual(own.told(), {("app /alpha", "crashing"),
                                       ("job /j", "job-failed"),
                                       ("channel own", "test")})
-        self.assertIn("job-failed: run ", str(own.bodies))
+        self.assertRegex(str(own.bodies), r"job-failed: run \S+ task_failed: "
+                         "command exited with status 1")
         self.assertIn("No channels", self.as_tenant("bravo", "notify", "list"))
         self.assertNotIn("notify", self.agora("secret", "list"))
         self.assertIn("add own", self.agora("audit"))

@@ -9,6 +9,7 @@
 #include "actors/notify/requests.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/stoppable_sleep.hpp"
+#include "runtime/base/utf8.hpp"
 #include "runtime/base/wall_clock.hpp"
 #include "runtime/contract/event_kinds.hpp"
 #include "runtime/contract/markers.hpp"
@@ -71,6 +72,15 @@ Item make_item(const source_id& source, const std::string& subject,
   return item;
 }
 
+/// The run behind an event, and where to ask about it.
+struct failed_run {
+  std::string id;
+  std::string scheduler_url;
+};
+
+/// By the position of their items in a message.
+using failed_runs = std::map<size_t, failed_run>;
+
 /// The blocking calls. Each runs on a thread of its own, so that a dead
 /// scheduler or receiver delays no other.
 struct remote_calls {
@@ -105,14 +115,41 @@ struct remote_calls {
     return issued ? issued->token().token() : "";
   }
 
+  /// Empty if the scheduler must not be asked. Another program may have the
+  /// last address of one that is gone.
+  std::string url_of(const FrameworkSummary& framework) const {
+    const auto& url = framework.info().webui_url();
+    auto is_usable = framework.state() == "connected"
+                     && (!is_secure || url.starts_with("https://"));
+    return is_usable ? url : "";
+  }
+
+  /// The history keeps no task's status, so the reason of a failed run comes
+  /// from its scheduler. A silent scheduler delays the message only briefly.
+  void add_reasons(std::vector<Item>& items, const failed_runs& runs) const {
+    constexpr std::chrono::seconds timeout{2};
+    constexpr size_t reason_bytes = 600;
+    auto deadline = std::chrono::steady_clock::now() + timeout;
+    for (const auto& [position, run] : runs) {
+      if (std::chrono::steady_clock::now() > deadline)
+        return;
+      auto& item = items.at(position);
+      auto options = with_credentials(
+        limits(), is_secure ? ticket_for(item.tenant()) : "");
+      options.timeout = timeout;
+      options.request_target = "/agora/runs/" + percent_encode(run.id);
+      auto got = http_exchange({"GET", run.scheduler_url, {}, {}, {}}, options);
+      if (auto body = parse_json(got ? got->body : "");
+          body && (*body)["state"].text() == "FAILED")
+        item.mutable_reason()->append(
+          ": " + valid_utf8((*body)["reason"].text().substr(0, reason_bytes)));
+    }
+  }
+
   reading read_scheduler(const FrameworkSummary& framework) const {
     auto id = source_of(framework);
-    const auto& url = framework.info().webui_url();
-    // Another program may have the last address of a scheduler that is gone.
-    reading out{wall_ns(),
-                {},
-                framework.state() == "connected"
-                  && (!is_secure || url.starts_with("https://"))};
+    auto url = url_of(framework);
+    reading out{wall_ns(), {}, !url.empty()};
     auto options
       = with_credentials(limits(), is_secure ? ticket_for(id.first) : "");
     auto get = [&](const std::string& path, const char* key) {
@@ -196,7 +233,9 @@ struct remote_calls {
   }
 
   /// Whether the message was both delivered and recorded.
-  bool deliver(Channel channel, const message_plan& plan) const {
+  bool deliver(Channel channel, message_plan plan,
+               const failed_runs& runs) const {
+    add_reasons(plan.items, runs);
     auto bad = send(channel, encode_message(channel, plan.items, wall_ns()));
     auto& progress = *channel.mutable_progress();
     if (!bad) {
@@ -280,6 +319,9 @@ struct notifier {
           : make_item(id, "app " + event.app(), "rolled-back", event.message());
     item.set_since_ns(event.time_ns());
     item.set_index(event.index());
+    for (const auto& detail : event.details())
+      if (detail.key() == "run")
+        item.set_run(detail.value());
     auto& known = sources.at(id).events;
     if (known.size() >= subjects_limit)
       known.erase(std::ranges::min_element(known, {}, [](const auto& entry) {
@@ -314,15 +356,27 @@ struct notifier {
     for (const auto& one : all->frameworks()) {
       const auto& id = owners[one.info().id().value()] = source_of(one);
       if (mesos::serves_apps(one)
-          && sources.try_emplace(id, std::move(before[id])).second)
+          && sources.try_emplace(id, std::move(before[id])).second) {
+        sources.at(id).url = calls.url_of(one);
         poll(id, scheduler_interval_ns, &remote_calls::read_scheduler, calls,
              one);
+      }
     }
     for (const auto& event : happened)
       if (auto owner = owners.find(event.framework_id());
           owner != owners.end() && sources.contains(owner->second))
         take_event(owner->second, event);
     return true;
+  }
+
+  failed_runs runs_in(const message_plan& plan) const {
+    failed_runs runs;
+    for (size_t i = 0; i < std::min(plan.items.size(), items_limit); ++i)
+      if (const auto& item = plan.items[i]; item.has_run())
+        if (const auto& url = sources.at({item.tenant(), item.services()}).url;
+            !url.empty())
+          runs[i] = {item.run(), url};
+    return runs;
   }
 
   void serve(const Channel& channel) {
@@ -342,7 +396,7 @@ struct notifier {
       plan = plan_message(channel, sources, wall_ns());
     if (!plan.items.empty())
       last.outcome = std::async(std::launch::async, &remote_calls::deliver,
-                                calls, channel, std::move(plan));
+                                calls, channel, plan, runs_in(plan));
   }
 
   /// False if this master does not lead, or there is no channel.
