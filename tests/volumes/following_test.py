@@ -81,6 +81,23 @@ class FollowingTest(ListingTest):
         self.assertIn("--move-volumes",
                       self.spawn("drain", source).communicate(timeout=120)[0])
 
+    def test_the_volumes_of_an_idle_job_move_together(self):
+        self.start(agents=1)
+        site = self.cluster.directory / "site.json"
+        site.write_text(json.dumps([
+            *({"kind": "volume", "id": f"/{name}/data", "size": 10}
+              for name in "abc"),
+            {"kind": "job", "id": "/add", "cmd": "echo x >>a/row; cp a/row b",
+             **mounting("a", "b")}]))
+        self.agora("apply", site)
+        self.agora("job", "run", "/add", "--wait")
+        self.cluster.add_agent("agent2")
+        self.agora("volume", "move", "/a/data")
+        self.assertEqual([(one / "row").read_text()
+                          for one in self.volumes("agent2")], ["x\n"] * 2)
+        self.agora("job", "run", "/add", "--wait")
+        self.assertEqual(len(self.places()), 2)
+
     def test_a_drain_moves_numbered_apps_and_shared_volumes(self):
         self.start(agents=1)
         site = self.cluster.directory / "site.json"

@@ -9,10 +9,14 @@
 #include "tests/support/scratch_directory.hpp"
 
 #include <gtest/gtest.h>
+#include <linux/userfaultfd.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 
 #include <fcntl.h>
+#include <future>
 #include <thread>
 
 namespace agora {
@@ -88,6 +92,43 @@ protected:
   volume::CopyListing known;
   size_t traffic = 0;
 };
+
+TEST_F(TransferDataTest, CopiesTheEndOfALongWrite) {
+  // The write stalls at the last half of its buffer until this is closed.
+  unique_fd stall{static_cast<int>(::syscall(SYS_userfaultfd, O_CLOEXEC))};
+  if (!stall)
+    GTEST_SKIP() << "userfaultfd needs root";
+  constexpr size_t half = 1U << 16U;
+  auto* buffer
+    = ::mmap(nullptr, 2 * half, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  uffdio_api api{UFFD_API, 0, 0};
+  uffdio_register range{{reinterpret_cast<uintptr_t>(buffer) + half, half},
+                        UFFDIO_REGISTER_MODE_MISSING,
+                        0};
+  ASSERT_EQ(::ioctl(stall.get(), UFFDIO_API, &api), 0);
+  ASSERT_EQ(::ioctl(stall.get(), UFFDIO_REGISTER, &range), 0);
+  shell("yes | head -c 1M >table");
+  const unique_fd file{::open((source / "table").c_str(), O_RDWR | O_CLOEXEC)};
+  auto written
+    = std::async(std::launch::async, ::write, file.get(), buffer, 2 * half);
+  uffd_msg fault{};
+  EXPECT_GT(::read(stall.get(), &fault, sizeof fault), 0);
+  eventually([settled = std::time(nullptr) + 3] {
+    return std::time(nullptr) >= settled;
+  });
+  auto first = std::async(std::launch::async, [&] {
+    return pass(false);
+  });
+  // A pass that does not wait for the write gets the time to overtake it.
+  first.wait_for(std::chrono::seconds{4});
+  stall.reset();
+  EXPECT_EQ(written.get(), 2 * half);
+  ASSERT_EQ(first.get(), "");
+  // Without its stamp, each pass would read the file again.
+  EXPECT_EQ(known.stamps().size(), list_tree(source, true)->stamps().size());
+  ASSERT_EQ(pass(true), "");
+  shell("diff -r . \"$COPY\"");
+}
 
 TEST_F(TransferDataTest, FindsChangesThatKeepSizeAndMtime) {
   shell("mkdir left right; for f in plain mapped linked left/f right/f; do "

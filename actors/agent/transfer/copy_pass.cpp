@@ -115,7 +115,8 @@ list_source(const volume::CopyRequest& request,
     none.set_is_unused(true);
     return none;
   }
-  auto listing = list_tree(directory, request.keeps_owners());
+  auto listing
+    = list_tree(directory, request.keeps_owners(), !request.is_last());
   if (listing)
     listing->set_is_closed(is_closed_for_good(directory.parent_path()));
   // A write to a mapped page that is dirty sets no ctime. With this order, each

@@ -9,6 +9,7 @@
 #include <linux/magic.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
+#include <sys/xattr.h>
 
 #include <array>
 #include <ctime>
@@ -77,12 +78,24 @@ bool has_reliable_ctimes(const std::filesystem::path& root) {
              || disk.f_type == BTRFS_SUPER_MAGIC);
 }
 
+/// A `write` sets the ctime only as it begins. If rsync overtook a long one, no
+/// later pass would look for its end. But it holds the inode's lock, and Linux
+/// takes that lock before it refuses to remove an attribute of no namespace.
+/// If a write hangs, the leader undoes the move for its lack of progress.
+/// @returns whether the writes that began before this call have ended.
+bool await_writes(const tree_entry& file) {
+  auto path = "/proc/self/fd/" + std::to_string(file.parent) + "/" + file.name;
+  // An agent without root is refused a read-only file, also under the lock.
+  return ::lremovexattr(path.c_str(), "none") != 0
+         && (errno == EOPNOTSUPP || errno == EACCES);
+}
+
 } // namespace
 
 result<volume::CopyListing> list_tree(const std::filesystem::path& root,
-                                      bool with_owners) {
+                                      bool with_owners, bool is_in_use) {
   constexpr size_t stamps_limit = 10'000'000;
-  // A write may still be in flight, or the next may get the same ctime.
+  // The next write may get the same ctime as a recent one.
   auto settled = has_reliable_ctimes(root) ? std::time(nullptr) - 2 : 0;
   volume::CopyListing all;
   auto err = walk_tree({AT_FDCWD, root.c_str()}, [&](const tree_entry& one) {
@@ -95,8 +108,8 @@ result<volume::CopyListing> list_tree(const std::filesystem::path& root,
                                   is_file ? info.st_mtime : 0,
                                   with_owners ? info.st_uid : 0,
                                   with_owners ? info.st_gid : 0));
-    if (is_file && info.st_ctime < settled
-        && all.stamps().size() < stamps_limit)
+    if (is_file && info.st_ctime < settled && all.stamps().size() < stamps_limit
+        && (!is_in_use || await_writes(one)))
       (*all.mutable_stamps())[listing_hash(one.path)]
         = listing_hash("", info.st_ino, info.st_ctime, info.st_ctim.tv_nsec);
     return true;

@@ -15,8 +15,9 @@ namespace agora {
 // them. So each pass compares inodes and ctimes with those of the pass before.
 
 /// Follows no link, even one that takes a directory's place meanwhile.
+/// @param is_in_use Waits for the writes in flight on each file that it stamps.
 result<volume::CopyListing> list_tree(const std::filesystem::path& root,
-                                      bool with_owners);
+                                      bool with_owners, bool is_in_use = false);
 
 /// Makes rsync compare the content of each file of the copy at `root`, unless
 /// both listings of the source have the same stamp for it.

@@ -193,6 +193,7 @@ routes:
     PATCH /agora/jobs/{jobId}: {name: patchJob, does: Suspends or resumes a job, takes: *jobChange, body: {keys: {suspended: flag}, required: [suspended]}, 200: JobStatus}
     DELETE /agora/jobs/{jobId}: {name: deleteJob, does: Deletes a job, takes: *jobChange, 200: Reference}
     GET /agora/job-graph/{jobId}: {name: getJobGraph, does: Lists the jobs that are connected with one, 200: {keys: {jobs: [JobStatus], truncated: flag}}}
+    GET /agora/job-volumes: {name: listJobVolumes, does: Lists the jobs that mount shared volumes, 200: {keys: {users: [VolumeUser]}}}
     GET /agora/job-grid/{jobId}: {name: getJobGrid, does: "Lists a job's workflows with their steps, newest time first", takes: [gridLimit], 200: JobGrid}
     GET /agora/job-explain/{jobId}: {name: explainJob, does: Says why a job waits or fails, 200: Explanation}
     GET /agora/job-site: {name: getJobSite, does: Lists the definitions of jobs in their short form, takes: *jobPage, 200: SiteObjects}

@@ -4,6 +4,7 @@
 #include "actors/frameworks/definition/shared_volumes.hpp"
 #include "actors/frameworks/job/api/job_views.hpp"
 #include "actors/frameworks/job/api/native_routes.hpp"
+#include "runtime/resources/named_volumes.hpp"
 
 namespace agora::jobs::native {
 
@@ -75,6 +76,21 @@ http_response get_site(job_call& call) {
   };
   return page_of_jobs(call, "objects", {{"tenant", call.view.scope.path}},
                       view);
+}
+
+http_response get_volumes(job_call& call) {
+  kit::list_response list{"users"};
+  for (const auto& [id, job] : call.view.jobs.all())
+    // An active run retries its tasks with the definition that it began with.
+    for (const auto& version : job.versions) {
+      auto task = job.definition(version.first).task();
+      if (auto names = service::shared_volumes_of(task); !names.empty())
+        list.add(
+          json_object{{"id", id},
+                      {"role", task.role()},
+                      {"volumes", to_json_array(names, persistence_id_of)}});
+    }
+  return list.finish();
 }
 
 http_response get_job(job_call& call) {

@@ -20,6 +20,7 @@ http_response get_job(job_call& call);
 http_response get_graph(job_call& call);
 http_response get_explanation(job_call& call);
 http_response get_site(job_call& call);
+http_response get_volumes(job_call& call);
 
 // change_routes.cpp
 http_response put_jobs(job_call& call);

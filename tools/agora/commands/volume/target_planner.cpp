@@ -109,7 +109,8 @@ target_planner::group_of(const session::VolumeList::Volume& first,
           || role_of(other) != wanted.role()
           || includes(wanted, volume_id(other))
           || ((folder.empty() || folder != folder_of_volume(other))
-              && std::ranges::none_of(users, mounts_both)))
+              && std::ranges::none_of(users, mounts_both)
+              && std::ranges::none_of(jobs, mounts_both)))
         continue;
       wanted.add_volumes(volume_id(other));
       open.push_back(&other);

@@ -20,9 +20,10 @@ inline const std::string& volume_id(const session::VolumeList::Volume& one) {
 struct target_planner {
   using wanted_transfer = volume::SetTransfer::Wanted;
 
-  /// A volume, and those on its agent that an app needs together with it.
-  /// @param whole_folders Keeps /shop/a and /shop/b together too, because a
-  ///        job that is not running may need both.
+  /// A volume, and those on its agent that an app or a job needs together with
+  /// it.
+  /// @param whole_folders Keeps /shop/a and /shop/b together too, because an
+  ///        older scheduler does not say which volumes its jobs need.
   wanted_transfer group_of(const session::VolumeList::Volume& first,
                            bool whole_folders = false) const;
 
@@ -39,6 +40,8 @@ struct target_planner {
   volume::TransferList transfers;
   /// From GET /agora/volume-users.
   json_array users;
+  /// From GET /agora/job-volumes.
+  json_array jobs = {};
 };
 
 } // namespace agora

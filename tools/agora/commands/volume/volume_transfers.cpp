@@ -32,7 +32,7 @@ ask_of_transfers(cluster_client& masters, const session::ToolRequest& request) {
 /// Adds the users of the volumes of `roles`. A scheduler that does not answer
 /// is an error, because a move could break the constraints of its apps.
 status load_users(const tool_settings& tool, cluster_client& masters,
-                  const std::set<std::string>& roles, json_array& users) {
+                  const std::set<std::string>& roles, target_planner& to) {
   auto all = living_frameworks(masters);
   if (!all)
     return all.error();
@@ -42,13 +42,22 @@ status load_users(const tool_settings& tool, cluster_client& masters,
         || std::ranges::find_first_of(own, roles) == own.end()
         || !is_capable(one.info(), v1::FrameworkInfo::Capability::VOLUME_MOVES))
       continue;
-    auto answer = services_client{tool, one}.get("/agora/volume-users");
-    if (!answer)
-      return answer.error();
-    // One tenant must not decide where the volumes of another go.
-    for (const auto& user : (*answer)["users"].items())
-      if (std::ranges::count(own, user["role"].text()) > 0)
-        users.push_back(user);
+    services_client api{tool, one};
+    auto load = [&](const char* route, json_array& users) -> status {
+      auto answer = api.get(route);
+      if (!answer)
+        return answer.error();
+      // One tenant must not decide where the volumes of another go.
+      for (const auto& user : (*answer)["users"].items())
+        if (std::ranges::count(own, user["role"].text()) > 0)
+          users.push_back(user);
+      return {};
+    };
+    if (auto bad = load("/agora/volume-users", to.users))
+      return bad;
+    if (auto bad = load("/agora/job-volumes", to.jobs);
+        bad && code_of(bad) != errc::version_mismatch)
+      return bad;
   }
   return {};
 }
@@ -86,7 +95,7 @@ result<target_planner> load_targets(const tool_settings& tool,
     if (one.agent_id().value() == agent)
       roles.insert(role_of(one));
   target_planner made{*volumes, agents->agents(), *transfers, {}};
-  if (auto bad = load_users(tool, masters, roles, made.users))
+  if (auto bad = load_users(tool, masters, roles, made))
     return bad;
   return made;
 }
