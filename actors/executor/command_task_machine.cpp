@@ -244,7 +244,7 @@ void command_task_machine::end(const task_id& id, v1::TaskStatus news,
   tasks_.erase(found);
   auto good = news.state() == v1::TASK_FINISHED;
   news.mutable_task_id()->set_value(key.text());
-  if (good && !sandbox.empty())
+  if (!sandbox.empty())
     outputs_.push_back(
       finished_with_output{std::move(news), std::move(sandbox)});
   else

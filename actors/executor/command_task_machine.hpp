@@ -23,7 +23,7 @@ namespace agora {
 /// have no say in it.
 inline constexpr std::chrono::seconds group_kill_grace{5};
 
-/// A TASK_FINISHED to report with the output file in this sandbox.
+/// A terminal status to report with the output file in this sandbox.
 struct finished_with_output {
   v1::TaskStatus status;
   std::filesystem::path sandbox;

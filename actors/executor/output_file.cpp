@@ -30,6 +30,8 @@ void attach_output_file(const std::filesystem::path& sandbox,
       return;
   }
   finished.clear_data();
+  if (finished.state() != v1::TASK_FINISHED)
+    return;
   finished.set_state(v1::TASK_FAILED);
   finished.set_reason(v1::TaskStatus::REASON_COMMAND_EXECUTOR_FAILED);
   finished.set_message("$AGORA_JOB_OUTPUT is not a readable regular file");

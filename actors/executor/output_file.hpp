@@ -8,8 +8,8 @@
 
 namespace agora {
 
-/// Puts the task's output file into the `data` of its TASK_FINISHED. The status
-/// becomes TASK_FAILED if the file exists and cannot be read.
+/// Puts the task's output file into the `data` of its terminal status.
+/// TASK_FINISHED becomes TASK_FAILED if the file exists and cannot be read.
 void attach_output_file(const std::filesystem::path& sandbox,
                         v1::TaskStatus& finished);
 

@@ -3,7 +3,7 @@
 #pragma once
 
 // A task with this label gets the path of a file in its sandbox. What it writes
-// there returns as the `data` of its TASK_FINISHED.
+// there returns as the `data` of its terminal status.
 
 #include "agora/v1/tasks.pb.h"
 

@@ -55,6 +55,28 @@ class PipelineTest(ToolTest):
         self.assertEqual(self.agora(f"job logs {alert['run']}"), "/day/work\n")
         self.assertIn("1 succeeded, 2 skipped", self.agora(f"{line} -p BAD="))
 
+    def test_a_cleanup_removes_only_what_the_failed_step_named(self):
+        scratch = self.directory / "scratch"
+        (scratch / "other").mkdir(parents=True)
+        self.agora("job deploy -", stdin=json.dumps([
+            job("/tidy/work", f'test "$END" || exit 1; mkdir {scratch}/mine; '
+                'echo DIR=mine >>$AGORA_JOB_OUTPUT; eval "$END"',
+                outputs=["DIR"], parameters={"END": ""}),
+            job("/tidy/clean", f'rm -rf "{scratch}/$DIR"', after="work",
+                trigger="always"),
+            job("/tidy/alert", "true", after="work", trigger="failure")]))
+        for end in "false", "kill${IFS}-9${IFS}$$", "":
+            self.agora(f"job run /tidy/work --wait -p END={end}", 1)
+            self.assertEqual(list(scratch.glob("*")), [scratch / "other"])
+        self.assertRegex(self.agora("job runs /tidy/clean"),
+                         "failed .* not run, .* lacks DIR of /tidy/work")
+        alert = self.ask("job runs /tidy/alert")["runs"][0]
+        self.assertEqual((alert["state"], alert["missingInputs"]),
+                         ("SUCCEEDED", {"DIR": "/tidy/work"}))
+        self.assertRegex(self.agora(f"job show {alert['id']}"),
+                         "missing:? +DIR of /tidy/work")
+        self.assertIn("ran without DIR", self.agora("explain job /tidy/alert"))
+
     def test_wait_survives_a_restart_of_the_scheduler(self):
         days, gate = self.directory / "days", self.directory / "gate"
         self.deploy("/gated", f"echo $JOB_PLANNED_DATE >>{days}; "

@@ -44,4 +44,10 @@ inBrowser(async ({page, role, see, follow, step}) => {
     await see(`COPY=${cluster.markup}`);
     assert.strictEqual(await page.locator("main img, #injected").count(), 0);
   });
+  await step("an alert shows the input that it lacked", async () => {
+    await page.goBack();
+    await day("2025-01-02").getByRole("link").last().click();
+    await see("Missing inputs");
+    await see("it ran without ROWS of /etl/load");
+  });
 });

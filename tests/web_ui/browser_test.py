@@ -223,8 +223,9 @@ class BackfillsTest(TwoTenants):
              "schedule": {"cron": "30 0 * * * 2025,2099",
                           "dialect": "metronome", "timezone": "Europe/Berlin"}},
             {"id": "/etl/load", "after": "extract", "parameters": {"BAD": ""},
+             "outputs": ["ROWS"],
              "cmd": "case $JOB_PLANNED_DATE in $BAD) exit 1;; "
-                    "*-04) exec sleep 600; esac"},
+                    "*-04) exec sleep 600; esac; echo ROWS=1 >$AGORA_JOB_OUTPUT"},
             {"id": "/etl/alert", "after": "load", "trigger": "failure",
              "cmd": "true"}]
         self.agora("job", "deploy", "-", "--tenant", "mine",

@@ -22,7 +22,7 @@ agora_library(actors/frameworks/job_core ACTORS
           planning/backup_runs.cpp runs/backup_jobs.cpp
           state/backfill_table.cpp state/succeeded_times.cpp
           planning/backfill_planner.cpp planning/input_planner.cpp
-          runs/backfill_handler.cpp
+          runs/backfill_handler.cpp planning/join_rounds.cpp
   DEPENDS agora::actors_frameworks_batch agora::actors_frameworks_job_model
           agora::actors_frameworks_kit_placement)
 

@@ -141,12 +141,14 @@ std::string parent_wait_of(const job_context& context, const job_entry& job) {
   const auto& parents = context.jobs.graph().parents_of(job.id);
   std::vector<std::string> awaited;
   for (size_t i = 0; i < parents.size(); ++i)
-    if (!job.is_parent_ready(i))
+    if (job.mark_of(i) != parent_mark::ready)
       awaited.push_back(
         parents[i]
         + (!context.runs.of_job(parents[i]).active.empty() ? " (active)"
            : context.jobs.find(parents[i])->suspended      ? " (suspended)"
-                                                           : ""));
+           : job.mark_of(i) == parent_mark::left_over
+             ? " (its last success is of an earlier round)"
+             : ""));
   if (auto count = awaited.size(); count > explained_items_limit) {
     awaited.resize(explained_items_limit);
     awaited.back()

@@ -96,7 +96,8 @@ void model_cluster::end_process(task& one, v1::TaskState state,
 void model_cluster::report(task& one, TaskStatus update) {
   update.set_source(TaskStatus::SOURCE_EXECUTOR);
   update.set_uuid(time_.random.bytes(16));
-  if (update.state() == v1::TASK_FINISHED && !one.outputs.empty())
+  if ((update.state() == v1::TASK_FINISHED || update.state() == v1::TASK_FAILED)
+      && !one.outputs.empty())
     update.set_data(one.outputs);
   one.updates.push_back(std::move(update));
   exchange_messages(one);

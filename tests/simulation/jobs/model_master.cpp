@@ -205,7 +205,7 @@ void model_cluster::launch(const v1::TaskInfo& info, const std::string& gang,
   one.gang = gang;
   for (const auto& variable : info.command().environment().variables())
     if (variable.name() == "JOB_WORKFLOW" && has_output_file(info))
-      one.outputs = "SOURCE=" + variable.value();
+      one.outputs = "SOURCE=" + variable.value() + "\n";
   one.known
     = status_of(one, v1::TASK_STAGING, TaskStatus::REASON_RECONCILIATION);
   tasks_[one.id] = one;

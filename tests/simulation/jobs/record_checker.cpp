@@ -335,6 +335,12 @@ void record_checker::check_launch(const v1::TaskInfo& task) {
       && has_succeeded("/extract", step.workflow()))
     time_.require(told["SOURCE"] == step.workflow(), id,
                   "lacks the output of its workflow");
+  if (const auto& step = *run->second; step.trigger() == Run::DEPENDENCY
+                                       && descends_from(step.job(), "/extract"))
+    time_.require(!told["SOURCE"].empty()
+                    || step.parameters().contains("SOURCE")
+                    || step.missing_inputs().contains("SOURCE"),
+                  id, "silently lacks an input");
   tasks_.launched(id, *run->second, std::stoul(told["AGORA_JOB_INDEX"]));
 }
 

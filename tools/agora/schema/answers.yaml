@@ -315,6 +315,7 @@ Run:
     startedLate: flag
     backfill: text
     outputs: {map: text}
+    missingInputs: {map: text}
     array: {keys: {count: count, waiting: count, running: count, succeeded: count, failed: count, failedIndexes: text}}
     frameworkId: text
     attempts: [Attempt]

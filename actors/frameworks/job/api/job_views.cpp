@@ -160,6 +160,8 @@ json_value run_view(const job_call& call, const Run& run) {
 void put_outputs(json_value& view, const Run& run) {
   if (!run.outputs().empty())
     view.set("outputs", parameters_view(run.outputs()));
+  if (!run.missing_inputs().empty())
+    view.set("missingInputs", parameters_view(run.missing_inputs()));
 }
 
 json_value full_run_view(const job_call& call, const Run& run) {

@@ -7,9 +7,36 @@
 #include "runtime/base/words.hpp"
 #include "runtime/contract/task_output.hpp"
 
+#include <cctype>
 #include <charconv>
 
 namespace agora::jobs {
+
+namespace {
+
+bool expands_without_default(std::string_view text, const std::string& name) {
+  auto skip = [&](std::string_view prefix) {
+    auto is_there = text.starts_with(prefix);
+    text.remove_prefix(is_there ? prefix.size() : 0);
+    return is_there;
+  };
+  for (size_t at = 0; (at = text.find('$')) != std::string_view::npos;) {
+    text.remove_prefix(at + 1);
+    auto is_braced = skip("{");
+    if (!skip(name) || skip("_")
+        || (!text.empty() && std::isalnum(static_cast<uint8_t>(text[0])) != 0))
+      continue;
+    skip(":");
+    // `${name:=none}` serves the rest of the script too.
+    if (is_braced && skip("="))
+      return false;
+    if (!is_braced || !(skip("-") || skip("+")))
+      return true;
+  }
+  return false;
+}
+
+} // namespace
 
 std::vector<std::string> required_names(const Job& job) {
   std::vector<std::string> names{job.required().begin(), job.required().end()};
@@ -77,6 +104,37 @@ result<parameter_map> parse_outputs(const Job& job, const std::string& text) {
     if (!values.contains(name))
       return refuse("lacks the output " + name);
   return values;
+}
+
+parameter_map salvage_outputs(const Job& job, const std::string& text) {
+  parameter_map values;
+  // The last value of a name may lie beyond the cut.
+  if (text.size() > task_output_bytes)
+    return values;
+  for (auto& line : split_words(text.substr(0, text.rfind('\n') + 1), "\n")) {
+    if (line.ends_with('\r'))
+      line.pop_back();
+    auto name = line.substr(0, line.find('='));
+    values.erase(name);
+    if (line.size() > name.size() + 1 && is_utf8(line)
+        && line.find('\0') == std::string::npos
+        && std::ranges::count(job.outputs(), name) > 0)
+      values[name] = line.substr(name.size() + 1);
+  }
+  return values;
+}
+
+bool needs_variable(const Job& job, const std::string& name) {
+  const auto& task = job.task();
+  std::vector<std::string_view> texts{task.args().begin(), task.args().end()};
+  texts.emplace_back(task.cmd());
+  for (const auto& variable : task.env())
+    texts.emplace_back(variable.second);
+  for (const auto& file : task.files())
+    texts.emplace_back(file.content());
+  return std::ranges::any_of(texts, [&](std::string_view text) {
+    return expands_without_default(text, name);
+  });
 }
 
 } // namespace agora::jobs

@@ -30,4 +30,13 @@ std::string array_item_of(const std::string& list, uint32_t index);
 /// counts. It fails unless the names are exactly the job's `outputs`.
 result<parameter_map> parse_outputs(const Job& job, const std::string& text);
 
+/// The usable values in the output file of a task that has not succeeded. An
+/// empty value or an unfinished line may be the work of the failure, and could
+/// name a wider path than was meant, so neither counts.
+parameter_map salvage_outputs(const Job& job, const std::string& text);
+
+/// Whether the job's command, environment or files have `$name` or `${name}`
+/// without a default such as `${name:-none}`.
+bool needs_variable(const Job& job, const std::string& name);
+
 } // namespace agora::jobs

@@ -3,6 +3,7 @@
 #include "actors/frameworks/job/planning/follower_planner.hpp"
 
 #include "actors/frameworks/job/model/step_values.hpp"
+#include "actors/frameworks/job/planning/join_rounds.hpp"
 #include "actors/frameworks/job/state/run_id.hpp"
 #include "actors/frameworks/job/state/run_queries.hpp"
 
@@ -54,19 +55,6 @@ bool has_open_ancestor(const job_context& context, const std::string& job,
     }
   }
   return false;
-}
-
-std::set<std::string_view> ancestors_of(const job_context& context,
-                                        const std::string& job) {
-  std::set<std::string_view> seen;
-  for (std::vector next{&job}; !next.empty();) {
-    const auto& parents = context.jobs.graph().parents_of(*next.back());
-    next.pop_back();
-    for (const auto& parent : parents)
-      if (seen.insert(parent).second)
-        next.push_back(&parent);
-  }
-  return seen;
 }
 
 bool has_last_succeeded(const job_context& context, const std::string& job) {
@@ -149,6 +137,19 @@ bool is_free_peer(const job_context& context, const job_entry& job,
 
 } // namespace
 
+std::set<std::string_view> ancestors_of(const job_context& context,
+                                        const std::string& job) {
+  std::set<std::string_view> seen;
+  for (std::vector next{&job}; !next.empty();) {
+    const auto& parents = context.jobs.graph().parents_of(*next.back());
+    next.pop_back();
+    for (const auto& parent : parents)
+      if (seen.insert(parent).second)
+        next.push_back(&parent);
+  }
+  return seen;
+}
+
 std::set<std::string> plan_peers(const job_context& context, const Run& first) {
   constexpr size_t peers_limit = 1'000;
   const auto& graph = context.jobs.graph();
@@ -194,7 +195,7 @@ follower_plan plan_follower(const job_context& context, const job_entry& job,
   size_t ready = 0;
   auto is_needed = job.trigger != Job::FAILURE;
   for (size_t i = 0; i < parents.size(); ++i) {
-    ready += job.is_parent_ready(i) ? 1 : 0;
+    ready += has_usable_success(context, job, i, member) ? 1 : 0;
     auto now = standing_of(context, parents[i], member);
     if (now == standing::failed)
       return {handles_failure(job.trigger) ? step::start : step::skip,

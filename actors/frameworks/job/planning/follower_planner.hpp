@@ -6,6 +6,10 @@
 
 namespace agora::jobs {
 
+/// All jobs before `job`. The names are valid until the graph changes.
+std::set<std::string_view> ancestors_of(const job_context& context,
+                                        const std::string& job);
+
 /// The other scheduled jobs that plan the same time as `first`, and meet it in
 /// a join further down. They are peers in one workflow, so that the join cannot
 /// take the success of another time for that of its own.

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/job/planning/input_planner.hpp"
 
+#include "actors/frameworks/job/planning/join_rounds.hpp"
 #include "runtime/base/words.hpp"
 
 #include <algorithm>
@@ -14,8 +15,9 @@ constexpr size_t inputs_bytes_limit = size_t{64} << 10;
 
 size_t input_bytes_of(const Run& run) {
   size_t bytes = 0;
-  for (const auto& [name, value] : run.inputs())
-    bytes += name.size() + value.size();
+  for (const auto* values : {&run.inputs(), &run.unwritten()})
+    for (const auto& [name, value] : *values)
+      bytes += name.size() + value.size();
   return bytes;
 }
 
@@ -84,6 +86,33 @@ const std::string* find_value(const Job& job, const Run& run,
   return nullptr;
 }
 
+/// plan_indexes() fails a run that has gone past the limit.
+/// @param to The run's `inputs` or `unwritten`.
+void add_unknown_names(const Run& run, parameter_map& to,
+                       const parameter_map& values) {
+  for (auto bytes = input_bytes_of(run); const auto& value : values)
+    if (bytes <= inputs_bytes_limit && !run.inputs().contains(value.first)
+        && to.insert(value).second)
+      bytes += value.first.size() + value.second.size();
+}
+
+/// A join of different schedules has parents in other workflows. Their outputs
+/// fill its gaps, and replace no default.
+void borrow_inputs(const job_context& context, Run& run) {
+  if (run.unwritten().empty())
+    return;
+  auto missing
+    = find_missing_inputs(context.jobs.find(run.job())->definition(), run);
+  for (const auto& partner : find_partners(context, run))
+    for (const auto* values : {&partner.outputs(), &partner.inputs()})
+      for (const auto& value : *values)
+        if (missing.erase(value.first) > 0
+            && input_bytes_of(run) <= inputs_bytes_limit) {
+          run.mutable_unwritten()->erase(value.first);
+          run.mutable_inputs()->insert(value);
+        }
+}
+
 } // namespace
 
 std::string find_failed_step(const job_context& context, const Run& run) {
@@ -103,23 +132,51 @@ void gather_inputs(const job_context& context, Run& run) {
   auto jobs = context.jobs.graph().parents_of(run.job());
   auto seen = std::set(jobs.begin(), jobs.end());
   std::vector<Run> sources;
+  parameter_map declared;
   for (size_t i = 0; i < jobs.size(); ++i) {
-    auto source = run_beside(context, jobs[i], run);
+    auto job = context.jobs.find(jobs[i])->definition();
+    for (const auto& name : job.outputs())
+      declared.insert({name, job.id()});
+    auto source = run_beside(context, job.id(), run);
     if (source && source->state() != Run::SKIPPED)
       sources.push_back(std::move(*source));
-    else if (source) // A skipped run has no inputs to pass on.
-      for (const auto& parent : context.jobs.graph().parents_of(jobs[i]))
+    else // It has no inputs to pass on.
+      for (const auto& parent : job.after())
         if (seen.insert(parent).second)
           jobs.push_back(parent);
   }
-  // plan_indexes() fails a run that has gone past the limit.
+  run.clear_unwritten();
   for (auto values : {&Run::outputs, &Run::inputs})
     for (const auto& source : sources)
-      for (auto bytes = input_bytes_of(run);
-           const auto& value : (source.*values)())
-        if (bytes <= inputs_bytes_limit
-            && run.mutable_inputs()->insert(value).second)
-          bytes += value.first.size() + value.second.size();
+      add_unknown_names(run, *run.mutable_inputs(), (source.*values)());
+  add_unknown_names(run, *run.mutable_unwritten(), declared);
+  for (const auto& source : sources)
+    add_unknown_names(run, *run.mutable_unwritten(), source.unwritten());
+  borrow_inputs(context, run);
+}
+
+parameter_map find_missing_inputs(const Job& job, const Run& run) {
+  parameter_map missing;
+  for (const auto& [name, source] : run.unwritten())
+    if (find_value(job, run, name) == nullptr
+        && !job.task().env().contains(name)
+        && !job.task().secret_env().contains(name))
+      missing[name] = source;
+  return missing;
+}
+
+std::string describe_inputs(const parameter_map& inputs) {
+  constexpr size_t names_limit = 5;
+  std::vector<std::string> names;
+  for (const auto& [name, source] : inputs)
+    names.push_back((name + " of ").append(source));
+  std::ranges::sort(names);
+  if (names.size() > names_limit) {
+    names.resize(names_limit);
+    names.back()
+      += " and " + std::to_string(inputs.size() - names_limit) + " more";
+  }
+  return join_words(names, ", ");
 }
 
 result<uint32_t> plan_indexes(const Job& job, const Run& run) {
@@ -131,6 +188,15 @@ result<uint32_t> plan_indexes(const Job& job, const Run& run) {
       return fail(errc::invalid_argument,
                   "it requires " + name
                     + ", which no parameter or earlier output has set");
+  // Without DIR, `rm -rf "scratch/$DIR"` would remove the files of all runs.
+  parameter_map needed;
+  for (const auto& input : run.missing_inputs())
+    if (needs_variable(job, input.first))
+      needed.insert(input);
+  if (!needed.empty())
+    return fail(errc::invalid_argument,
+                "it was not run, because it lacks " + describe_inputs(needed)
+                  + " and has no default in `parameters`");
   if (const auto* value = find_value(job, run, array_source_of(job)))
     return array_size_of(job, *value);
   return run.count();

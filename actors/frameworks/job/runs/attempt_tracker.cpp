@@ -79,17 +79,32 @@ void note_status(Attempt& attempt, const v1::TaskStatus& update,
   }
 }
 
-/// Keeps the outputs of a finished task in its run, which the caller saves.
+/// Whether the agent sends the output file with this state.
+bool brings_outputs(v1::TaskState state) {
+  return state == v1::TASK_FINISHED || state == v1::TASK_FAILED
+         || state == v1::TASK_KILLED;
+}
+
+/// Keeps the outputs of an ended task in its run, which the caller saves.
 /// Reconciliation strips them, so the agent's own update is awaited. If that
-/// agent has died meanwhile, the task counts as lost.
+/// agent has died meanwhile, a finished task counts as lost.
 /// @returns the update to apply; nothing to ask again.
 std::optional<v1::TaskStatus> take_outputs(const Job& job, active_run& run,
                                            v1::TaskStatus update) {
   constexpr uint32_t reports_limit = 24;
+  auto is_finished = update.state() == v1::TASK_FINISHED;
+  if (!is_finished && !update.has_data()
+      && update.reason() != v1::TaskStatus::REASON_RECONCILIATION)
+    return update;
   auto is_stripped = !update.has_data() && update.uuid().empty();
   if (is_stripped && ++run.reports_without_outputs < reports_limit)
     return std::nullopt;
   run.reports_without_outputs = 0;
+  // A cleanup step needs what a failed attempt has written.
+  if (auto written = salvage_outputs(job, update.data()); !written.empty())
+    *run.record.mutable_outputs() = std::move(written);
+  if (!is_finished)
+    return update;
   auto outputs = parse_outputs(job, update.data());
   if (outputs) {
     *run.record.mutable_outputs() = std::move(*outputs);
@@ -167,12 +182,13 @@ bool attempt_tracker::apply(const v1::TaskStatus& update) {
     return true;
   auto job = context_.definition_of(run.record);
   context_.commits.atomically([&] {
-    if (update.state() != v1::TASK_FINISHED || job.outputs().empty())
-      apply_update(context_, job, run, *attempt, update);
-    else if (auto judged = take_outputs(job, run, update))
-      apply_update(context_, job, run, *attempt, *judged);
-    else
-      doubt(task);
+    if (!brings_outputs(update.state()) || job.outputs().empty())
+      return apply_update(context_, job, run, *attempt, update);
+    auto judged = take_outputs(job, run, update);
+    if (!judged)
+      return doubt(task);
+    context_.runs.save(run);
+    apply_update(context_, job, run, *attempt, *judged);
   });
   return true;
 }

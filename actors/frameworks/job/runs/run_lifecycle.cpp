@@ -63,6 +63,10 @@ bool is_behind_backfill(const job_context& context, const Run& run) {
             });
 }
 
+void add_remark(Run& run, const std::string& remark) {
+  run.mutable_reason()->append(run.reason().empty() ? "" : "; ").append(remark);
+}
+
 const event_kind& event_kind_of(const Run& run) {
   static constexpr std::array by_state{
     events::run_waiting, events::run_running, events::run_succeeded,
@@ -167,9 +171,9 @@ void open_run(job_context& context, Run run, bool replaces) {
         stop_run(context, other, Run::REPLACED, "replaced by run " + run.id());
   if (is_behind_backfill(context, run))
     run.set_behind_backfill(true);
+  enter_workflow(context, run);
   if (run.trigger() == Run::DEPENDENCY)
     gather_inputs(context, run);
-  enter_workflow(context, run);
   context.changed_runs.insert(run.id());
   publish_run(context, run);
   context.runs.put(std::move(run));
@@ -182,9 +186,9 @@ void end_run(job_context& context, Run run, Run::State state, Run::Cause cause,
   run.set_cause(cause);
   run.set_reason(reason.empty() ? reason_of(cause) : reason);
   if (run.started_late())
-    run.mutable_reason()
-      ->append(run.reason().empty() ? "" : "; ")
-      .append("it began after its starting deadline");
+    add_remark(run, "it began after its starting deadline");
+  if (run.has_started_at() && !run.missing_inputs().empty())
+    add_remark(run, "it ran without " + describe_inputs(run.missing_inputs()));
   if (run.reason().empty())
     run.clear_reason();
   if (state == Run::SUCCEEDED)

@@ -69,6 +69,8 @@ void expire_run(job_context& context, active_run& run) {
 /// @returns whether the run has ended.
 bool review_inputs(job_context& context, const Job& job, active_run& run) {
   auto& record = run.record;
+  // The run is saved with its launch or its end.
+  *record.mutable_missing_inputs() = find_missing_inputs(job, record);
   auto count = plan_indexes(job, record);
   if (!count) {
     context.commits.atomically([&] {

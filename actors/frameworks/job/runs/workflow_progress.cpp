@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/job/planning/follower_planner.hpp"
 #include "actors/frameworks/job/planning/input_planner.hpp"
+#include "actors/frameworks/job/planning/join_rounds.hpp"
 #include "actors/frameworks/job/runs/run_lifecycle.hpp"
 #include "actors/frameworks/job/runs/workflow_lifecycle.hpp"
 #include "actors/frameworks/job/state/index_set.hpp"
@@ -16,16 +17,27 @@ namespace agora::jobs {
 
 namespace {
 
-void mark_parent(job_context& context, job_entry& child,
-                 const std::string& parent, bool is_ready) {
-  const auto& parents = context.jobs.graph().parents_of(child.id);
-  auto position = std::ranges::find(parents, parent) - parents.begin();
-  if (parents.size() == 1 || child.is_parent_ready(position) == is_ready)
+void store_join(job_context& context, job_entry& join, JobRecord next) {
+  if (next.ready_parents() == join.record.ready_parents()
+      && next.round_start() == join.record.round_start())
     return;
-  auto& marks = *child.record.mutable_ready_parents();
-  marks.resize(parents.size());
-  marks.at(position) = is_ready ? '\1' : '\0';
-  context.jobs.save(child);
+  join.record = std::move(next);
+  context.jobs.save(join);
+}
+
+void admit_follower(job_context& context, const job_entry& job,
+                    const Run& member, Run run) {
+  auto verdict = job.suspended ? admission{Run::SUSPENDED}
+                               : plan_admission(context, job, run);
+  if (verdict.obstacle != Run::NONE)
+    return end_run(context, std::move(run), Run::SKIPPED, verdict.obstacle,
+                   verdict.reason);
+  // Skipped runs have none, since no limit would bound their memory.
+  *run.mutable_parameters()
+    = member.state() == Run::SKIPPED
+        ? leading_run_of(context, run.workflow()).parameters()
+        : member.parameters();
+  open_run(context, std::move(run), verdict.replaces);
 }
 
 void record_follower(job_context& context, job_entry& job, const Run& member,
@@ -48,21 +60,9 @@ void record_follower(job_context& context, job_entry& job, const Run& member,
 
   if (member.catches_up())
     run.set_catches_up(true);
-  if (job.record.has_ready_parents() && !run.has_backfill()) {
-    job.record.clear_ready_parents();
-    context.jobs.save(job);
-  }
-  auto verdict = job.suspended ? admission{Run::SUSPENDED}
-                               : plan_admission(context, job, run);
-  if (verdict.obstacle != Run::NONE)
-    return end_run(context, std::move(run), Run::SKIPPED, verdict.obstacle,
-                   verdict.reason);
-  // Skipped runs have none, since no limit would bound their memory.
-  *run.mutable_parameters()
-    = member.state() == Run::SKIPPED
-        ? leading_run_of(context, run.workflow()).parameters()
-        : member.parameters();
-  open_run(context, std::move(run), verdict.replaces);
+  admit_follower(context, job, member, std::move(run));
+  if (job.record.has_ready_parents() && !member.has_backfill())
+    store_join(context, job, plan_join_start(context, job, member));
 }
 
 /// Any other job can neither start nor be skipped. Planning it would search its
@@ -151,16 +151,14 @@ bool lacks_run(const job_context& context, const std::string& job,
 } // namespace
 
 void release_followers(job_context& context, Run ended) {
-  auto is_ready = satisfies_followers(context, ended);
   const auto& children = context.jobs.graph().children_of(ended.job());
   for (const auto& id : children) {
     auto& child = *context.jobs.find(id);
     // A success for a past time must not start today's join.
     if (!ended.has_backfill() && !handles_failure(child.trigger)
         && context.runs.find(run_id_in_workflow(context, id, ended)) == nullptr
-        && (is_ready
-            || (child.trigger == Job::LATEST && ended.state() != Run::SKIPPED)))
-      mark_parent(context, child, ended.job(), is_ready);
+        && context.jobs.graph().parents_of(id).size() > 1)
+      store_join(context, child, plan_parent_end(context, child, ended));
   }
   consider_followers(context, ended, children);
   ended.clear_awaits_followers();

@@ -48,13 +48,12 @@ kit::feature_set features_of(const Job& definition) {
 /// The job's ready parents, at their positions in a new definition.
 std::string keep_ready_parents(const job_entry& job, const Job& before,
                                const Job& after) {
-  std::set<std::string_view> ready;
+  std::map<std::string_view, char> known;
   for (int i = 0; i < before.after_size(); ++i)
-    if (job.is_parent_ready(i))
-      ready.insert(before.after(i));
+    known[before.after(i)] = job.mark_of(i);
   std::string marks;
   for (const auto& parent : after.after())
-    marks += ready.contains(parent) ? '\1' : '\0';
+    marks += known[parent];
   return marks;
 }
 
@@ -105,6 +104,10 @@ job_entry& job_table::define(const Job& definition, timestamp now) {
   }
   if (record.has_ready_parents())
     record.set_ready_parents(keep_ready_parents(job, before, definition));
+  if (!has_rounds(definition))
+    record.clear_round_start();
+  else if (!has_rounds(before))
+    record.set_round_start(now);
   record.set_version(record.version() + 1);
   record.set_deployed_at(now);
   // Suspending a job must not run it again, or hold up what waits for it.

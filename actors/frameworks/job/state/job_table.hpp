@@ -17,6 +17,17 @@ namespace agora::jobs {
 /// before.
 inline constexpr timestamp clock_correction = 10'800'000;
 
+/// The bytes of JobRecord.ready_parents: whether a parent has succeeded since
+/// the parents last started the job, in its present round or an earlier one.
+namespace parent_mark {
+inline constexpr char none = 0, ready = 1, left_over = 2;
+} // namespace parent_mark
+
+/// Jobs of Chronos and Metronome keep the rules of those APIs.
+inline bool has_rounds(const Job& job) {
+  return job.after_size() > 1 && !job.has_origin();
+}
+
 struct job_entry {
   /// Parses the present definition.
   Job definition() const {
@@ -31,11 +42,10 @@ struct job_entry {
     return times.next_after(record.planned_until());
   }
 
-  /// Whether the parent at this position in `after` has succeeded since the
-  /// parents last started this job.
-  bool is_parent_ready(size_t position) const {
-    return position < record.ready_parents().size()
-           && record.ready_parents()[position] != 0;
+  /// The parent_mark of the parent at this position in `after`.
+  char mark_of(size_t position) const {
+    const auto& marks = record.ready_parents();
+    return position < marks.size() ? marks[position] : parent_mark::none;
   }
 
   /// Whether the service scheduler defines it, and no user may.

@@ -96,13 +96,14 @@ protected:
   container_start last_start_;
 };
 
-TEST_F(CommandTaskMachineTest, OutputFileIsReadOnlyAfterASuccess) {
+TEST_F(CommandTaskMachineTest, OutputFileIsReadAfterAnyEnd) {
   auto info = task("t");
   info.mutable_labels()->add_labels()->set_key("agora.output");
   launch(info);
-  exited("t", exit_status::make_exited(1));
-  EXPECT_EQ(outputs().back(), "t:TASK_FAILED");
+  outputs();
   EXPECT_EQ(last_start_.environment.back().second, "/sandbox/t/.agora-output");
+  exited("t", exit_status::make_exited(1));
+  EXPECT_EQ(std::get<finished_with_output>(machine_.take_outputs().back()).status.state(), v1::TASK_FAILED);
 
   launch(info, true, v1::TASK_RUNNING);
   exited("t", exit_status::make_exited(0));

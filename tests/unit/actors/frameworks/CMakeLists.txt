@@ -46,7 +46,7 @@ agora_test(actors_job_core_test
           job/task_names_test.cpp job/planned_times_test.cpp job/planners_test.cpp
           job/stored_state_test.cpp job/workflows_test.cpp
           job/job_health_test.cpp job/workflow_verdicts_test.cpp
-          job/backfills_test.cpp job/steps_test.cpp
+          job/backfills_test.cpp job/steps_test.cpp job/join_rounds_test.cpp
           job/demands_test.cpp job/gangs_test.cpp kit/demand_table_test.cpp
           kit/launch_queue_test.cpp kit/task_tracker_test.cpp
   DEPENDS agora::actors_frameworks_job_core agora::runtime_yaml)

@@ -225,6 +225,8 @@ std::string run_view(const json_value& run, const view_style& style) {
     text += field_line("parameter", name + "=" + value.text());
   for (const auto& [name, value] : run["outputs"].members())
     text += field_line("output", name + "=" + value.text());
+  for (const auto& [name, job] : run["missingInputs"].members())
+    text += field_line("missing", name + " of " + job.text());
   table rows{{{"TASK"},
               {"INDEX", true},
               {"ATTEMPT", true},

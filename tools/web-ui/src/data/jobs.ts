@@ -31,6 +31,7 @@ export interface Run extends Timed {
   reason?: string;
   parameters?: Record<string, string>;
   outputs?: Record<string, string>;
+  missingInputs?: Record<string, string>;
   backfill?: string;
   plannedAt: string;
   startedLate?: boolean;

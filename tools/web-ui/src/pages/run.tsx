@@ -124,6 +124,8 @@ export function RunPage() {
         "Parameters": run.parameters && <Pairs of={run.parameters}/>,
         "Outputs": run.outputs && Object.keys(run.outputs).length > 0
           && <span class="clamped"><Pairs of={run.outputs}/></span>,
+        "Missing inputs": run.missingInputs && Object.entries(run.missingInputs)
+          .map(([name, source]) => `${name} of ${source}`).join(", "),
         "Reason": run.reason,
       }}/></Card>
       {run.state === "WAITING"

@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/job/model/step_values.hpp"
 #include "tests/unit/actors/frameworks/job/workflow_fixture.hpp"
 
 namespace agora::jobs {
@@ -7,6 +8,12 @@ namespace {
 
 class JobStepTest : public JobWorkflowTest {
 protected:
+  void fail_with(const std::string& task, const std::string& outputs) {
+    auto event = update_of(task, v1::TASK_FAILED);
+    event.mutable_update()->mutable_status()->set_data(outputs);
+    handle(event);
+  }
+
   /// The run's id, or the error's text.
   std::string start_with(const std::string& name, const std::string& value) {
     run_request request{"/a"};
@@ -57,6 +64,61 @@ TEST_P(JobStepTest, AFailedCleanupIsNotTheCulpritAndFollowsTheRetry) {
   finish(launch("/a"));
   finish(launch("/tidy"));
   EXPECT_EQ(workflow_state(view(), run), jobs::Run::SUCCEEDED);
+}
+
+TEST_P(JobStepTest, ACleanupGetsWhatAFailedAttemptWrote) {
+  deploy("/a", "outputs: [DIR, ROWS], retries: 1");
+  deploy("/tidy", "after: a, trigger: always, required: [DIR]");
+  start("/a");
+  auto task = launch("/a");
+  report(task, v1::TASK_FAILED, TaskStatus::REASON_RECONCILIATION);
+  fail_with(task, "DIR=mine\nOTHER=1\njunk\n");
+  wait(one_minute);
+  fail_with(launch("/a"), "");
+  EXPECT_THAT(values(offer(), "DIR"), ElementsAre("mine"));
+}
+
+TEST_P(JobStepTest, AStepThatNamesAMissingOutputIsNotRun) {
+  deploy("/a", "outputs: [DIR]");
+  deploy("/b", "after: a");
+  deploy("/c", "after: b, trigger: always, parameters: {DIR: none}");
+  deploy("/tidy", "after: c, env: {SCRIPT: 'rm -r scratch/$DIR'}");
+  std::string run;
+  for (const auto* written : {"", "DIR=\n", "DIR=cut", "DIR=\xff\n"}) {
+    run = start("/a");
+    fail_with(launch("/a"), written);
+    finish(launch("/c"));
+  }
+  EXPECT_EQ(history("/tidy"), "INPUT INPUT INPUT INPUT");
+  retry(run);
+  finish(launch("/a"), "DIR=mine");
+  finish(launch("/b"));
+  finish(launch("/c"));
+  EXPECT_THAT(values({launch("/tidy")}, "DIR"), ElementsAre("mine"));
+}
+
+TEST_P(JobStepTest, AnAlertRunsAndRecordsWhatItLacks) {
+  deploy("/a", "outputs: [DIR, ROWS, MODE]");
+  deploy("/alert", "after: a, trigger: failure, env: {MODE: own}");
+  start("/a");
+  fail_with(launch("/a"), "DIR=mine\n");
+  finish(launch("/alert"));
+  EXPECT_EQ(list_runs(view(), {"/alert"})->runs.at(0).reason(),
+            "it ran without ROWS of /a");
+}
+
+TEST(JobStepKeysTest, FindsVariablesWithoutADefault) {
+  auto needs = [](const char* command) {
+    Job job;
+    job.mutable_task()->set_cmd(command);
+    return needs_variable(job, "DIR");
+  };
+  for (const auto* command : {"$DIR", "a/${DIR}b", "$DIR-1", "$DIR:-",
+                              "${DIR%/}", "${DIR:?}", "${DIR:-a} $DIR"})
+    EXPECT_TRUE(needs(command)) << command;
+  for (const auto* command : {"no DIR $", "$DIRS $DIR_2", "${DIR:-a}",
+                              "${DIR-}", "${DIR:+a}", "${DIR:=a} $DIR"})
+    EXPECT_FALSE(needs(command)) << command;
 }
 
 TEST_P(JobStepTest, AnArrayTakesItsItemsFromAnOutput) {

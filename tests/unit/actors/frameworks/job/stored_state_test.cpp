@@ -201,6 +201,40 @@ TEST_F(JobStateTest, ResumesAStoredBackfill) {
             "SUCCEEDED 0 0 1");
 }
 
+// It wrote the fixture of the next test.
+TEST_F(JobStateTest, DISABLED_WritesRoundsAndMissingInputs) {
+  deploy("/a", "schedule: '10 * * * *'");
+  deploy("/b", "schedule: '50 * * * *', outputs: [B]");
+  deploy("/join", "after: [a, b]");
+  deploy("/work", "outputs: [DIR]");
+  deploy("/alert", "after: work, trigger: failure");
+  deploy("/tidy", "after: alert, env: {SCRIPT: 'rm -r $DIR'}");
+  wait(10 * one_minute);
+  report(launch("/a"), v1::TASK_FAILED);
+  wait(40 * one_minute);
+  finish(launch("/b"), "B=old");
+  wait(20 * one_minute);
+  finish(launch("/a"));
+  start("/work");
+  report(launch("/work"), v1::TASK_FAILED);
+  launch("/alert");
+  std::ofstream file{"state-5.records", std::ios::binary};
+  for (const auto& [key, value] : stored)
+    file << key << ' ' << value.size() << '\n' << value;
+}
+
+TEST_F(JobStateTest, ResumesStoredRoundsAndMissingInputs) {
+  read_fixture("state-5.records");
+  seed = 100;
+  now += 70 * one_minute;
+  fail_over();
+  finish(list_runs(view(), {"/alert"})->runs.at(0).attempts(0).task_id());
+  EXPECT_EQ(history("/tidy"), "INPUT");
+  wait(40 * one_minute);
+  finish(launch("/b"), "B=new");
+  EXPECT_THAT(values({launch("/join")}, "B"), ElementsAre("new"));
+}
+
 TEST_F(JobStateTest, ABackfillFindsTheSuccessesOfAnEarlierRelease) {
   deploy("/a", "schedule: '* * * * *'");
   wait(one_minute);
