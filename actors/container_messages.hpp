@@ -194,6 +194,8 @@ struct volume_remove {
 struct volume_restore {
   std::filesystem::path directory;
   std::string owner;
+  /// The volume's id when it was retained, if that was another.
+  std::string former_id = {};
 };
 
 /// Deletes the data of the volumes that were removed.

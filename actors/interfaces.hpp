@@ -219,6 +219,8 @@ using containerizer_actor = caf::typed_actor<
   caf::reacts_to<csi_message>, caf::reacts_to<csi_shutdown>,
   // From the agent: what the master reclaims.
   caf::reacts_to<session::UnrequestedDisk>,
+  // From the agent: at each attachment, and when its volumes change.
+  caf::reacts_to<session::VolumeSizes>,
   // From the agent, for a tool. Fails: not_found, already_exists, conflict,
   // invalid_argument, limit_reached, launch_failed.
   caf::replies_to<session::ContainerRequest>::with<session::ContainerList>,

@@ -166,6 +166,9 @@ keep_disks_hidden(self);
     [self](const session::UnrequestedDisk& what) {
       reclaim_disk(self, what);
     },
+    [self](session::VolumeSizes& sizes) {
+      self->state.volume_sizes = std::move(sizes);
+    },
     [self](const session::ContainerRequest& request) {
       return answer_container_request(self, request);
     },

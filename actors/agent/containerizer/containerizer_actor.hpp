@@ -144,6 +144,8 @@ struct containerizer_state {
   std::set<std::filesystem::path> spared;
   clock_jumps jumps;
   volume_locks volumes;
+  /// Nothing until the agent has attached.
+  std::optional<session::VolumeSizes> volume_sizes;
   disk_planner disk_policy;
   /// Null until the agent has a CSI driver or volume.
   std::shared_ptr<csi_state> csi;
