@@ -166,6 +166,8 @@ struct volume_link {
   /// Relative to the sandbox.
   std::string container_path;
   bool shared = false;
+  /// Set if it has had data; empty if the log lacks that data's identity.
+  std::optional<std::string> data_id = {};
 };
 
 /// Makes a sandbox and brings the command's files into it.

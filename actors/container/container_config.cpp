@@ -3,6 +3,7 @@
 #include "actors/container/container_config.hpp"
 
 #include "actors/container/container_host.hpp"
+#include "actors/container/trial_config.hpp"
 #include "runtime/contract/task_output.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/tag_codec.hpp"
@@ -94,6 +95,11 @@ void apply_loan(const v1::TaskInfo& task, container_config& config) {
     return;
   config.is_borrower = config.wants_isolation = true;
   config.priority = task.preemptible().priority();
+}
+
+void add_volume_data(const v1::TaskInfo& task, container_config& config) {
+  for (const auto& one : task.volume_data())
+    config.volume_data.emplace_back(one.key(), one.value());
 }
 
 /// The launch was validated, so its container can be read.
@@ -206,6 +212,10 @@ configure_task(const v1::FrameworkInfo& framework,
                const v1::ExecutorInfo& executor, const v1::TaskInfo& task,
                const std::string& agent, const container_id& container,
                const std::filesystem::path& sandbox, const gpu_set& gpus) {
+  if (task.volume_work().type() == v1::VolumeWork::VERIFY
+      && task.has_container())
+    return configure_trial(framework, executor, task, agent, container,
+                           sandbox);
   const auto& id = task.task_id().value();
   const auto& group = executor.executor_id().value();
   container_config config;
@@ -225,6 +235,7 @@ configure_task(const v1::FrameworkInfo& framework,
   config.ports = host_ports_of(executor, {&task});
   apply_confinement(task.confinement(), config);
   apply_loan(task, config);
+  add_volume_data(task, config);
   if (!group.empty())
     join_task_group(executor, config);
   if (task.has_volume_work())
@@ -258,8 +269,10 @@ container_start configure_executor(
   });
   config.ports = host_ports_of(executor, tasks);
   apply_confinement(confinement, config);
-  for (const auto* task : tasks)
+  for (const auto* task : tasks) {
     apply_loan(*task, config);
+    add_volume_data(*task, config);
+  }
   auto start = configure(framework, executor, std::move(config), agent,
                          container, sandbox);
   start.environment.emplace_back("MESOS_EXECUTOR_ID",

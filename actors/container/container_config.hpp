@@ -69,6 +69,10 @@ struct container_config {
   /// has it if it runs the work's command, and then also its FIFOs' directory.
   std::shared_ptr<const v1::VolumeWork> volume_work;
   std::string fifo_directory;
+  /// For VERIFY: the app's container on the scratch volumes.
+  std::shared_ptr<const container_start> trial_copy;
+  /// As TaskInfo.volume_data.
+  std::vector<std::pair<std::string, std::string>> volume_data;
   /// One of its tasks runs on lent room.
   bool is_borrower = false;
   /// Of that task. Lower ones are evicted first.

@@ -70,6 +70,8 @@ agora_library(actors/master_decisions
           tasks/reservation_finder.cpp
           tasks/task_statuses.cpp
           transfers/step_planner.cpp transfers/target_planner.cpp
+          transfers/data_census.cpp transfers/restore_proof.cpp
+          transfers/undo_planner.cpp
           transfers/transfer_handler.cpp transfers/transfer_requests.cpp
           transfers/volume_fence.cpp
           https/certificate_handler.cpp access/certificate_rules.cpp

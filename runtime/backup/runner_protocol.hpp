@@ -13,6 +13,10 @@ inline constexpr const char* work_variable = "AGORA_VOLUME_WORK";
 inline constexpr const char* directory = "work";
 /// Has a mount for each volume, or a link if the agent has no namespaces.
 inline constexpr const char* volumes = "volumes";
+/// Has a link for each volume, whose target is the identity of its data.
+inline constexpr const char* identities = "identities";
+/// A link whose target is the machine's name.
+inline constexpr const char* host = "host";
 /// A FIFO for the dump.
 inline constexpr const char* data = "data";
 /// A FIFO for the command's other output. The command starts once it is opened.
@@ -20,5 +24,8 @@ inline constexpr const char* log = "log";
 /// A link that appears when the command has ended. Its target says how.
 inline constexpr const char* end = "end";
 inline constexpr const char* success = "ok";
+
+/// The first line in `log` if a failure within a pipe would go unnoticed.
+inline constexpr const char* no_pipefail = "agora: no shell here has pipefail";
 
 } // namespace agora::runner

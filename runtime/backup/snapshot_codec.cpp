@@ -6,6 +6,7 @@
 #include "runtime/calendar/utc_time.hpp"
 #include "runtime/json/json_value.hpp"
 
+#include <climits>
 #include <cstdlib>
 #include <map>
 
@@ -34,6 +35,12 @@ std::string tags_of(const tagged_backup& backup) {
     tags += ",bytes=" + std::to_string(backup.summary.bytes());
   for (const auto& name : backup.summary.volumes())
     tags += ",volume=" + name;
+  for (const auto& [name, id] : backup.summary.data_ids())
+    tags.append(",data=").append(name).append(":").append(id);
+  if (is_token(backup.summary.host(), "-_.", HOST_NAME_MAX))
+    tags += ",host=" + backup.summary.host();
+  tags += ",least=" + std::to_string(backup.least_bytes);
+  tags += backup.summary.has_unchecked_pipe() ? ",pipe=unchecked" : "";
   return tags;
 }
 
@@ -42,6 +49,8 @@ result<tagged_backups> read_snapshots(std::string_view json) {
   if (!list)
     return list.error();
   std::multimap<std::chrono::milliseconds, tagged_backup> by_time;
+  std::multimap<std::chrono::milliseconds, std::map<std::string, std::string>>
+    trials;
   for (const auto& snapshot : list->items()) {
     volume::Backup one;
     std::map<std::string, std::string> tags;
@@ -50,15 +59,25 @@ result<tagged_backups> read_snapshots(std::string_view json) {
       tags[tag.text().substr(0, equals)] = tag.text().substr(equals + 1);
       if (tag.text().starts_with("volume="))
         one.add_volumes(tags["volume"]);
+      if (auto parts = split_words(tag.text(), "=:");
+          parts.size() == 3 && parts[0] == "data")
+        (*one.mutable_data_ids())[parts[1]] = parts[2];
     }
     auto time = parse_utc(snapshot["time"].text());
+    tags["id"] = snapshot["id"].text();
+    if (tags["agora"] == "trial" && time)
+      trials.emplace(*time, tags);
     if (tags["agora"] != "1" || !time)
       continue;
-    one.set_id(snapshot["id"].text());
+    one.set_id(tags["id"]);
     one.set_seconds(time->count() / 1000);
     one.set_instance(tags["instance"]);
     one.set_lineage(tags["lineage"]);
     one.set_form(tags["form"]);
+    if (tags.contains("host"))
+      one.set_host(tags["host"]);
+    if (tags["pipe"] == "unchecked")
+      one.set_has_unchecked_pipe(true);
     // A dump's size is not known when its tags are set. Newer restics store it.
     if (const auto& bytes = snapshot["summary"]["total_bytes_processed"];
         bytes.is<double>())
@@ -67,24 +86,42 @@ result<tagged_backups> read_snapshots(std::string_view json) {
       one.set_bytes(std::strtoull(tags["bytes"].c_str(), nullptr, 10));
     by_time.insert({*time,
                     {one, tags["tenant"], tags["app"],
-                     std::strtoull(tags["keep"].c_str(), nullptr, 10)}});
+                     std::strtoull(tags["keep"].c_str(), nullptr, 10),
+                     std::strtoull(tags["least"].c_str(), nullptr, 10)}});
   }
   tagged_backups all;
   for (auto& [time, backup] : by_time)
     all.push_back(std::move(backup));
+  for (auto& [time, tags] : trials)
+    for (auto& one : all)
+      if (one.summary.id() == tags["of"]) {
+        one.trials.push_back(tags["id"]);
+        one.summary.set_tried_seconds(time.count() / 1000);
+        one.summary.set_has_passed(tags["result"] == "passed");
+      }
   return all;
 }
 
-std::vector<std::string> expired_backups(const tagged_backups& all) {
-  std::map<std::string, std::vector<const tagged_backup*>> lineages;
-  for (const auto& one : all)
-    lineages[lineage_key(one)].push_back(&one);
-  std::vector<std::string> ids;
-  for (const auto& [key, backups] : lineages)
-    if (auto keep = backups.back()->keep; keep > 0)
-      for (size_t i = 0; backups.size() - i > keep; ++i)
-        ids.push_back(backups[i]->summary.id());
-  return ids;
+std::string trial_tags(const std::string& backup, bool has_passed) {
+  return "agora=trial,of=" + backup
+         + ",result=" + (has_passed ? "passed" : "failed");
+}
+
+status read_dump_sizes(std::string_view json, tagged_backups& all) {
+  auto list = parse_json(json, {.values = json.size()});
+  if (!list)
+    return list.error();
+  std::map<std::string, uint64_t> sizes;
+  for (const auto& found : list->items())
+    for (const auto& file : found["matches"].items())
+      sizes[found["snapshot"].text()]
+        = static_cast<uint64_t>(file["size"].number());
+  // Of a backup that was just made, only the start of the id is known.
+  for (auto& one : all)
+    if (auto found = sizes.lower_bound(one.summary.id());
+        found != sizes.end() && found->first.starts_with(one.summary.id()))
+      one.summary.set_bytes(found->second);
+  return {};
 }
 
 } // namespace agora

@@ -18,6 +18,11 @@ struct tagged_backup {
   std::string tenant;
   std::string app;
   uint64_t keep = 0;
+  /// Below this size it is suspect. It is 0 if a user has accepted any size, or
+  /// an older release has made it.
+  uint64_t least_bytes = 0;
+  /// The snapshots that record its trials, oldest first.
+  std::vector<std::string> trials = {};
 };
 
 /// Oldest first.
@@ -35,7 +40,12 @@ result<tagged_backups> read_snapshots(std::string_view json);
 /// Equal for the backups that one `keep` counts.
 std::string lineage_key(const tagged_backup& backup);
 
-/// The ids of those beyond the `keep` of their lineage's newest backup.
-std::vector<std::string> expired_backups(const tagged_backups& all);
+/// The tags of the snapshot that records a trial. A tag on the backup itself
+/// would change its id, and need the repository to itself.
+std::string trial_tags(const std::string& backup, bool has_passed);
+
+/// Sets the sizes of dumps from the output of `restic find --json`. Before
+/// 0.17, a snapshot does not have its size.
+status read_dump_sizes(std::string_view json, tagged_backups& all);
 
 } // namespace agora

@@ -17,6 +17,15 @@ inline constexpr const char* backup = "/_backup";
 inline constexpr const char* list = "/_list";
 inline constexpr const char* restore = "/_restore";
 inline constexpr const char* load = "/_load";
+inline constexpr const char* verify = "/_verify";
+
+/// The exit status of a backup that was stored, but is empty or far smaller
+/// than the last. A retry would only store it again.
+inline constexpr int suspect_status = 3;
+
+/// Begins the identity of data that was there before it got one. Such data
+/// continues the backups that name no identity.
+inline constexpr const char* adopted_prefix = "old-";
 
 /// The master appends it to the lineage of a named volume's first backup.
 inline constexpr char new_lineage_mark = '+';

@@ -14,6 +14,17 @@ bool runs_in_app(const v1::VolumeWork& work) {
              && work.form() == v1::VolumeWork::COMMAND);
 }
 
+v1::Resource scratch_volume(const v1::VolumeWork& work,
+                            const v1::VolumeWork::Volume& volume) {
+  auto scratch = volume.resource();
+  auto& disk = *scratch.mutable_disk();
+  disk.mutable_persistence()->set_id(scratch_prefix
+                                     + std::to_string(std::hash<std::string>{}(
+                                       work.transfer() + "/" + volume.name())));
+  disk.mutable_volume()->set_container_path(volume.container_path());
+  return scratch;
+}
+
 status validate_volume_work(const v1::VolumeWork& work) {
   constexpr size_t name_bytes = 255;
   constexpr size_t volumes_limit = 64;
@@ -33,6 +44,8 @@ status validate_volume_work(const v1::VolumeWork& work) {
         || !names.insert(one.name()).second || names.size() > volumes_limit + 2)
       return needs(
         "at most 64 volumes, with different names of letters, digits and -_.");
+  if (work.type() == v1::VolumeWork::VERIFY)
+    return work.command().empty() ? needs("a command") : status{};
   if (runs_in_app(work) && (work.command().empty() || !work.has_task_id()))
     return needs("a command, and the task in which it runs");
   if (work.type() == v1::VolumeWork::BACKUP)

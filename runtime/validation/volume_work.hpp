@@ -13,6 +13,9 @@ inline constexpr const char* backups_feature = "backups";
 inline constexpr const char* no_backups_advice
   = "install restic and restart the agent, or upgrade it and the masters";
 
+/// An agent with this feature undoes restores, and runs VERIFY.
+inline constexpr const char* volume_data_feature = "undo";
+
 /// The secret variable of such a task: see runtime/backup/repository_codec.hpp.
 inline constexpr const char* repository_variable = "AGORA_REPOSITORY";
 
@@ -23,6 +26,14 @@ inline constexpr const char* volume_work_command
 
 /// Whether it runs a command in the app's container.
 bool runs_in_app(const v1::VolumeWork& work);
+
+/// Begins the id of each scratch_volume.
+inline constexpr const char* scratch_prefix = "agora-trial-";
+
+/// The copy that VERIFY makes of a volume, on the same disk. Only its agent
+/// knows of it, and makes it unique by setting `transfer`.
+v1::Resource scratch_volume(const v1::VolumeWork& work,
+                            const v1::VolumeWork::Volume& volume);
 
 /// Checks what needs no knowledge of the cluster.
 /// @returns errc::invalid_argument.

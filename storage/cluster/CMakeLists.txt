@@ -9,7 +9,7 @@ agora_library(storage/cluster
           apply/apply_launches.cpp apply/apply_operations.cpp
           apply/apply_roles.cpp apply/apply_tasks.cpp apply/cluster_applier.cpp
           cluster_inspector.cpp cluster_records.cpp cluster_state.cpp
-          external_table.cpp volume_backups.cpp
+          external_table.cpp volume_backups.cpp apply/apply_volume_data.cpp
           format/cluster_loader.cpp format/digest_chain.cpp
           format/record_codec.cpp format/state_keys.cpp format/stored_state.cpp
           format/executor_description.cpp format/status_history.cpp

@@ -223,6 +223,8 @@ struct agent_record {
   std::vector<cluster::RetainedVolume> retained;
   /// Of those of its volumes that were ever backed up.
   std::vector<cluster::VolumeBackup> backups;
+  /// Of those that have had data; see volume_data.hpp.
+  std::vector<cluster::VolumeData> data;
 
   /// Set while it is deactivated or drained.
   std::optional<cluster::Maintenance> maintenance;

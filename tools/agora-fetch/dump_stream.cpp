@@ -37,6 +37,7 @@ status dump_stream::watch() {
       = std::max<ssize_t>(::read(log.fd, bytes.data(), bytes.size()), 0);
     std::cerr.write(bytes.data(), size);
     last_words_.append(bytes.data(), static_cast<size_t>(size));
+    has_unchecked_pipe_ |= last_words_.starts_with(runner::no_pipefail);
     last_words_.erase(0,
                       std::max(last_words_.size(), quote_bytes) - quote_bytes);
   }
@@ -47,13 +48,17 @@ status dump_stream::watch() {
                 + join_words(split_words(last_words_, " \t\r\n")));
 }
 
-status dump_stream::store(restic& program, restic_call call) {
+status dump_stream::await_output() {
   while (!has_data()) {
     if (!end_.empty())
       return fail(errc::io_failed, "the app's command has printed nothing");
     if (auto err = watch())
       return err;
   }
+  return watch();
+}
+
+status dump_stream::store(restic& program, restic_call call) {
   call.input = files_ / runner::data;
   call.check = [this] {
     auto err = watch();
@@ -68,8 +73,10 @@ status dump_stream::store(restic& program, restic_call call) {
 status dump_stream::feed(const std::function<status(restic_call)>& run,
                          restic_call call) {
   call.output = files_ / runner::data;
-  call.check = [this] {
+  call.check = [this, also = call.check] {
     auto err = watch();
+    if (!err && also)
+      err = also();
     return !err && !end_.empty() && has_data() ? fail(
              errc::io_failed, "the app's command has not read the whole dump")
                                                : err;

@@ -14,11 +14,20 @@ public:
   /// Has the agent start the command. `files` is runner::directory.
   explicit dump_stream(std::filesystem::path files);
 
+  /// Waits until the command has printed something.
+  status await_output();
+
+  /// Whether a failure within the command's pipe would go unnoticed.
+  bool has_unchecked_pipe() const {
+    return has_unchecked_pipe_;
+  }
+
   /// Gives the command's output to `call`, which is killed if the command
   /// fails.
   status store(restic& program, restic_call call);
 
-  /// Has `run` write to the command's input, and waits for the command.
+  /// Has `run` write to the command's input, and waits for the command. A
+  /// `check` of the call runs all that time.
   status feed(const std::function<status(restic_call)>& run, restic_call call);
 
 private:
@@ -30,6 +39,7 @@ private:
   unique_fd data_;
   unique_fd log_;
   std::string last_words_;
+  bool has_unchecked_pipe_ = false;
   /// Empty while the command runs.
   std::string end_;
 };

@@ -171,7 +171,7 @@ int main(int count, char** arguments) {
     return std::string{value != nullptr ? value : ""};
   };
   if (count == 2 && std::string_view{arguments[1]} == "volume")
-    return agora::report(agora::run_volume_work());
+    return agora::run_volume_work();
   if (count > 1 && std::string_view{arguments[1]} == "cluster")
     return agora::report(
       agora::run_cluster_work({arguments + 2, arguments + count}));

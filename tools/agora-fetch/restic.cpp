@@ -26,6 +26,8 @@ using std::chrono::steady_clock;
 constexpr size_t listing_bytes = size_t{64} << 20;
 constexpr std::chrono::minutes listing_timeout{5};
 constexpr int opening_tries = 4;
+/// Restic renews its lock every 5 minutes, and it is stale after 30.
+constexpr std::chrono::minutes longest_freeze{20};
 /// For another machine to finish the creation of the repository. To a run that
 /// comes late, that looks like a wrong password, which must be reported soon.
 constexpr std::chrono::seconds creation_wait{300};
@@ -134,7 +136,15 @@ status restic::run_once(const restic_call& call) {
   program.on_started = [&](pid_t pid) {
     log_file = "/proc/" + std::to_string(pid) + "/fd/2";
   };
+  auto checked = std::chrono::system_clock::now();
   program.check = [&] {
+    // Restic 0.14 goes on when others have taken its lock for stale. They may
+    // then prune the data that its snapshot counts on.
+    if (auto now = std::chrono::system_clock::now();
+        now - std::exchange(checked, now) > longest_freeze)
+      return fail(
+        errc::timeout,
+        "restic was paused for so long that it may have lost its lock");
     // Newer restics retry even a missing bucket or a removed key for 15
     // minutes.
     if (auto text = read_small_file(log_file);
@@ -175,7 +185,7 @@ status restic::run(const restic_call& call) {
     // Each try costs a second of cpu, so they get rarer.
     for (int pauses = std::min(tries, 10); pauses > 0; --pauses)
       pause_randomly();
-    // This removes only the locks of dead processes.
+    // This removes the locks of dead processes, and all that are stale.
     static_cast<void>(run_once({{"unlock"}}));
   }
 }
@@ -188,6 +198,21 @@ result<tagged_backups> restic::list() {
     return err;
   auto text = read_text_file(file, listing_bytes);
   return text ? read_snapshots(*text) : text.error();
+}
+
+status restic::measure_dumps(tagged_backups& all) {
+  if (std::ranges::all_of(all, [](const auto& one) {
+        return one.summary.has_bytes();
+      }))
+    return {};
+  auto file = scratch_ / "dumps";
+  if (auto err = run({.arguments = {"find", "--json", "--no-lock",
+                                    "--tag=agora=1,form=command", "/dump"},
+                      .output = file,
+                      .timeout = listing_timeout}))
+    return err;
+  auto text = read_text_file(file, listing_bytes);
+  return text ? read_dump_sizes(*text, all) : text.error();
 }
 
 // Two `restic init` at once both succeed, and leave a key that does not fit the

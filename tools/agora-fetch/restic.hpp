@@ -36,6 +36,9 @@ public:
   /// must differ between runs at the same time.
   result<tagged_backups> open(const std::string& creator);
 
+  /// Sets the sizes that the snapshots of dumps lack.
+  status measure_dumps(tagged_backups& all);
+
   /// Whether the last call has logged this.
   bool said(std::string_view words) const {
     return log.find(words) != std::string::npos;

@@ -2,12 +2,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "runtime/base/result.hpp"
-
 namespace agora {
 
 /// Does a task's VolumeWork in its sandbox: see
 /// runtime/backup/runner_protocol.hpp.
-status run_volume_work();
+/// @returns the exit status. The last line of standard error has the cause.
+int run_volume_work();
 
 } // namespace agora

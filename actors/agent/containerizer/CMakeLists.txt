@@ -8,7 +8,7 @@ agora_library(actors/agent/containerizer ACTORS
           launch_progress.cpp port_scan.cpp process/process_limits.cpp
           process/process_spec.cpp process/tenant_program.cpp
           process_changes.cpp sandbox_preparation.cpp volume_locks.cpp
-          csi_volumes.cpp backup_tasks.cpp usage/lending.cpp
+          app_commands.cpp csi_volumes.cpp backup_tasks.cpp usage/lending.cpp
           usage/lending_policy.cpp usage/use_meter.cpp usage/use_reports.cpp
   DEPENDS agora::history_proto
           agora::runtime_backup agora::actors_agent_csi agora::actors_agent_disks)

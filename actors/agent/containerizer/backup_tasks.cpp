@@ -7,10 +7,7 @@
 #include "runtime/backup/repository_codec.hpp"
 #include "runtime/backup/runner_protocol.hpp"
 #include "runtime/json/json_codec.hpp"
-#include "runtime/process/container_names.hpp"
-#include "runtime/process/unique_fd.hpp"
 
-#include <fcntl.h>
 #include <thread>
 
 namespace agora {
@@ -18,11 +15,6 @@ namespace agora {
 namespace {
 
 namespace fs = std::filesystem;
-
-constexpr std::chrono::milliseconds tending_interval{50};
-/// A link to the id of the command's container, so that a restarted agent does
-/// not run the command again.
-constexpr auto command_link = "command";
 
 /// An older master passes VolumeWork on without a look at it.
 status check_reach(const container_config& config) {
@@ -59,53 +51,6 @@ status reach_directory(const std::string& path, const fs::path& work_dir,
               "the task policy of role " + policy.role()
                 + " does not allow writing to the host path " + path
                 + "; see `agora policy`");
-}
-
-/// @returns the command's container; empty if it has not been started.
-container_id start_app_command(containerizer_ptr self,
-                               const container_start& task,
-                               const fs::path& files) {
-  const auto& work = *task.config->volume_work;
-  for (const auto& [id, app] : self->state.containers) {
-    const auto& theirs = app.what.config;
-    if (!theirs || theirs->volume_work || app.end || theirs->task.empty()
-        || theirs->task != work.task_id().value()
-        || theirs->framework != work.framework_id().value()
-        || theirs->confinement.tenant() != task.config->confinement.tenant())
-      continue;
-    auto config = std::make_shared<container_config>();
-    config->confinement = theirs->confinement;
-    config->volume_work = task.config->volume_work;
-    config->fifo_directory = files;
-    container_start start;
-    start.container = container_id{nested_key(
-      id.text(),
-      "backup-" + std::to_string(std::hash<container_id>{}(task.container)))};
-    start.parent = id;
-    start.sandbox = app.what.sandbox;
-    start.shares_sandbox = true;
-    start.command.set_value(work.command());
-    start.user = theirs->user;
-    start.config = std::move(config);
-    if (::symlink(start.container.text().c_str(),
-                  (files / command_link).c_str())
-        != 0)
-      break;
-    self->state.nested[id].push_back(start.container);
-    return add_container(self, start, {}) ? container_id{} : start.container;
-  }
-  return {};
-}
-
-/// For runner::end; empty while the command runs.
-std::string outcome_of(const held_container* command) {
-  if (command == nullptr)
-    return "could not run: it needs a running task with /bin/sh";
-  const auto* exited
-    = command->end ? std::get_if<container_exited>(&*command->end) : nullptr;
-  if (exited == nullptr)
-    return {};
-  return exited->status.success() ? runner::success : to_string(exited->status);
 }
 
 } // namespace
@@ -159,38 +104,12 @@ std::vector<volume_link> locks_of(containerizer_ptr self,
   // Two runners with one hostname would remove each other's locks in restic.
   locks.push_back({what.config->options.hostname, {}});
   const auto& work = *what.config->volume_work;
-  if (work.form() == v1::VolumeWork::STOPPED
+  if ((work.form() == v1::VolumeWork::STOPPED
+       && work.type() != v1::VolumeWork::VERIFY)
       || work.type() == v1::VolumeWork::RESTORE)
     for (const auto& one : worked_volumes(self->state.options.work_dir, work))
       locks.push_back({one.directory, {}});
   return locks;
-}
-
-void tend_app_command(containerizer_ptr self, const container_id& id,
-                      container_id command) {
-  auto files = runner_files(self->state.options.work_dir, id);
-  if (std::error_code none; command.empty())
-    command
-      = container_id{fs::read_symlink(files / command_link, none).string()};
-  const auto* task = find_container(self, id);
-  auto is_over = task == nullptr || task->end
-                 || !runs_in_app(*task->what.config->volume_work);
-  if (!is_over
-      && unique_fd{::open((files / runner::log).c_str(),
-                          O_WRONLY | O_NONBLOCK | O_CLOEXEC)}) {
-    if (command.empty())
-      command = start_app_command(self, task->what, files);
-    auto outcome = outcome_of(find_container(self, command));
-    is_over = !outcome.empty()
-              && ::symlink(outcome.c_str(), (files / runner::end).c_str()) == 0;
-  }
-  if (!is_over)
-    self->delayed_send(self, tending_interval,
-                       actor_continuation{[self, id, command] {
-                         tend_app_command(self, id, command);
-                       }});
-  else if (!command.empty())
-    erase_container(self, command);
 }
 
 } // namespace agora

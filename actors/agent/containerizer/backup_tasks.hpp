@@ -20,9 +20,4 @@ status configure_runner(containerizer_ptr self, container_start& what);
 std::vector<volume_link> locks_of(containerizer_ptr self,
                                   const container_start& what);
 
-/// Runs the work's command in the app's container once the runner is ready,
-/// tells the runner how it has ended, and kills it if the runner ends first.
-void tend_app_command(containerizer_ptr self, const container_id& id,
-                      container_id command = {});
-
 } // namespace agora

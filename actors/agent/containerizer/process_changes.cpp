@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/containerizer/process_changes.hpp"
 
+#include "actors/agent/containerizer/app_commands.hpp"
 #include "actors/agent/containerizer/backup_tasks.hpp"
 #include "actors/agent/containerizer/container_phases.hpp"
 #include "actors/agent/containerizer/exclusive_ports.hpp"
@@ -16,33 +17,6 @@
 namespace agora {
 
 namespace {
-
-/// Calls `then` with the last line of a helper or runner, which says why it
-/// failed.
-template <class Then>
-void read_last_line(containerizer_ptr self, const held_container& which,
-                    const Then& then) {
-  constexpr int64_t tail_bytes = 2048;
-  const auto& options = self->state.options;
-  const auto& id = which.what.container;
-  auto give_up = [then](std::string_view output) {
-    auto why = trim_blanks(output);
-    then(valid_utf8(why.substr(why.rfind('\n') + 1)));
-  };
-  auto directory = which.machine.phase() == container_phase::pulling
-                     ? container_directory(options.work_dir, id.text())
-                     : which.what.sandbox;
-  self
-    ->request(self->state.keepers.maker, options.file_timeout,
-              sandbox_read{directory, "stderr", -tail_bytes, tail_bytes})
-    .then(
-      [give_up](const session::FileChunk& tail) {
-        give_up(tail.data());
-      },
-      [give_up](const caf::error&) {
-        give_up({});
-      });
-}
 
 void helper_failed(containerizer_ptr self, const held_container& which,
                    const exit_status& how) {
@@ -144,6 +118,30 @@ void process_ended(containerizer_ptr self, held_container& which,
 }
 
 } // namespace
+
+void read_last_line(containerizer_ptr self, const held_container& which,
+                    const std::function<void(const std::string&)>& then) {
+  constexpr int64_t tail_bytes = 2048;
+  const auto& options = self->state.options;
+  const auto& id = which.what.container;
+  auto give_up = [then](std::string_view output) {
+    auto why = trim_blanks(output);
+    then(valid_utf8(why.substr(why.rfind('\n') + 1)));
+  };
+  auto directory = which.machine.phase() == container_phase::pulling
+                     ? container_directory(options.work_dir, id.text())
+                     : which.what.sandbox;
+  self
+    ->request(self->state.keepers.maker, options.file_timeout,
+              sandbox_read{directory, "stderr", -tail_bytes, tail_bytes})
+    .then(
+      [give_up](const session::FileChunk& tail) {
+        give_up(tail.data());
+      },
+      [give_up](const caf::error&) {
+        give_up({});
+      });
+}
 
 void process_changed(containerizer_ptr self, const process_event& event) {
   auto& state = self->state;

@@ -46,6 +46,10 @@ void prepare_sandbox(containerizer_ptr self, const container_start& what) {
   // Like a shared volume, it keeps the owner that the image has given it.
   for (auto& volume : files.volumes)
     volume.shared |= what.config && what.config->docker_defaults;
+  for (size_t i = 0; what.config && i < what.volumes.size(); ++i)
+    for (const auto& [volume, data_id] : what.config->volume_data)
+      if (volume == what.volumes[i].volume()->id)
+        files.volumes[i].data_id = data_id;
   if (auto job = job_for_volumes(self, files.volumes); !job.disks.empty())
     return hide_disks(self, job.disks,
                       [self, id, job, files](const status& err) {

@@ -3,6 +3,7 @@
 #include "actors/agent/isolation/backup_files.hpp"
 
 #include "actors/agent/isolation/confinement.hpp"
+#include "actors/agent/sandbox/data_marks.hpp"
 #include "actors/agent/sandbox/tree_removal.hpp"
 #include "actors/agent/sandbox/volume_disks.hpp"
 #include "actors/agent/sandbox/worked_volumes.hpp"
@@ -15,15 +16,19 @@
 #include <sys/stat.h>
 #include <sys/vfs.h>
 
+#include <climits>
+
 namespace agora {
 
 namespace {
 
 namespace fs = std::filesystem;
 
-// Beside the runner's files: links to what is mounted, and to the snapshots.
+// Beside the runner's files: links to what is mounted, to the snapshots, and to
+// the volumes of a trial.
 constexpr auto source_links = "sources";
 constexpr auto snapshot_links = "snapshots";
+constexpr auto scratch_links = "scratch";
 
 /// The volume's path in a snapshot of the subvolume around it. Volumes in one
 /// subvolume share the snapshot, and so show the same moment.
@@ -81,15 +86,34 @@ result<fs::path> prepare_source(const fs::path& own,
              ? snapshot_volume(own, path)
              : path;
   }
-  make_directories(path.parent_path(), 0700);
+  auto is_trial = config.volume_work->type() == v1::VolumeWork::VERIFY;
+  make_directories(path.parent_path(), is_trial ? 0755 : 0700);
   auto root_id = root_id_of(config);
-  if (root_id != 0)
+  // The data may hold a container's set-user-id programs.
+  if (root_id != 0 && is_trial)
+    fs::permissions(path.parent_path(), fs::perms::owner_all);
+  else if (root_id != 0)
     fs::create_directory(closed_mark(path));
+  if (is_trial && !fs::exists(path))
+    fs::create_symlink(path, own / scratch_links / path.filename());
   // If it exists, another task has filled it: two must not mix their files.
   if (::mkdir(path.c_str(), 0750) != 0
       || ::lchown(path.c_str(), user.uid - root_id, user.gid - root_id) != 0)
     return path_failure("make", path, errno);
   return path;
+}
+
+/// Tells the runner whose data it stores or tries.
+void link_origin(const fs::path& work_dir, const v1::VolumeWork& work,
+                 const fs::path& files) {
+  if (std::array<char, HOST_NAME_MAX + 1> name{};
+      ::gethostname(name.data(), HOST_NAME_MAX) == 0 && name[0] != 0)
+    fs::create_symlink(name.data(), files / runner::host);
+  for (const auto& one : work.volumes())
+    if (auto tag = tag_from_wire(one.resource());
+        tag && tag->volume() != nullptr)
+      if (auto id = adopt_data(volume_directory(work_dir, *tag)); !id.empty())
+        fs::create_symlink(id, files / runner::identities / one.name());
 }
 
 } // namespace
@@ -103,8 +127,10 @@ status make_backup_files(const fs::path& work_dir, const container_start& what,
   if (!user)
     return user.error();
   for (const auto& path :
-       {files / runner::volumes, own / source_links, own / snapshot_links})
+       {files / runner::volumes, files / runner::identities, own / source_links,
+        own / snapshot_links, own / scratch_links})
     make_directories(path, 0755);
+  link_origin(work_dir, work, files);
   if (is_mounted)
     fs::permissions(own, fs::perms::owner_all);
   else
@@ -171,6 +197,9 @@ status remove_backup_files(const fs::path& work_dir,
         && errno != ENOENT)
       return path_failure("delete the snapshot", path, errno);
   }
+  for (const auto& link : fs::directory_iterator{own / scratch_links, code})
+    if (auto err = remove_volume(fs::read_symlink(link, code)))
+      return err;
   fs::remove_all(own, code);
   return {};
 }

@@ -84,6 +84,7 @@ host_facts probe_host(const isolation_settings& settings,
     support.add_seccomp_profiles(name);
   note(compose_feature, "");
   note("transfers", "");
+  note(volume_data_feature, "");
   if (!find_host_program("rsync").empty())
     note("rsync", "");
   // As a missing feature, it would fail `agorad check` where nobody wants it.

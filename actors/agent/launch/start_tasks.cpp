@@ -46,6 +46,7 @@ v1::TaskInfo for_executor(const held_task& task) {
   if (!task.gpus.empty())
     set_gpu_label(task.gpus, *info.mutable_labels());
   info.clear_confinement();
+  info.clear_volume_data();
   // It describes the tenants above its own.
   info.clear_origin();
   if (info.executor().dedicated())

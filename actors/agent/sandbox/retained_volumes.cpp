@@ -3,9 +3,11 @@
 #include "actors/agent/sandbox/retained_volumes.hpp"
 
 #include "actors/agent/sandbox/sandbox_layout.hpp"
+#include "actors/agent/sandbox/staged_volumes.hpp"
 #include "actors/agent/sandbox/volume_disks.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
 #include "runtime/base/logfmt.hpp"
+#include "runtime/contract/restore_states.hpp"
 
 #include <charconv>
 #include <map>
@@ -52,10 +54,21 @@ retained_by_time all_retained(const std::filesystem::path& root) {
   retained_by_time all;
   std::error_code code;
   std::error_code ignored;
+  std::vector<std::string> open;
   for (std::filesystem::directory_iterator at{root, code};
        !code && at != std::filesystem::directory_iterator{}; at.increment(code))
-    if (at->path().filename().string().starts_with(retained_prefix))
+    if (auto name = at->path().filename().string();
+        name.starts_with(retained_prefix))
       all.merge(list_retained(at->path(), {}, ignored));
+    else if (name.starts_with(staging_prefix))
+      open.push_back(name.substr(std::string_view{staging_prefix}.size()));
+  // An open restore may still return to the data that it has replaced, so
+  // neither time, nor a full disk, nor a quota may delete that.
+  for (const auto& transfer : open)
+    std::erase_if(all, [&](const auto& one) {
+      return one.second.filename().native().find("." + replaced_owner(transfer))
+             != std::string::npos;
+    });
   return all;
 }
 
@@ -89,22 +102,22 @@ status take_back(const std::filesystem::path& volume,
                 "cannot list retained volumes: " + code.message());
   if (found.empty())
     return {};
-  if (auto err = move_volume(found.rbegin()->second, volume))
+  if (auto err = move_retained(found.rbegin()->second, volume))
     return err;
-  std::filesystem::remove(label_path(found.rbegin()->second), code);
   logfmt::info("volume restored path={}", volume.string());
   return {};
 }
 
 } // namespace
 
-status retain_volume(const volume_remove& what) {
+status retain_volume(const volume_remove& what,
+                     const std::filesystem::path& from) {
   auto since
     = std::chrono::ceil<std::chrono::seconds>(what.now.time_since_epoch());
   auto path = retained_directory(what.directory)
               / (std::to_string(since.count())
                  + retained_name(what.directory, path_element(what.owner)));
-  auto err = move_volume(what.directory, path);
+  auto err = move_volume(from.empty() ? what.directory : from, path);
   // A full disk may refuse the label, which must not keep the data in place.
   if (std::error_code ignored;
       !what.role.empty() && std::filesystem::exists(path, ignored))
@@ -156,6 +169,22 @@ status restore_volume(const volume_restore& what) {
       err && code_of(err) != errc::not_found)
     return err;
   return take_back(what.directory, path_element(what.owner));
+}
+
+std::filesystem::path find_retained(const std::filesystem::path& volume,
+                                    const std::string& owner) {
+  std::error_code none;
+  auto found = list_retained(retained_directory(volume),
+                             retained_name(volume, path_element(owner)), none);
+  return found.empty() ? std::filesystem::path{} : found.rbegin()->second;
+}
+
+status move_retained(const std::filesystem::path& path,
+                     const std::filesystem::path& to) {
+  auto err = move_volume(path, to);
+  if (std::error_code ignored; !err && !path.empty())
+    std::filesystem::remove(label_path(path), ignored);
+  return err;
 }
 
 status reclaim_volume(const std::filesystem::path& directory,

@@ -28,8 +28,18 @@ labelled_volumes(const std::filesystem::path& root);
 status discard_retained(const std::filesystem::path& path);
 
 /// A volume that is not there is no error.
+/// @param from Where its data is, if not in its place.
 /// @returns errc::io_failed.
-status retain_volume(const volume_remove& what);
+status retain_volume(const volume_remove& what,
+                     const std::filesystem::path& from = {});
+
+/// The data of this volume that `owner` has retained; empty if there is none.
+std::filesystem::path find_retained(const std::filesystem::path& volume,
+                                    const std::string& owner);
+
+/// Renames retained data, and removes its label. An empty path is no error.
+status move_retained(const std::filesystem::path& path,
+                     const std::filesystem::path& to);
 
 /// Retains it if it has an owner.
 /// @returns errc::io_failed, also while its disk is missing.

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/sandbox/volume_files.hpp"
 
+#include "actors/agent/sandbox/data_marks.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/sandbox/thread_rights.hpp"
 #include "actors/agent/sandbox/tree_removal.hpp"
@@ -32,18 +33,39 @@ status sync_entries(const std::filesystem::path& directory) {
   return {};
 }
 
+/// An app that started on a new directory would pass for working, and its
+/// clients would write to a database that a restore then replaces.
+status check_has_data(const volume_link& volume, bool is_demanded) {
+  auto is_lost = volume.data_id.value_or("").empty()
+                   ? (is_demanded || volume.data_id)
+                       && ::access(volume.directory.c_str(), F_OK) != 0
+                   : adopt_data(volume.directory).empty();
+  if (!is_lost)
+    return {};
+  auto id = volume.directory.filename().string();
+  return fail(errc::not_found, "the agent no longer has the data of volume "
+                                 + id
+                                 + "; `agora volume restore --all` brings back "
+                                   "a backup, and `agora volume forget "
+                                 + id + "` starts it empty");
+}
+
 status make_volume(const volume_link& volume,
                    const std::optional<user_ids>& user) {
   auto parent = volume.directory.parent_path();
   if (auto code = make_directories(parent, 0755))
     return path_failure("make", parent, code.value());
+  auto data_id = adopt_data(volume.directory);
   // See make_blank_volume.
   if (struct stat info{};
-      ::lstat(volume.directory.c_str(), &info) == 0 && info.st_mtime == 0)
+      ::lstat(volume.directory.c_str(), &info) == 0 && info.st_mtime == 0) {
+    unmark_data(volume.directory);
     ::rmdir(volume.directory.c_str());
+  }
   auto is_new = ::mkdir(volume.directory.c_str(), 0750) == 0;
   if (!is_new && errno != EEXIST)
     return path_failure("make volume", volume.directory, errno);
+  mark_data(volume.directory, data_id);
   if (user && (is_new || !volume.shared)
       && ::lchown(volume.directory.c_str(), user->uid, user->gid) != 0)
     return path_failure("change the owner of volume", volume.directory, errno);
@@ -93,10 +115,8 @@ status link_volumes(const sandbox_prepare& what,
   for (const auto& volume : what.volumes) {
     if (auto err = check_disk_of(volume.directory))
       return err;
-    if (what.command.needs_volume_data()
-        && ::access(volume.directory.c_str(), F_OK) != 0)
-      return fail(errc::not_found, "the agent no longer has the data of volume "
-                                     + volume.directory.filename().string());
+    if (auto err = check_has_data(volume, what.command.needs_volume_data()))
+      return err;
     if (auto err = make_volume(volume, user))
       return err;
   }
@@ -151,6 +171,7 @@ status remove_volume(const std::filesystem::path& directory) {
   if (::lstat(directory.c_str(), &info) != 0)
     return errno == ENOENT ? status{}
                            : path_failure("look at volume", directory, errno);
+  unmark_data(directory);
   return move_volume(directory, directory.parent_path().parent_path()
                                   / trash_element
                                   / std::to_string(info.st_ino));

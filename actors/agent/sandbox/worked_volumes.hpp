@@ -22,7 +22,9 @@ worked_volumes(const std::filesystem::path& work_dir,
   if (runs_in_app(work) || work.type() == v1::VolumeWork::LIST)
     return all;
   for (const auto& one : work.volumes())
-    if (auto tag = tag_from_wire(one.resource());
+    if (auto tag = tag_from_wire(work.type() == v1::VolumeWork::VERIFY
+                                   ? scratch_volume(work, one)
+                                   : one.resource());
         tag && tag->volume() != nullptr)
       all.push_back({one.name(), *tag,
                      work.type() == v1::VolumeWork::RESTORE

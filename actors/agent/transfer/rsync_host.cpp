@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/transfer/rsync_host.hpp"
 
+#include "actors/agent/sandbox/data_marks.hpp"
 #include "actors/agent/sandbox/job_lanes.hpp"
 #include "actors/agent/sandbox/volume_disks.hpp"
 #include "actors/agent/transfer/transfer_worker.hpp"
@@ -103,6 +104,14 @@ public:
     const std::lock_guard lock{mutex_};
     for (const auto& [root, disk] : disks_)
       report.MergeFrom(disk.uses);
+    // A disk that is not counted yet must not pass for an empty one.
+    if (has_ticked_ && std::ranges::all_of(disks_, [](const auto& entry) {
+          return entry.second.census.has_value();
+        })) {
+      auto& all = *report.mutable_census();
+      for (const auto& [root, disk] : disks_)
+        all.MergeFromString(*disk.census);
+    }
   }
 
   void accept(raw_stream stream, const std::string& opening) {
@@ -145,6 +154,9 @@ private:
     volume::TransferReport uses;
     clock::time_point due;
     bool is_outdated = false;
+    /// A volume::DataCensus.
+    std::optional<std::string> census;
+    bool is_counting = false;
   };
 
   /// @pre The mutex is held.
@@ -171,8 +183,33 @@ private:
           root, root,
           std::bind_front(&rsync_host::survey, shared_from_this(), root));
       }
-    if (!open_.empty())
+    // In a lane of its own, because measuring may take minutes.
+    for (auto& [root, disk] : disks_)
+      if (!std::exchange(disk.is_counting, true))
+        disk.is_counting = lanes_->post(
+          root / "census", root / "census",
+          std::bind_front(&rsync_host::count, shared_from_this(), root));
+    if (!std::exchange(has_ticked_, true) || !open_.empty())
       wake_(); // For the progress.
+  }
+
+  /// Lists the data that a disk has.
+  void count(const fs::path& root) {
+    volume::DataCensus found;
+    for (const auto& upper : entries_in(root))
+      if (!upper.filename().native().starts_with('.'))
+        for (const auto& directory : entries_in(upper)) {
+          auto& entry = *found.add_entries();
+          entry.set_role(id_of_directory(upper));
+          entry.set_id(id_of_directory(directory));
+          entry.set_data_id(adopt_data(directory));
+        }
+    const std::lock_guard lock{mutex_};
+    auto& disk = disks_[root];
+    disk.is_counting = false;
+    if (auto before = std::exchange(disk.census, found.SerializeAsString());
+        before != disk.census && wake_)
+      wake_();
   }
 
   bool is_abandoned(const std::string& name) {
@@ -218,6 +255,7 @@ private:
   std::mutex mutex_;
   std::function<void()> wake_;
   bool has_orders_ = false;
+  bool has_ticked_ = false;
   uint64_t passes_ = 0;
   std::map<std::string, open_transfer> open_;
   std::map<fs::path, surveyed_disk> disks_;

@@ -3,6 +3,7 @@
 #include "actors/agent/transfer/transfer_machine.hpp"
 
 #include "runtime/base/utf8.hpp"
+#include "runtime/contract/restore_states.hpp"
 #include "runtime/resources/tag_codec.hpp"
 
 #include <algorithm>
@@ -38,7 +39,8 @@ bool needs_job(const volume::TransferOrder& order) {
   auto can_copy = !restores && !order.from_peer().empty();
   switch (order.transfer().phase()) {
     case Transfer::FILLING:
-      return order.is_target() && can_copy;
+      return order.is_target()
+             && (can_copy || (restores && !needs_filler(order.transfer())));
     case Transfer::FINISHING:
       return order.is_target() && (can_copy || restores);
     case Transfer::SWITCHED:
@@ -101,9 +103,10 @@ std::optional<std::string> transfer_machine::advance(transfer_host& host,
     progress.set_id(transfer.id());
     if (is_served(order))
       progress.set_for_peer(host.ticket(transfer.id()));
-    if (order.is_source() && transfer.phase() == Transfer::STOPPING
-        && !has_volume_users(books, transfer))
-      progress.set_done(Transfer::STOPPING);
+    auto stops = (order.is_source() && transfer.phase() == Transfer::STOPPING)
+                 || (order.is_target() && is_returning(transfer));
+    if (stops && !has_volume_users(books, transfer))
+      progress.set_done(transfer.phase());
     if (needs_job(order) && !jobs_.contains(transfer.id())) {
       auto job = jobs_[transfer.id()] = std::make_shared<transfer_job>();
       job->order = order;

@@ -2,10 +2,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/transfer/transfer_worker.hpp"
 
+#include "actors/agent/sandbox/data_marks.hpp"
 #include "actors/agent/sandbox/retained_volumes.hpp"
 #include "actors/agent/sandbox/volume_disks.hpp"
 #include "runtime/base/directories.hpp"
 #include "runtime/base/logfmt.hpp"
+#include "runtime/contract/restore_states.hpp"
 #include "runtime/messaging/node_dialer.hpp"
 #include "runtime/messaging/wire_format.hpp"
 #include "runtime/resources/tag_codec.hpp"
@@ -43,6 +45,27 @@ bool discard_old_copies(const volume_remove& volume) {
       has_discarded |= !discard_retained(old.path);
   static_cast<void>(purge_volumes(root));
   return has_discarded;
+}
+
+status undo_switch(const Transfer& transfer, const volume_switch& volume) {
+  if (!transfer.restores())
+    return volume.undo();
+  if (auto err
+      = volume.put_back(transfer.has_revives() ? transfer.revives()
+                                               : rejected_owner(transfer.id())))
+    return err;
+  return transfer.has_revives() ? volume.unstage(transfer.revives())
+                                : volume.undo();
+}
+
+/// Revived data has its mark. Restored data without an identity begins one.
+void mark_staged(const Transfer& transfer, const volume_switch& volume) {
+  if (transfer.has_revives())
+    return;
+  if (transfer.data_ids().contains(volume.live.id))
+    mark_data(volume.staged, transfer.data_ids().at(volume.live.id));
+  else if (transfer.restores())
+    mark_data(volume.staged);
 }
 
 result<raw_stream> dial_source(const volume::TransferOrder& order) {
@@ -102,7 +125,7 @@ status transfer_worker::work_on(transfer_job& job,
   if (transfer.phase() == Transfer::SWITCHED)
     return volume.place();
   if (transfer.phase() == Transfer::UNDOING)
-    return volume.undo();
+    return undo_switch(transfer, volume);
   if (transfer.phase() == Transfer::RETIRING) {
     // After a restore on the same disk, the new data has that place.
     for (const auto& tag : volumes_in(transfer.to()))
@@ -118,15 +141,20 @@ status transfer_worker::work_on(transfer_job& job,
   make_directories(staging.parent_path(), 0755);
   if (auto code = make_directories(staging, 0700))
     return path_failure("make", staging, code.value());
-  auto err = transfer.restores() ? make_blank_volume(volume.staged)
-                                 : copy(job, volume);
+  auto is_early = transfer.phase() == Transfer::FILLING;
+  auto err = transfer.has_revives()
+               ? volume.revive(transfer.revives(), is_early)
+             : transfer.restores() ? make_blank_volume(volume.staged)
+                                   : copy(job, volume);
   if (err == errc::store_full && discard_old_copies(volume.live))
     err = copy(job, volume);
   if (err)
     return err;
   // The app must not wait for the earlier passes to reach the disk.
-  return transfer.phase() == Transfer::FILLING ? sync_file_system(staging)
-                                               : volume.seal();
+  if (is_early)
+    return sync_file_system(staging);
+  mark_staged(transfer, volume);
+  return volume.seal();
 }
 
 status transfer_worker::attempt(transfer_job& job) {

@@ -5,6 +5,7 @@
 #include "actors/agent/sandbox/retained_volumes.hpp"
 #include "actors/agent/transfer/tree_listing.hpp"
 #include "runtime/base/directories.hpp"
+#include "runtime/contract/restore_states.hpp"
 
 #include <sys/stat.h>
 
@@ -29,7 +30,7 @@ volume_switch::volume_switch(const std::filesystem::path& work_dir,
                              const std::string& transfer,
                              const resource_tag& volume)
   : staged(staging_directory(work_dir, transfer, volume)),
-    live{volume_directory(work_dir, volume), "transfer-" + transfer,
+    live{volume_directory(work_dir, volume), replaced_owner(transfer),
          system_wall_clock()(), std::string{volume.role()},
          volume.volume()->id} {
   // nop
@@ -73,6 +74,36 @@ status volume_switch::place() const {
 
 status volume_switch::retire() const {
   return retain_volume(live);
+}
+
+status volume_switch::revive(const std::string& owner, bool only_checks) const {
+  if (is_on_disk(staged))
+    return {};
+  auto path = find_retained(live.directory, owner);
+  if (path.empty())
+    return fail(errc::not_found, "that data is no longer retained");
+  return only_checks ? status{} : move_retained(path, staged);
+}
+
+status volume_switch::put_back(const std::string& owner) const {
+  auto aside = live;
+  aside.owner = owner;
+  if (is_sealed() && !is_on_disk(staged))
+    if (auto err = retain_volume(aside))
+      return err;
+  // The mark goes next, or a repeat would set the old data aside too.
+  if (auto err = remove_volume(sealed_mark(staged)))
+    return err;
+  return is_on_disk(live.directory)
+           ? status{}
+           : move_retained(find_retained(live.directory, live.owner),
+                           live.directory);
+}
+
+status volume_switch::unstage(const std::string& owner) const {
+  auto aside = live;
+  aside.owner = owner;
+  return retain_volume(aside, staged);
 }
 
 status volume_switch::undo() const {

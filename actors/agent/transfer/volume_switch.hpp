@@ -24,6 +24,12 @@ struct volume_switch {
 
   /// Retains what `place` has put in place, and deletes what is still staged.
   status undo() const;
+  /// Stages the data that `owner` has retained. Fails if there is none.
+  status revive(const std::string& owner, bool only_checks) const;
+  /// The reverse of `revive`.
+  status unstage(const std::string& owner) const;
+  /// The reverse of `place`. The new data is retained for `owner`.
+  status put_back(const std::string& owner) const;
 
   std::filesystem::path staged;
   volume_remove live;

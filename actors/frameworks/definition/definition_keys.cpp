@@ -130,7 +130,8 @@ void warn_of_unknown_key(const std::string& key,
                          bool takes_allow) {
   constexpr size_t key_bytes_limit = 64;
   // Ignoring a mistyped `schedule` would leave an app without backups.
-  auto is_strict = found.refuses_unknown_keys || holder.name() == "Backup";
+  auto is_strict
+    = found.refuses_unknown_keys || holder.name().starts_with("Backup");
   auto may_refuse = is_strict
                     || (takes_allow && key.size() <= key_bytes_limit
                         && nearest_word(folded_key(key), {"allow"}));

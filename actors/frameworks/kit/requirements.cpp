@@ -49,6 +49,7 @@ constexpr auto feature_keys = std::to_array<feature_key>({
   {feature::demands, "requires/demands", "1"},
   {feature::external_volumes, "requires/external-volumes", "1"},
   {feature::backups, "requires/backups", "1"},
+  {feature::backup_trials, "requires/backup-trials", "1"},
   {feature::cluster_network, "requires/cluster-network", "1"},
   {feature::pipelines, "requires/pipelines", "1"},
   {feature::compose, "requires/compose", "1"},

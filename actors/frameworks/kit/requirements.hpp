@@ -36,6 +36,7 @@ enum class feature : uint8_t {
   external_volumes,
   cluster_network,
   backups,
+  backup_trials,
   /// All keys that came with Compose projects.
   compose,
 };

@@ -56,6 +56,7 @@ agora_library(actors/frameworks/service_decisions ACTORS
           deployment/autoscaled_count.cpp autoscale/growth_planner.cpp
           deployment/crash_watch.cpp deployment/drain_handler.cpp
           balancing/network_publisher.cpp preparation/backup_planner.cpp
+          preparation/trial_task.cpp
           preparation/preparation_handler.cpp preparation/step_task.cpp
   DEPENDS agora::actors_frameworks_service_model agora::actors_frameworks_kit
           agora::actors_frameworks_kit_placement)

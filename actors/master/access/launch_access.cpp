@@ -372,6 +372,10 @@ status launch_screen::screen(v1::TaskInfo& task,
                        && (!policy_ || confinement_.user_namespace()
                            || (task.command().user().empty()
                                && (!check_user("root") || !check_user("0"))));
+  // The command of a trial is the framework's, and stays under the policy.
+  if (task.volume_work().type() == v1::VolumeWork::VERIFY)
+    task.mutable_volume_work()->set_restic_is_root(
+      std::exchange(works_as_root, false));
   if (works_as_root)
     task.mutable_command()->set_user("root");
   if (is_command)

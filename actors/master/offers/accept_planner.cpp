@@ -204,6 +204,7 @@ private:
       bad = noting(task.task_id().value(), screen_.screen(task, nullptr));
     if (bad)
       return refuse(task, v1::TaskStatus::REASON_TASK_INVALID, text_of(bad));
+    name_volume_data(state_, request_, task);
     cluster::AcceptedLaunch launch;
     auto& accepted = *launch.add_tasks();
     describe_task(task, accepted);
@@ -257,7 +258,8 @@ private:
     cluster::AcceptedLaunch launch;
     if (!bad) {
       *launch.mutable_group_executor() = executor;
-      for (auto& task : group.tasks()) {
+      for (auto& task : *group.mutable_tasks()) {
+        name_volume_data(state_, request_, task);
         auto& accepted = *launch.add_tasks();
         describe_task(task, accepted);
         copy_id(accepted.mutable_executor_id(), executor.executor_id());

@@ -8,11 +8,13 @@
 #include "runtime/resources/named_volumes.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/tag_codec.hpp"
+#include "runtime/validation/container_options.hpp"
 #include "runtime/validation/framework_roles.hpp"
 #include "runtime/validation/task_states.hpp"
 #include "runtime/validation/volume_work.hpp"
 #include "storage/cluster/transfers/transfer_rules.hpp"
 #include "storage/cluster/volume_backups.hpp"
+#include "storage/cluster/volume_data.hpp"
 
 #include <algorithm>
 
@@ -22,7 +24,30 @@ namespace {
 
 using v1::VolumeWork;
 
+/// The framework's own code runs, but only on scratch copies.
+status check_trial(const accept_request& request, const v1::TaskInfo& task) {
+  if (task.has_executor() || !has_image(task.container())
+      || task.has_health_check() || task.has_check()
+      || !task.more_health_checks().empty()
+      || !volumes_in(task.resources()).empty())
+    return fail(errc::invalid_argument,
+                "a task with VERIFY has an image, and no executor, checks or "
+                "volumes among its resources");
+  for (const auto& one : task.volume_work().volumes())
+    if (auto bad = check_container_path(one.container_path()))
+      return bad;
+  const auto& support = request.abilities->isolation;
+  if (!support
+      || std::ranges::count(support->features(), volume_data_feature) == 0)
+    return fail(errc::version_mismatch,
+                "agent " + request.agent.text()
+                  + " must be upgraded for trial restores");
+  return validate_volume_work(task.volume_work());
+}
+
 status check_runner(const accept_request& request, const v1::TaskInfo& task) {
+  if (task.volume_work().type() == VolumeWork::VERIFY)
+    return check_trial(request, task);
   // Each of these would run the framework's own code beside the volumes.
   if (task.has_executor() || task.has_container() || task.has_health_check()
       || task.has_check() || !task.more_health_checks().empty()
@@ -81,7 +106,7 @@ result<wire_resources> reachable_resources(const cluster_state& state,
   if (work.type() == VolumeWork::FEED) {
     if (!is_here || !has_switched(*transfer))
       return fail(errc::conflict, "the app does not have its new volumes yet");
-  } else if (!restores || !is_here
+  } else if (!restores || !is_here || !needs_filler(*transfer)
              || transfer->phase() != cluster::Transfer::FILLING) {
     return not_of_role(request, "open restore", work.transfer());
   }
@@ -89,6 +114,27 @@ result<wire_resources> reachable_resources(const cluster_state& state,
 }
 
 } // namespace
+
+void name_volume_data(const cluster_state& state, const accept_request& request,
+                      v1::TaskInfo& task) {
+  task.clear_volume_data();
+  const auto& agent = *state.find_agent(request.agent);
+  if (agent.data.empty())
+    return;
+  // An older agent would pass the field on to an executor, which may refuse it.
+  const auto& support = request.abilities->isolation;
+  if (!support
+      || std::ranges::count(support->features(), volume_data_feature) == 0)
+    return;
+  for (const auto* list : {&task.resources(), &task.executor().resources()})
+    for (const auto& tag : volumes_in(*list))
+      if (const auto* data = find_volume_data(agent, tag);
+          data != nullptr && !data->is_presumed()) {
+        auto& one = *task.add_volume_data();
+        one.set_key(data->id());
+        one.set_value(data->data_id());
+      }
+}
 
 status resolve_volume_work(const cluster_state& state,
                            const accept_request& request, v1::TaskInfo& task) {
@@ -112,7 +158,14 @@ status resolve_volume_work(const cluster_state& state,
     *one.mutable_resource() = *found;
     if (work.type() != VolumeWork::BACKUP)
       continue;
-    if (is_fenced(state, request.agent, one.role(), one.persistence_id()))
+    // Half a database must not become the newest backup.
+    auto is_unproven
+      = std::ranges::any_of(state.transfers(), [&](const auto& entry) {
+          return awaits_proof(entry.second.stored)
+                 && entry.second.has_volume(one.role(), one.persistence_id());
+        });
+    if (is_unproven
+        || is_fenced(state, request.agent, one.role(), one.persistence_id()))
       return fail(errc::conflict, "its volume is being moved or restored");
     // A scheduler cannot tell a named volume from the lost one that it
     // replaces.

@@ -12,4 +12,8 @@ namespace agora {
 status resolve_volume_work(const cluster_state& state,
                            const accept_request& request, v1::TaskInfo& task);
 
+/// Sets TaskInfo.volume_data.
+void name_volume_data(const cluster_state& state, const accept_request& request,
+                      v1::TaskInfo& task);
+
 } // namespace agora

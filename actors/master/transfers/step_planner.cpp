@@ -28,7 +28,8 @@ std::string transfer_failure(const cluster_state& state,
   const auto& source = *state.find_agent(transfer.source);
   const auto& target = *state.find_agent(transfer.target);
   auto phase = transfer.phase();
-  auto awaits_filler = phase == Transfer::FILLING && transfer.stored.restores();
+  auto awaits_filler
+    = phase == Transfer::FILLING && needs_filler(transfer.stored);
   // After the switch, the target may have the only copy that is left.
   if (!source.counted())
     return phase < Transfer::SWITCHED
@@ -93,7 +94,7 @@ bool is_phase_done(const cluster_state& state, const transfer_record& transfer,
   const auto& report = is_for_source ? facts.source : facts.target;
   if (agent == nullptr || agent->state == cluster::AGENT_GONE)
     return phase >= Transfer::RETIRING;
-  if (phase == Transfer::FILLING && transfer.stored.restores())
+  if (phase == Transfer::FILLING && needs_filler(transfer.stored))
     return facts.filler != nullptr && facts.filler->state == v1::TASK_FINISHED;
   if (phase == Transfer::PLACED)
     return has_arrived(state.find_agent(transfer.source), *agent, transfer,
@@ -107,6 +108,30 @@ bool is_phase_done(const cluster_state& state, const transfer_record& transfer,
   return report.has_done() && report.done() == phase;
 }
 
+/// A failure takes two steps: the first fences the volumes, and the second
+/// follows once their users have ended.
+std::optional<cluster::TransferAdvanced>
+plan_proof_step(const cluster_state& state, const transfer_record& transfer,
+                const transfer_facts& facts, cluster::TransferAdvanced step) {
+  const auto& target = *state.find_agent(transfer.target);
+  if (!can_undo(state, transfer)
+      || !target.total.contains(volume_parts(transfer.to)))
+    return step;
+  if (is_returning(transfer.stored)) {
+    if (facts.target.done() != Transfer::PLACED
+        || is_in_use(target, reservations_with(target.total, transfer.to)))
+      return {};
+    step.set_failure(transfer.stored.failure());
+  } else if (facts.proof && *facts.proof) {
+    step.set_failure(
+      std::string{cut_text(text_of(*facts.proof), transfer_failure_bytes)});
+  } else {
+    return facts.proof ? std::optional{step} : std::nullopt;
+  }
+  step.set_to(Transfer::UNDOING);
+  return step;
+}
+
 } // namespace
 
 std::optional<cluster::TransferAdvanced>
@@ -116,6 +141,8 @@ plan_step(const cluster_state& state, const transfer_record& transfer,
   step.set_id(transfer.stored.id());
   step.set_from(transfer.phase());
   step.set_to(transfer.next_phase());
+  if (awaits_proof(transfer.stored))
+    return plan_proof_step(state, transfer, facts, step);
   auto is_done = is_phase_done(state, transfer, facts);
   if (can_undo(state, transfer)
       && !(is_done && transfer.phase() == Transfer::PLACED))
@@ -146,7 +173,9 @@ std::string describe_transfer(const cluster_state& state,
   if (transfer.phase() > Transfer::RETIRING)
     return (restores ? "restored on " : "moved to ") + host;
   auto text = (restores ? "restoring on " : "moving to ") + host + ": "
-              + doing.at(transfer.phase() - 1);
+              + (awaits_proof(transfer.stored)
+                   ? "waiting until the app works on the new data"
+                   : doing.at(transfer.phase() - 1));
   auto total = progress.total_bytes();
   auto copied = std::min(progress.copied_bytes(), total);
   if (total > 0 && transfer.phase() == Transfer::FILLING)

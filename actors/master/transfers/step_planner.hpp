@@ -19,6 +19,10 @@ struct transfer_facts {
   bool has_backup_tasks = false;
   std::chrono::nanoseconds in_phase{};
   std::chrono::nanoseconds without_progress{};
+  /// The task that feeds a restore's dump to the app; may be null.
+  const task_record* loader = nullptr;
+  /// The verdict of restore_proof.
+  std::optional<status> proof = {};
 };
 
 /// The next step of an open transfer; nothing while it must wait.

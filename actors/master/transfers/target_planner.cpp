@@ -3,12 +3,15 @@
 #include "actors/master/transfers/target_planner.hpp"
 
 #include "actors/master/announcements/agent_features.hpp"
+#include "actors/master/transfers/transfer_handler.hpp"
 #include "runtime/resources/named_volumes.hpp"
 #include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/resources_text.hpp"
 #include "runtime/validation/agent_needs.hpp"
+#include "runtime/validation/volume_work.hpp"
 #include "storage/cluster/transfers/transfer_rules.hpp"
+#include "storage/cluster/volume_data.hpp"
 
 #include <algorithm>
 
@@ -228,22 +231,68 @@ private:
                   "its agent " + one.source.hostname + ": " + text_of(bad));
     if (auto bad = check_no_transfer(state_, one.source.id, one.parts))
       return bad;
-    return context_.disk_quota.check_volumes(
-      state_,
-      {one.source.id, made.role(), {}, volume_parts(one.parts).disk().milli()});
+    if (auto bad = describe_data(one))
+      return bad;
+    auto copied = copied_part(
+      made, volume_parts(made.restores() ? one.volumes : one.parts));
+    return copied.empty()
+             ? status{}
+             : context_.disk_quota.check_volumes(
+               state_, {one.source.id, made.role(), {}, copied.disk().milli()});
+  }
+
+  /// Says which data the volumes have, and which they will have.
+  status describe_data(unit& one) const {
+    auto& made = one.transfer;
+    const auto& wanted = made.restores() ? request_.start(0)
+                                         : wanted_transfer::default_instance();
+    if (!state_.supports(feature::volume_data))
+      return wanted.empties() || wanted.has_undoes()
+               ? not_upgraded(feature::volume_data)
+               : status{};
+    for (const auto& tag :
+         volumes_of(made.restores() ? one.volumes : one.parts)) {
+      const auto& id = tag.volume()->id;
+      const auto* data = find_volume_data(one.source, tag);
+      auto is_missing
+        = data == nullptr || context_.transfers->awaits_data(one.source, tag);
+      if (wanted.empties() && !is_missing)
+        return fail(errc::conflict, "it has its data");
+      if (is_missing && made.restores())
+        made.add_without_data(id);
+      // A move must not make the empty stand-in of lost data pass for it.
+      if (data != nullptr && data->has_data_id() && !data->has_lost()
+          && !wanted.is_copy() && !wanted.empties()
+          && (made.restores() || !is_missing))
+        (*made.mutable_data_ids())[id] = data->data_id();
+    }
+    if (wanted.empties())
+      made.set_empties(true);
+    if (wanted.has_undoes())
+      made.set_revives(wanted.undoes());
+    // Files on which the app fails are still better than none.
+    if (wanted.proof() == cluster::Transfer::LOAD
+        || (wanted.has_proof() && made.without_data().empty())) {
+      made.set_proof(wanted.proof());
+      made.set_proof_ns(wanted.proof_ns());
+    }
+    return {};
+  }
+
+  bool has_feature(const agent_record& agent, std::string_view feature) const {
+    const auto& support = context_.agents.of(agent.id).isolation;
+    return support && std::ranges::count(support->features(), feature) > 0;
   }
 
   status check_able(const agent_record& agent,
                     const cluster::Transfer& transfer) const {
-    auto has = [&](std::string_view feature) {
-      const auto& support = context_.agents.of(agent.id).isolation;
-      return support && std::ranges::count(support->features(), feature) > 0;
-    };
     if (!context_.agents.attached(agent.id))
       return fail(errc::conflict, "it is not connected");
-    if (!has("transfers"))
+    if (!has_feature(agent, transfer.restores() && !needs_filler(transfer)
+                              ? volume_data_feature
+                              : "transfers"))
       return fail(errc::version_mismatch, "it must be upgraded");
-    if (!transfer.restores() && !has("rsync"))
+    if (!transfer.restores() && !has_feature(agent, "rsync"))
       return fail(errc::conflict,
                   "it lacks rsync; install that and restart the agent");
     return {};
@@ -294,6 +343,8 @@ private:
     if (!parts)
       return parts.error();
     made.set_target(target.id.text());
+    if (!has_feature(target, volume_data_feature))
+      made.clear_proof();
     *made.mutable_from() = resources_to_wire(stays ? one.volumes : one.parts);
     *made.mutable_to() = resources_to_wire(*parts);
     if (auto bad = starts_.add(made))

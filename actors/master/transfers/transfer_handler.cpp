@@ -3,6 +3,8 @@
 #include "actors/master/transfers/transfer_handler.hpp"
 
 #include "actors/master/announcements/agent_announcements.hpp"
+#include "actors/master/transfers/data_census.hpp"
+#include "runtime/contract/restore_states.hpp"
 #include "runtime/resources/resources_text.hpp"
 
 #include <algorithm>
@@ -24,13 +26,28 @@ void transfer_handler::applied(const applied_entry& what,
   const auto& step = entry.transfer_advanced();
   if (step.has_from())
     stepping_.erase(step.id());
+  if (entry.has_data_identified())
+    identifying_.erase(id_of<agent_id>(entry.data_identified().agent_id()));
   // A rejected step waits for the next review, so that it cannot spin.
   if (what.rejected)
     return;
+  if (!context_.state.transfers().empty())
+    note_ends(what);
+  // An agent may report a volume's data before the log has a record of it.
+  for (const auto& change : what.transitions)
+    if (!with_data_.empty() && with_data_.contains(change.agent))
+      log_identities(change.agent);
+  if (entry.has_cluster_version_raised() || step.has_id())
+    for (const auto& agent : with_data_)
+      log_identities(agent);
+  if (entry.has_data_identified())
+    log_identities(id_of<agent_id>(entry.data_identified().agent_id()));
   done_ += step.to() == cluster::Transfer::DONE ? 1 : 0;
   undone_ += step.to() == cluster::Transfer::UNDONE ? 1 : 0;
-  if (entry.has_agent_gone())
+  if (entry.has_agent_gone()) {
     reports_.erase(what.agent_changed->agent);
+    with_data_.erase(what.agent_changed->agent);
+  }
   auto is_of_party = [&](const auto& change) {
     return parties_.contains(change.agent);
   };
@@ -61,7 +78,46 @@ void transfer_handler::take_report(const agent_id& agent,
         parties_[id].progressed = context_.now;
     next_review_ = context_.now;
   }
+  if (!report.body.census().entries().empty())
+    with_data_.insert(agent);
   reports_[agent] = std::move(report);
+  log_identities(agent);
+}
+
+void transfer_handler::log_identities(const agent_id& agent) {
+  const auto* record = context_.state.find_agent(agent);
+  if (record == nullptr || record->data.empty()
+      || record->state == cluster::AGENT_GONE || identifying_.contains(agent))
+    return;
+  cluster::Entry entry;
+  *entry.mutable_data_identified()
+    = new_identities(*record, reports_.at(agent).body.census());
+  if (entry.data_identified().volumes().empty())
+    return;
+  identifying_.insert(agent);
+  context_.out.propose(std::move(entry));
+}
+
+bool transfer_handler::awaits_data(const agent_record& agent,
+                                   const resource_tag& volume) const {
+  auto report = reports_.find(agent.id);
+  // The data of a disk that is not mounted may well be there.
+  return report != reports_.end()
+         && context_.agents.session_of(agent.id) == report->second.session
+         && (volume.source() == nullptr
+             || !context_.agents.of(agent.id).disk_problems.contains(
+               volume.source()->root))
+         && is_data_missing(agent, volume, report->second.body,
+                            to_nanoseconds(context_.wall));
+}
+
+void transfer_handler::note_ends(const applied_entry& what) {
+  for (const auto& [id, transfer] : context_.state.transfers())
+    for (const auto& change : what.transitions)
+      if (awaits_proof(transfer.stored) && change.became_terminal
+          && change.agent == transfer.target)
+        if (const auto* task = context_.state.find_task(change.key))
+          proofs_[id].take_end(transfer, *task);
 }
 
 volume::TransferProgress
@@ -91,7 +147,8 @@ void transfer_handler::review() {
     summaries[agent] = to_string(volumes);
   for (const auto& [id, transfer] : context_.state.transfers())
     for (const auto& agent : {transfer.source, transfer.target})
-      summaries[agent] += id + std::to_string(transfer.phase());
+      summaries[agent]
+        += id + std::to_string(transfer.phase()) + transfer.stored.failure();
   for (const auto& [agent, summary] : summaries) {
     auto& known = parties_[agent];
     if (std::exchange(known.summary, summary) != summary) {
@@ -121,6 +178,11 @@ void transfer_handler::advance(const transfer_record& transfer) {
   facts.without_progress = context_.now
                            - std::max(parties_.at(transfer.source).progressed,
                                       parties_.at(transfer.target).progressed);
+  if (awaits_proof(transfer.stored))
+    facts.proof = proofs_[id].judge(*context_.state.find_agent(transfer.target),
+                                    transfer, facts.loader, facts.in_phase);
+  else
+    proofs_.erase(id);
   if (auto step = plan_step(context_.state, transfer, facts)) {
     stepping_.insert(id);
     cluster::Entry entry;

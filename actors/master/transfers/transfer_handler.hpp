@@ -4,6 +4,7 @@
 
 #include "actors/master/agents/drain_handler.hpp"
 #include "actors/master/roles/role_handler.hpp"
+#include "actors/master/transfers/restore_proof.hpp"
 #include "actors/master/transfers/volume_fence.hpp"
 
 namespace agora {
@@ -38,6 +39,9 @@ public:
   void describe(const agent_id& agent, const resource_tag& volume,
                 session::VolumeList::Volume& out) const;
 
+  /// Whether the volume has had data that its agent lacks.
+  bool awaits_data(const agent_record& agent, const resource_tag& volume) const;
+
   /// @param leader Null on a master that does not lead.
   static std::map<std::string, double> metrics(const cluster_state& state,
                                                const transfer_handler* leader);
@@ -59,6 +63,8 @@ private:
 
   status cancel(const operator_call& call, const std::string& id);
   void review();
+  void log_identities(const agent_id& agent);
+  void note_ends(const applied_entry& what);
   void advance(const transfer_record& transfer);
   void send_orders(const agent_id& agent, party& known);
   void withhold(const agent_id& agent);
@@ -81,6 +87,12 @@ private:
   std::multiset<agent_id> starting_;
   /// Transfers with a step in flight.
   std::set<std::string> stepping_;
+  /// Of the restores that await their proof.
+  std::map<std::string, restore_proof> proofs_;
+  /// Agents that have reported any volume.
+  std::set<agent_id> with_data_;
+  /// Agents with identities in flight.
+  std::set<agent_id> identifying_;
   /// Unset before the term has started, and while there is nothing to watch.
   std::optional<time_point> next_review_;
   int64_t next_id_ = 0;

@@ -2,8 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/transfers/target_planner.hpp"
 #include "actors/master/transfers/transfer_handler.hpp"
+#include "actors/master/transfers/undo_planner.hpp"
 #include "runtime/resources/reservations.hpp"
 #include "storage/cluster/transfers/transfer_rules.hpp"
+#include "storage/cluster/volume_data.hpp"
 
 #include <algorithm>
 
@@ -22,6 +24,14 @@ status check_transfer_request(const operator_call& call,
       return denied;
     if (wanted.restores() && (asked.has_drain() || asked.start_size() > 1))
       return fail(errc::invalid_argument, "a restore needs its own request");
+    auto has_proof = wanted.proof() != cluster::Transfer::NONE;
+    if (std::ranges::count(
+          std::array{has_proof, wanted.empties(), wanted.has_undoes()}, true)
+        > (wanted.restores() ? 1 : 0))
+      return fail(errc::invalid_argument,
+                  "only a restore has one of proof, empties and undoes");
+    if (has_proof && wanted.proof_ns() <= 0)
+      return fail(errc::invalid_argument, "a proof needs proof_ns");
   }
   if (asked.deadline_ns() < 0 || asked.deadline_ns() > year.count())
     return fail(errc::invalid_argument,
@@ -59,6 +69,10 @@ status transfer_handler::set_transfer(const operator_call& call) {
     return bad;
   if (asked.has_cancel())
     return cancel(call, asked.cancel());
+  for (auto& wanted : *asked.mutable_start())
+    if (auto bad
+        = wanted.has_undoes() ? resolve_undo(context_.state, wanted) : status{})
+      return bad;
   // Times keep ids unique after the cluster is restored, too.
   next_id_ = std::max({next_id_, to_nanoseconds(context_.wall),
                        context_.state.last_proposed_ns()});
@@ -130,6 +144,13 @@ status transfer_handler::get_transfers(const operator_call& call) {
     item.set_state(
       describe_transfer(context_.state, *transfer, item.progress()));
   }
+  context_.state.for_each_agent([&](const agent_record& agent) {
+    for (const auto& one : agent.data)
+      if (agent.state == cluster::AGENT_GONE
+          && !authorize(who, permission::view, one.role()))
+        *list.add_lost() = one.lost();
+    return true;
+  });
   call.answer().set_transfers(list.SerializeAsString());
   return {};
 }
@@ -154,6 +175,15 @@ void transfer_handler::describe(const agent_id& agent,
                    > to_nanoseconds(context_.wall - std::chrono::days{1}))))
     out.set_state(describe_transfer(
       context_.state, *last, progress_of(last->target, last->stored.id())));
+  const auto& place = *context_.state.find_agent(agent);
+  if (const auto* data = find_volume_data(place, volume);
+      data != nullptr && data->has_data_id())
+    out.set_data_id(data->data_id());
+  if ((last == nullptr || !last->is_open()) && awaits_data(place, volume)) {
+    out.set_awaits_data(true);
+    out.set_state("awaits its data"
+                  + (out.has_state() ? "; " + out.state() : ""));
+  }
   if (auto stopped = context_.stopped_volumes.find(agent);
       stopped != context_.stopped_volumes.end()
       && std::ranges::count(volumes_of(stopped->second), volume) > 0)

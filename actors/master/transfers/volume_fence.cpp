@@ -87,6 +87,11 @@ void volume_fence::add_facts(const transfer_record& transfer,
     if (fills(work, transfer)
         && (facts.filler == nullptr || task->state != v1::TASK_FINISHED))
       facts.filler = task;
+    if (work.type() == v1::VolumeWork::FEED
+        && work.transfer() == transfer.stored.id()
+        && (facts.loader == nullptr
+            || facts.loader->launched_ns < task->launched_ns))
+      facts.loader = task;
     if (backs_up(*task, work, transfer))
       facts.has_backup_tasks = true;
   }
@@ -100,6 +105,11 @@ void volume_fence::review() {
       review_work(*task, work);
   for (const auto& [id, transfer] : context_.state.transfers()) {
     const auto& stored = transfer.stored;
+    if (is_returning(stored))
+      stop_users(id + "-back", *context_.state.find_agent(transfer.target),
+                 volume_parts(transfer.to),
+                 stored.phase_since_ns() + stored.deadline_ns(),
+                 "the restore of its volume has failed");
     if (const auto* source = context_.state.find_agent(transfer.source);
         source != nullptr && stored.phase() >= Transfer::STOPPING
         && stored.phase() <= Transfer::SWITCHED)

@@ -138,6 +138,7 @@ status cluster_applier::on(const cluster::AgentGone& what) {
   while (!which.executors.empty())
     end_executor(which.executors.begin()->second);
   abandon_transfers(which);
+  lose_data(which);
   which.total = unconverted(which.total);
   which.destroyed.clear();
   which.retained.clear();
@@ -219,8 +220,9 @@ void cluster_applier::forget_gone_agents() {
   for (auto i = gone.begin();
        i != gone.end() && gone.size() > state_.limits_.gone_agents;) {
     auto& which = *i->second;
-    // It is needed until its tasks' ends are acknowledged.
-    if (!which.tasks.empty()) {
+    // It is needed until its tasks' ends are acknowledged, and its named
+    // volumes are created again.
+    if (!which.tasks.empty() || !which.data.empty()) {
       ++i;
       continue;
     }

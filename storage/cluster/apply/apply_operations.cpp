@@ -58,6 +58,7 @@ void cluster_applier::convert(agent_record& place,
                               const agent_conversion& done) {
   place.total = done.total();
   prune_backups(place);
+  review_data(place);
   place.destroyed.insert(place.destroyed.end(), out_.destroyed.begin(),
                          out_.destroyed.end());
   store(place);

@@ -78,6 +78,8 @@ void cluster_applier::change_state(task_record& task, v1::TaskStatus news) {
     counts->remove(from);
     counts->add(to);
   }
+  if (place.total.has_reservations())
+    note_data_of(task);
   if (is_terminal(to)) {
     task.ended_ns = out_.time_ns;
     release(place, owner, task.role.text(), task.amount);

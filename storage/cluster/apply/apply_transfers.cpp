@@ -6,6 +6,7 @@
 #include "storage/cluster/format/state_keys.hpp"
 #include "storage/cluster/transfers/transfer_rules.hpp"
 #include "storage/cluster/volume_backups.hpp"
+#include "storage/cluster/volume_data.hpp"
 
 #include <algorithm>
 
@@ -59,6 +60,11 @@ status cluster_applier::on(const cluster::TransferAdvanced& what) {
       || (what.has_from() && found->second.phase() != what.from()))
     return fail(errc::conflict, "the transfer has gone on meanwhile");
   auto& transfer = found->second;
+  // While a failed restore stops its users, a cancellation must not skip that
+  // wait, and a proof comes too late.
+  if (is_returning(transfer.stored) && can_undo(state_, transfer)
+      && !(what.has_from() && what.failure() == transfer.stored.failure()))
+    return fail(errc::conflict, "the restore is being undone");
   if (what.to() == Transfer::UNDOING)
     return undo(transfer, what.failure());
   if (what.to() != transfer.next_phase())
@@ -75,6 +81,14 @@ status cluster_applier::on(const cluster::TransferAdvanced& what) {
   if (what.to() == Transfer::SWITCHED && transfer.source != transfer.target)
     if (auto err = hand_over(transfer, false))
       return undo(transfer, text_of(err));
+  if (what.to() == Transfer::PLACED) {
+    auto& target = state_.agents_.at(transfer.target);
+    note_arrival(target,
+                 volume_parts(transfer.to).filtered([&](const auto& tag) {
+                   return transfer.stored.restores()
+                          || find_volume_data(target, tag) != nullptr;
+                 }));
+  }
   enter(transfer, what.to());
   return {};
 }
@@ -95,6 +109,9 @@ status cluster_applier::hand_over(transfer_record& transfer, bool back) {
   if (auto err = taking.apply({as_held_room(transfer.stored, taken), taken}))
     return err;
   copy_backups(giver, taker, parts);
+  for (const auto& tag : volumes_of(parts))
+    if (const auto* record = find_volume_data(giver, tag))
+      taker.data.push_back(*record);
   convert(giver, giving);
   convert(taker, taking);
   given = parts;
@@ -107,7 +124,17 @@ status cluster_applier::undo(transfer_record& transfer,
                              const std::string& failure) {
   if (!can_undo(state_, transfer))
     return fail(errc::conflict, "it is too late to undo this");
-  if (transfer.phase() >= Transfer::SWITCHED)
+  if (awaits_proof(transfer.stored) && !transfer.stored.has_failure()) {
+    if (!state_.agents_.at(transfer.target)
+           .total.contains(volume_parts(transfer.to)))
+      return fail(errc::conflict, "the volumes were deleted");
+    // The new data may be in use, so the fence comes first.
+    transfer.stored.set_failure(failure);
+    enter(transfer, Transfer::PLACED);
+    return {};
+  }
+  if (transfer.phase() >= Transfer::SWITCHED
+      && transfer.source != transfer.target)
     if (auto err = hand_over(transfer, true))
       return err;
   // The drain could never end, and no task could start on these volumes.
@@ -126,6 +153,9 @@ status cluster_applier::undo(transfer_record& transfer,
 }
 
 void cluster_applier::enter(transfer_record& transfer, Transfer::Phase phase) {
+  // A failed restore that has lost its way back keeps the new data.
+  if (phase == Transfer::RETIRING)
+    transfer.stored.clear_failure();
   transfer.stored.set_phase(phase);
   transfer.stored.set_phase_since_ns(out_.time_ns);
   store(transfer);
@@ -170,7 +200,11 @@ void cluster_applier::abandon_transfers(const agent_record& gone) {
           : transfer.source == gone.id && transfer.phase() < Transfer::SWITCHED;
     if (!needs_it)
       continue;
-    if (auto too_late = undo(transfer, "agent " + gone.hostname + " is gone"))
+    auto why = "agent " + gone.hostname + " is gone";
+    // Its users have ended with the agent, so none has to be stopped.
+    if (awaits_proof(transfer.stored))
+      transfer.stored.set_failure(why);
+    if (auto too_late = undo(transfer, why))
       enter(transfer, Transfer::RETIRING);
   }
 }

@@ -158,6 +158,8 @@ status cluster_applier::dispatch(const cluster::Entry& entry) {
       return on(entry.transfers_started());
     case cluster::Entry::kTransferAdvanced:
       return on(entry.transfer_advanced());
+    case cluster::Entry::kDataIdentified:
+      return on(entry.data_identified());
     case cluster::Entry::kGangAccepted:
       return on(entry.gang_accepted());
     case cluster::Entry::kExternalVolumeSet:
@@ -197,6 +199,9 @@ status cluster_applier::on(const cluster::ClusterVersionRaised& what,
       && what.version() >= feature::confinement.since)
     for (const auto& change : exempt_tenants(state_))
       state_.access_.put(change.put(0), out_.time_ns, changes_);
+  if (!state_.supports(feature::volume_data)
+      && what.version() >= feature::volume_data.since)
+    presume_data();
   state_.version_ = what.version();
   return {};
 }

@@ -91,6 +91,23 @@ private:
   /// Undoes those that need the agent, before its reservations go.
   void abandon_transfers(const agent_record& gone);
 
+  // -- the data of volumes ----------------------------------------------------
+
+  status on(const cluster::DataIdentified& what);
+
+  /// After a task's new state, which may show that its volumes have data.
+  void note_data_of(const task_record& task);
+  /// A transfer has put data in place.
+  void note_arrival(agent_record& place, const resources& volumes);
+  /// After the agent's volumes have changed. It does not store the agent.
+  void review_data(agent_record& place);
+  /// Moves the record of a named volume from a gone agent, if one has it.
+  bool take_lost_data(agent_record& place, const resource_tag& volume);
+  /// Before the agent's reservations go.
+  static void lose_data(agent_record& gone);
+  /// The migration to feature::volume_data.
+  void presume_data();
+
   // -- roles and operations ---------------------------------------------------
 
   status configure(const std::string& role, result<role_config> config);

@@ -45,6 +45,7 @@ cluster::AgentRecord to_stored(const agent_record& agent) {
                                  agent.destroyed.end());
   to.mutable_retained()->Assign(agent.retained.begin(), agent.retained.end());
   to.mutable_backups()->Assign(agent.backups.begin(), agent.backups.end());
+  to.mutable_data()->Assign(agent.data.begin(), agent.data.end());
   if (agent.maintenance)
     *to.mutable_maintenance() = *agent.maintenance;
   return to;
@@ -305,6 +306,7 @@ result<agent_record> agent_from_stored(cluster::AgentRecord from) {
   to.destroyed.assign(from.destroyed().begin(), from.destroyed().end());
   to.retained.assign(from.retained().begin(), from.retained().end());
   to.backups.assign(from.backups().begin(), from.backups().end());
+  to.data.assign(from.data().begin(), from.data().end());
   if (from.has_maintenance())
     to.maintenance = from.maintenance();
   return to;

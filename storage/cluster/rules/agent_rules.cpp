@@ -90,6 +90,8 @@ const cluster_feature& feature_of(cluster::Entry::EntryCase type) {
     case cluster::Entry::kTransfersStarted:
     case cluster::Entry::kTransferAdvanced:
       return feature::transfers;
+    case cluster::Entry::kDataIdentified:
+      return feature::volume_data;
     case cluster::Entry::kGangAccepted:
       return feature::preemption;
     case cluster::Entry::kRetainedReported:

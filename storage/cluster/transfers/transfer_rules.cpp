@@ -54,6 +54,18 @@ volumes_named_by(const cluster::TasksAccepted& accepted) {
   return all;
 }
 
+/// Those that are resized or retained. A restore could then not return to the
+/// old data, and a deleted app would keep half a dump.
+std::vector<resource_tag>
+volumes_changed_by(const cluster::TasksAccepted& accepted) {
+  std::vector<resource_tag> all;
+  for (const auto& operation : accepted.operations())
+    if (auto step = conversion_of(operation);
+        step && operation.type() != v1::Offer::Operation::DESTROY)
+      std::ranges::copy(volumes_of(step->consumed), std::back_inserter(all));
+  return all;
+}
+
 } // namespace
 
 result<transfer_record> transfer_record::of(const Transfer& stored) {
@@ -85,11 +97,13 @@ bool can_undo(const cluster_state& state, const transfer_record& transfer) {
   if (transfer.phase() < Transfer::SWITCHED)
     return true;
   const auto* source = state.find_agent(transfer.source);
+  auto is_untouched = transfer.phase() <= Transfer::PLACED
+                      && !transfer.stored.launched()
+                      && transfer.source != transfer.target;
   // A restored log may have lost a launch.
-  return transfer.phase() <= Transfer::PLACED && !transfer.stored.launched()
+  return (is_untouched || awaits_proof(transfer.stored))
          && transfer.stored.generation() == state.current_epoch().generation
-         && transfer.source != transfer.target && source != nullptr
-         && source->state != cluster::AGENT_GONE;
+         && source != nullptr && source->state != cluster::AGENT_GONE;
 }
 
 resources volume_parts(const resources& what) {
@@ -168,6 +182,15 @@ bool awaits_moves(const cluster_state& state, const agent_record& agent) {
             });
 }
 
+resources copied_part(const Transfer& transfer, const resources& parts) {
+  return parts.filtered([&](const resource_tag& tag) {
+    return tag.volume() == nullptr
+           || (!transfer.has_revives()
+               && std::ranges::count(transfer.without_data(), tag.volume()->id)
+                    == 0);
+  });
+}
+
 bool is_held_room(const resource_tag& tag) {
   return tag.is_reserved() && tag.reservations().back().labels.size() == 1
          && tag.reservations().back().labels[0].first == held_room_label;
@@ -199,6 +222,10 @@ resources charged_part(const resources& total) {
 bool fences(const transfer_record& transfer, const agent_id& agent) {
   auto is_source = agent == transfer.source;
   auto is_target = agent == transfer.target;
+  // The old data is not back in its place before the agent says so.
+  if (transfer.stored.proof() != Transfer::NONE && transfer.stored.has_failure()
+      && transfer.is_open() && is_target)
+    return true;
   switch (transfer.phase()) {
     case Transfer::FILLING:
     case Transfer::UNDOING:
@@ -220,11 +247,14 @@ bool is_fenced(const cluster_state& state, const agent_id& agent,
 
 status check_fences(const cluster_state& state,
                     const cluster::TasksAccepted& accepted) {
-  for (const auto& [id, transfer] : state.transfers())
-    if (fences(transfer, id_of<agent_id>(accepted.agent_id())))
-      for (const auto& tag : volumes_named_by(accepted))
+  for (const auto& [id, transfer] : state.transfers()) {
+    auto is_closed = fences(transfer, id_of<agent_id>(accepted.agent_id()));
+    if (is_closed || awaits_proof(transfer.stored))
+      for (const auto& tag : is_closed ? volumes_named_by(accepted)
+                                       : volumes_changed_by(accepted))
         if (transfer.has_volume(tag.role(), tag.volume()->id))
           return busy_with(transfer, tag);
+  }
   return {};
 }
 
@@ -269,10 +299,11 @@ status transfer_starts::add(const Transfer& transfer) {
     if (auto err = check_no_transfer(state_, agent->id, volumes))
       return err;
   // A mount disk that is restored in place has both copies.
-  auto room
-    = as_held_room(transfer, made->to.filtered([&](const resource_tag& tag) {
+  auto copied
+    = copied_part(transfer, made->to).filtered([&](const resource_tag& tag) {
         return source != target || !tag.is_mount_disk();
-      }));
+      });
+  auto room = as_held_room(transfer, source != target ? made->to : copied);
   auto done
     = targets_.try_emplace(target->id, *target, state_.limits()).first->second;
   if (auto err = done.apply({as_released(room), room}))
@@ -283,7 +314,7 @@ status transfer_starts::add(const Transfer& transfer) {
       return err;
   targets_.erase(target->id);
   targets_.emplace(target->id, std::move(done));
-  charged_ += charged_part(room);
+  charged_ += charged_part(as_held_room(transfer, copied));
   added_.emplace(transfer.id(), std::move(*made));
   return {};
 }

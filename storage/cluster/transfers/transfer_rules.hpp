@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "runtime/contract/restore_states.hpp"
 #include "storage/cluster/rules/operation_rules.hpp"
 
 // What the leader and the applier both need to know of transfers. The design is
@@ -13,7 +14,7 @@ namespace agora {
 bool has_switched(const cluster::Transfer& transfer);
 
 /// Whether the source still has every write, so that nothing is lost by
-/// undoing.
+/// undoing, or a restore still awaits its proof.
 bool can_undo(const cluster_state& state, const transfer_record& transfer);
 
 resources volume_parts(const resources& what);
@@ -41,6 +42,10 @@ bool is_spared(const cluster_state& state, const task_record& task);
 
 /// Whether the agent has a drain that still waits for volumes to move.
 bool awaits_moves(const cluster_state& state, const agent_record& agent);
+
+/// The parts for which a transfer makes a second copy that counts for quota.
+resources copied_part(const cluster::Transfer& transfer,
+                      const resources& parts);
 
 /// Whether it is room that a transfer holds for its second copy.
 bool is_held_room(const resource_tag& tag);

@@ -163,7 +163,9 @@ volume retained shop
 volume purge shop all
 volume backup /shop/db
 volume backups /shop/db
+volume verify /shop/db
 volume restore /shop/db --at 03:00
+volume forget /shop/db
 repository add offsite /mnt/backups --password-file password.txt
 repository list
 repository remove offsite

@@ -231,6 +231,7 @@ VolumeUser:
     volumes: [text]
     ports: [count]
     placement: {keys: {constraints: [{keys: {field: text, kind: text, value: text}}], home_region: text}}
+    awaitsData: flag
     backup: {keys: {volumes: [text], schedule: text, timezone: text, timeoutSeconds: amount, since: time}}
 Subscription: {keys: {eventType: text, timestamp: time, clientIp: text, callbackUrl: text}}
 BambooRule: {keys: {Id: text, Acl: text, Config: {map: text}}}
@@ -278,7 +279,7 @@ JobStatus:
     lastFailureAt: time
     lastRun: Run
     recentStates: [RunState]
-    backup: {keys: {role: text, instance: text, isDump: flag, volumes: {map: text}}}
+    backup: {keys: {role: text, instance: text, isDump: flag, isIdle: flag, lineage: text, timeoutSeconds: amount, volumes: {map: text}}}
     followers: [text]
     outcome: JobOutcome
     definition: Job

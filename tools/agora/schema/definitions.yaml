@@ -56,6 +56,7 @@ AddressList: {manual: stateful-apps.md#Addresses}
 ConfigFile: {manual: stateful-apps.md#Files}
 Autoscale: {manual: autoscaling.md#Autoscaling}
 Backup: {manual: backups.md#Keys}
+BackupTrial: {manual: backups.md#Trying backups}
 Canary: {manual: releases.md#The key}
 CanaryStep: {manual: releases.md#The key, prefix: "steps[]."}
 Artifact: {required: [uri]}

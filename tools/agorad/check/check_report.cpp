@@ -34,6 +34,7 @@ std::string purpose_of(const std::string& feature) {
     {"sockets", "keeping tenants from each other's abstract sockets"},
     {"tenants", "keeping tenants out of each other's files"},
     {"transfers", "replacing the data of volumes"},
+    {"undo", "undoing restores of volumes, and trying backups"},
     {"unlinked", "finding deleted files after a restart, for disk quotas"},
     {"userns", "user namespaces"},
     {"users", "tasks of other Unix users"}};

@@ -128,7 +128,7 @@ void set_streams(const container_start& what, const launch_context& context,
     return;
   const auto& config = *what.config;
   if (!config.fifo_directory.empty()) {
-    auto feeds = config.volume_work->type() == v1::VolumeWork::FEED;
+    auto feeds = config.volume_work->type() != v1::VolumeWork::BACKUP;
     spec.output = {feeds ? output_spec::mode::from_fifo : output_spec::mode::to_fifo, config.fifo_directory};
     return;
   }

@@ -56,15 +56,21 @@ std::vector<metric> job_metrics(const job_parts& parts,
                                 const job_context& context) {
   std::vector<metric> all;
   add_health_series(all, parts, context);
-  add_job_series(
-    all, context,
-    {"agora_job_last_backup_timestamp_seconds",
-     "When a job for an app's backup last succeeded."},
-    [](const job_entry& job) {
-      return job.backup && job.backup->work().type() == v1::VolumeWork::BACKUP
+  auto last_success_of = [](v1::VolumeWork::Type type) {
+    return [type](const job_entry& job) {
+      return job.backup && job.backup->work().type() == type
                ? static_cast<double>(job.record.last_success_at()) / 1000
                : 0;
-    });
+    };
+  };
+  add_job_series(all, context,
+                 {"agora_job_last_backup_timestamp_seconds",
+                  "When a job for an app's backup last succeeded."},
+                 last_success_of(v1::VolumeWork::BACKUP));
+  add_job_series(all, context,
+                 {"agora_job_last_trial_timestamp_seconds",
+                  "When a backup of an app last passed a trial restore."},
+                 last_success_of(v1::VolumeWork::VERIFY));
   auto failing = add_job_series(all, context,
                                 {"agora_job_consecutive_failures",
                                  "Failed runs since the job's last success."},

@@ -74,13 +74,17 @@ void put_recent_runs(json_value& view, const job_call& call,
            }));
 }
 
-json_value backup_view(const service::BackupJob& job) {
+json_value backup_view(const service::BackupJob& job,
+                       const std::string& lineage) {
   json_object volumes;
   for (const auto& volume : job.work().volumes())
     volumes.emplace_back(volume.name(), volume.persistence_id());
   return json_object{{"role", job.app().role()},
                      {"instance", job.work().instance()},
                      {"isDump", job.app().backup().has_command()},
+                     {"isIdle", job.is_idle()},
+                     {"lineage", lineage},
+                     {"timeoutSeconds", job.app().backup().timeout_seconds()},
                      {"volumes", std::move(volumes)}};
 }
 
@@ -121,7 +125,7 @@ json_value job_view(const job_call& call, const job_entry& job, size_t times) {
   put_time(view, "lastFailureAt", record.last_failure_at());
   put_recent_runs(view, call, job.id);
   if (job.backup && job.backup->has_work())
-    view.set("backup", backup_view(*job.backup));
+    view.set("backup", backup_view(*job.backup, job.record.lineage()));
   return view;
 }
 

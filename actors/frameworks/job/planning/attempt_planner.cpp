@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/definition/service_id.hpp"
 #include "actors/frameworks/kit/task_end.hpp"
+#include "runtime/contract/backup_jobs.hpp"
 #include "runtime/validation/agent_needs.hpp"
 
 #include <algorithm>
@@ -70,7 +71,9 @@ attempt_plan plan_retry(const Job& job, const Run& run, const Attempt& attempt,
   auto since = run.has_retried_at() ? run.retried_at() : run.created_at();
   // A manual backup is not retried, so its error is shown at once.
   auto is_awaited = job.task().has_backup() && run.trigger() == Run::MANUAL;
-  if (is_awaited || attempt.failures() >= job.retries()
+  auto is_stored = job.task().has_backup()
+                   && attempt.exit_code() == backup_jobs::suspect_status;
+  if (is_awaited || is_stored || attempt.failures() >= job.retries()
       || (deadline > 0 && at > since + deadline))
     return {.failure = cause};
   return {at};

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/job/planning/backup_runs.hpp"
 
+#include "runtime/base/words.hpp"
 #include "runtime/contract/backup_jobs.hpp"
 
 #include <algorithm>
@@ -21,7 +22,12 @@ bool is_half_loaded(const job_context& context, const job_entry& backup) {
       last = &run;
   if (last == nullptr || last->state == Run::SUCCEEDED)
     return false;
-  auto failed_at = last->record().ended_at();
+  auto failed = last->record();
+  // The masters have put the old data back.
+  if (failed.parameters().contains("RETURNS")
+      && !failed.parameters().at("RETURNS").empty())
+    return false;
+  auto failed_at = failed.ended_at();
   auto is_requested = [&](uint64_t number) {
     const auto& run = context.runs.active_at(number).record;
     return run.trigger() == Run::MANUAL && run.created_at() >= failed_at;
@@ -29,6 +35,14 @@ bool is_half_loaded(const job_context& context, const job_entry& backup) {
   return backup.record.last_success_at() < failed_at
          && std::ranges::none_of(context.runs.of_job(backup.id).active,
                                  is_requested);
+}
+
+/// Keeps the volumes in "ID=NAME ...", and gives each that name.
+void use_sources(const std::string& text, v1::VolumeWork& work) {
+  for (auto& one : std::exchange(*work.mutable_volumes(), {}))
+    for (const auto& pair : split_words(text))
+      if (pair.starts_with(one.persistence_id() + "="))
+        (*work.add_volumes() = one).set_name(pair.substr(pair.find('=') + 1));
 }
 
 } // namespace
@@ -66,11 +80,21 @@ service::BackupJob backup_launch(const job_context& context, const Run& run) {
       work.set_backup(value);
     else if (name == "TRANSFER")
       work.set_transfer(value);
+    else if (name == "SOURCES")
+      use_sources(value, work);
+    else if (name == "ACCEPT")
+      work.set_accepts_size(true);
     else if (name == "AGENT" && !work.has_task_id())
       launch.set_agent(value);
   }
-  if (!work.has_lineage())
-    work.set_lineage(job.record.lineage());
+  if (const auto* maker
+      = context.jobs.find(sibling_job(*job.backup, backup_jobs::backup));
+      maker != nullptr && !work.has_lineage())
+    work.set_lineage(maker->record.lineage());
+  // Only volumes have an identity. A restored cluster may be a rehearsal, and
+  // must not remove the original's backups of any other data.
+  if (work.volumes().empty() && context.generation > 1)
+    *work.mutable_lineage() += "-" + std::to_string(context.generation);
   return launch;
 }
 

@@ -37,6 +37,26 @@ void validate_backup_schedule(const Backup& rule, const std::string& path,
                 times ? "has no time in the future" : text_of(times.error()));
 }
 
+void validate_backup_trial(const App& app, const std::string& path,
+                           findings& found) {
+  const auto& trial = app.backup().verify();
+  auto times = app.backup();
+  times.set_schedule(trial.schedule());
+  times.clear_timezone();
+  if (trial.has_schedule())
+    validate_backup_schedule(times, path, found);
+  found.require(!trim_blanks(trial.command()).empty(), path + "/command",
+                "must be a command that checks the restored data");
+  found.require(!app.container().docker().image().empty(), path,
+                "needs an app with an image: any other copy would share the "
+                "machine's files and sockets with the real app");
+  found.require(!app.backup().has_command()
+                  || !restore_command_of(app.backup()).empty(),
+                path, "needs backup.restore, which reads a dump");
+  found.require(!trial.has_mem() || trial.mem() > 0, path + "/mem",
+                "must be above 0");
+}
+
 void validate_backup_form(const App& app, const std::string& path,
                           findings& found) {
   const auto& rule = app.backup();
@@ -108,6 +128,8 @@ void validate_backup(const App& app, const std::string& path, findings& found) {
                 "must be at least 1");
   validate_backup_schedule(rule, path, found);
   validate_backup_form(app, path, found);
+  if (rule.has_verify())
+    validate_backup_trial(app, path + "/verify", found);
 }
 
 } // namespace agora::service

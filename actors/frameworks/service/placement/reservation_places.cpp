@@ -47,7 +47,7 @@ void reservation_handler::take_probe(const v1::TaskStatus& answer) {
     = answer.agent_id().value() == record.place().agent_id().value();
   if (answer.state() == v1::TASK_GONE_BY_OPERATOR
       || (answer.state() == v1::TASK_UNKNOWN && is_there)) {
-    if (is_backed_up(context_.table, id))
+    if (is_awaited_when_lost(context_.table, id))
       record.set_awaits_data(true);
     if (record.awaits_data() || !record.restoring()
         || record.state() == ReservationRecord::RELEASING)

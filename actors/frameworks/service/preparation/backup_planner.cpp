@@ -3,8 +3,10 @@
 #include "actors/frameworks/service/preparation/backup_planner.hpp"
 
 #include "actors/frameworks/definition/container_codec.hpp"
+#include "actors/frameworks/definition/shared_volumes.hpp"
 #include "actors/frameworks/service/codec/backup_key.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
+#include "actors/frameworks/service/preparation/trial_task.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/backup_jobs.hpp"
 #include "runtime/resources/named_volumes.hpp"
@@ -70,9 +72,10 @@ void aim_at_reservation(BackupJob& job, const service_table& table,
     return job.set_obstacle("waits for the volumes of " + app.id());
   const auto& record = table.reservations.at(id);
   job.set_agent(record.place().agent_id().value());
-  job.mutable_work()->set_lineage(id.substr(id.rfind('-') + 1));
   if (record.resources().empty() || record.restoring() || record.awaits_data())
     job.set_obstacle("waits for the data of " + app.id());
+  else
+    job.mutable_work()->set_lineage(id.substr(id.rfind('-') + 1));
 }
 
 void aim_at_task(BackupJob& job, const service_context& context,
@@ -112,6 +115,21 @@ void add_instance_jobs(LinkRequest& plan, const BackupJob& data) {
     add(VolumeWork::RESTORE, backup_jobs::restore);
   if (!loads.empty())
     add(VolumeWork::FEED, backup_jobs::load).set_command(loads);
+}
+
+void add_trial_job(LinkRequest& plan, const BackupJob& data, const App& app,
+                   App copy) {
+  auto& job = *plan.add_backups() = data;
+  job.set_id(
+    backup_jobs::id_of(app.id(), backup_jobs::verify, data.work().instance()));
+  *job.mutable_copy() = std::move(copy);
+  auto& work = *job.mutable_work();
+  work.set_type(VolumeWork::VERIFY);
+  work.set_command(trial_command(app));
+  for (int i = 0; i < work.volumes_size(); ++i)
+    work.mutable_volumes(i)->set_container_path(
+      is_resident(app) ? app.container().volumes(i).container_path()
+                       : shared_link_of(app, job.named_volumes(i)).path);
 }
 
 } // namespace
@@ -166,10 +184,17 @@ LinkRequest plan_backups(const service_context& context,
       add_backed_volume(data, path, persistence_id_of(name));
       data.add_named_volumes(name);
     }
+    if (app.instances() == 0) {
+      data.mutable_app()->mutable_backup()->clear_schedule();
+      data.mutable_app()->mutable_backup()->clear_verify();
+    }
+    data.set_is_idle(app.instances() == 0 || service.record.has_asleep_since());
+    if (app.backup().has_verify())
+      add_trial_job(
+        plan, data, app,
+        copy_for_trial(context.table, service.record.target(), number));
     if (app.backup().has_command())
       aim_at_task(data, context, service, reservation);
-    if (app.instances() == 0)
-      data.mutable_app()->mutable_backup()->clear_schedule();
     add_instance_jobs(plan, data);
   }
   return plan;

@@ -48,9 +48,15 @@ App task_of_step(const service_scope& scope, const Spec& spec,
     drop_entrypoint(task);
   if (task.has_container())
     drop_persistent_volumes(*task.mutable_container());
+  task.clear_init();
+  return without_instance(std::move(task), scope, spec, lists, 0);
+}
+
+App without_instance(App task, const service_scope& scope, const Spec& spec,
+                     const address_lists& lists, uint32_t number) {
   InstanceRecord unplaced;
   unplaced.mutable_ports()->Resize(task.port_definitions_size(), 0);
-  unplaced.set_number(0);
+  unplaced.set_number(number);
   auto files = render_files(scope, spec, unplaced, lists);
   for (int i = 0; files && i < task.files_size(); ++i)
     if (auto& file = *task.mutable_files(i); file.has_template_()) {
@@ -65,7 +71,6 @@ App task_of_step(const service_scope& scope, const Spec& spec,
   task.clear_port_definitions();
   task.clear_require_ports();
   task.clear_labels();
-  task.clear_init();
   // A preemption would fail the release.
   task.clear_preemptible();
   task.clear_priority();

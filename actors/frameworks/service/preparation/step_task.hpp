@@ -11,4 +11,9 @@ namespace agora::service {
 App task_of_step(const service_scope& scope, const Spec& spec,
                  const address_lists& lists);
 
+/// Makes an app the task of a job: with its files and addresses as instance
+/// `number` would have them, and without ports and labels.
+App without_instance(App task, const service_scope& scope, const Spec& spec,
+                     const address_lists& lists, uint32_t number);
+
 } // namespace agora::service

@@ -192,6 +192,7 @@ v1::TaskInfo comparable(v1::TaskInfo task, const v1::TaskInfo& defined) {
   task.clear_recovery_data();
   task.clear_exclusive_ports();
   task.clear_confinement();
+  task.clear_volume_data();
   auto& command = *task.mutable_command();
   command.clear_needs_volume_data();
   for (auto& file : *command.mutable_files())

@@ -4,15 +4,16 @@
 
 #include "actors/frameworks/service/state/service_table.hpp"
 
-// When the agent of an app with `backup` is gone, the app must not start on
+// When the agent of a resident app is gone, the app must not start on
 // empty volumes: clients would write to a database that a restore then
 // replaces. Its next reservation therefore has `awaits_data`, and the agent
 // refuses launches on it until a restore has filled the volumes.
 
 namespace agora::service {
 
-/// Whether a backup may have the data of the reservation `id`.
-bool is_backed_up(const service_table& table, const std::string& id);
+/// Whether the successor of the reservation `id` must wait. One of several
+/// instances without `backup` does not: only its peers can bring its data back.
+bool is_awaited_when_lost(const service_table& table, const std::string& id);
 
 /// Leaves the wait of a reservation that ends to its successor, if it waits.
 /// The caller must save or erase the reservation in the same transaction.

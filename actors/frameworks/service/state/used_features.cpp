@@ -40,6 +40,7 @@ void add_features(const Spec& spec, kit::feature_set& used) {
   add(autoscale, app.has_autoscale());
   add(kit::feature::sleep, app.autoscale().min() == 0);
   add(backups, app.has_backup());
+  add(backup_trials, app.backup().has_verify());
   add(preemption, app.preemptible());
   add(compose, !app.aliases().empty() || !app.before().empty()
                  || !app.init().empty() || !app.after_jobs().empty()

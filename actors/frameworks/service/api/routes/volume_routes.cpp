@@ -34,6 +34,9 @@ json_value volume_user_view(const api_call& call, const Spec& spec,
                   {"volumes", to_json_array(volume_ids_of(app, reservation))},
                   {"ports", to_json_array(ports)},
                   {"placement", *parse_json(to_json(rules))}};
+  if (auto found = call.table().reservations.find(reservation);
+      found != call.table().reservations.end() && found->second.awaits_data())
+    view.set("awaitsData", true);
   // A dump needs an instance, and the files of a stopped app do not change.
   if (const auto& backup = app.backup(); backup.has_schedule() && since > 0)
     view.set("backup",
@@ -54,6 +57,14 @@ http_response list_volume_users(api_call& call) {
     if (!shared_volumes_of(spec.app()).empty())
       list.add(volume_user_view(
         call, spec, "", spec.app().instances() > 0 ? spec.version() : 0));
+    // No agent has had room for the volumes that replace the lost ones.
+    if (!service.record.lost_data().empty()
+        && call.table().reservations_of(id).size() < spec.app().instances()) {
+      auto view = volume_user_view(call, spec, "", 0);
+      view.set("volumes", json_array{});
+      view.set("awaitsData", true);
+      list.add(view);
+    }
     for (const auto& name : call.table().reservations_of(id))
       if (const auto& record = call.table().reservations.at(name);
           record.state() != ReservationRecord::RELEASING)
@@ -72,10 +83,12 @@ std::string explain_data(const api_call& call, const service_entry& service,
     return "Reservation " + id
            + " waits until its volumes are moved, restored or backed up.";
   if (call.table().reservations.at(id).awaits_data())
-    return "Reservation " + id
-           + " replaces one whose agent is gone. `agora volume restore "
-           + service.id
-           + "` brings its data back; `agora app wipe` starts it empty.";
+    return "Reservation " + id + " replaces one whose agent is gone. "
+           + (service.last_spec().app().has_backup()
+                ? "`agora volume restore " + service.id
+                    + "` brings its data back"
+                : "It has no `backup`")
+           + "; `agora volume forget " + service.id + "` starts it empty.";
   return explain_restore(call, id);
 }
 

@@ -1,0 +1,103 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/backup/restore_choice.hpp"
+
+#include "runtime/base/words.hpp"
+#include "runtime/contract/backup_jobs.hpp"
+
+#include <algorithm>
+
+namespace agora {
+
+namespace {
+
+/// The name under which the backup has this volume's data; empty if it has not.
+std::string name_of_data(const volume::Backup& backup,
+                         const restore_target& volume) {
+  for (const auto& [name, id] : backup.data_ids())
+    if (id == volume.data_id && id != backup_jobs::adopted_prefix)
+      return name;
+  return {};
+}
+
+/// 2 for a backup of the same data, 1 for one of the same reservation, else 0.
+int kinship_of(const volume::Backup& backup, const restore_wish& wish) {
+  constexpr auto mark = backup_jobs::new_lineage_mark;
+  for (const auto& one : wish.volumes)
+    if (!name_of_data(backup, one).empty())
+      return 2;
+  return (backup.lineage() + mark).starts_with(wish.lineage + mark) ? 1 : 0;
+}
+
+} // namespace
+
+result<volume::Backup> choose_backup(
+  const volume::BackupList& list, const restore_wish& wish,
+  const std::function<std::string(const volume::Backup&)>& name_of) {
+  const volume::Backup* chosen = nullptr;
+  const volume::Backup* earlier = nullptr;
+  const volume::Backup* good = nullptr;
+  for (const auto& one : list.backups()) {
+    if (one.seconds() > wish.until.value_or(INT64_MAX)
+        || !one.id().starts_with(wish.backup))
+      continue;
+    if (chosen != nullptr && !wish.backup.empty())
+      return fail(errc::invalid_config, "--backup: several ids begin so");
+    if (chosen != nullptr && kinship_of(one, wish) < kinship_of(*chosen, wish))
+      continue;
+    if (chosen != nullptr && chosen->lineage() != one.lineage())
+      earlier = chosen;
+    chosen = &one;
+    good = one.is_suspect() ? good : chosen;
+  }
+  if (chosen == nullptr)
+    return fail(errc::not_found, list.backups().empty()
+                                   ? "has no backups"
+                                   : "has no such backup; the oldest is "
+                                       + name_of(list.backups(0)));
+  // On a new cluster, the newest may be that of the empty app. Data that was
+  // lost is known not to be.
+  auto is_awaited
+    = kinship_of(*chosen, wish) > 0
+      && !std::ranges::all_of(wish.volumes, &restore_target::has_data);
+  if (earlier != nullptr && !wish.until && !is_awaited)
+    return fail(errc::conflict,
+                "choose with --backup or --at: " + name_of(*earlier)
+                  + " is the last before the app got other data, and "
+                  + name_of(*chosen) + " is the newest");
+  if (good != nullptr && good != chosen)
+    return fail(errc::conflict, "choose with --backup: " + name_of(*chosen)
+                                  + " is empty or far smaller than "
+                                  + name_of(*good));
+  return *chosen;
+}
+
+result<std::map<std::string, std::string>>
+match_volumes(const volume::Backup& backup,
+              std::vector<restore_target> volumes) {
+  std::vector<std::string> left{backup.volumes().begin(),
+                                backup.volumes().end()};
+  std::map<std::string, std::string> sources;
+  auto take = [&](const restore_target& one, const std::string& name) {
+    return std::erase(left, name) > 0
+           && sources.emplace(one.persistence_id, name).second;
+  };
+  // The identity comes first, because a path may have changed.
+  std::erase_if(volumes, [&](const auto& one) {
+    return take(one, name_of_data(backup, one));
+  });
+  std::erase_if(volumes, [&](const auto& one) {
+    return take(one, one.name);
+  });
+  if (volumes.size() == 1 && left.size() == 1
+      && (sources.empty() || !volumes[0].has_data))
+    sources[volumes[0].persistence_id] = left[0];
+  else if (!volumes.empty() && !left.empty())
+    return fail(errc::conflict,
+                "the backup has no volume " + volumes[0].name + ", only "
+                  + join_words(left, ", ")
+                  + "; give the app's volumes those paths for the restore");
+  return sources;
+}
+
+} // namespace agora

@@ -1,0 +1,51 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/base/result.hpp"
+
+#include "agora/volume/backups.pb.h"
+
+#include <functional>
+#include <map>
+#include <optional>
+
+// What can be decided about a restore before anything is changed.
+
+namespace agora {
+
+/// A volume of the instance that is restored.
+struct restore_target {
+  /// Its directory in a backup that is made today.
+  std::string name;
+  std::string persistence_id;
+  /// Of the data that it has, or has lost; empty if that is unknown.
+  std::string data_id = {};
+  bool has_data = true;
+};
+
+struct restore_wish {
+  std::vector<restore_target> volumes;
+  /// Of the last reservation of the instance that had data.
+  std::string lineage = {};
+  /// The start of a backup's id.
+  std::string backup = {};
+  /// The last second at which the backup may have begun.
+  std::optional<int64_t> until = {};
+};
+
+/// Takes the newest backup that fits, and prefers those of the instance's own
+/// data to those of a copy. It fails rather than guess.
+/// @param name_of Names a backup in an error.
+result<volume::Backup>
+choose_backup(const volume::BackupList& list, const restore_wish& wish,
+              const std::function<std::string(const volume::Backup&)>& name_of);
+
+/// Says which directory of a backup of files goes into which volume, by
+/// persistence id. A volume that is newer than the backup gets none.
+/// @returns errc::conflict if they cannot be matched.
+result<std::map<std::string, std::string>>
+match_volumes(const volume::Backup& backup,
+              std::vector<restore_target> volumes);
+
+} // namespace agora

@@ -1,0 +1,420 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agora/commands/backup/restore_command.hpp"
+
+#include "runtime/backup/restore_choice.hpp"
+#include "runtime/base/utf8.hpp"
+#include "runtime/contract/backup_jobs.hpp"
+#include "runtime/history_report/typed_time.hpp"
+#include "runtime/json/json_codec.hpp"
+#include "tools/agora/client/lookup.hpp"
+#include "tools/agora/commands/backup/lost_volumes.hpp"
+#include "tools/agora/commands/volume/volume_requests.hpp"
+#include "tools/agora/commands/volume/volume_transfers.hpp"
+
+#include <iostream>
+#include <thread>
+
+namespace agora {
+
+namespace {
+
+/// The last second at which the wanted backup may have begun.
+result<int64_t> latest_start(const std::string& at) {
+  if (at.empty())
+    return INT64_MAX;
+  auto zone = time_zone::find(history::local_zone_name());
+  const std::chrono::nanoseconds now
+    = std::chrono::system_clock::now().time_since_epoch();
+  auto ns
+    = zone ? history::parse_typed_time(at, *zone, now.count()) : zone.error();
+  if (!ns)
+    return fail(errc::invalid_config, "--at: " + text_of(ns.error()));
+  // "03:00" means the backup that was planned for then, and began just after.
+  auto seconds = *ns / std::nano::den;
+  auto has_seconds = seconds % 60 != 0 || std::ranges::count(at, ':') > 1;
+  return has_seconds ? seconds : seconds + 59;
+}
+
+/// The restore of one instance: first all checks, then the change.
+class instance_restore {
+public:
+  /// @param job The instance's backup job.
+  instance_restore(job_invocation& call, const backup_flags& flags,
+                   const json_value& job)
+    : call_(call),
+      flags_(flags),
+      backup_job_(job["id"].text()),
+      data_(job["backup"]) {
+    // nop
+  }
+
+  /// @returns the backup. With --all, it has no id if the instance has its
+  /// data.
+  result<volume::Backup> run() {
+    auto bad = find_target();
+    if (!bad && flags_.all
+        && std::ranges::all_of(wish_.volumes, &restore_target::has_data))
+      return volume::Backup{};
+    if (!bad)
+      bad = check_app();
+    auto chosen = bad ? bad : choose();
+    if (!chosen)
+      return chosen;
+    auto what
+      = printable("backup " + name_of_backup(*chosen) + " into " + app_);
+    const auto* old = wish_.volumes.empty() ? ", on top of its present data"
+                                            : ", in place of its present data";
+    bad = fit(*chosen);
+    if (!bad && !call_.app.dry_run && !flags_.all)
+      bad = check_confirmed(call_.tool, "Restore " + what + old + "?");
+    if (!bad)
+      bad = restore(*chosen);
+    if (bad)
+      return bad;
+    if (!call_.tool.json())
+      print_text((call_.app.dry_run ? "would restore " : "restored ") + what
+                 + "\n");
+    return chosen;
+  }
+
+  tool_exit undo() {
+    read_volumes();
+    if (wanted_.volumes().empty())
+      return report(
+        fail(errc::conflict,
+             app_ + " has no local volume, so its restores cannot be undone"));
+    wanted_.set_undoes(flags_.restore);
+    // An older master would take the request for that of a plain restore.
+    auto made = start_transfer(call_.tool, masters_, wanted_, "", true);
+    if (made && !made->has_revives())
+      made = fail(errc::version_mismatch,
+                  "--undo needs every master to be upgraded");
+    if (made && !call_.app.dry_run) {
+      auto bad = check_confirmed(
+        call_.tool,
+        "Give " + app_ + " the data that the restore has set aside?");
+      made = bad ? bad : start_transfer(call_.tool, masters_, wanted_, "");
+      made = made ? await_restore(call_, masters_, made->id()) : made;
+    }
+    if (!made)
+      return report(made.error());
+    if (auto bad = call_.app.dry_run ? status{} : tell_outcome(*made, {}))
+      return report(bad);
+    return call_.tool.json()
+             ? print_json(*made)
+             : print_text((call_.app.dry_run ? "would undo" : "undid")
+                          + (" the restore of " + app_) + "\n");
+  }
+
+private:
+  void read_volumes() {
+    wanted_.Clear();
+    wanted_.set_role(data_["role"].text());
+    wanted_.set_restores(true);
+    wish_ = {{}, data_["lineage"].text(), flags_.backup};
+    for (const auto& [name, id] : data_["volumes"].members()) {
+      wanted_.add_volumes(id.text());
+      wish_.volumes.push_back({name, id.text(), {}, false});
+    }
+  }
+
+  /// Just after `agora gone`, the scheduler has yet to make the volumes that
+  /// replace the lost ones.
+  status find_target() {
+    constexpr int tries_limit = 100;
+    auto agent = flags_.to.empty() ? session::AgentSummary{}
+                                   : find_agent(masters_, flags_.to);
+    auto recreated = agent ? recreate_lost_volumes(call_, masters_,
+                                                   agent->info().id().value())
+                           : agent.error();
+    if (!recreated)
+      return recreated.error();
+    is_unplaced_ = *recreated && call_.app.dry_run;
+    for (int tries = 0; tries < tries_limit; ++tries) {
+      auto view = call_.api.get("/agora/jobs" + backup_job_);
+      auto list = view ? list_volumes(masters_) : view.error();
+      if (!list)
+        return list.error();
+      data_ = (*view)["backup"];
+      read_volumes();
+      if (!data_.is_null() && (describe_volumes(*list) || is_unplaced_))
+        return {};
+      std::this_thread::sleep_for(std::chrono::milliseconds{300});
+    }
+    return fail(errc::conflict,
+                "the instance has no volumes yet; see `agora explain app "
+                  + app_ + "`");
+  }
+
+  /// @returns whether the list has all of them.
+  bool describe_volumes(const session::VolumeList& list) {
+    size_t found = 0;
+    size_mib_ = 0;
+    for (const auto& one : list.volumes())
+      for (auto& own : wish_.volumes)
+        if (volume_id(one) == own.persistence_id
+            && role_of(one) == wanted_.role()) {
+          ++found;
+          size_mib_ += one.resource().scalar().value();
+          own.data_id = one.data_id();
+          own.has_data
+            = !one.awaits_data() && (one.has_data_id() || one.has_used_bytes());
+        }
+    return found >= wish_.volumes.size();
+  }
+
+  status check_app() {
+    if (wish_.volumes.empty() && !flags_.to.empty())
+      return fail(errc::invalid_config,
+                  "--to: " + app_ + " has no local volume");
+    if (auto found = call_.api.get("/agora/jobs" + job_);
+        !found && code_of(found.error()) == errc::not_found)
+      return fail(errc::conflict,
+                  "give " + app_
+                    + " a command that reads its dumps, in backup.restore");
+    if (is_dump_ && data_["isIdle"].is_true())
+      return fail(errc::conflict,
+                  "a dump is loaded into a running instance; wake " + app_
+                    + ", or run `agora app scale " + app_ + " 1`");
+    if (flags_.all
+        && std::ranges::any_of(wish_.volumes, &restore_target::has_data))
+      return fail(
+        errc::conflict,
+        "only some of its volumes await their data; `agora volume restore "
+          + app_ + "` replaces all of them");
+    return {};
+  }
+
+  result<volume::Backup> choose() {
+    auto until = latest_start(flags_.at);
+    auto list = until ? read_backups(call_, flags_,
+                                     flags_.backup.empty() ? instance_ : "")
+                      : until.error();
+    if (!list)
+      return list.error();
+    if (!flags_.at.empty())
+      wish_.until = *until;
+    auto chosen = choose_backup(*list, wish_, name_of_backup);
+    if (!chosen && code_of(chosen.error()) == errc::not_found)
+      return fail(errc::not_found, flags_.from + " " + text_of(chosen.error()));
+    return chosen;
+  }
+
+  /// Decides which volumes get which of the backup's data.
+  status fit(const volume::Backup& chosen) {
+    auto warn = [](const std::string& text) {
+      std::cerr << "warning: " << printable(text) << '\n';
+    };
+    if ((chosen.form() == "command") != is_dump_)
+      return fail(errc::conflict,
+                  "that backup has the form " + chosen.form()
+                    + "; give the app's `backup` that form first");
+    if (chosen.has_tried_seconds() && !chosen.has_passed())
+      warn("that backup has failed its last trial");
+    if (is_dump_)
+      return {};
+    if (size_mib_ > 0 && static_cast<double>(chosen.bytes() >> 20) > size_mib_)
+      warn("that backup is larger than the volumes of " + app_
+           + ", which a quota of disk does not allow; deploy a larger size");
+    auto sources = match_volumes(chosen, wish_.volumes);
+    if (!sources)
+      return sources.error();
+    if (std::ssize(*sources) < chosen.volumes_size())
+      warn("that backup has more volumes than " + app_
+           + ", and those are left out");
+    std::string pairs;
+    auto differs = false;
+    wanted_.clear_volumes();
+    for (const auto& one : wish_.volumes) {
+      const auto& name = (*sources)[one.persistence_id];
+      differs |= name != one.name;
+      if (name.empty())
+        warn(
+          "that backup lacks the volume " + one.name
+          + (one.has_data ? ", which stays as it is" : ", which starts empty"));
+      else
+        pairs += one.persistence_id + "=" + name + " ";
+      if (!name.empty() || !one.has_data)
+        wanted_.add_volumes(one.persistence_id);
+    }
+    if (differs)
+      parameters_.emplace_back("SOURCES", pairs);
+    return {};
+  }
+
+  /// Once the run exists, the cluster finishes this without the tool.
+  status restore(const volume::Backup& chosen) {
+    using cluster::Transfer;
+    constexpr double longest_proof_seconds = 1e9;
+    wanted_.set_is_copy(flags_.from != app_ || chosen.instance() != instance_);
+    // An older scheduler names no timeout, and would not resume its backups.
+    if (auto seconds = data_["timeoutSeconds"].number();
+        seconds > 0 && !data_["isIdle"].is_true()) {
+      wanted_.set_proof(is_dump_ ? Transfer::LOAD : Transfer::START);
+      wanted_.set_proof_ns(static_cast<int64_t>(
+        std::min(seconds, longest_proof_seconds) * std::nano::den));
+    }
+    auto begun = wanted_.volumes().empty() || is_unplaced_
+                   ? Transfer{}
+                   : start_transfer(call_.tool, masters_, wanted_, flags_.to,
+                                    call_.app.dry_run);
+    if (!begun || call_.app.dry_run)
+      return begun ? status{} : begun.error();
+    // Only the leader is sure which volumes have no data.
+    if (flags_.all && begun->without_data_size() < wanted_.volumes_size()) {
+      static_cast<void>(cancel_transfer(masters_, begun->id()));
+      return fail(errc::conflict, "it may have data; `agora volume restore "
+                                    + app_ + "` replaces that");
+    }
+    if (begun->has_proof())
+      parameters_.emplace_back("RETURNS", "yes");
+    else if (is_dump_ && begun->has_id())
+      std::cerr << "warning: until all nodes are upgraded, a failed load does "
+                   "not return to the old data\n";
+    parameters_.insert(parameters_.end(), {{"APP", flags_.from},
+                                           {"BACKUP", chosen.id()},
+                                           {"TRANSFER", begun->id()},
+                                           {"AGENT", begun->target()}});
+    std::cerr << "The restore goes on without this command. While the backup "
+                 "is read, `agora job stop "
+              << printable(job_) << "` cancels it.\n";
+    return follow(begun->id(), start_run(call_, job_, parameters_));
+  }
+
+  status follow(const std::string& transfer, const result<json_value>& run) {
+    auto failure = run ? status{} : run.error();
+    // If no task was launched, the master would wait for one for ten minutes.
+    auto watch = [&] {
+      if (auto flow
+          = failure ? failure : call_.api.get(route_of_run(*run) + "/workflow");
+          flow && (*flow)["state"].text() != "RUNNING"
+          && (*flow)["state"].text() != "SUCCEEDED")
+        failure = fail(errc::conflict, (*flow)["reason"].text());
+      if (failure)
+        static_cast<void>(cancel_transfer(masters_, transfer));
+    };
+    auto ended = transfer.empty()
+                   ? cluster::Transfer{}
+                   : await_restore(call_, masters_, transfer, watch);
+    if (!ended)
+      return ended.error();
+    if (!ended->has_failure())
+      if (auto done = await_run_end(call_, run); !done)
+        return done.error();
+    return tell_outcome(*ended, failure);
+  }
+
+  /// Names the data that is set aside, and the command that brings it back.
+  /// @param cause Why the job has failed, if that is known.
+  status tell_outcome(const cluster::Transfer& ended,
+                      const status& cause) const {
+    const auto& tenant = call_.tool.tenant;
+    auto command = printable(
+      "`agora " + (tenant.empty() ? "" : "--tenant " + tenant + " ")
+      + "volume restore " + app_
+      + (call_.app.instance.empty() ? "" : " --instance " + instance_)
+      + " --undo --restore " + ended.id() + "`");
+    if (!ended.has_failure()) {
+      if (ended.without_data_size() < wanted_.volumes_size())
+        std::cerr << "The replaced data is retained, by default for a day: "
+                  << command << " brings it back.\n";
+      return {};
+    }
+    if (ended.launched())
+      std::cerr << "What was written during the attempt is retained: "
+                << command << " would bring that back.\n";
+    if (ended.launched() && !is_dump_)
+      std::cerr
+        << "To restore files on which the app fails, scale it to 0 first.\n";
+    return fail(errc::conflict, app_ + " stays as it was: "
+                                  + (cause ? text_of(cause) : ended.failure()));
+  }
+
+  job_invocation& call_;
+  const backup_flags& flags_;
+  const std::string backup_job_;
+  /// The key "backup" of that job.
+  json_value data_;
+  const std::string app_ = call_.app.id;
+  const std::string instance_ = data_["instance"].text();
+  const std::string job_
+    = backup_jobs::id_of(app_, backup_jobs::restore, instance_);
+  const bool is_dump_ = data_["isDump"].is_true();
+  cluster_client masters_{call_.tool.masters, call_.tool.timeout};
+  restore_wish wish_;
+  volume::SetTransfer::Wanted wanted_;
+  json_object parameters_;
+  double size_mib_ = 0;
+  /// A dry run has not created its lost volumes again.
+  bool is_unplaced_ = false;
+};
+
+/// @param restored Gets an entry for each instance.
+/// @returns the last failure.
+status restore_waiting(const tool_settings& tool, backup_flags flags,
+                       const waiting_user& user, json_array& restored) {
+  flags.app.id = flags.from = user.app;
+  job_invocation call{tool, flags.app, flags.job, {tool, user.scheduler}};
+  auto jobs = find_backup_jobs(call);
+  if (!jobs)
+    return jobs.error();
+  status failure;
+  for (const auto& job : *jobs)
+    if (auto chosen = instance_restore{call, flags, job}.run(); !chosen)
+      failure = chosen.error();
+    else if (chosen->has_id())
+      restored.emplace_back(
+        json_object{{"app", user.app},
+                    {"role", user.role},
+                    {"backup", *parse_json(to_json(*chosen))}});
+  return failure;
+}
+
+} // namespace
+
+tool_exit restore_volumes(job_invocation& call, const backup_flags& flags,
+                          const json_array& jobs) {
+  if (jobs.size() > 1)
+    return report(
+      fail(errc::invalid_config,
+           call.app.id + " has several instances; choose one with --instance"));
+  instance_restore one{call, flags, jobs[0]};
+  if (flags.undo)
+    return one.undo();
+  auto chosen = one.run();
+  if (!chosen)
+    return report(chosen.error());
+  return call.tool.json() ? print_json(*chosen) : tool_exit::ok;
+}
+
+tool_exit restore_all(const tool_settings& tool, const backup_flags& flags) {
+  status unanswered;
+  json_array restored;
+  std::map<std::pair<std::string, std::string>, status> outcomes;
+  for (const auto& user : find_waiting_users(tool, unanswered))
+    if (!outcomes.contains({user.role, user.app}))
+      outcomes[{user.role, user.app}]
+        = restore_waiting(tool, flags, user, restored);
+  if (outcomes.empty() && !unanswered && !tool.json())
+    print_text("no app awaits its data\n");
+  auto worst = tool_exit::ok;
+  // An app without backups may have got a shared volume back with another app.
+  for (const auto& user : find_waiting_users(tool, unanswered))
+    if (auto found = outcomes.extract({user.role, user.app});
+        found && (found.mapped() || !flags.app.dry_run)) {
+      const auto& why = found.mapped();
+      worst = report(
+        fail(errc::conflict,
+             user.app + " of role " + user.role + " still awaits its data: "
+               + (why ? text_of(why) : "its backups lack that volume")
+               + ". `agora volume forget " + user.app + "` starts it empty"));
+    }
+  if (unanswered)
+    worst = report(unanswered);
+  return tool.json()
+           ? std::max(worst, print_json(json_object{{"restored", restored}}))
+           : worst;
+}
+
+} // namespace agora
