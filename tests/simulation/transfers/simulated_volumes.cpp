@@ -69,7 +69,7 @@ simulated_volumes::simulated_volumes(world& sim, tested_cluster& cluster)
     agent->transfers = std::make_shared<host>(*this, *agent);
     agent->configure = [](agent_options& options) {
       options.isolation.set_mode("auto");
-      for (const auto* feature : {"transfers", "rsync", "backups"})
+      for (const auto* feature : {"transfers", "rsync", "backups", "undo"})
         options.isolation.add_features(feature);
     };
   }
@@ -93,8 +93,11 @@ void simulated_volumes::finish(const std::string& machine,
                                ? restored_.emplace(++writes_, id).first->first
                                : source[name];
     if (places)
-      own.placed[name] = own.staged[id][name];
-    if (retires)
+      own.replaced[id][name]
+        = std::exchange(own.placed[name], own.staged[id][name]);
+    if (retires && order.is_source() && order.is_target())
+      own.placed[name] = own.replaced[id][name];
+    else if (retires)
       own.placed.erase(name);
   }
   if (phase > Transfer::FINISHING)
@@ -111,10 +114,20 @@ void simulated_volumes::add_writer(const std::string& task,
 
 void simulated_volumes::write_as(const writer& one) {
   auto& copy = disks_[one.agent->name].placed[one.volume];
+  auto transfer_of = [&](const std::string& id) -> const Transfer& {
+    return *cluster_.log().state().find_transfer(id);
+  };
+  // After a failed proof, the last write before the restore must be back.
+  if (auto way = ways_back_.find(one.volume); way != ways_back_.end())
+    if (auto phase = transfer_of(way->second.first).phase();
+        phase == Transfer::UNDOING || phase == Transfer::UNDONE)
+      newest_[one.volume] = ways_back_.extract(way).mapped().second;
   auto restore = restored_.extract(copy);
-  auto is_restored
-    = restore && !one.has_run
-      && has_switched(*cluster_.log().state().find_transfer(restore.mapped()));
+  auto is_restored = restore && !one.has_run
+                     && (has_switched(transfer_of(restore.mapped()))
+                         || is_returning(transfer_of(restore.mapped())));
+  if (is_restored && transfer_of(restore.mapped()).has_proof())
+    ways_back_[one.volume] = {restore.mapped(), newest_[one.volume]};
   if (copy != newest_[one.volume] && !is_restored)
     sim_.violated("volume " + one.volume + " has lost a write on "
                   + one.agent->name);

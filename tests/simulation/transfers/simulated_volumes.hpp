@@ -37,7 +37,8 @@ private:
 
   struct disk {
     copies placed;
-    /// These two are by transfer.
+    /// These are by transfer.
+    std::map<std::string, copies> replaced;
     std::map<std::string, copies> staged;
     std::set<std::string> switched;
   };
@@ -60,6 +61,8 @@ private:
   copies newest_;
   /// The restore that has brought each of these contents.
   std::map<uint64_t, std::string> restored_;
+  /// By volume: its last restore with a proof, and the write before that.
+  std::map<std::string, std::pair<std::string, uint64_t>> ways_back_;
   uint64_t writes_ = 0;
 };
 

@@ -57,16 +57,19 @@ public:
     uint64_t moved = 0;
     uint64_t restored = 0;
     uint64_t undone = 0;
+    uint64_t returned = 0;
     for (const auto& [id, one] : state().all_transfers())
-      ++(!has_switched(one->stored) ? undone
-         : one->stored.restores()   ? restored
-                                    : moved);
+      ++(!has_switched(one->stored)
+           ? (one->stored.launched() ? returned : undone)
+         : one->stored.restores() ? restored
+                                  : moved);
     return {sim_.violation(),
             "hash=" + std::to_string(sim_.hash()),
             {{"faults", faults_.faults()},
              {"moved", moved},
              {"restored", restored},
              {"undone", undone},
+             {"returned", returned},
              {"agents-gone", dead_.size()}}};
   }
 
@@ -269,7 +272,11 @@ private:
       auto& wanted = *asked.add_start();
       wanted.set_role(role);
       wanted.add_volumes(tag.volume()->id);
-      wanted.set_restores(random_.chance(0.2));
+      wanted.set_restores(random_.chance(0.3));
+      if (wanted.restores() && random_.chance(0.7)) {
+        wanted.set_proof(cluster::Transfer::START);
+        wanted.set_proof_ns(random_.between(1s, 15s).count());
+      }
       if (random_.chance(0.5))
         wanted.add_targets(agent.id.text());
     }

@@ -1,0 +1,83 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+"""A backup is judged by its pipes, its size and a trial restore."""
+import json
+
+from backup_jobs_test import DUMP
+from cluster import eventually
+from data_fixture import DataTest
+from images import write_layout
+
+
+class SizeTest(DataTest):
+    def test_a_bad_dump_displaces_no_good_one(self):
+        large = "row\n" * 1000
+        self.install({**DUMP, "keep": 1})
+        self.back_up(large)
+        self.install({**DUMP, "keep": 1, "command": "cat missing | gzip"})
+        self.assertIn("missing", self.refused("volume", "backup", "/db"))
+        self.install({**DUMP, "keep": 1})
+        for text in "few", "fewer":
+            self.rows().write_text(text)
+            self.assertIn("--accept", self.refused("volume", "backup", "/db"))
+            self.assertEqual(self.stored("/dump"), [large, text])
+        self.assertRegex(self.agora("volume", "backups", "/db"),
+                         r" 5 B .* far smaller")
+        self.assertIn("--backup", self.refused("volume", "restore", "/db"))
+        self.back_up("right", "--accept")
+        self.back_up("still")
+        self.assertEqual(self.stored("/dump"), ["still"])
+
+    def test_an_empty_backup_is_reported_until_it_is_accepted(self):
+        self.install({"keep": 1})
+        self.assertIn("empty", self.refused("volume", "backup", "/db"))
+        for flags in ["--accept"], [], []:
+            self.agora("volume", "backup", "/db", *flags)
+
+
+class TrialTest(DataTest):
+    # The copy has the data, and nothing else of the real app.
+    CHECK = ("grep good /data/rows && echo spoilt >/data/rows && "
+             "[ $(grep -c : /proc/net/dev) = $(grep -cE 'lo:|tunl0|sit0' "
+             "/proc/net/dev) ] && [ ! -e /host/password ] && "
+             '[ -z "$AGORA_REPOSITORY" ] && [ "$WORD" = hello ]')
+
+    def check(self, **backup):
+        def inside(command):
+            return self.agora("exec", "/db", "--", "sh", "-c", command)
+
+        self.agora("secret", "set", "word", "--file", self.word())
+        self.install(
+            {**backup, "keep": 1,
+             "verify": {"command": self.CHECK, "waitSeconds": 0}},
+            image=write_layout(self.place / "image"),
+            env={"WORD": {"secret": "word"}}, volumes=None,
+            container={"volumes": [
+                {"containerPath": "data", "persistent": {"size": 10}},
+                {"containerPath": "/data", "hostPath": "data"},
+                {"containerPath": "/host", "hostPath": str(self.place)}]})
+        task = self.await_task("/db")
+        inside("echo good >/data/rows")
+        self.agora("volume", "backup", "/db")
+        inside("echo bad >/data/rows")
+        self.agora("volume", "verify", "/db")
+        self.agora("volume", "backup", "/db")
+        self.assertIn("has failed its trial",
+                      self.refused("volume", "verify", "/db"))
+        self.assertEqual([one["has_passed"] for one in json.loads(self.agora(
+            "volume", "backups", "/db", "-o", "json"))["backups"]],
+            [True, False])
+        self.assertEqual(inside("cat /data/rows"), "bad\n")
+        self.assertEqual(self.await_task("/db")["id"], task["id"])
+        eventually(lambda: len(self.volumes("agent1")) == 1)
+        eventually(lambda: len(self.cluster.get("/containers", "agent1")) == 1)
+
+    def word(self):
+        (self.place / "word").write_text("hello")
+        return self.place / "word"
+
+    def test_files(self):
+        self.check()
+
+    def test_a_dump(self):
+        self.check(command="cat /data/rows", restore="cat >>/data/rows")

@@ -1,0 +1,68 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+"""A volume that has had data is never made anew by itself."""
+import json
+
+from backup_jobs_test import DUMP
+from data_fixture import DataTest
+
+
+class LostDiskTest(DataTest):
+    def test_the_app_waits_and_its_backups_stay(self):
+        self.install({"keep": 1})
+        self.back_up("saved")
+        self.assertIn("awaits", self.refused("volume", "forget", "/db"))
+        self.lose_disk()
+        self.agora("volume", "restore", "--all")
+        self.await_rows("saved")
+        self.back_up("the same data")
+        self.assertEqual(self.stored(), ["the same data"])
+
+        self.rows().write_text("newer")
+        self.agora("volume", "restore", "--all")
+        self.await_rows("newer")
+
+        self.lose_disk()
+        self.agora("volume", "forget", "/db")
+        self.assertFalse(self.rows().exists())
+        self.back_up("other data")
+        self.assertEqual(self.stored(), ["the same data", "other data"])
+
+
+class LostMachineTest(DataTest):
+    shape = {"agents": 2}
+
+    def test_a_volume_without_data_counts_once_for_quota(self):
+        self.agora("quota", "set", "services", "--limit", "disk:15")
+        self.install(DUMP)
+        self.back_up("saved")
+        self.lose_machine()
+        self.await_loss()
+        self.agora("volume", "restore", "--all")
+        self.await_rows("saved")
+
+    def install_shared(self):
+        self.site = self.place / "site.json"
+        self.site.write_text(json.dumps({"kind": "volume", "id": "/data"}))
+        self.agora("apply", self.site)
+        self.install({"keep": 1}, volumes=None, container={
+            "volumes": [{"shared": "/data", "containerPath": "data"}]})
+        self.back_up("saved")
+
+    def test_a_shared_volume_comes_back_with_a_new_lineage(self):
+        self.install_shared()
+        self.lose_machine()
+        self.assertIn("would restore",
+                      self.agora("volume", "restore", "--all", "--dry-run"))
+        self.agora("volume", "restore", "--all")
+        self.await_rows("saved")
+        self.back_up("a copy")
+        self.assertEqual(self.stored(), ["saved", "a copy"])
+
+    def test_a_shared_volume_that_is_applied_again_waits(self):
+        self.install_shared()
+        self.lose_machine()
+        self.agora("apply", self.site)
+        self.await_loss()
+        self.agora("volume", "forget", "/data")
+        self.assertFalse(self.rows().exists())
