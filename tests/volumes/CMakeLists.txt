@@ -13,6 +13,10 @@ foreach(suite ${suites})
     ENVIRONMENT "AGORA_BIN_DIR=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
 endforeach()
 
+agora_test(backup_policy_test
+  SOURCES backup_policy_test.cpp
+  DEPENDS agora::runtime_backup)
+
 agora_test(transfer_data_test INTEGRATION
   SOURCES transfer_data_test.cpp
   DEPENDS agora::actors_agent_transfer)

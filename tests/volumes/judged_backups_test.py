@@ -2,9 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """A backup is judged by its pipes, its size and a trial restore."""
 import json
+import subprocess
 
 from backup_jobs_test import DUMP
-from cluster import eventually
+from cluster import BIN, eventually
 from data_fixture import DataTest
 from images import write_layout
 
@@ -46,7 +47,10 @@ class TrialTest(DataTest):
         def inside(command):
             return self.agora("exec", "/db", "--", "sh", "-c", command)
 
-        self.agora("secret", "set", "word", "--file", self.word())
+        subprocess.run(
+            [BIN / "agora", "--master", self.cluster.master_list, "secret",
+             "set", "word"], input=b"hello", check=True,
+            env=self.cluster.environment)
         self.install(
             {**backup, "keep": 1,
              "verify": {"command": self.CHECK, "waitSeconds": 0}},
@@ -71,10 +75,6 @@ class TrialTest(DataTest):
         self.assertEqual(self.await_task("/db")["id"], task["id"])
         eventually(lambda: len(self.volumes("agent1")) == 1)
         eventually(lambda: len(self.cluster.get("/containers", "agent1")) == 1)
-
-    def word(self):
-        (self.place / "word").write_text("hello")
-        return self.place / "word"
 
     def test_files(self):
         self.check()

@@ -14,10 +14,9 @@ STORED = pathlib.Path(__file__).resolve().parents[1] / "compatibility/volumes"
 PASSWORD = "correct horse"
 
 
-def unpack_repository(directory):
+def unpack_repository(directory, name="repository-1.tar.xz"):
     """Returns the stored repository's path. Its key is cheap to derive."""
-    subprocess.run(["tar", "xf", STORED / "repository-1.tar.xz", "-C",
-                    directory], check=True)
+    subprocess.run(["tar", "xf", STORED / name, "-C", directory], check=True)
     return pathlib.Path(directory) / "repository"
 
 
@@ -39,10 +38,13 @@ class RunnerTest(unittest.TestCase):
     def new_directory(self):
         return pathlib.Path(tempfile.mkdtemp(dir=self.files))
 
-    def spawn(self, kind, volume=None, secret=None, **work):
+    def spawn(self, kind, volume=None, secret=None, data_id=None, **work):
         files = self.new_directory() / "work"
         (files / "volumes").mkdir(parents=True)
         (files / "volumes/data").symlink_to(volume or self.volume)
+        if data_id:
+            (files / "identities").mkdir()
+            (files / "identities/data").symlink_to(data_id)
         for name in ("data", "log"):
             os.mkfifo(files / name)
         work = {"type": kind, "app": "/app", "instance": "0", "lineage": "a",

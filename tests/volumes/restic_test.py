@@ -42,6 +42,25 @@ class ResticTest(RunnerTest):
         self.assertEqual([restic(self.path, "dump", one["id"], "/data/file")
                           for one in self.backups()], ["a+", "a"])
 
+    def test_only_adopted_data_continues_backups_without_an_identity(self):
+        old = self.backups(**SHOP)
+        same = {**SHOP, "keep": 1, "lineage": old[0]["lineage"]}
+        self.work("BACKUP", data_id="1234", **same)
+        *kept, other = self.backups(**SHOP)
+        self.assertEqual(kept, old)
+        self.work("BACKUP", data_id="old-1234", **same)
+        left = self.backups(**SHOP)
+        self.assertIn(other, left)
+        self.assertNotIn(old[0], left)
+
+    def test_stored_verdicts_and_trials_open(self):
+        path = unpack_repository(self.new_directory(), "repository-2.tar.xz")
+        good, empty = self.backups(secret={"url": str(path)})
+        self.assertEqual((good["data_ids"], good["has_passed"]),
+                         ({"data": "1234"}, True))
+        self.assertEqual((good.get("is_suspect"), empty["is_suspect"]),
+                         (None, True))
+
     def test_a_missing_directory_takes_no_backup(self):
         missing = self.files / "none"
         self.assertFails("mount or create it", "BACKUP",

@@ -17,8 +17,13 @@ from volume_fixture import VolumeTest
 EXAMPLE = """
 id: /shop/db
 volumes: {/var/lib/postgresql: 20GiB}
-backup: {schedule: "0 * * * *", to: offsite, keep: 48, command: pg_dumpall -U postgres}
-"""  # noqa: E501
+backup:
+  schedule: "0 * * * *"
+  to: offsite
+  keep: 48
+  command: pg_dumpall -U postgres
+  verify: {command: "psql -U postgres -Atc 'select 1 from t limit 1' | grep 1"}
+"""
 
 
 class RepositoryTest(VolumeTest):
@@ -99,7 +104,7 @@ class FilesTest(RepositoryTest):
         lost = self.node_of("/db")
         self.agora("deactivate", self.agent_id(lost))
         self.install(instances=2)
-        self.agora("volume", "backup", "/db", "--instance", "1")
+        self.agora("volume", "backup", "/db", "--instance", "1", "--accept")
         self.agora("reactivate", self.agent_id(lost))
         self.agora("volume", "backup", "/db")
         kept = self.job("/db/_backup-1")["backup"]
@@ -169,7 +174,7 @@ class DumpTest(RepositoryTest):
         self.rows().write_text("later")
         task = self.await_task("/db")
         max(self.place.glob("restic/data/*/*"), key=os.path.getsize).unlink()
-        self.assertIn("/db/_restore", self.refused("volume", "restore", "/db"))
+        self.assertIn("damaged", self.refused("volume", "restore", "/db"))
         self.assertEqual(self.await_task("/db")["id"], task["id"])
         self.await_rows("later")
 
@@ -188,6 +193,7 @@ class PostgresTest(RepositoryTest):
         for _ in range(2):
             self.sql("insert into t select generate_series(1, 50000)")
             self.agora("volume", "backup", "/shop/db")
+        self.agora("volume", "verify", "/shop/db")
         self.destroy_machine(self.node_of("/shop/db"))
         self.agora("volume", "restore", "/shop/db")
         self.assertEqual(self.sql("select count(*), sum(n) from t"),
@@ -200,5 +206,9 @@ class PostgresTest(RepositoryTest):
                  "create or replace function f() returns bool language sql as "
                  "'select false'")
         self.agora("volume", "backup", "/shop/db")
-        self.assertIn("/shop/db/_load",
+        self.assertIn("violates check constraint",
+                      self.refused("volume", "verify", "/shop/db"))
+        self.assertIn("violates check constraint",
                       self.refused("volume", "restore", "/shop/db", "--at=now"))
+        self.assertEqual(eventually(lambda: self.sql(
+            "select count(*) from t", check=False)), "100000\n")

@@ -126,6 +126,20 @@ class RepositoriesTest(ServerTest):
         good, = self.backups()
         self.assertEqual(os.listdir(self.restore(good)), ["file"])
 
+    def test_a_lower_keep_frees_a_full_repository(self):
+        small = self.new_directory()
+        self.mount(small, "3600k")
+        self.local(f"cp -a {self.path}/. {small}")
+        self.repository["url"] = str(small)
+        for _ in range(3):
+            (self.volume / "large").write_bytes(os.urandom(1 << 20))
+            self.work("BACKUP", keep=30)
+        newest = self.backups()[-1]
+        (self.volume / "large").write_bytes(os.urandom(1 << 20))
+        self.assertFails("try again", "BACKUP", keep=1)
+        self.assertEqual(self.backups(), [newest])
+        self.work("BACKUP", keep=1)
+
     def test_damage_is_reported_and_removes_no_backup(self):
         (self.volume / "large").write_bytes(os.urandom(1 << 20))
         self.work("BACKUP")

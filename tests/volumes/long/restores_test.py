@@ -28,7 +28,7 @@ class RestoresTest(RepositoryTest):
         self.back_up("saved")
         self.new_cluster()
         self.install(keep=1)
-        self.agora("volume", "backup", "/db")
+        self.agora("volume", "backup", "/db", "--accept")
         good, empty = (one["id"][:8] for one in self.backups())
         self.assertRegex(self.refused("volume", "restore", "/db"),
                          f"--backup.*{good}.*{empty}")
@@ -41,8 +41,8 @@ class RestoresTest(RepositoryTest):
         eventually(lambda: not self.rows().exists())
 
     def test_a_replaced_shared_volume_pushes_no_backup_out(self):
-        def up():
-            self.agora("up", "-f", file, "--wait")
+        def up(*flags):
+            self.agora("up", "-f", file, *flags)
 
         def back_up():
             self.agora("volume", "backup", "/shop/db")
@@ -56,12 +56,14 @@ class RestoresTest(RepositoryTest):
                 "entrypoint": ["sleep", "600"], "network_mode": "host",
                 "restart": "always", "volumes": ["data:/data"],
                 "x-agora": {"backup": {"to": "offsite", "keep": 1}}}}}))
-        up()
+        up("--wait")
         self.inside("chown 7 /data; echo saved | tee /data/rows", "/shop/db")
         good, = back_up()
         self.destroy_machine(self.node_of("/shop/db"))
         up()
-        self.inside("ls -d /data", "/shop/db")
+        eventually(lambda: "awaits its data" in self.agora("volumes"))
+        self.agora("volume", "forget", "/shop/data")
+        self.inside("echo new | tee /data/rows", "/shop/db")
         self.assertEqual(back_up()[:-1], [good])
         self.assertIn("--backup", self.refused("volume", "restore", "/shop/db"))
         self.agora("volume", "restore", "/shop/db", "--backup", good["id"])
