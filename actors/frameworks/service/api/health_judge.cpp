@@ -106,11 +106,13 @@ kit::health health_judge::health_of(const service_entry& service) {
                     ? std::max<uint64_t>(failure.restarts(), failure.streak())
                     : 0;
   if (is_crashing(service, *spec))
-    return {crashing, restarts,
-            has_lost_data(table, service)
-              ? "its data was lost with its agent; run `agora volume restore "
-                  + service.id + "`"
-              : crash_reason(service)};
+    return {
+      crashing, restarts,
+      has_lost_data(table, service)
+        ? "its data was lost with its agent; run `agora volume "
+            + std::string{spec->app().has_backup() ? "restore " : "forget "}
+            + service.id + "`"
+        : crash_reason(service)};
   if (is_upgrade_halted(table, service))
     return {halted, restarts,
             "its deployment was cancelled, and an older version runs; deploy "
