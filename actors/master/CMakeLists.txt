@@ -14,6 +14,7 @@ agora_library(actors/master_decisions
           agents/attachment_line.cpp agents/attachment_sorter.cpp
           agents/drain_handler.cpp agents/identity_claims.cpp
           agents/machine_handler.cpp agents/maintenance_handler.cpp
+          agents/growth_handler.cpp
           announcements/agent_announcements.cpp announcements/agent_features.cpp
           announcements/preemptible_tasks.cpp
           demands/demand_codec.cpp demands/demand_handler.cpp

@@ -68,6 +68,7 @@ status driver_machine::keep(Call call) {
     case Call::DECLINE_INVERSE_OFFERS: // Of offers that are void.
     case Call::WATCH_FRAMEWORKS: // It would have ended with the subscription.
     case Call::READ_USAGE:
+    case Call::GROW_VOLUME:
     case Call::SET_DEMANDS:
     case Call::LIST_AGENTS:
     case Call::LIST_ORPHANS:

@@ -108,8 +108,8 @@ result<conversion> resizing(const v1::Resource& wire, int64_t change_milli) {
     return std::move(before.error());
   auto tag = volumes_of(*before).front();
   auto volume = *tag.volume();
-  if (volume.shared && volume_name_of(tag).empty())
-    return bad_operation("a shared volume cannot be resized");
+  if (change_milli < 0 && volume.shared && volume_name_of(tag).empty())
+    return bad_operation("a shared volume cannot shrink");
   if (tag.is_mount_disk())
     return bad_operation("a volume on a mount disk cannot be resized");
   if (change_milli == 0 || volume.size.milli() + change_milli <= 0)
@@ -182,6 +182,56 @@ v1::Offer::Operation make_operation(v1::Offer::Operation::Type type,
   AGORA_CHECK(list != nullptr);
   *list = resources_to_wire(what);
   return made;
+}
+
+resources sized_volume(const resource_tag& tag, scalar_amount size) {
+  auto volume = *tag.volume();
+  volume.size = size;
+  return *resources::of("disk", size, tag.with_volume(std::move(volume)));
+}
+
+resource_tag find_volume_in(const resources& pool, std::string_view role,
+                            std::string_view id) {
+  for (const auto& tag : volumes_of(pool))
+    if (tag.role() == role && tag.volume()->id == id)
+      return tag;
+  return {};
+}
+
+std::vector<v1::Offer::Operation> plan_volume_growth(const resource_tag& volume,
+                                                     scalar_amount size,
+                                                     scalar_amount spare) {
+  auto more = size.milli() - volume.volume()->size.milli();
+  auto wire = resources_to_wire(sized_volume(volume, volume.volume()->size))[0];
+  auto disk = [&](int64_t milli) {
+    auto part = wire;
+    part.clear_shared();
+    part.clear_disk();
+    if (wire.disk().has_source())
+      *part.mutable_disk()->mutable_source() = wire.disk().source();
+    part.mutable_scalar()->set_value(scalar_amount::of_milli(milli).to_double());
+    return part;
+  };
+  std::vector<wire_operation> all;
+  if (more > spare.milli() && !volume.is_mount_disk()
+      && !volume.reservations().back().is_static) {
+    all.emplace_back().set_type(wire_operation::RESERVE);
+    *all.back().mutable_reserve()->add_resources() = disk(more - spare.milli());
+  }
+  all.emplace_back().set_type(wire_operation::GROW_VOLUME);
+  *all.back().mutable_grow_volume()->mutable_volume() = wire;
+  *all.back().mutable_grow_volume()->mutable_addition() = disk(more);
+  return all;
+}
+
+std::string retained_id_of(const v1::Offer::Operation& restore,
+                           const std::string& id) {
+  const auto& create = restore.create();
+  if (create.restored_from_size() == create.volumes_size())
+    for (int i = 0; i < create.volumes_size(); ++i)
+      if (create.volumes(i).disk().persistence().id() == id)
+        return create.restored_from(i);
+  return id;
 }
 
 } // namespace agora

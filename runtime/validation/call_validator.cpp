@@ -48,6 +48,8 @@ bool has_content(const Call& call) {
       return call.has_write_files();
     case Call::READ_USAGE:
       return call.has_read_usage();
+    case Call::GROW_VOLUME:
+      return call.has_grow_volume();
     case Call::ADOPT:
       return call.has_adopt();
     case Call::SET_DEMANDS:

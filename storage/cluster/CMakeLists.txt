@@ -17,7 +17,7 @@ agora_library(storage/cluster
           apply/apply_transfers.cpp transfers/transfer_rules.cpp
           rules/agent_rules.cpp rules/framework_rules.cpp
           rules/framework_state_rules.cpp rules/launch_rules.cpp
-          rules/nesting_rules.cpp rules/operation_rules.cpp rules/role_rules.cpp
+          rules/nesting_rules.cpp rules/operation_rules.cpp rules/growth_room.cpp rules/role_rules.cpp
           rules/task_rules.cpp apply/apply_recovery.cpp rules/orphan_rules.cpp
           apply/apply_gangs.cpp format/task_loading.cpp network_table.cpp
   DEPENDS agora::proto agora::runtime_base agora::runtime_resources

@@ -51,7 +51,7 @@ void remove_destroyed_volume(agent_ptr self,
                                     volume.role(), volume.id(), volume.disk());
   if (volume.restores())
     request_status(self, self->state.containers, removal_timeout,
-                   volume_restore{directory, volume.owner()}, answer);
+                   volume_restore{directory, volume.owner(), volume.former_id()}, answer);
   else
     request_status(
       self, self->state.containers, removal_timeout,
@@ -218,6 +218,8 @@ void obey(agent_ptr self, session::MasterMessage& what) {
       return remove_destroyed_volume(self, what.remove_volume());
     case message::kMoveVolume:
       return remove_destroyed_volume(self, what.move_volume());
+    case message::kVolumeSizes:
+      return self->send(self->state.containers, what.volume_sizes());
     case message::kReclaimDisk:
       return self->send(self->state.containers, what.reclaim_disk());
     case message::kExternalVolumes:
@@ -246,6 +248,8 @@ void handle_master(agent_ptr self, session::MasterMessage& what) {
     perform(self);
   } else if (what.has_attached()) {
     master_attached(self, what.attached());
+    if (self->state.attached)
+      self->send(self->state.containers, what.attached().volume_sizes());
   } else {
     logfmt::warn("message of a master ignored: not attached type={}",
                  static_cast<int>(what.message_case()));

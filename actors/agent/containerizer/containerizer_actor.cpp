@@ -16,6 +16,7 @@
 #include "actors/agent/containerizer/process_changes.hpp"
 #include "actors/agent/containerizer/process/process_spec.hpp"
 #include "actors/agent/containerizer/usage/use_reports.hpp"
+#include "actors/agent/containerizer/volume_sizes.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/process/shim/shim_protocol.hpp"
@@ -136,10 +137,12 @@ keep_disks_hidden(self);
     watch_lent_room(self);
   return {
     [self](container_start& what, const container_owner_actor& owner) {
+      use_present_sizes(self, what.volumes);
       if (auto err = add_container(self, std::move(what), owner.address()))
         logfmt::error("container started twice reason={}", describe(err));
     },
     [self](container_reattach& what, const container_owner_actor& owner) {
+      await_volume_sizes(self, what);
       reattach_container(self, std::move(what), owner.address());
     },
     [self](const container_signal& what) {
@@ -167,7 +170,7 @@ keep_disks_hidden(self);
       reclaim_disk(self, what);
     },
     [self](session::VolumeSizes& sizes) {
-      self->state.volume_sizes = std::move(sizes);
+      take_volume_sizes(self, std::move(sizes));
     },
     [self](const session::ContainerRequest& request) {
       return answer_container_request(self, request);

@@ -146,6 +146,8 @@ struct containerizer_state {
   volume_locks volumes;
   /// Nothing until the agent has attached.
   std::optional<session::VolumeSizes> volume_sizes;
+  /// Until then, the volumes of recovered containers as they were launched.
+  std::map<container_id, std::vector<resource_tag>> unsized_volumes;
   disk_planner disk_policy;
   /// Null until the agent has a CSI driver or volume.
   std::shared_ptr<csi_state> csi;

@@ -126,6 +126,7 @@ session::AttachAgent make_attach(const agent_books& books) {
   attach.set_software(books.options.software);
   attach.set_runs_checks(true);
   attach.set_keeps_volumes(true);
+  attach.set_changes_volumes(true);
   attach.set_confines(true);
   *attach.mutable_isolation() = books.options.isolation;
   attach.set_http_port(books.options.http_address.port);

@@ -29,6 +29,26 @@ namespace agora {
 
 namespace {
 
+/// A volume that was just added has no data that the command could demand.
+status link_old_and_added_volumes(const sandbox_prepare& what,
+                                  const std::optional<user_ids>& user) {
+  if (what.command.added_volumes().empty())
+    return link_volumes(what, user);
+  auto is_added = [&](const volume_link& volume) {
+    return std::ranges::any_of(
+      what.command.added_volumes(), [&](const std::string& id) {
+        return volume.directory.filename() == path_element(id);
+      });
+  };
+  auto old = what;
+  std::erase_if(old.volumes, is_added);
+  auto added = what;
+  std::erase_if(added.volumes, std::not_fn(is_added));
+  added.command.clear_needs_volume_data();
+  auto err = link_volumes(old, user);
+  return err ? err : link_volumes(added, user);
+}
+
 namespace fs = std::filesystem;
 
 status file_error(const std::string& what, int number) {
@@ -135,7 +155,7 @@ public:
     for (const auto& volume : what.volumes)
       if (auto err = reclaim_volume(volume.directory, what.sandbox))
         return err;
-    if (auto err = link_volumes(what, user))
+    if (auto err = link_old_and_added_volumes(what, user))
       return err;
     if (!plan->copies.empty()) {
       thread_rights rights;

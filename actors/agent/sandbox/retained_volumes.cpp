@@ -90,13 +90,15 @@ bool is_idle_disk(const std::filesystem::path& root) {
   return true;
 }
 
-status take_back(const std::filesystem::path& volume,
-                 const std::string& owner) {
+/// @param former_id If not empty, the id under which the data was retained.
+status take_back(const std::filesystem::path& volume, const std::string& owner,
+                 const std::string& former_id = {}) {
   std::error_code code;
   if (std::filesystem::exists(volume, code))
     return {};
+  auto former = former_id.empty() ? volume : std::filesystem::path{path_element(former_id)};
   auto found = list_retained(retained_directory(volume),
-                             retained_name(volume, owner), code);
+                             retained_name(former, owner), code);
   if (code && code != std::errc::no_such_file_or_directory)
     return fail(errc::io_failed,
                 "cannot list retained volumes: " + code.message());
@@ -168,7 +170,7 @@ status restore_volume(const volume_restore& what) {
   if (auto err = check_disk_of(what.directory);
       err && code_of(err) != errc::not_found)
     return err;
-  return take_back(what.directory, path_element(what.owner));
+  return take_back(what.directory, path_element(what.owner), what.former_id);
 }
 
 std::filesystem::path find_retained(const std::filesystem::path& volume,

@@ -45,6 +45,7 @@ constexpr auto feature_keys = std::to_array<feature_key>({
   {feature::canary_criteria, "requires/canary-criteria"},
   {feature::autoscale, "requires/autoscale"},
   {feature::sleep, "requires/sleep", "1"},
+  {feature::volume_changes, "requires/volume-changes", "1"},
   {feature::preemption, "requires/preemption"},
   {feature::demands, "requires/demands", "1"},
   {feature::external_volumes, "requires/external-volumes", "1"},

@@ -26,6 +26,8 @@ enum class feature : uint8_t {
   canary_criteria,
   autoscale,
   sleep,
+  /// Only while a volume has yet to grow, to be added or to be taken over.
+  volume_changes,
   preemption,
   // Of jobs: preemptible ones and gangs.
   demands,

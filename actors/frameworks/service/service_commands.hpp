@@ -18,6 +18,7 @@ public:
   /// Starts a deployment, unless `found` has errors afterwards.
   change_outcome deploy(service_change change, findings& found) const {
     parts_.add_advice(change);
+    parts_.reservations.retry_growth();
     return parts_.deployments.submit(std::move(change), found);
   }
 

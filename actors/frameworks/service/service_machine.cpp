@@ -38,6 +38,7 @@ void service_machine::subscribed(const v1::scheduler::Event::Subscribed& what) {
   context.framework_id = what.framework_id().value();
   orphans.subscribed(what.generation());
   launches.subscribed(what);
+  reservations.subscribed(what);
   scaler.subscribed(what.reads_usage());
   context.home_region = master.domain().fault_domain().region().name();
   // The masters that this process was told of may all have been replaced.
@@ -110,6 +111,8 @@ void service_machine::handle(const v1::scheduler::Event& event) {
     files.take_result(event.files_written());
     take_trial_answer(context, event.files_written());
   }
+  if (event.has_volume_grown())
+    reservations.take_growth(event.volume_grown());
   if (event.has_update_operation_status())
     reservations.take_status(event.update_operation_status().status());
   if (event.type() == v1::scheduler::Event::UPDATE
@@ -248,6 +251,7 @@ void service_machine::converge(service_entry& service) {
     instances.stop(service, id);
   launches.set_demands(service.id, goal, plan.launch, plan.heal, wish);
   wake(service, review_trials(context, service));
+  wake(service, reservations.review_growth(service));
   if (proceeds)
     wake(service, review_crash(context, service, plan.wanted));
   follow_instances(service);
@@ -317,7 +321,7 @@ void service_machine::conclude(service_entry& service, const rollout_plan& plan,
     context.table.finish_upgrade(service);
     context.changed.insert(service.id);
   }
-  deployments.report(service, plan.converged);
+  deployments.report(service, plan.converged && reservations.growth_of(service.id) == nullptr);
   // A running deployment needs the original for its rollback.
   if (!may_end || service.target() != nullptr || !service.instances.empty()
       || context.table.lock_of(service) != nullptr)

@@ -178,6 +178,8 @@ void agent_desk::welcome(const applied_entry& applied,
   auto& answer = *context_.out.agents[why.session][at].mutable_attached();
   answer.mutable_agent_id()->set_value(agent.text());
   context_.freed_ports.exchange(agent, why.request, answer);
+  if (record->total.has_reservations())
+    *answer.mutable_volume_sizes() = volume_sizes_of(*record);
   answer.set_cluster_id(context_.state.cluster_id());
   answer.set_master_hostname(context_.settings.mesos_info.hostname());
   answer.mutable_epoch()->set_generation(context_.own_epoch.generation);

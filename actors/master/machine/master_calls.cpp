@@ -147,6 +147,8 @@ void master_machine::handle_subscribed(const framework_id& framework,
       else if (call.type() == wire::SHUTDOWN)
         propose_kills_of(context_, framework, call.shutdown());
       return;
+    case wire::GROW_VOLUME:
+      return growth_.take(framework, call.grow_volume());
     case wire::READ_USAGE:
       return relay_usage_request(context_, framework, call.read_usage());
     case wire::LIST_AGENTS:

@@ -364,6 +364,7 @@ void master_machine::spread(const applied_entry& what,
   // its drain goes on.
   maintenance_.applied(what, entry);
   roles_.applied(what, entry);
+  growth_.applied(what, entry);
   drains_.applied(what, entry, why);
   begin_security(context_, what);
   context_.counters.count(what);

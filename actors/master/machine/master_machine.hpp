@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/master/agents/growth_handler.hpp"
 #include "actors/master/demands/demand_handler.hpp"
 #include "actors/master/demands/preemption_handler.hpp"
 #include "actors/master/demands/restored_gang_handler.hpp"
@@ -204,6 +205,7 @@ private:
   task_desk tasks_{context_};
   role_handler roles_{context_, offers_};
   maintenance_handler maintenance_{context_, offers_, roles_};
+  growth_handler growth_{context_, offers_, roles_};
   rotation_handler rotation_{context_};
   tool_desk tools_{context_, frameworks_,  offers_,
                    roles_,   maintenance_, rotation_};

@@ -127,7 +127,8 @@ private:
         - quantities{pool_.unreserved()}.milli("disk")};
     if (moves_volumes(operation))
       for (const auto& volume : operation.create().volumes())
-        wanted.restored.push_back(volume.disk().persistence().id());
+        wanted.restored.push_back(
+          retained_id_of(operation, volume.disk().persistence().id()));
     auto bad = request_.check_volumes(wanted);
     if (bad)
       volume_refusal_ = bad;

@@ -90,6 +90,35 @@ status accept_rules::check_permitted(const v1::Offer::Operation& operation,
                 "it needs the capability SHARED_RESOURCES");
   if (!volumes_of(step.converted).empty() && !request_.abilities->keeps_volumes)
     return needs_upgrade("keep volumes");
+  // Other offers may have it too, with its old size.
+  if (operation.type() == v1::Offer::Operation::GROW_VOLUME
+      && has_shared_volume(step.consumed))
+    return fail(errc::invalid_resources,
+                "a shared volume cannot be resized through an offer");
+  return check_former_ids(operation);
+}
+
+status
+accept_rules::check_former_ids(const v1::Offer::Operation& operation) const {
+  const auto& ids = operation.create().restored_from();
+  if (ids.empty())
+    return {};
+  if (operation.type() != v1::Offer::Operation::RESTORE
+      || ids.size() != operation.create().volumes_size())
+    return fail(errc::invalid_argument,
+                "restored_from has one id for each volume of a RESTORE");
+  if (!state_.supports(feature::volume_growth))
+    return not_upgraded(feature::volume_growth);
+  if (!request_.abilities->changes_volumes)
+    return needs_upgrade("restore a volume under a new id");
+  const auto& pending = state_.find_agent(request_.agent)->destroyed;
+  for (const auto& id : ids) {
+    if (auto bad = check_object_id("restored_from", id))
+      return bad;
+    // The agent would find nothing to restore, and the data would expire.
+    if (std::ranges::count(pending, id, &session::DestroyedVolume::id) > 0)
+      return fail(errc::conflict, "the agent has yet to retain volume " + id);
+  }
   return {};
 }
 

@@ -33,6 +33,7 @@ public:
   status check_versions(const v1::ContainerInfo& container) const;
 
 private:
+  status check_former_ids(const v1::Offer::Operation& operation) const;
   status needs_upgrade(const char* what_for) const;
 
   const cluster_state& state_;

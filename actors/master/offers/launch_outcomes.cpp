@@ -155,6 +155,8 @@ void offer_desk::launch_applied(const applied_entry& applied,
   for (auto& finished : applied.operations)
     operations_.report(why.framework, finished);
   operations_.remove_volumes(why.agent, applied.destroyed);
+  if (!entry.operations().empty())
+    operations_.send_volume_sizes(why.agent);
   if (applied.rejected) {
     for (auto& operation : entry.operations())
       operations_.report_failure(why.framework, operation.id(), why.agent,

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/offers/operation_handler.hpp"
 
+#include "runtime/resources/reservations.hpp"
+
 #include <algorithm>
 
 namespace agora {
@@ -93,6 +95,24 @@ void operation_handler::remove_volumes(
                          : message.mutable_remove_volume())
       = volume;
   }
+}
+
+session::VolumeSizes volume_sizes_of(const agent_record& agent) {
+  session::VolumeSizes sizes;
+  for (const auto& tag : volumes_of(agent.total)) {
+    auto& one = *sizes.add_volumes();
+    one.set_role(std::string{tag.role()});
+    one.set_id(tag.volume()->id);
+    one.set_mib(tag.volume()->size.milli() / 1000);
+  }
+  return sizes;
+}
+
+void operation_handler::send_volume_sizes(const agent_id& agent) {
+  auto session = context_.agents.session_of(agent);
+  if (session && context_.agents.of(agent).changes_volumes)
+    *context_.out.to_agent(*session).mutable_volume_sizes()
+      = volume_sizes_of(*context_.state.find_agent(agent));
 }
 
 void operation_handler::volume_removed(const agent_id& agent,

@@ -8,6 +8,8 @@
 
 namespace agora {
 
+session::VolumeSizes volume_sizes_of(const agent_record& agent);
+
 /// Tells frameworks what became of their offer operations, and agents which
 /// volumes to remove. An operation is finished when its entry is committed.
 class operation_handler {
@@ -35,6 +37,9 @@ public:
   /// An agent that is away is told when it attaches.
   void remove_volumes(const agent_id& agent,
                       const std::vector<session::DestroyedVolume>& volumes);
+
+  /// Tells an attached agent the sizes of its volumes.
+  void send_volume_sizes(const agent_id& agent);
 
   void volume_removed(const agent_id& agent,
                       const session::DestroyedVolume& volume);

@@ -30,6 +30,7 @@ void agent_book::attach(const agent_id& agent, session_number session,
   made.process = request.process();
   made.runs_checks = request.runs_checks();
   made.keeps_volumes = request.keeps_volumes();
+  made.changes_volumes = request.changes_volumes();
   made.confines = request.confines();
   made.http_port = request.http_port();
   if (request.has_isolation())

@@ -35,6 +35,8 @@ struct attached_agent {
   bool runs_checks = false;
   bool keeps_volumes = false;
   bool confines = false;
+  /// Whether it learns new sizes of volumes, and restores them under new ids.
+  bool changes_volumes = false;
   /// Of its HTTP API; 0 if it has none.
   uint32_t http_port = 0;
   /// What it can isolate; null if its version cannot.

@@ -5,8 +5,10 @@
 #include "actors/master/access/cluster_authority.hpp"
 #include "runtime/resources/lent_room.hpp"
 #include "runtime/resources/reservations.hpp"
+#include "runtime/resources/resource_operations.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/role_name.hpp"
+#include "runtime/resources/tag_codec.hpp"
 #include "runtime/security/crypto.hpp"
 #include "storage/cluster/access/task_policies.hpp"
 #include "storage/cluster/format/record_codec.hpp"
@@ -147,6 +149,22 @@ cluster::TaskOrigin::Facts facts_of(const cluster_state& state,
   return facts;
 }
 
+/// A volume may have grown between the backup and the orphan's launch. With two
+/// sizes it would count as two volumes with one id, which the log rejects.
+void use_logged_sizes(const agent_record& agent, cluster::TaskAdopted& orphan) {
+  auto& task = *orphan.mutable_task();
+  for (auto* list : {task.mutable_resources(), task.mutable_executor_resources(),
+                     orphan.mutable_converted()})
+    for (auto& part : *list) {
+      auto tag = tag_from_wire(part);
+      if (!tag || tag->volume() == nullptr)
+        continue;
+      auto known = find_volume_in(agent.total, tag->role(), tag->volume()->id);
+      if (!known.empty() && known.with_volume({}) == tag->with_volume({}))
+        part.mutable_scalar()->set_value(known.volume()->size.to_double());
+    }
+}
+
 } // namespace
 
 void stamp_origins(const master_context& context, const framework_id& framework,
@@ -264,6 +282,8 @@ result<cluster::Entry> make_adoption(const master_context& context,
     adopted.set_orphan(state);
     *adopted.mutable_converted() = facts.converted();
   }
+  if (const auto* place = context.state.find_agent(agent))
+    use_logged_sizes(*place, adopted);
   if (entry.ByteSizeLong() > entry_bytes_limit)
     return fail(errc::too_large,
                 "the task's description and status are too large for the log");

@@ -1,10 +1,12 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "runtime/base/check.hpp"
 #include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "storage/cluster/apply/cluster_applier.hpp"
 #include "storage/cluster/format/record_codec.hpp"
 #include "storage/cluster/format/state_keys.hpp"
+#include "storage/cluster/record_links.hpp"
 #include "storage/cluster/volume_backups.hpp"
 
 #include <map>
@@ -41,7 +43,36 @@ void add_volume_requests(const v1::Offer::Operation& operation,
       volume.set_owner(owner.text());
       volume.set_restores(restores);
     }
+    if (auto former = retained_id_of(operation, volume.id());
+        former != volume.id())
+      volume.set_former_id(former);
   }
+}
+
+/// Gives the users of a volume its new size, so that they release what the agent
+/// has. The leader then tells the allocator of the whole agent.
+void grow_in_use(agent_record& place, const conversion& growth,
+                 write_batch& changes) {
+  auto grow = [&](auto& user) {
+    if (!user.amount.contains(growth.consumed))
+      return false;
+    user.amount -= growth.consumed;
+    user.amount += growth.converted;
+    if (place.counted() && !has_shared_volume(growth.consumed)) {
+      const auto& owner = user.framework->id;
+      remove_usage(place, owner, user.role.text(), growth.consumed);
+      AGORA_CHECK(!add_usage(place, owner, user.role.text(), growth.converted));
+    }
+    return true;
+  };
+  for (auto* task : place.tasks)
+    if (!task->terminal() && grow(*task))
+      changes.put(state_keys::of_task(task->framework->id, *task->id),
+                  stable_bytes(to_stored(*task)));
+  for (auto& [key, executor] : place.executors)
+    if (grow(executor))
+      changes.put(state_keys::of_executor(place.id, key),
+                  stable_bytes(to_stored(executor)));
 }
 
 } // namespace
@@ -70,6 +101,8 @@ status cluster_applier::on(const session::ChangeResources& what) {
     return std::move(done.error());
   for (const auto& tag : done->destroyed())
     out_.destroyed.push_back(volume_request(tag, out_.index));
+  for (const auto& growth : done->grown())
+    grow_in_use(agent(what.agent_id()), growth, changes_);
   convert(agent(what.agent_id()), *done);
   return {};
 }

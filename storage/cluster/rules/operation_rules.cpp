@@ -8,6 +8,7 @@
 #include "runtime/resources/resources_text.hpp"
 #include "storage/cluster/record_links.hpp"
 #include "storage/cluster/rules/cluster_rules.hpp"
+#include "storage/cluster/rules/growth_room.hpp"
 #include "storage/cluster/rules/role_rules.hpp"
 #include "storage/cluster/transfers/transfer_rules.hpp"
 
@@ -76,6 +77,19 @@ status check_named_volumes(const cluster_state& state,
   return bad;
 }
 
+status apply_change(const cluster_state& state,
+                    const v1::Offer::Operation& operation,
+                    const conversion& step, agent_conversion& done) {
+  if (operation.type() != v1::Offer::Operation::GROW_VOLUME)
+    return done.apply(step);
+  if (state.supports(feature::volume_growth))
+    return done.grow(step);
+  auto tag = volumes_of(step.consumed).front();
+  if (tag.is_shared() && volume_name_of(tag).empty())
+    return not_upgraded(feature::volume_growth);
+  return done.apply(step);
+}
+
 } // namespace
 
 agent_conversion::agent_conversion(const agent_record& agent,
@@ -139,8 +153,34 @@ status agent_conversion::check_volume_id(const resource_tag& created,
 }
 
 status agent_conversion::apply(const conversion& step) {
+  // The tasks' records still have the old size, so it would look unused.
+  for (const auto& growth : grown_)
+    if (step.consumed.contains(growth.converted)
+        && !users_of(agent_, growth.consumed).empty())
+      return fail(errc::conflict, "a volume that has grown is still mounted");
   if (auto err = check_unused(step.consumed))
     return err;
+  return convert(step);
+}
+
+status agent_conversion::grow(const conversion& step) {
+  auto tag = volumes_of(step.consumed).front();
+  auto volume = sized_volume(tag, tag.volume()->size);
+  if (!total_.contains(volume))
+    return check_unused(volume);
+  if (auto err = check_unused(step.consumed.minus_saturated(volume)))
+    return err;
+  if (auto err = convert(step))
+    return err;
+  if (auto again = std::ranges::find(grown_, volume, &conversion::converted);
+      again != grown_.end())
+    again->converted = step.converted;
+  else
+    grown_.push_back({std::move(volume), step.converted});
+  return {};
+}
+
+status agent_conversion::convert(const conversion& step) {
   auto after = total_;
   after -= step.consumed;
   if (auto err = after.add(step.converted))
@@ -195,6 +235,8 @@ plan_resource_change(const cluster_state& state,
     return fail(errc::invalid_argument, "a change has 1 to "
                                           + std::to_string(operations_per_entry)
                                           + " operations");
+  if (auto err = check_growth_room(state, **agent, change))
+    return err;
   agent_conversion done{**agent, state.limits()};
   for (const auto& operation : change.operations()) {
     if (operation.has_id())
@@ -204,7 +246,8 @@ plan_resource_change(const cluster_state& state,
       return fail(errc::invalid_argument,
                   "only a framework retains and restores volumes");
     auto step = conversion_of(operation);
-    if (auto err = step ? done.apply(*step) : std::move(step.error()))
+    if (auto err = step ? apply_change(state, operation, *step, done)
+                        : std::move(step.error()))
       return err;
     for (const auto* side : {&step->consumed, &step->converted})
       if (auto err = check_no_transfer(state, (*agent)->id, *side))

@@ -22,6 +22,14 @@ public:
   /// (errc::limit_reached).
   status apply(const conversion& step);
 
+  /// The same for the step of a GROW_VOLUME, whose volume may be in use.
+  status grow(const conversion& step);
+
+  /// Each volume that grow() has changed, before and after.
+  const std::vector<conversion>& grown() const {
+    return grown_;
+  }
+
   const resources& total() const {
     return total_;
   }
@@ -32,6 +40,7 @@ public:
   }
 
 private:
+  status convert(const conversion& step);
   status check_unused(const resources& consumed) const;
   status check_volume_id(const resource_tag& created,
                          const resources& total) const;
@@ -43,6 +52,7 @@ private:
   size_t bytes_;
   resources held_;
   std::vector<resource_tag> destroyed_;
+  std::vector<conversion> grown_;
 };
 
 /// The agent, unless it is unknown (errc::not_found) or gone (errc::conflict).

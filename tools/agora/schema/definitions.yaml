@@ -13,7 +13,8 @@ ShortKeys:
     domains: {anyOf: [[text], text]}
     # The object is the app's state, as a GET answers it.
     health: {type: [string, object, "null"], pattern: ^/, required: [restarts]}
-    volumes: {map: wholeSize}
+    volumes: {anyOf: [{map: wholeSize}, [composeVolume]]}
+composeVolume: {type: [string, object], required: [target]}
 App:
   manual: app-definitions.md#Apps
   extends: [ShortKeys, OutputKeys]
@@ -130,7 +131,7 @@ Job:
   omit: [task]
   required: [id]
   keys: {kind: {words: [job]}, retries: {anyOf: [count, unlimited]}}
-  also: {image: text, schedule: text, after: text, array: count, tenant: text}
+  also: {image: text, schedule: text, after: text, array: count, tenant: text, volumes: [composeVolume]}
 JobSchedule: {manual: job-definitions.md#Schedules}
 # A job refuses a null at any depth.
 WithoutNull: {type: [object, array, string, number, boolean], items: WithoutNull, additionalProperties: WithoutNull}

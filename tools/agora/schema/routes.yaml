@@ -88,6 +88,7 @@ parameters:
   step: {is: count, means: The step that is meant; 409 if it is not the present one}
   full: {is: flag, means: Skip all steps}
   deletedAt: {is: time, means: Which deletion; by default the latest}
+  as: {is: text, means: A new id for the app or pod}
   stuckAfter: {is: count, means: Seconds without progress after which a deployment is stuck}
   recursive: {is: flag, means: End its children too}
   prefix: {is: text, means: Only the jobs whose id begins with this}
@@ -177,7 +178,7 @@ routes:
     GET /agora/moves/{id}: {name: getMoves, does: "Lists the places and moves of an app, a pod or a group", 200: Moves}
     POST /agora/moves/{id}: {name: moveInstance, does: Replaces an instance by one on a given agent, body: InstancePlace, 200: Move}
     GET /agora/deleted: {name: listDeleted, does: Lists the services that can be restored, 200: {keys: {deleted: [Volumes]}}}
-    POST /agora/restore/{id}: {name: restoreDeleted, does: "Restores a deleted app, pod or group", takes: [deletedAt, force, dryRun, rollbackAfter, embed], 200: Change}
+    POST /agora/restore/{id}: {name: restoreDeleted, does: "Restores a deleted app, pod or group", takes: [deletedAt, as, force, dryRun, rollbackAfter, embed], 200: Change}
 
   tenants:
     GET /agora/frameworks/{id}: {name: getFramework, does: Shows a managed framework or a tenant, 200: App}

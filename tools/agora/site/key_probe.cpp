@@ -49,6 +49,11 @@ void key_probe::add(const json_value& definition) {
       add(definition[list]);
     return;
   }
+  if (auto expanded = definition;
+      kind != definition_kind::pod
+      && (!definition["volumes"].items().empty()
+          || service::expand_short_key("volumes", definition, expanded)))
+    has_new_volumes_ = true;
   for (const auto& [key, value] : definition.members()) {
     // An answer's `health` is the app's state, and not the short key.
     if (value.is_null() || (key == "health" && value.is<json_object>()))
@@ -87,7 +92,7 @@ status key_probe::check(const dry_run& ask) const {
                   + text_of(answer.error()));
   std::set<std::string> ignored;
   for (const auto& warning : (*answer)["warnings"].items())
-    if (const auto& text = warning["text"].text(); is_of_unknown_key(text))
+    if (const auto& text = warning["text"].text(); is_of_unknown_key(text) || (has_new_volumes_ && key_of_warning(text) == "volumes"))
       ignored.insert(key_of_warning(text));
   if (ignored.empty())
     return {};

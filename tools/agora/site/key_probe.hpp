@@ -32,6 +32,8 @@ private:
   /// By "app" or "pod".
   std::map<std::string, std::set<std::string>> keys_;
   bool has_short_keys_ = false;
+  /// An app has `volumes` in a form that older schedulers drop with a warning.
+  bool has_new_volumes_ = false;
 };
 
 } // namespace agora

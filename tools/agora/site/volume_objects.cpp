@@ -237,9 +237,9 @@ void volume_planner::add_edit(const member& one) {
   const auto& volume = one.volume;
   if (one.wanted_size == volume.size)
     return;
-  if (!volume.users.empty())
+  if (!volume.users.empty() && one.wanted_size < volume.size)
     return plan_.errors.push_back(one.object->message(
-      "its size can change only while no task mounts it; stop the app or job "
+      "it can shrink only while no task mounts it; stop the app or job "
       "of "
       + volume.users.front()));
   auto is_new = volume.size.milli() == 0;

@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/definition/definition_codec.hpp"
 #include "actors/frameworks/definition/definition_values.hpp"
+#include "actors/frameworks/definition/short/volumes_key.hpp"
 #include "actors/frameworks/definition/task_network.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
@@ -12,7 +13,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <map>
 #include <set>
 
 namespace agora::service {
@@ -202,51 +202,6 @@ status expand_health(const json_value& given, json_value& definition) {
   return {};
 }
 
-/// Sizes in MiB by path. An app's volumes cannot change, so neither the order
-/// in which they are written nor a trailing slash may matter.
-result<std::map<std::string, double>> read_sizes(const json_value& volumes) {
-  if (volumes.members().empty())
-    return unusable("must give a size for each path, as in {/data: 10GiB}");
-  std::map<std::string, double> sizes;
-  for (const auto& [path, value] : volumes.members()) {
-    auto size = number_in(value, measure::mebibytes).value_or(0);
-    if (!is_count_up_to(size, INT32_MAX))
-      return unusable("needs a size such as 10GiB for " + quoted_excerpt(path));
-    sizes[path.substr(0, path.find_last_not_of('/') + 1)] = size;
-  }
-  return sizes;
-}
-
-status expand_volumes(const json_value& given, json_value& definition) {
-  auto sizes = read_sizes(given["volumes"]);
-  if (!sizes)
-    return sizes.error();
-  auto is_replaced = [&](const json_value& volume) {
-    return !volume["persistent"].is_null()
-           || sizes->contains(volume["containerPath"].text());
-  };
-  if (std::ranges::any_of(given["container"]["volumes"].items(), is_replaced))
-    return unusable("contradicts container.volumes");
-  json_array volumes;
-  json_array mounts;
-  for (const auto& [path, size] : *sizes) {
-    // A persistent volume lies in the sandbox, and is mounted from there.
-    auto name
-      = path.starts_with('/') ? join_words(split_words(path, "/"), "-") : path;
-    volumes.emplace_back(json_object{
-      {"containerPath", name}, {"persistent", json_object{{"size", size}}}});
-    if (name != path)
-      mounts.emplace_back(
-        json_object{{"containerPath", path}, {"hostPath", name}});
-  }
-  volumes.insert(volumes.end(), mounts.begin(), mounts.end());
-  for (const auto& other : definition["container"]["volumes"].items())
-    if (!is_replaced(other))
-      volumes.push_back(other);
-  set_nested(definition, "container.volumes", std::move(volumes));
-  return {};
-}
-
 } // namespace
 
 status expand_short_key(std::string_view key, const json_value& given,
@@ -262,7 +217,7 @@ status expand_short_key(std::string_view key, const json_value& given,
   if (key == "domains")
     return expand_domains(given, definition);
   return key == "health" ? expand_health(given, definition)
-                         : expand_volumes(given, definition);
+                         : expand_volumes(given, volume_user::app, definition);
 }
 
 bool asks_for_cluster_network(const json_value& given) {

@@ -9,6 +9,7 @@
 #include "actors/frameworks/definition/network_codec.hpp"
 #include "actors/frameworks/definition/service_id.hpp"
 #include "actors/frameworks/definition/short/short_keys.hpp"
+#include "actors/frameworks/definition/short/volumes_key.hpp"
 #include "actors/frameworks/job/model/job_id.hpp"
 #include "actors/frameworks/job/model/job_validator.hpp"
 #include "actors/frameworks/job/model/task_keys.hpp"
@@ -216,6 +217,10 @@ Job read_job(json_value definition, const std::string& path, findings& found) {
     if (auto bad = service::expand_short_key(key, given, definition))
       found.require(false, path + "/" + key, text_of(bad));
   }
+  if (auto bad = service::expand_volumes(json_value{definition},
+                                         service::volume_user::job, definition))
+    found.require(false, path + "/volumes", text_of(bad));
+  definition.take("volumes");
   auto refused_before = std::exchange(found.refuses_unknown_keys, true);
   read_task(take_task_keys(definition), *job.mutable_task(), path, found);
   service::read_definition(definition, job, path, found);

@@ -105,6 +105,8 @@ kit::health health_judge::health_of(const service_entry& service) {
   auto restarts = failure.config() == spec->config()
                     ? std::max<uint64_t>(failure.restarts(), failure.streak())
                     : 0;
+  if (const auto* growth = view_.reservations.growth_of(service.id))
+    return {growth->is_refused ? never_fits : waiting, restarts, growth->text()};
   if (is_crashing(service, *spec))
     return {
       crashing, restarts,
@@ -172,6 +174,8 @@ bool health_judge::needs_change(const service_entry& service) const {
   if (spec == nullptr || spec != service.target() || service.has_canary()
       || (lock != nullptr && lock->record.has_deadline()))
     return false;
+  if (const auto* growth = view_.reservations.growth_of(service.id))
+    return growth->is_refused;
   auto like_docker = spec->app().docker_defaults();
   if (!is_crashing(service, *spec) || !describes_crash(service))
     return like_docker && !unhealthy_reason(service, *spec).empty();

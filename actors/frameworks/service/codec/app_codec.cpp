@@ -293,7 +293,7 @@ Spec app_reader::read(json_value definition, findings& found) const {
 
 /// Earlier releases ignored keys with the names of short keys. So if an app is
 /// valid without them, a short key that would make it invalid is only a
-/// warning.
+/// warning. That does not hold for `volumes`: the app would lose its data.
 Spec read_short_app(const app_reader& reader, const json_value& given,
                     json_value definition, findings& found) {
   if (asks_for_cluster_network(given))
@@ -309,7 +309,9 @@ Spec read_short_app(const app_reader& reader, const json_value& given,
     auto bad = expand_short_key(key, given, expanded);
     if (!bad && must_stay_valid)
       bad = reader.check(expanded, found);
-    if (bad)
+    if (bad && key == std::string_view{"volumes"})
+      found.reject(reader.path + "/volumes", text_of(bad));
+    else if (bad)
       found.warn(reader.path + "/" + key, "is ignored: it " + text_of(bad));
     else
       definition = std::move(expanded);
@@ -322,6 +324,15 @@ Spec read_short_app(const app_reader& reader, const json_value& given,
                "is not set, so the image must listen on the host's $PORT0; for "
                "a fixed port, write port: 8080");
   return reader.read(std::move(definition), found);
+}
+
+bool names_persistent_volume(const json_value& given) {
+  auto expanded = given;
+  return !expand_short_key("volumes", given, expanded)
+         && std::ranges::any_of(expanded["container"]["volumes"].items(),
+                                [](const json_value& one) {
+                                  return !one["persistent"].is_null();
+                                });
 }
 
 bool has_short_keys(const json_value& definition) {
@@ -383,6 +394,11 @@ Spec read_app(json_value definition, const std::string& group,
       && !has_exclusive_mount(write_app(*current)))
     set_writer_defaults(definition);
   if (partial && current != nullptr) {
+    if (!is_resident(current->app()) && names_persistent_volume(definition)) {
+      if (definition["role"].is_null())
+        definition.set("role", current->app().role());
+      set_resident_defaults(definition, definition, "upgradeStrategy");
+    }
     definition = overlay(write_app(*current), definition);
     add_check_keys(current->app(), definition);
   }

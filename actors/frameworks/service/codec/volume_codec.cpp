@@ -9,8 +9,6 @@
 #include "runtime/resources/tag_codec.hpp"
 #include "runtime/validation/container_options.hpp"
 
-#include <google/protobuf/util/message_differencer.h>
-
 #include <algorithm>
 
 namespace agora::service {
@@ -151,30 +149,6 @@ void validate_mounts(const Pod& pod, const Container& container,
       found.require(!bad, place + "/mountPath", bad ? text_of(bad) : "");
   }
   validate_paths(paths, path + "/volumeMounts", "mountPath", found);
-}
-
-void validate_resident_change(const App& before, const App& after,
-                              findings& found) {
-  if (!is_resident(before) && !is_resident(after))
-    return;
-  found.require(
-    std::ranges::equal(
-      before.container().volumes(), after.container().volumes(),
-      [](const AppVolume& one, const AppVolume& other) {
-        return google::protobuf::util::MessageDifferencer::Equivalent(one,
-                                                                      other);
-      }),
-    "/container/volumes",
-    "the persistent volumes of '" + after.id()
-      + "' cannot be added, changed or removed; deploy it under another id, or "
-        "run `agora app destroy "
-      + after.id() + "` first"
-      + (is_resident(before) ? ", which deletes its data" : ""));
-  found.require(!is_resident(before) || !is_resident(after)
-                  || before.role() == after.role(),
-                "/role",
-                "'" + after.id() + "' has reservations for role "
-                  + before.role() + ", and must keep that role");
 }
 
 } // namespace agora::service

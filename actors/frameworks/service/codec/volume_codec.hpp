@@ -24,10 +24,6 @@ void validate_residency(const App& app, const std::string& path,
 void validate_mounts(const Pod& pod, const Container& container,
                      const std::string& path, findings& found);
 
-/// Refuses to change the volumes or the role of a resident service.
-void validate_resident_change(const App& before, const App& after,
-                              findings& found);
-
 /// Whether it writes a shared volume, or mounts an external one.
 bool has_exclusive_mount(const json_value& app);
 

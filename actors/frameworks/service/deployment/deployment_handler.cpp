@@ -3,6 +3,7 @@
 #include "actors/frameworks/service/deployment/deployment_handler.hpp"
 
 #include "actors/frameworks/service/deployment/restore_planner.hpp"
+#include "actors/frameworks/service/deployment/volume_changes.hpp"
 
 #include <algorithm>
 
@@ -37,6 +38,8 @@ std::string change_summary(const Spec* from, const std::optional<Spec>& to) {
   auto scaling
     = "scale from " + std::to_string(from->app().instances()) + " to " + count;
   auto scales = from->app().instances() != to->app().instances();
+  if (from->config() == to->config() && !has_same_volume_sizes(*from, *to))
+    return "resize volumes" + (scales ? ", " + scaling : "");
   if (from->config() == to->config())
     return scales ? scaling : "update without a restart";
   return "roll out version " + format_time(to->config())
@@ -109,6 +112,8 @@ change_outcome deployment_handler::deploy(service_change change,
             && service->record.deployment() == replaced))
       interrupted.insert(entry.first);
   }
+  if (change.dry_run && only_resizes(change, table))
+    outcome.locked_by.clear();
   if (change.dry_run || (!outcome.locked_by.empty() && !change.force))
     return outcome;
   outcome.deployment_id = context_.new_uuid();
@@ -194,6 +199,8 @@ void deployment_handler::apply(service_change change,
                                       change.services.at(one.service)),
                        {{"deployment", started.id},
                         {"version", format_time(outcome.version)}});
+      if (const auto& spec = change.services.at(one.service))
+        note_added_volumes(table, *spec);
       table.retarget(one.service, std::move(change.services.at(one.service)),
                      started.id, number, interrupted.contains(one.service));
       members.insert(one.service);

@@ -3,7 +3,10 @@
 #include "actors/frameworks/service/deployment/restore_planner.hpp"
 
 #include "actors/frameworks/service/codec/framework_codec.hpp"
+#include "actors/frameworks/service/deployment/volume_matcher.hpp"
+#include "actors/frameworks/service/model/instance_id.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
+#include "runtime/base/words.hpp"
 
 #include <algorithm>
 
@@ -52,6 +55,60 @@ bool only_deletes(const service_table& table, const deployment* lock) {
             });
 }
 
+/// A restore must ask for the sizes that the volumes had. The definition's are
+/// smaller after a rollback, and larger after a growth that found no room.
+void use_reserved_sizes(const service_table& table, Spec& spec) {
+  for (int i = 0; i < spec.app().container().volumes_size(); ++i) {
+    uint32_t most = 0;
+    for (const auto& id : table.reservations_of(spec.app().id()))
+      most = std::max(most, reserved_size(table.reservations.at(id), id, i));
+    const auto& defined = spec.app().container().volumes(i).persistent();
+    if (most > 0 && (defined.type() != "mount" || most < defined.size()))
+      set_volume_size(spec, i, most);
+  }
+}
+
+void rename_service(Spec& spec, const std::string& heir) {
+  auto& app = *spec.mutable_app();
+  for (auto& list : *app.mutable_addresses())
+    if (list.second.app() == app.id())
+      list.second.set_app(heir);
+  app.set_id(heir);
+  if (spec.has_pod())
+    spec.mutable_pod()->set_id(heir);
+}
+
+/// A reservation's id names its service, so the heir needs new ones.
+void inherit_reservations(const DeletedRecord& deleted, const std::string& heir,
+                          restore_plan& plan) {
+  auto prefix = make_instance_id(deleted.id(), "").size();
+  for (const auto& entry : deleted.reservations()) {
+    auto id = make_instance_id(heir, entry.first.substr(prefix));
+    auto& record = plan.reservations[id] = entry.second;
+    record.set_instance(id);
+    // An earlier heir may have been deleted before it got the data.
+    if (!record.has_former_id())
+      record.set_former_id(entry.first);
+    if (record.former_id() == id)
+      record.clear_former_id();
+    for (auto& volume : *record.mutable_disk_volumes())
+      volume.mutable_disk()->mutable_persistence()->mutable_id()->replace(
+        0, entry.first.size(), id);
+  }
+}
+
+/// "/data on HOST".
+std::string retained_text(const DeletedRecord& record) {
+  std::vector<std::string> paths(record.spec().app().container().volumes_size());
+  for (int index = 0; auto& path : paths)
+    path = volume_path_of(record.spec(), index++);
+  auto count = record.reservations().size();
+  return join_words(paths, " and ")
+         + (count == 1
+              ? " on " + record.reservations().begin()->second.place().hostname()
+              : " of " + std::to_string(count) + " instances");
+}
+
 } // namespace
 
 deleted_table::key deletion_key(const service_table& table,
@@ -76,6 +133,7 @@ DeletedRecord describe_deleted(const service_table& table,
   // With no version to compare, a canary would get all requests untested.
   if (service.target() == nullptr && record.spec().unproven())
     *record.mutable_spec() = service.record.original();
+  use_reserved_sizes(table, *record.mutable_spec());
   for (const auto& id : table.reservations_of(service.id)) {
     auto kept = table.reservations.at(id);
     if (kept.state() == ReservationRecord::RELEASING
@@ -163,6 +221,66 @@ restore_plan plan_restore(const service_table& table, const std::string& id,
   }
   plan.change.force = only_deletes(table, lock);
   return plan;
+}
+
+restore_plan plan_takeover(const service_table& table, const std::string& id,
+                           const std::string& heir,
+                           std::optional<timestamp> version, findings& found) {
+  restore_plan plan;
+  auto require_absent = [&](const std::string& name) {
+    return found.require(table.find(name) == nullptr, "/id",
+                         "'" + name + "' exists; first run `agora app destroy "
+                           + name + " --wait`, which retains its data");
+  };
+  const DeletedRecord* deleted = nullptr;
+  for (const auto& [name, record] : table.deleted.records())
+    if (record.has_spec() && name.second == id
+        && name.first == version.value_or(name.first))
+      deleted = &record;
+  // Whoever renames a running app does not mean an earlier one with its id.
+  if ((!version && !require_absent(id)) || !require_absent(heir))
+    return plan;
+  if (deleted == nullptr) {
+    found.require(false, "/id",
+                  "'" + id + "' is no deleted app or pod; see `agora app deleted`");
+    return plan;
+  }
+  plan.version = deleted->version();
+  plan.former_id = id;
+  auto& spec = plan.change.services[heir].emplace(deleted->spec());
+  rename_service(spec, heir);
+  yield_taken_ports(table, spec, found);
+  inherit_reservations(*deleted, heir, plan);
+  return plan;
+}
+
+void warn_of_retained_data(const service_table& table,
+                           const service_change& change, const App& app,
+                           findings& found) {
+  auto warn = [&](const DeletedRecord& record, const std::string& options) {
+    found.warn(app.id(),
+               "starts without the data of the deleted " + record.id() + " ("
+                 + retained_text(record)
+                 + "), which agents retain for a day by default. To use it, run "
+                   "`agora app restore "
+                 + record.id() + options + "`, after `agora app destroy "
+                 + app.id() + " --wait` if this is deployed");
+  };
+  for (const auto& [name, record] : table.deleted.records())
+    if (!record.reservations().empty() && name.second == app.id())
+      warn(record, " --deleted-at " + format_time(name.first));
+  if (!is_resident(app))
+    return;
+  for (const auto& [id, spec] : change.services)
+    if (const auto* old = spec ? nullptr : table.target_of(id);
+        old != nullptr
+        && std::ranges::count(old->app().container().volumes(),
+                              app.container().volumes(0).container_path(),
+                              &AppVolume::container_path)
+             > 0)
+      if (auto record = describe_deleted(table, *table.find(id));
+          !record.reservations().empty())
+        warn(record, " --as " + app.id());
 }
 
 } // namespace agora::service

@@ -38,11 +38,25 @@ struct restore_plan {
   std::map<std::string, ReservationRecord> reservations;
   /// The deleted ids that other services have now.
   std::set<std::string> taken;
+  /// Of a takeover: the id under which its one service was deleted.
+  std::string former_id;
 };
 
 /// Brings back what one deployment has deleted of the app, pod or group `id`.
 /// @param version Of that deployment; by default the last that can be undone.
 restore_plan plan_restore(const service_table& table, const std::string& id,
                           std::optional<timestamp> version, findings& found);
+
+/// Brings back the deleted app or pod `id` with its data, under the id `heir`.
+/// What prevents that is an error in `found`.
+restore_plan plan_takeover(const service_table& table, const std::string& id,
+                           const std::string& heir,
+                           std::optional<timestamp> version, findings& found);
+
+/// Names the data that the new service `app` starts without: that of a deleted
+/// one with its id, or of one with its volumes that `change` deletes.
+void warn_of_retained_data(const service_table& table,
+                           const service_change& change, const App& app,
+                           findings& found);
 
 } // namespace agora::service

@@ -5,13 +5,14 @@
 #include "actors/frameworks/definition/task_network.hpp"
 #include "actors/frameworks/service/codec/extension_codec.hpp"
 #include "actors/frameworks/service/codec/framework_codec.hpp"
-#include "actors/frameworks/service/codec/volume_codec.hpp"
 #include "actors/frameworks/service/deployment/autoscaled_count.hpp"
 #include "actors/frameworks/service/deployment/change_limits.hpp"
 #include "actors/frameworks/service/deployment/port_assigner.hpp"
+#include "actors/frameworks/service/deployment/restore_planner.hpp"
 #include "actors/frameworks/service/deployment/rollout_planner.hpp"
 #include "actors/frameworks/service/deployment/scope_rules.hpp"
 #include "actors/frameworks/service/deployment/size_guard.hpp"
+#include "actors/frameworks/service/deployment/volume_changes.hpp"
 #include "actors/frameworks/service/model/capacity.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
 
@@ -175,7 +176,6 @@ void validate_change(const Spec* before, const Spec& after, findings& found) {
     return validate_extension_change(nullptr, after.app(), found);
   auto app = before->inferred() ? complete_inferred(*before, after.app())
                                 : before->app();
-  validate_resident_change(app, after.app(), found);
   validate_extension_change(&app, after.app(), found);
 }
 
@@ -224,6 +224,7 @@ std::string action_name(const Spec* original, const Spec* target) {
 bool is_same_config(const Spec& left, const Spec& right) {
   auto scaled = right;
   set_instances(scaled, left.app().instances());
+  copy_volume_sizes(left, scaled);
   *scaled.mutable_app()->mutable_canary() = left.app().canary();
   *scaled.mutable_app()->mutable_autoscale() = left.app().autoscale();
   *scaled.mutable_app()->mutable_allow() = left.app().allow();
@@ -250,6 +251,7 @@ bool is_same_target(const Spec& left, const Spec& right) {
   using google::protobuf::util::MessageDifferencer;
   return left.config() == right.config()
          && left.app().instances() == right.app().instances()
+         && has_same_volume_sizes(left, right)
          && MessageDifferencer::Equals(left.app().canary(),
                                        right.app().canary())
          && MessageDifferencer::Equals(left.app().autoscale(),
@@ -293,8 +295,13 @@ void prepare_change(service_change& change, const service_table& table,
     if (spec->app().tenant().service_ports() != asked_ports)
       spec->clear_config();
     const auto* before = service != nullptr ? &service->last_spec() : nullptr;
-    if (running != nullptr) {
+    if (running != nullptr)
       before = running;
+    if (before != nullptr)
+      carry_volumes(table, *before, *spec, version, found);
+    else if (!spec->has_config())
+      warn_of_retained_data(table, change, spec->app(), found);
+    if (running != nullptr) {
       if (is_same_config(*running, *spec))
         spec->set_config(running->config());
       // A scale or a restart must not bring back the backup's version.
@@ -317,6 +324,7 @@ void prepare_change(service_change& change, const service_table& table,
   std::erase_if(change.services, [&](const auto& entry) {
     return changes_nothing(table, entry.first, entry.second, version);
   });
+  change.force = change.force || only_resizes(change, table);
   check_tree(change, table, found);
   std::erase_if(change.groups, [&](const auto& entry) {
     auto before = table.groups.find(entry.first);

@@ -22,6 +22,24 @@ std::vector<std::string> volume_ids_of(const App& app,
   return ids;
 }
 
+uint32_t reserved_size(const ReservationRecord& record, const std::string& id,
+                       int index) {
+  auto volume = volume_id_of(id, index);
+  for (const auto& part : record.resources())
+    if (part.disk().persistence().id() == volume)
+      return static_cast<uint32_t>(part.scalar().value());
+  return 0;
+}
+
+void set_volume_size(Spec& spec, int index, uint32_t mib) {
+  auto& volume = *spec.mutable_app()->mutable_container()->mutable_volumes(index);
+  volume.mutable_persistent()->set_size(mib);
+  if (spec.has_pod())
+    for (auto& one : *spec.mutable_pod()->mutable_volumes())
+      if (one.name() == volume.container_path())
+        one.mutable_persistent()->set_size(mib);
+}
+
 void set_place(ReservationRecord& record, const v1::Offer& offer) {
   auto& place = *record.mutable_place() = offer;
   place.clear_resources();

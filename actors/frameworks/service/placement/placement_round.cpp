@@ -163,7 +163,7 @@ bool placement_round::try_return(contender& who, size_t offer) {
     kit::placement placed{request.new_id(), offer, {}, {parts->second, {}}};
     placed.given.ports = kept_host_ports(who.spec.app(), record);
     if (auto operations
-        = plan_return(who.spec, *idle, on, placed, context_.random)) {
+        = plan_return(who.spec, *idle, record, on, placed, context_.random)) {
       placed.place = who.planner.count_at(*on.offer);
       launch_resident(who, placed, *idle, std::move(*operations));
       who.idle.erase(idle);
@@ -182,6 +182,10 @@ void placement_round::launch_new(contender& who, kit::placement& placed) {
   --who.room;
   auto& reserved = context_.table.reservations[placed.id];
   reserved.set_created_at(context_.now);
+  // A release that adds a volume may be waiting for its turn.
+  if (auto count = who.spec.app().container().volumes_size();
+      count < who.service.last_spec().app().container().volumes_size())
+    reserved.set_used_volumes(count);
   if (record.has_number())
     reserved.set_number(record.number());
   auto operations
@@ -213,7 +217,7 @@ void placement_round::launch_resident(
   on.add_operations(std::move(operations));
   launch(who, placed);
   if (record.restoring() || record.expects_data() || record.awaits_data())
-    require_volume_data(on.operations.back());
+    require_volume_data(on.operations.back(), who.spec.app(), reservation, record);
 }
 
 void placement_round::launch(contender& who, const kit::placement& placed) {

@@ -190,6 +190,7 @@ size_t reservation_handler::review(const service_entry& service,
     }
     if (record.state() == ReservationRecord::RELEASING)
       continue;
+    note_used_volumes(service, id);
     if ((record.restoring() || record.awaits_data())
         && !record.resources().empty() && is_in_use(record)
         && service.instances.at(record.instance()).is_running()) {
@@ -358,9 +359,15 @@ reservation_handler::take_restores(const v1::Offer& offer,
     const auto* spec = context_.table.target_of(parse_task_id(id).service);
     if (has_all_volumes(parts, spec)) {
       *record.mutable_resources() = resources_to_wire(parts);
+      record.clear_former_id();
       save(id);
       return true;
     }
+    // The data must be retained first. An older master would drop the former id.
+    if (record.has_former_id()
+        && (!master_changes_volumes_
+            || context_.table.reservations.contains(record.former_id())))
+      return false;
     if (spec != nullptr && operations.size() < release_operations_limit
         && take_attempt(id))
       for (auto& operation :

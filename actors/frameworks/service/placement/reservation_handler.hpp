@@ -104,6 +104,33 @@ public:
     return waiting_.empty() ? std::nullopt : std::optional{ask_at_};
   }
 
+  /// Why a volume is smaller than its definition.
+  struct growth_wait {
+    std::string path;
+    /// The definition's, in MiB.
+    uint32_t size = 0;
+    std::string obstacle = {};
+    /// The master has refused, and waiting alone will not change that.
+    bool is_refused = false;
+    timestamp ask_at = 0;
+
+    [[nodiscard]] std::string text() const;
+  };
+
+  void subscribed(const v1::scheduler::Event::Subscribed& what);
+
+  /// Asks the master to grow the volumes that are smaller than the target's.
+  /// @returns when to call it again; nothing once all have grown.
+  std::optional<timestamp> review_growth(const service_entry& service);
+
+  void take_growth(const v1::VolumeGrown& answer);
+
+  /// Asks again at once, because the user may have made room.
+  void retry_growth();
+
+  /// A refused one if there is any; null if no volume of the service waits.
+  const growth_wait* growth_of(const std::string& service) const;
+
   bool is_in_use(const ReservationRecord& record) const;
 
   /// Whether its agent was last offered without one of its volumes, or is gone
@@ -127,6 +154,9 @@ private:
   /// them from the log, or no running task has told of them.
   void restore_absent(const v1::Offer& offer,
                       const std::map<std::string, resources>& own);
+  /// Notes the added volumes that an instance runs on.
+  void note_used_volumes(const service_entry& service, const std::string& id);
+  void ask_to_grow(const std::string& id, int index, growth_wait& wait);
   void save(const std::string& id);
   void forget(const std::string& id);
 
@@ -149,6 +179,9 @@ private:
   std::set<std::string> moved_;
   std::map<std::string, timestamp> retry_at_;
   timestamp ask_at_ = 0;
+  /// By service and persistence id.
+  std::map<std::string, std::map<std::string, growth_wait>> growing_;
+  bool master_changes_volumes_ = false;
 };
 
 } // namespace agora::service

@@ -95,6 +95,7 @@ void reservation_handler::review_transfers() {
     }
   }
   probe(suspended);
+  retry_growth();
 }
 
 } // namespace agora::service

@@ -10,6 +10,7 @@
 #include "runtime/resources/resource_operations.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace agora::service {
 
@@ -55,19 +56,39 @@ wire_operation reserve_as(const std::string& id, const resources& amount) {
   return operation;
 }
 
-/// The volumes of the reservation `id`, on the disks of `sources`.
+/// The indexes of the definition's volumes that `parts` lacks. It leaves only
+/// those in `needs`.
+std::vector<int> keep_absent_volumes(kit::task_needs& needs,
+                                     const resources& parts,
+                                     const std::string& id) {
+  std::set<std::string> present;
+  for (const auto& tag : volumes_of(parts))
+    present.insert(tag.volume()->id);
+  std::vector<int> absent;
+  auto all = std::exchange(needs.volumes, {});
+  for (int i = 0; i < std::ssize(all); ++i)
+    if (!present.contains(volume_id_of(id, i))) {
+      absent.push_back(i);
+      needs.volumes.push_back(all[i]);
+    }
+  return absent;
+}
+
+/// The volumes of the reservation `id` that `parts` lacks, on the disks of
+/// `sources`.
 resources make_volumes(const Spec& spec, const v1::Offer& offer,
-                       const std::string& id,
+                       const std::string& id, const resources& parts,
                        const std::vector<resource_tag>& sources) {
   const auto& app = spec.app();
   auto own = reservation_for(offer, id);
   auto needs = needs_of(spec);
+  auto absent = keep_absent_volumes(needs, parts, id);
   resources volumes;
-  for (int i = 0; i < app.container().volumes_size(); ++i) {
-    const auto& wanted = app.container().volumes(i);
+  for (size_t i = 0; i < absent.size(); ++i) {
+    const auto& wanted = app.container().volumes(absent[i]);
     auto size = needs.volumes.at(i).size_on(sources.at(i));
     // The containers of a pod may all mount one volume.
-    const persistent_volume volume{volume_id_of(id, i), size,
+    const persistent_volume volume{volume_id_of(id, absent[i]), size,
                                    wanted.container_path(), spec.has_pod()};
     volumes += *resources::of("disk", size,
                               sources.at(i).refined(own).with_volume(volume));
@@ -75,8 +96,8 @@ resources make_volumes(const Spec& spec, const v1::Offer& offer,
   return volumes;
 }
 
-/// A pod's volume that was recovered from a task has the path of that task's
-/// mount, and a launch finds it by the definition's.
+/// A launch finds a volume by the definition's path, which may have changed. A
+/// pod's volume that was recovered from a task has the path of that task's mount.
 resources with_defined_paths(const resources& amount, const App& app,
                              const std::string& id) {
   return *amount.retagged([&](const resource_tag& tag) {
@@ -97,7 +118,7 @@ std::vector<wire_operation> plan_new_reservation(const Spec& spec,
                                                  const v1::Offer& offer,
                                                  kit::placement& placed) {
   auto& given = placed.given;
-  auto volumes = make_volumes(spec, offer, placed.id, given.volume_sources);
+  auto volumes = make_volumes(spec, offer, placed.id, {}, given.volume_sources);
   given.amount = refined_by(given.amount, reservation_for(offer, placed.id));
   given.amount += volumes;
   return {reserve_as(placed.id, stripped(given.amount, 0)),
@@ -105,21 +126,21 @@ std::vector<wire_operation> plan_new_reservation(const Spec& spec,
 }
 
 std::optional<std::vector<wire_operation>>
-plan_return(const Spec& spec, const std::string& id, kit::open_offer& on,
+plan_return(const Spec& spec, const std::string& id, const ReservationRecord& record, kit::open_offer& on,
             kit::placement& placed, std::mt19937_64& random) {
   auto needs = needs_of(spec);
   auto& given = placed.given;
   given.amount = with_defined_paths(given.amount, spec.app(), id);
   auto volumes = only_volumes(given.amount);
-  if (volumes.size() != needs.volumes.size())
+  auto absent = keep_absent_volumes(needs, volumes, id);
+  if (!absent.empty() && !is_added_volume(record, absent.front()))
     return std::nullopt;
-  needs.volumes.clear();
   auto rest = given.amount.minus_saturated(volumes);
   auto serves = [](uint32_t port, uint32_t wanted) {
     return wanted == 0 || wanted == port;
   };
   std::vector<wire_operation> operations;
-  if (std::ranges::equal(given.ports, needs.ports, serves)
+  if (absent.empty() && std::ranges::equal(given.ports, needs.ports, serves)
       && rest.flattened() == kit::bundle_of(needs.scalars, given.ports))
     return operations;
   auto left = on.balance;
@@ -130,7 +151,11 @@ plan_return(const Spec& spec, const std::string& id, kit::open_offer& on,
   given.amount = refined_by(given.amount, reservation_for(*on.offer, id));
   if (!rest.empty())
     operations.push_back(make_operation(wire_operation::UNRESERVE, rest));
-  operations.push_back(reserve_as(placed.id, given.amount));
+  auto added = make_volumes(spec, *on.offer, id, volumes, given.volume_sources);
+  given.amount += added;
+  operations.push_back(reserve_as(placed.id, stripped(given.amount, 0)));
+  if (!added.empty())
+    operations.push_back(make_operation(wire_operation::CREATE, added));
   given.amount += volumes;
   on.balance = std::move(left);
   return operations;
@@ -141,7 +166,8 @@ plan_volume_restore(const Spec& spec, const v1::Offer& offer,
                     const std::string& id, const ReservationRecord& record,
                     const resources& parts, kit::offer_balance& balance) {
   auto left = balance;
-  left.add(stripped(parts, 1));
+  auto rest = parts.minus_saturated(only_volumes(parts));
+  left.add(stripped(rest, 1));
   auto needs = needs_of(spec);
   // The data is on one disk, however many would suit the definition.
   for (int index = 0; auto& volume : needs.volumes)
@@ -150,23 +176,33 @@ plan_volume_restore(const Spec& spec, const v1::Offer& offer,
       volume.allows_root = [kept](const std::string& root) {
         return root == kept.source()->root;
       };
+  keep_absent_volumes(needs, parts, id);
   auto sources = left.take_volumes(needs);
   if (!sources)
     return {};
-  auto volumes = make_volumes(spec, offer, id, *sources).minus_saturated(parts);
+  auto volumes = make_volumes(spec, offer, id, parts, *sources);
   std::vector<wire_operation> operations;
-  if (auto rest = parts.minus_saturated(only_volumes(parts)); !rest.empty())
+  if (!rest.empty())
     operations.push_back(make_operation(wire_operation::UNRESERVE, rest));
   operations.push_back(
     make_operation(wire_operation::RESERVE, stripped(volumes, 0)));
   operations.push_back(make_operation(wire_operation::RESTORE, volumes));
+  if (auto& restore = *operations.back().mutable_create(); record.has_former_id())
+    for (const auto& volume : restore.volumes())
+      restore.add_restored_from(
+        record.former_id() + volume.disk().persistence().id().substr(id.size()));
   balance = std::move(left);
   return operations;
 }
 
-void require_volume_data(v1::Offer::Operation& launch) {
-  for (auto& task : kit::tasks_of(launch))
-    container_command(task).set_needs_volume_data(true);
+void require_volume_data(v1::Offer::Operation& launch, const App& app, const std::string& id, const ReservationRecord& record) {
+  for (auto& task : kit::tasks_of(launch)) {
+    auto& command = container_command(task);
+    command.set_needs_volume_data(true);
+    for (int i = 0; i < app.container().volumes_size(); ++i)
+      if (is_added_volume(record, i))
+        command.add_added_volumes(volume_id_of(id, i));
+  }
 }
 
 std::string reservation_id_of(const resource_tag& tag) {

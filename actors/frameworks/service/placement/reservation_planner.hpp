@@ -21,28 +21,29 @@ std::vector<v1::Offer::Operation> plan_new_reservation(const Spec& spec,
                                                        const v1::Offer& offer,
                                                        kit::placement& placed);
 
-/// Returns to the volumes of the reservation `id`, and resizes the rest if it
-/// differs from the definition.
+/// Returns to the volumes of the reservation `id`, creates those that were
+/// added, and resizes the rest if it differs from the definition.
 /// @param placed Its `given` is the reservation: as offered, and then as
 /// resized.
 /// @returns the operations before the launch; nothing, with the offer
 /// unchanged,
 ///          if the new size does not fit or a volume is missing.
 std::optional<std::vector<v1::Offer::Operation>>
-plan_return(const Spec& spec, const std::string& id, kit::open_offer& on,
+plan_return(const Spec& spec, const std::string& id, const ReservationRecord& record, kit::open_offer& on,
             kit::placement& placed, std::mt19937_64& random);
 
 /// Reserves disk for the retained volumes of the reservation `id`, and restores
 /// them. plan_return adds the rest at the first launch. Empty if they do not
 /// fit.
-/// @param parts What a failed attempt has left of the reservation: no volumes.
+/// @param parts What the offer has of the reservation already.
 std::vector<v1::Offer::Operation>
 plan_volume_restore(const Spec& spec, const v1::Offer& offer,
                     const std::string& id, const ReservationRecord& record,
                     const resources& parts, kit::offer_balance& balance);
 
-/// Has the tasks of a launch fail rather than start on new, empty volumes.
-void require_volume_data(v1::Offer::Operation& launch);
+/// Has the tasks of a launch fail rather than start on new, empty volumes, except
+/// for those that were added to the reservation `id`.
+void require_volume_data(v1::Offer::Operation& launch, const App& app, const std::string& id, const ReservationRecord& record);
 
 /// The id in the labels of a reservation that this framework made.
 std::string reservation_id_of(const resource_tag& tag);

@@ -73,10 +73,13 @@ kit::feature_set features_of(std::initializer_list<const Spec*> specs) {
 }
 
 kit::feature_set features_of(const ReservationRecord& record) {
+  kit::feature_set used;
   for (const auto& part : record.resources())
     if (part.disk().has_source())
-      return {kit::feature::disks};
-  return {};
+      used.insert(kit::feature::disks);
+  if (record.has_used_volumes() || record.has_former_id())
+    used.insert(kit::feature::volume_changes);
+  return used;
 }
 
 } // namespace agora::service

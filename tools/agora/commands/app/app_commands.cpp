@@ -99,10 +99,11 @@ void add_app_commands(command& line, command& explain,
           "Stops all instances, and deletes the definition and its volumes.")))
     .flag("--group", app.group, "ID is a group: destroy all that it holds");
   add(apps, "deleted", list_deleted_apps, "Lists the deleted apps and pods.");
-  changes(
+  auto& restore = changes(
     of_app(add(apps, "restore", restore_app,
-               "Brings back a deleted app, pod or group, with its data.")))
-    .option("--deleted-at", app.version,
+               "Brings back a deleted app, pod or group, with its data.")));
+  restore.option("--as", app.heir, "give the app or pod this new id");
+  restore.option("--deleted-at", app.version,
             "undo this deletion instead of the last");
   auto& rebalance
     = add(line, "rebalance", rebalance_apps,

@@ -24,6 +24,8 @@ struct app_settings {
   std::string file;
   uint32_t instances = 0;
   std::string version;
+  /// The id under which a deleted app is restored.
+  std::string heir;
   bool group = false;
   bool full = false;
 

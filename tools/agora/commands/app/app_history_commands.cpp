@@ -229,9 +229,18 @@ tool_exit restore_app(const tool_settings& tool, const app_settings& app) {
   if (app.id.empty())
     return report(fail(errc::invalid_config, "ID is empty"));
   services_client api{tool, app.services};
-  return send_change(api, tool, app, "POST",
-                     "/agora/restore" + app.path()
-                       + "?deletedAt=" + percent_encode(app.version));
+  auto path = "/agora/restore" + app.path()
+              + "?deletedAt=" + percent_encode(app.version);
+  if (app.heir.empty())
+    return send_change(api, tool, app, "POST", path);
+  // An older scheduler ignores `as`, and so accepts even this invalid one.
+  if (api.ask("POST", path + "&as=/&dryRun=true"))
+    return report(fail(errc::version_mismatch,
+                       "the scheduler is too old for --as; finish the upgrade"));
+  auto renamed = app;
+  renamed.id = app.heir;
+  return send_change(api, tool, renamed, "POST",
+                     path + "&as=" + percent_encode(app.heir));
 }
 
 } // namespace agora

@@ -73,6 +73,34 @@ std::vector<wire_operation> with_reservation(const wire_operation& operation) {
   return {operation};
 }
 
+/// The disk of a volume's reservation that is in no volume and in no task.
+scalar_amount spare_disk_of(const resource_tag& volume,
+                            const session::ReservationList& reserved,
+                            const session::VolumeList& made) {
+  auto disk_in = [&](const wire_resources& list) {
+    auto is_its_disk = [&](const resource_tag& tag) {
+      return tag == volume.truncated(0);
+    };
+    auto all = resources_from_wire(list);
+    return all ? all->filtered(is_its_disk).disk().milli() : 0;
+  };
+  int64_t spare = 0;
+  for (const auto& one : reserved.reservations()) {
+    v1::Resource tagged;
+    *tagged.mutable_reservations() = one.stack();
+    if (auto tag = tag_from_wire(tagged);
+        tag && *tag == resource_tag{volume.reservations()})
+      spare = disk_in(one.resources()) - disk_in(one.used());
+  }
+  // The others are among what is used.
+  for (const auto& one : made.volumes())
+    if (auto tag = tag_from_wire(one.resource());
+        tag && tag->with_volume({}) == volume.with_volume({})
+        && (tag->is_shared() || one.users().empty()))
+      spare -= tag->volume()->size.milli();
+  return scalar_amount::of_milli(std::max<int64_t>(spare, 0));
+}
+
 /// Builds one operation from what an agent has, and asks for it.
 class resource_request {
 public:
@@ -93,7 +121,7 @@ public:
       return report(operation.error());
     session::ToolRequest request;
     *request.mutable_change_resources()->mutable_agent_id() = agent_;
-    for (auto& one : with_reservation(*operation))
+    for (auto& one : complete(*operation))
       *request.mutable_change_resources()->add_operations() = std::move(one);
     return request_change(tool_, cluster_, std::move(request),
                           done + " on agent " + agent_.value());
@@ -192,6 +220,25 @@ public:
   }
 
 private:
+  /// A volume that grows also reserves the disk that its reservation lacks.
+  std::vector<wire_operation> complete(const wire_operation& operation) {
+    auto step = conversion_of(operation);
+    if (!step || !operation.has_grow_volume())
+      return with_reservation(operation);
+    auto volume = volumes_of(step->consumed).front();
+    return plan_volume_growth(volume, step->converted.disk(), spare_disk(volume));
+  }
+
+  scalar_amount spare_disk(const resource_tag& volume) {
+    session::ToolRequest request;
+    *request.mutable_get_reservations()->mutable_agent_id() = agent_;
+    auto reserved = cluster_.ask(request);
+    *request.mutable_get_volumes()->mutable_agent_id() = agent_;
+    auto made = cluster_.ask(request);
+    return reserved && made ? spare_disk_of(volume, reserved->reservations(), made->volumes())
+                            : scalar_amount{};
+  }
+
   const tool_settings& tool_;
   const sharing_settings& what_;
   cluster_client cluster_;
@@ -321,23 +368,12 @@ tool_exit resize_volume(const tool_settings& tool,
       auto more = size->to_double() - volume->scalar().value();
       if (more == 0)
         return fail(errc::conflict, "the volume has this size already");
+      if (more > 0)
+        return plan_volume_growth(*tag_from_wire(*volume), *size).back();
       wire_operation operation;
-      operation.set_type(more > 0 ? wire_operation::GROW_VOLUME
-                                  : wire_operation::SHRINK_VOLUME);
-      if (more > 0) {
-        *operation.mutable_grow_volume()->mutable_volume() = *volume;
-        auto& addition = *operation.mutable_grow_volume()->mutable_addition()
-          = *volume;
-        addition.clear_disk();
-        if (volume->disk().has_source())
-          *addition.mutable_disk()->mutable_source() = volume->disk().source();
-        addition.clear_shared();
-        addition.mutable_scalar()->set_value(more);
-      } else {
-        *operation.mutable_shrink_volume()->mutable_volume() = *volume;
-        operation.mutable_shrink_volume()->mutable_subtract()->set_value(
-          std::abs(more));
-      }
+      operation.set_type(wire_operation::SHRINK_VOLUME);
+      *operation.mutable_shrink_volume()->mutable_volume() = *volume;
+      operation.mutable_shrink_volume()->mutable_subtract()->set_value(-more);
       return operation;
     });
 }

@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
+#include "actors/frameworks/service/codec/app_validator.hpp"
 #include "actors/frameworks/service/deployment/restore_planner.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
 #include "runtime/resources/tag_codec.hpp"
@@ -71,7 +72,13 @@ http_response restore_deleted(api_call& call) {
   if (!named.empty() && !version)
     return message_response(
       400, "deletedAt must be a time that `agora app deleted` lists");
-  auto plan = plan_restore(call.table(), call.id(), version, call.found);
+  auto plan = call.parameter("as").empty()
+                ? plan_restore(call.table(), call.id(), version, call.found)
+                : plan_takeover(call.table(), call.id(),
+                                read_service_id(call.parameter("as"), "/", "/as", call.found),
+                                version, call.found);
+  if (!call.found.errors.empty())
+    return call.invalid();
   if (plan.change.services.empty())
     return plan.taken.empty()
              ? message_response(404, "There is nothing to restore of '"
@@ -119,6 +126,8 @@ std::string explain_restore(const api_call& call, const std::string& id) {
   std::string disks;
   for (const auto& volume : record.disk_volumes())
     disks += (disks.empty() ? ", on " : " and ") + disk_name_of(volume);
+  if (record.has_former_id())
+    disks += ". A new id also needs that agent and all masters to be upgraded";
   if (record.resources().empty())
     return start
            + "is restored when that agent has set the data aside, which an "

@@ -197,6 +197,8 @@ void explain_reservations(const api_call& call, const service_entry& service,
                           json_array& lines) {
   constexpr size_t listed_limit = 20;
   size_t listed = 0;
+  if (const auto* growth = call.view.reservations.growth_of(service.id))
+    lines.emplace_back("It waits, because " + growth->text() + ".");
   for (const auto& id : call.table().reservations_of(service.id)) {
     const auto& record = call.table().reservations.at(id);
     if ((service.instances.contains(record.instance()) && !record.awaits_data())
