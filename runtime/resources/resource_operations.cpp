@@ -209,7 +209,8 @@ std::vector<v1::Offer::Operation> plan_volume_growth(const resource_tag& volume,
     part.clear_disk();
     if (wire.disk().has_source())
       *part.mutable_disk()->mutable_source() = wire.disk().source();
-    part.mutable_scalar()->set_value(scalar_amount::of_milli(milli).to_double());
+    part.mutable_scalar()->set_value(
+      scalar_amount::of_milli(milli).to_double());
     return part;
   };
   std::vector<wire_operation> all;

@@ -100,6 +100,9 @@ std::optional<offer_operation> random_operation(random_source& random,
     return std::nullopt;
   const auto& tag = tags[random.below(tags.size())];
   auto made = on_part(random, with_tag(pool, tag), tag, role);
+  // The master refuses that in an ACCEPT.
+  if (made.has_grow_volume() && tag.is_shared())
+    return std::nullopt;
   return apply_to(pool, made) ? std::optional{made} : std::nullopt;
 }
 

@@ -50,8 +50,9 @@ void remove_destroyed_volume(agent_ptr self,
   auto directory = volume_directory(self->state.books().options.work_dir,
                                     volume.role(), volume.id(), volume.disk());
   if (volume.restores())
-    request_status(self, self->state.containers, removal_timeout,
-                   volume_restore{directory, volume.owner(), volume.former_id()}, answer);
+    request_status(
+      self, self->state.containers, removal_timeout,
+      volume_restore{directory, volume.owner(), volume.former_id()}, answer);
   else
     request_status(
       self, self->state.containers, removal_timeout,

@@ -96,7 +96,9 @@ status take_back(const std::filesystem::path& volume, const std::string& owner,
   std::error_code code;
   if (std::filesystem::exists(volume, code))
     return {};
-  auto former = former_id.empty() ? volume : std::filesystem::path{path_element(former_id)};
+  auto former = former_id.empty()
+                  ? volume
+                  : std::filesystem::path{path_element(former_id)};
   auto found = list_retained(retained_directory(volume),
                              retained_name(former, owner), code);
   if (code && code != std::errc::no_such_file_or_directory)

@@ -17,7 +17,8 @@ change_outcome service_commands::restore(restore_plan plan,
   auto outcome = deploy(plan.change, found);
   if (!outcome.deployment_id.empty())
     for (const auto& entry : plan.change.services)
-      table().deleted.erase({plan.version, plan.former_id.empty() ? entry.first : plan.former_id});
+      table().deleted.erase(
+        {plan.version, plan.former_id.empty() ? entry.first : plan.former_id});
   return outcome;
 }
 

@@ -321,7 +321,8 @@ void service_machine::conclude(service_entry& service, const rollout_plan& plan,
     context.table.finish_upgrade(service);
     context.changed.insert(service.id);
   }
-  deployments.report(service, plan.converged && reservations.growth_of(service.id) == nullptr);
+  deployments.report(
+    service, plan.converged && reservations.growth_of(service.id) == nullptr);
   // A running deployment needs the original for its rollback.
   if (!may_end || service.target() != nullptr || !service.instances.empty()
       || context.table.lock_of(service) != nullptr)

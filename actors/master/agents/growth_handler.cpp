@@ -26,11 +26,13 @@ result<resource_tag> growth_handler::find_volume(const request& asked) const {
   const auto* caller = context_.state.find_framework(asked.framework);
   if (caller == nullptr
       || std::ranges::count(roles_of(caller->info), call.role()) == 0)
-    return fail(errc::conflict, "the framework does not have the volume's role");
+    return fail(errc::conflict,
+                "the framework does not have the volume's role");
   auto agent = find_present_agent(context_.state, call.agent_id());
   if (!agent)
     return agent.error();
-  auto tag = find_volume_in((*agent)->total, call.role(), call.persistence_id());
+  auto tag
+    = find_volume_in((*agent)->total, call.role(), call.persistence_id());
   if (tag.empty())
     return fail(errc::conflict,
                 "it is not on agent " + call.agent_id().value());
@@ -67,7 +69,9 @@ growth_handler::plan(const request& asked, const resource_tag& volume) const {
   if (auto done = plan_resource_change(state, change); !done)
     return done.error();
   if (auto bad = context_.disk_quota.check_volumes(
-        state, {agent.id, asked.call.role(), {},
+        state, {agent.id,
+                asked.call.role(),
+                {},
                 size.milli() - present.disk().milli()}))
     return bad;
   return change;

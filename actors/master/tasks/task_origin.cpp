@@ -153,8 +153,9 @@ cluster::TaskOrigin::Facts facts_of(const cluster_state& state,
 /// sizes it would count as two volumes with one id, which the log rejects.
 void use_logged_sizes(const agent_record& agent, cluster::TaskAdopted& orphan) {
   auto& task = *orphan.mutable_task();
-  for (auto* list : {task.mutable_resources(), task.mutable_executor_resources(),
-                     orphan.mutable_converted()})
+  for (auto* list :
+       {task.mutable_resources(), task.mutable_executor_resources(),
+        orphan.mutable_converted()})
     for (auto& part : *list) {
       auto tag = tag_from_wire(part);
       if (!tag || tag->volume() == nullptr)

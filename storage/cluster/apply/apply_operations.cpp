@@ -49,8 +49,8 @@ void add_volume_requests(const v1::Offer::Operation& operation,
   }
 }
 
-/// Gives the users of a volume its new size, so that they release what the agent
-/// has. The leader then tells the allocator of the whole agent.
+/// Gives the users of a volume its new size, so that they release what the
+/// agent has. The leader then tells the allocator of the whole agent.
 void grow_in_use(agent_record& place, const conversion& growth,
                  write_batch& changes) {
   auto grow = [&](auto& user) {

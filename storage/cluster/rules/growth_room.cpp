@@ -68,8 +68,8 @@ status check_growth_room(const cluster_state& state, const agent_record& agent,
   auto grow = conversion_of(change.operations(1));
   if (!reserve || !grow)
     return {};
-  auto lacking
-    = reserve->consumed.minus_saturated(agent.total.minus_saturated(agent.used));
+  auto lacking = reserve->consumed.minus_saturated(
+    agent.total.minus_saturated(agent.used));
   auto tag = volumes_of(grow->consumed).front();
   auto moved
     = reservations_with(agent.total, sized_volume(tag, tag.volume()->size));
@@ -77,16 +77,15 @@ status check_growth_room(const cluster_state& state, const agent_record& agent,
     return {};
   auto command = "`agora volume move " + tag.volume()->id;
   const auto* target = roomiest_other(state, agent, moved);
-  return fail(errc::invalid_resources,
-              "agent " + agent.id.text() + " (" + agent.hostname + ") lacks "
-                + whole_mib(lacking.disk()) + " of free disk; "
-                + (target != nullptr
-                     ? command + " --to " + target->id.text()
-                         + "` moves the volume to " + target->hostname
-                         + ", which has room"
-                     : "no other has room either, so add one with "
-                         + whole_mib(moved.disk()) + ", and run " + command
-                         + "`"));
+  return fail(
+    errc::invalid_resources,
+    "agent " + agent.id.text() + " (" + agent.hostname + ") lacks "
+      + whole_mib(lacking.disk()) + " of free disk; "
+      + (target != nullptr
+           ? command + " --to " + target->id.text() + "` moves the volume to "
+               + target->hostname + ", which has room"
+           : "no other has room either, so add one with "
+               + whole_mib(moved.disk()) + ", and run " + command + "`"));
 }
 
 } // namespace agora

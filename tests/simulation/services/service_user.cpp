@@ -99,10 +99,10 @@ void service_user::put(const std::string& app, const std::string& kind,
     body.take("upgradeStrategy");
     body.take("unreachableStrategy");
     body.set("mem", 16 + 16 * random_.below(2));
-    body.set(
-      "container",
-      *parse_json(
-        R"({"volumes": [{"containerPath": "data", "persistent": {"size": 10}}]})"));
+    // The volume grows with each version, and its path changes.
+    json_object volumes{
+      {revision_ % 2 == 0 ? "data" : "moved", 10 + revision_}};
+    body.set("volumes", std::move(volumes));
   }
   send(app, body, is_last);
 }

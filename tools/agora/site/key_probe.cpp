@@ -92,7 +92,9 @@ status key_probe::check(const dry_run& ask) const {
                   + text_of(answer.error()));
   std::set<std::string> ignored;
   for (const auto& warning : (*answer)["warnings"].items())
-    if (const auto& text = warning["text"].text(); is_of_unknown_key(text) || (has_new_volumes_ && key_of_warning(text) == "volumes"))
+    if (const auto& text = warning["text"].text();
+        is_of_unknown_key(text)
+        || (has_new_volumes_ && key_of_warning(text) == "volumes"))
       ignored.insert(key_of_warning(text));
   if (ignored.empty())
     return {};

@@ -43,7 +43,9 @@ status add_short_mount(const std::string& path, short_mount mount,
         || mount.size != std::trunc(mount.size))
       return unreadable_volume(path, "needs a size such as 10GiB");
   }
-  if (!mounts.emplace(path.substr(0, path.find_last_not_of('/') + 1), std::move(mount))
+  if (!mounts
+         .emplace(path.substr(0, path.find_last_not_of('/') + 1),
+                  std::move(mount))
          .second)
     return unreadable_volume(path, "is there twice");
   return {};
@@ -86,16 +88,18 @@ status read_compose_volume(json_value item, short_mounts& mounts) {
   if (!item.members().empty() || !target.text().starts_with('/')
       || !(source.is_null() || source.is<std::string>())
       || !(read_only.is_null() || read_only.is<bool>()))
-    return unreadable_volume(shown, "must be NAME:/PATH without a space, or have "
+    return unreadable_volume(shown,
+                             "must be NAME:/PATH without a space, or have "
                              "only type, source, target, read_only and size");
   const auto& name = source.text();
   auto is_bind = name.starts_with('/');
   if (!is_bind && !name.empty()
       && (name.starts_with('.') || !is_token(name, "-_.", name_bytes_limit)))
     return unreadable_volume(shown, "needs a name, or an absolute path of the "
-                             "agent; `files` brings your own files");
+                                    "agent; `files` brings your own files");
   if (!type.is_null() && type.text() != (is_bind ? "bind" : "volume"))
-    return unreadable_volume(shown, "must be a volume with a name, or a bind of "
+    return unreadable_volume(shown,
+                             "must be a volume with a name, or a bind of "
                              "an absolute path");
   if (is_bind && !size.is_null())
     return unreadable_volume(shown, "is a path of the agent, and has no size");
@@ -136,7 +140,8 @@ json_array long_app_volumes(const short_mounts& wanted) {
     // A persistent volume lies in the sandbox, and is mounted from there.
     auto name = one.source;
     if (name.empty())
-      name = path.starts_with('/') ? join_words(split_words(path, "/"), "-") : path;
+      name = path.starts_with('/') ? join_words(split_words(path, "/"), "-")
+                                   : path;
     if (name != path || !one.source.empty())
       mounts.push_back(long_mount(path, "hostPath", name, one.is_read_only));
     // A named volume may be mounted twice.
@@ -146,7 +151,8 @@ json_array long_app_volumes(const short_mounts& wanted) {
     auto size = first.empty() ? one.size : first.mapped();
     volumes.emplace_back(json_object{
       {"containerPath", name},
-      {"persistent", json_object{{"size", size > 0 ? size : default_volume_mib}}}});
+      {"persistent",
+       json_object{{"size", size > 0 ? size : default_volume_mib}}}});
   }
   volumes.insert(volumes.end(), mounts.begin(), mounts.end());
   return volumes;
@@ -159,7 +165,7 @@ result<json_array> long_job_volumes(const short_mounts& wanted,
   for (const auto& [path, one] : wanted) {
     if (one.source.empty() || one.size > 0)
       return unreadable_volume(path, "must be NAME:/PATH for a shared volume; "
-                               "a job has no volume of its own");
+                                     "a job has no volume of its own");
     auto is_bind = one.source.starts_with('/');
     mounts.push_back(long_mount(path, is_bind ? "hostPath" : "shared",
                                 is_bind ? one.source : group + one.source,

@@ -106,7 +106,8 @@ kit::health health_judge::health_of(const service_entry& service) {
                     ? std::max<uint64_t>(failure.restarts(), failure.streak())
                     : 0;
   if (const auto* growth = view_.reservations.growth_of(service.id))
-    return {growth->is_refused ? never_fits : waiting, restarts, growth->text()};
+    return {growth->is_refused ? never_fits : waiting, restarts,
+            growth->text()};
   if (is_crashing(service, *spec))
     return {
       crashing, restarts,

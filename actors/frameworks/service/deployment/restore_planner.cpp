@@ -99,13 +99,15 @@ void inherit_reservations(const DeletedRecord& deleted, const std::string& heir,
 
 /// "/data on HOST".
 std::string retained_text(const DeletedRecord& record) {
-  std::vector<std::string> paths(record.spec().app().container().volumes_size());
+  std::vector<std::string> paths(
+    record.spec().app().container().volumes_size());
   for (int index = 0; auto& path : paths)
     path = volume_path_of(record.spec(), index++);
   auto count = record.reservations().size();
   return join_words(paths, " and ")
          + (count == 1
-              ? " on " + record.reservations().begin()->second.place().hostname()
+              ? " on "
+                  + record.reservations().begin()->second.place().hostname()
               : " of " + std::to_string(count) + " instances");
 }
 
@@ -242,7 +244,8 @@ restore_plan plan_takeover(const service_table& table, const std::string& id,
     return plan;
   if (deleted == nullptr) {
     found.require(false, "/id",
-                  "'" + id + "' is no deleted app or pod; see `agora app deleted`");
+                  "'" + id
+                    + "' is no deleted app or pod; see `agora app deleted`");
     return plan;
   }
   plan.version = deleted->version();
@@ -258,13 +261,14 @@ void warn_of_retained_data(const service_table& table,
                            const service_change& change, const App& app,
                            findings& found) {
   auto warn = [&](const DeletedRecord& record, const std::string& options) {
-    found.warn(app.id(),
-               "starts without the data of the deleted " + record.id() + " ("
-                 + retained_text(record)
-                 + "), which agents retain for a day by default. To use it, run "
-                   "`agora app restore "
-                 + record.id() + options + "`, after `agora app destroy "
-                 + app.id() + " --wait` if this is deployed");
+    found.warn(
+      app.id(),
+      "starts without the data of the deleted " + record.id() + " ("
+        + retained_text(record)
+        + "), which agents retain for a day by default. To use it, run "
+          "`agora app restore "
+        + record.id() + options + "`, after `agora app destroy " + app.id()
+        + " --wait` if this is deployed");
   };
   for (const auto& [name, record] : table.deleted.records())
     if (!record.reservations().empty() && name.second == app.id())

@@ -132,15 +132,16 @@ struct volume_carrier {
       warn("a volume never shrinks, so " + path + " keeps its "
            + std::to_string(held.most) + " MiB");
     disk.set_size(was.persistent().size());
-    found.require(
-      google::protobuf::util::MessageDifferencer::Equivalent(disk,
-                                                             was.persistent()),
-      volumes_field,
-      "the volume " + path + " can change its size and its path, but not its disk");
+    found.require(google::protobuf::util::MessageDifferencer::Equivalent(
+                    disk, was.persistent()),
+                  volumes_field,
+                  "the volume " + path
+                    + " can change its size and its path, but not its disk");
   }
 
   [[nodiscard]] bool is_name_taken(const std::string& name) const {
-    return std::ranges::count(after.pod().volumes(), name, &Pod::Volume::name) > 0
+    return std::ranges::count(after.pod().volumes(), name, &Pod::Volume::name)
+             > 0
            || std::ranges::any_of(volumes_defined_in(after), [&](auto& other) {
                 return static_cast<bool>(
                   check_paths_apart(other.container_path(), name));
@@ -219,7 +220,8 @@ void require_inferred_volumes(const Spec& before, Spec& after,
       complete_inferred(before, after.app()).container().volumes(),
       volumes_defined_in(after),
       [](const AppVolume& one, const AppVolume& other) {
-        return google::protobuf::util::MessageDifferencer::Equivalent(one, other);
+        return google::protobuf::util::MessageDifferencer::Equivalent(one,
+                                                                      other);
       }),
     volumes_field,
     "the persistent volumes of '" + after.app().id()
@@ -242,10 +244,12 @@ void carry_volumes(const service_table& table, const Spec& before, Spec& after,
   const auto& app = after.app();
   if (!is_resident(app))
     return;
-  found.require(shared_volumes_of(old).empty() && shared_volumes_of(app).empty(),
+  found.require(shared_volumes_of(old).empty()
+                  && shared_volumes_of(app).empty(),
                 volumes_field,
-                "'" + app.id() + "' cannot change between shared and persistent "
-                "volumes, because its data would stay behind");
+                "'" + app.id()
+                  + "' cannot change between shared and persistent "
+                    "volumes, because its data would stay behind");
   found.require(!is_resident(old) || old.role() == app.role(), "/role",
                 "'" + app.id() + "' has reservations for role " + old.role()
                   + ", and must keep that role");
@@ -273,7 +277,8 @@ void note_added_volumes(service_table& table, const Spec& after) {
 
 void copy_volume_sizes(const Spec& other, Spec& spec) {
   const auto& sized = volumes_defined_in(other);
-  for (int i = 0; i < std::min(sized.size(), volumes_defined_in(spec).size()); ++i)
+  for (int i = 0; i < std::min(sized.size(), volumes_defined_in(spec).size());
+       ++i)
     set_volume_size(spec, i, sized[i].persistent().size());
 }
 

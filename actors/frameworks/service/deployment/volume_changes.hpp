@@ -5,8 +5,8 @@
 #include "actors/frameworks/service/deployment/service_change.hpp"
 
 // A volume's id is made of its index in the stored definition. So whatever the
-// order in a file, a volume keeps its index, and new ones are appended. A volume
-// that may hold data is never removed: a rollback keeps it as a spare.
+// order in a file, a volume keeps its index, and new ones are appended. A
+// volume that may hold data is never removed: a rollback keeps it as a spare.
 
 namespace agora::service {
 

@@ -32,7 +32,8 @@ uint32_t reserved_size(const ReservationRecord& record, const std::string& id,
 }
 
 void set_volume_size(Spec& spec, int index, uint32_t mib) {
-  auto& volume = *spec.mutable_app()->mutable_container()->mutable_volumes(index);
+  auto& volume
+    = *spec.mutable_app()->mutable_container()->mutable_volumes(index);
   volume.mutable_persistent()->set_size(mib);
   if (spec.has_pod())
     for (auto& one : *spec.mutable_pod()->mutable_volumes())

@@ -217,7 +217,8 @@ void placement_round::launch_resident(
   on.add_operations(std::move(operations));
   launch(who, placed);
   if (record.restoring() || record.expects_data() || record.awaits_data())
-    require_volume_data(on.operations.back(), who.spec.app(), reservation, record);
+    require_volume_data(on.operations.back(), who.spec.app(), reservation,
+                        record);
 }
 
 void placement_round::launch(contender& who, const kit::placement& placed) {

@@ -363,7 +363,8 @@ reservation_handler::take_restores(const v1::Offer& offer,
       save(id);
       return true;
     }
-    // The data must be retained first. An older master would drop the former id.
+    // The data must be retained first. An older master would drop the former
+    // id.
     if (record.has_former_id()
         && (!master_changes_volumes_
             || context_.table.reservations.contains(record.former_id())))

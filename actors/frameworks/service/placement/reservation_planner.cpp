@@ -97,7 +97,8 @@ resources make_volumes(const Spec& spec, const v1::Offer& offer,
 }
 
 /// A launch finds a volume by the definition's path, which may have changed. A
-/// pod's volume that was recovered from a task has the path of that task's mount.
+/// pod's volume that was recovered from a task has the path of that task's
+/// mount.
 resources with_defined_paths(const resources& amount, const App& app,
                              const std::string& id) {
   return *amount.retagged([&](const resource_tag& tag) {
@@ -126,7 +127,8 @@ std::vector<wire_operation> plan_new_reservation(const Spec& spec,
 }
 
 std::optional<std::vector<wire_operation>>
-plan_return(const Spec& spec, const std::string& id, const ReservationRecord& record, kit::open_offer& on,
+plan_return(const Spec& spec, const std::string& id,
+            const ReservationRecord& record, kit::open_offer& on,
             kit::placement& placed, std::mt19937_64& random) {
   auto needs = needs_of(spec);
   auto& given = placed.given;
@@ -187,15 +189,19 @@ plan_volume_restore(const Spec& spec, const v1::Offer& offer,
   operations.push_back(
     make_operation(wire_operation::RESERVE, stripped(volumes, 0)));
   operations.push_back(make_operation(wire_operation::RESTORE, volumes));
-  if (auto& restore = *operations.back().mutable_create(); record.has_former_id())
+  if (auto& restore = *operations.back().mutable_create();
+      record.has_former_id())
     for (const auto& volume : restore.volumes())
       restore.add_restored_from(
-        record.former_id() + volume.disk().persistence().id().substr(id.size()));
+        record.former_id()
+        + volume.disk().persistence().id().substr(id.size()));
   balance = std::move(left);
   return operations;
 }
 
-void require_volume_data(v1::Offer::Operation& launch, const App& app, const std::string& id, const ReservationRecord& record) {
+void require_volume_data(v1::Offer::Operation& launch, const App& app,
+                         const std::string& id,
+                         const ReservationRecord& record) {
   for (auto& task : kit::tasks_of(launch)) {
     auto& command = container_command(task);
     command.set_needs_volume_data(true);

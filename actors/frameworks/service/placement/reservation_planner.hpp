@@ -29,7 +29,8 @@ std::vector<v1::Offer::Operation> plan_new_reservation(const Spec& spec,
 /// unchanged,
 ///          if the new size does not fit or a volume is missing.
 std::optional<std::vector<v1::Offer::Operation>>
-plan_return(const Spec& spec, const std::string& id, const ReservationRecord& record, kit::open_offer& on,
+plan_return(const Spec& spec, const std::string& id,
+            const ReservationRecord& record, kit::open_offer& on,
             kit::placement& placed, std::mt19937_64& random);
 
 /// Reserves disk for the retained volumes of the reservation `id`, and restores
@@ -41,9 +42,11 @@ plan_volume_restore(const Spec& spec, const v1::Offer& offer,
                     const std::string& id, const ReservationRecord& record,
                     const resources& parts, kit::offer_balance& balance);
 
-/// Has the tasks of a launch fail rather than start on new, empty volumes, except
-/// for those that were added to the reservation `id`.
-void require_volume_data(v1::Offer::Operation& launch, const App& app, const std::string& id, const ReservationRecord& record);
+/// Has the tasks of a launch fail rather than start on new, empty volumes,
+/// except for those that were added to the reservation `id`.
+void require_volume_data(v1::Offer::Operation& launch, const App& app,
+                         const std::string& id,
+                         const ReservationRecord& record);
 
 /// The id in the labels of a reservation that this framework made.
 std::string reservation_id_of(const resource_tag& tag);

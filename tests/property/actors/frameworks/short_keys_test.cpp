@@ -81,10 +81,6 @@ TEST(ShortKeysTest, AStrayKeyIsOneWarningAndHasNoEffect) {
     {"image: i, network: host", "port: 80"},
     {"cmd: x", "domains: ['https://a']"},
     {"cmd: x", "health: true"},
-    {"cmd: x", "volumes: ['a:/b']"},
-    {"cmd: x", "volumes: {/a: /b}"},
-    {"cmd: x", "volumes: {/../a: 1}"},
-    {"cmd: x, preemptible: true", "volumes: {a: 1}"},
     {"cmd: x, ports: []", "health: /"},
     {"cmd: x, healthChecks: [{protocol: TCP}]", "health: /"},
     {"cmd: x, labels: {HAPROXY_0_VHOST: a}", "domains: [b]"},
@@ -98,6 +94,28 @@ TEST(ShortKeysTest, AStrayKeyIsOneWarningAndHasNoEffect) {
                 ::testing::ElementsAre(::testing::HasSubstr("is ignored: it ")))
       << stray;
   }
+}
+
+TEST(ShortKeysTest, ReadsVolumesAsInCompose) {
+  const read_keys listed{R"(cmd: x, volumes: ['d:/b:ro,z', /c/, '/etc:/etc',
+    {type: volume, source: d, target: /a, size: 1GiB}])"};
+  EXPECT_EQ(listed.text(), read_keys{R"(cmd: x, container: {volumes: [
+    {containerPath: d, persistent: {size: 1024}},
+    {containerPath: c, persistent: {size: 512}},
+    {containerPath: /a, hostPath: d}, {containerPath: /b, hostPath: d, mode: RO},
+    {containerPath: /c, hostPath: c}, {containerPath: /etc, hostPath: /etc}]})"}
+                             .spec.DebugString());
+}
+
+TEST(ShortKeysTest, AVolumeThatCannotBeUsedIsAnError) {
+  for (const std::string value :
+       {"{/a: /b}", "{/../a: 1}", "{a: 1}, preemptible: true",
+        "{/a/b: 1, /a-b: 1}", "'a:/b'", "[a]", "[7]", "[a: /b]", "['./a:/b']",
+        "['a::/b']", "['a:/b:rx']", "['/a:1GiB']", "['a:/b', 'c:/b/']",
+        "[{type: tmpfs, target: /a}]", "[{target: /a, readonly: true}]"})
+    EXPECT_THAT(jobs::error_lines(read_keys{"cmd: x, volumes: " + value}.found),
+                ::testing::HasSubstr("/volumes"))
+      << value;
 }
 
 TEST(ShortKeysTest, APortOnTheClusterNetworkTakesNoHostPort) {
@@ -204,14 +222,15 @@ TEST(ShortKeysTest, AValidAppStaysValidAndReadsBackFromItsExport) {
     if (keys.find("network: ") == std::string::npos)
       keys += some_of({{"network: bridge", "network: n", "network: host"}},
                       random);
-    keys
-      += some_of({{"image: i"},
-                  {"port: 80"},
-                  {"allow: []", "allow: [b], bandwidth: 1Gbit"},
-                  {"domains: [a, b]"},
-                  {"health: /"},
-                  {"volumes: {/d: 2GiB, e: 1}", "volumes: {/a/b: 1, /a-b: 1}"}},
-                 random);
+    if (keys.find("persistent") == std::string::npos)
+      keys += some_of(
+        {{"volumes: {/d: 2GiB, e: 1}", "volumes: ['a:/b:ro', /c]"}}, random);
+    keys += some_of({{"image: i"},
+                     {"port: 80"},
+                     {"allow: []", "allow: [b], bandwidth: 1Gbit"},
+                     {"domains: [a, b]"},
+                     {"health: /"}},
+                    random);
     const read_keys app{keys};
     auto file = to_yaml(with_short_keys(short_form(app.spec), app_short_keys));
     findings found;

@@ -104,7 +104,7 @@ void add_app_commands(command& line, command& explain,
                "Brings back a deleted app, pod or group, with its data.")));
   restore.option("--as", app.heir, "give the app or pod this new id");
   restore.option("--deleted-at", app.version,
-            "undo this deletion instead of the last");
+                 "undo this deletion instead of the last");
   auto& rebalance
     = add(line, "rebalance", rebalance_apps,
           "Spreads replicas again, such as after a machine has returned.");

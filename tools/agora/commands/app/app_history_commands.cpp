@@ -235,8 +235,9 @@ tool_exit restore_app(const tool_settings& tool, const app_settings& app) {
     return send_change(api, tool, app, "POST", path);
   // An older scheduler ignores `as`, and so accepts even this invalid one.
   if (api.ask("POST", path + "&as=/&dryRun=true"))
-    return report(fail(errc::version_mismatch,
-                       "the scheduler is too old for --as; finish the upgrade"));
+    return report(
+      fail(errc::version_mismatch,
+           "the scheduler is too old for --as; finish the upgrade"));
   auto renamed = app;
   renamed.id = app.heir;
   return send_change(api, tool, renamed, "POST",

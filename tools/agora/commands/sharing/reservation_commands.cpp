@@ -226,7 +226,8 @@ private:
     if (!step || !operation.has_grow_volume())
       return with_reservation(operation);
     auto volume = volumes_of(step->consumed).front();
-    return plan_volume_growth(volume, step->converted.disk(), spare_disk(volume));
+    return plan_volume_growth(volume, step->converted.disk(),
+                              spare_disk(volume));
   }
 
   scalar_amount spare_disk(const resource_tag& volume) {
@@ -235,8 +236,9 @@ private:
     auto reserved = cluster_.ask(request);
     *request.mutable_get_volumes()->mutable_agent_id() = agent_;
     auto made = cluster_.ask(request);
-    return reserved && made ? spare_disk_of(volume, reserved->reservations(), made->volumes())
-                            : scalar_amount{};
+    return reserved && made
+             ? spare_disk_of(volume, reserved->reservations(), made->volumes())
+             : scalar_amount{};
   }
 
   const tool_settings& tool_;

@@ -74,9 +74,10 @@ http_response restore_deleted(api_call& call) {
       400, "deletedAt must be a time that `agora app deleted` lists");
   auto plan = call.parameter("as").empty()
                 ? plan_restore(call.table(), call.id(), version, call.found)
-                : plan_takeover(call.table(), call.id(),
-                                read_service_id(call.parameter("as"), "/", "/as", call.found),
-                                version, call.found);
+                : plan_takeover(
+                  call.table(), call.id(),
+                  read_service_id(call.parameter("as"), "/", "/as", call.found),
+                  version, call.found);
   if (!call.found.errors.empty())
     return call.invalid();
   if (plan.change.services.empty())

@@ -401,5 +401,46 @@ TEST_F(ResidentTest, AnAppWithABackupNeverStartsEmptyUntilItIsWiped) {
   EXPECT_FALSE(needs_data());
 }
 
+TEST_F(ResidentTest, AGrowthWaitsForANewMasterAndKeepsOldSchedulersOut) {
+  start();
+  put("/db", "'volumes':{'data':20}");
+  fail_over();
+  EXPECT_THAT(killed, IsEmpty());
+  EXPECT_THAT(explanation_of("/db"), HasSubstr("masters must be upgraded"));
+  EXPECT_TRUE(stored.contains("requires/volume-changes"));
+  put("/db", "'volumes':{'data':10}");
+  EXPECT_FALSE(stored.contains("requires/volume-changes"));
+}
+
+TEST_F(ResidentTest, AnAddedVolumeIsCreatedOnlyOnce) {
+  start();
+  put("/db", "'volumes':{'a':5,'data':10}");
+  end_task(v1::TASK_KILLED);
+  fail_over();
+  EXPECT_EQ(offer_agent(), "UNRESERVE RESERVE CREATE LAUNCH");
+  report_health(task(), true);
+  end_task(v1::TASK_FAILED);
+  total = total.filtered([](const resource_tag& tag) {
+    return tag.volume() == nullptr || !tag.volume()->id.ends_with(".1");
+  });
+  for (int i = 0; i < 2; ++i, pass(5000))
+    EXPECT_EQ(offer_agent(), "");
+}
+
+TEST_F(ResidentTest, NamesAndPathsOfVolumesMustAgree) {
+  put("/db", "'cmd':'x','instances':0");
+  put("/db", "'volumes':['a:/x','b:/y']");
+  for (const std::string list : {"'a:/y','b:/x'", "'a:/z','b:/y','c:/x'"})
+    EXPECT_THAT(
+      request("PUT", "/v2/apps/db", "{'volumes':[" + list + "]}").body,
+      HasSubstr("unclear which volume"));
+  put("/db", "'volumes':['c:/a','b:/b','d:/x']");
+  auto app = get("/v2/apps/db")["app"];
+  std::string paths;
+  for (const auto& volume : app["container"]["volumes"].items())
+    paths += volume["containerPath"].text() + " ";
+  EXPECT_EQ(paths, "d b c /a /b /x ");
+}
+
 } // namespace
 } // namespace agora::service
