@@ -34,8 +34,7 @@ void add_expired(const std::vector<const tagged_backup*>& newest_first,
   for (const auto* one : newest_first) {
     const auto& summary = one->summary;
     // It may be the last one that can be restored.
-    auto is_last_proven
-      = summary.has_passed() && !std::exchange(has_passed, true);
+    auto is_last_proven = one->is_proven && !std::exchange(has_passed, true);
     auto stays = good < keep && (is_suspect(*one) ? doubtful : good)++ < keep;
     if (stays || is_last_proven || keep == 0)
       continue;

@@ -31,18 +31,21 @@ int kinship_of(const volume::Backup& backup, const restore_wish& wish) {
 
 } // namespace
 
-result<volume::Backup> choose_backup(
-  const volume::BackupList& list, const restore_wish& wish,
-  const std::function<std::string(const volume::Backup&)>& name_of) {
+result<volume::Backup>
+choose_backup(const volume::BackupList& list, const restore_wish& wish,
+              const std::function<std::string(const volume::Backup&)>& name_of,
+              std::string* warning) {
   const volume::Backup* chosen = nullptr;
   const volume::Backup* earlier = nullptr;
   const volume::Backup* good = nullptr;
+  const volume::Backup* newest = nullptr;
   for (const auto& one : list.backups()) {
     if (one.seconds() > wish.until.value_or(INT64_MAX)
         || !one.id().starts_with(wish.backup))
       continue;
     if (chosen != nullptr && !wish.backup.empty())
       return fail(errc::invalid_config, "--backup: several ids begin so");
+    newest = &one;
     if (chosen != nullptr && kinship_of(one, wish) < kinship_of(*chosen, wish))
       continue;
     if (chosen != nullptr && chosen->lineage() != one.lineage())
@@ -60,15 +63,25 @@ result<volume::Backup> choose_backup(
   auto is_awaited
     = kinship_of(*chosen, wish) > 0
       && !std::ranges::all_of(wish.volumes, &restore_target::has_data);
+  if (newest != chosen) {
+    auto both = name_of(*chosen) + " is the last of the app's own data, and "
+                + name_of(*newest)
+                + " is newer, from a copy or another cluster";
+    if (!is_awaited)
+      return fail(errc::conflict, "choose with --backup: " + both);
+    if (warning != nullptr)
+      *warning = both;
+  }
   if (earlier != nullptr && !wish.until && !is_awaited)
     return fail(errc::conflict,
                 "choose with --backup or --at: " + name_of(*earlier)
                   + " is the last before the app got other data, and "
                   + name_of(*chosen) + " is the newest");
-  if (good != nullptr && good != chosen)
-    return fail(errc::conflict, "choose with --backup: " + name_of(*chosen)
-                                  + " is empty or far smaller than "
-                                  + name_of(*good));
+  if (good != chosen && wish.backup.empty())
+    return fail(errc::conflict,
+                "choose with --backup: " + name_of(*chosen)
+                  + " is empty or far smaller than "
+                  + (good != nullptr ? name_of(*good) : "an earlier one"));
   return *chosen;
 }
 

@@ -34,12 +34,14 @@ struct restore_wish {
   std::optional<int64_t> until = {};
 };
 
-/// Takes the newest backup that fits, and prefers those of the instance's own
-/// data to those of a copy. It fails rather than guess.
-/// @param name_of Names a backup in an error.
+/// Takes the newest backup that fits, and fails rather than guess. Lost data
+/// returns from its own backups, even if a copy has made newer ones.
+/// @param name_of Names a backup for people.
+/// @param warning Set in that last case.
 result<volume::Backup>
 choose_backup(const volume::BackupList& list, const restore_wish& wish,
-              const std::function<std::string(const volume::Backup&)>& name_of);
+              const std::function<std::string(const volume::Backup&)>& name_of,
+              std::string* warning = nullptr);
 
 /// Says which directory of a backup of files goes into which volume, by
 /// persistence id. A volume that is newer than the backup gets none.

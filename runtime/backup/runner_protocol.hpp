@@ -9,6 +9,10 @@ namespace agora::runner {
 /// The VolumeWork, as JSON.
 inline constexpr const char* work_variable = "AGORA_VOLUME_WORK";
 
+/// The share of a disk that a trial leaves free. Below it, the agent would
+/// delete retained data.
+inline constexpr const char* headroom_variable = "AGORA_DISK_HEADROOM";
+
 /// The agent's files, in the sandbox. The names below are in this directory.
 inline constexpr const char* directory = "work";
 /// Has a mount for each volume, or a link if the agent has no namespaces.

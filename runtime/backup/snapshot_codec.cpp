@@ -98,6 +98,7 @@ result<tagged_backups> read_snapshots(std::string_view json) {
         one.trials.push_back(tags["id"]);
         one.summary.set_tried_seconds(time.count() / 1000);
         one.summary.set_has_passed(tags["result"] == "passed");
+        one.is_proven |= one.summary.has_passed();
       }
   return all;
 }

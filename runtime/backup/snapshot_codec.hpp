@@ -23,6 +23,8 @@ struct tagged_backup {
   uint64_t least_bytes = 0;
   /// The snapshots that record its trials, oldest first.
   std::vector<std::string> trials = {};
+  /// Any of them has passed. A later one may have failed for another reason.
+  bool is_proven = false;
 };
 
 /// Oldest first.

@@ -17,6 +17,9 @@ bool runs_in_app(const v1::VolumeWork& work) {
 v1::Resource scratch_volume(const v1::VolumeWork& work,
                             const v1::VolumeWork::Volume& volume) {
   auto scratch = volume.resource();
+  // An empty one must go to the copy's user, as a new volume does.
+  if (work.form() == v1::VolumeWork::COMMAND)
+    scratch.clear_shared();
   auto& disk = *scratch.mutable_disk();
   disk.mutable_persistence()->set_id(scratch_prefix
                                      + std::to_string(std::hash<std::string>{}(

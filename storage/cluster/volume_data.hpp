@@ -12,6 +12,11 @@
 
 namespace agora {
 
+/// Whether the volume replaces that of a gone agent, and no data has come yet.
+inline bool has_only_lost(const cluster::VolumeData& record) {
+  return record.has_lost() && record.since_ns() == 0;
+}
+
 /// Null if the volume has never had data.
 template <class Agent>
 auto* find_volume_data(Agent& agent, std::string_view role,

@@ -68,7 +68,7 @@ TEST_F(BackupPolicyTest, TheLastGoodBackupOfEachDataStaysAndTheRestIsBounded) {
 TEST_F(BackupPolicyTest, ARehearsalsBackupIsNotTakenForTheOriginals) {
   auto own = store("original", 10);
   store("copy", 10);
-  EXPECT_EQ(chosen({{{"data", "v", "original"}}, "a"}), own);
+  EXPECT_EQ(chosen({{{"data", "v", "original"}}, "a"}), "none");
   EXPECT_EQ(chosen({{{"data", "v", "original", false}}, "a"}), own);
   EXPECT_EQ(chosen({{{"data", "v", "third"}}, "b"}), "none");
 }

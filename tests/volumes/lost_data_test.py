@@ -34,10 +34,14 @@ class LostMachineTest(DataTest):
 
     def test_a_volume_without_data_counts_once_for_quota(self):
         self.agora("quota", "set", "services", "--limit", "disk:15")
-        self.install(DUMP)
+        self.install({**DUMP, "restore": f"cat {self.place}/go - >data/rows"})
         self.back_up("saved")
         self.lose_machine()
         self.await_loss()
+        self.assertIn("still awaits",
+                      self.refused("volume", "restore", "--all"))
+        self.await_loss()
+        (self.place / "go").touch()
         self.agora("volume", "restore", "--all")
         self.await_rows("saved")
 

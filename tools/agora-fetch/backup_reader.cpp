@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "runtime/backup/runner_protocol.hpp"
 #include "runtime/base/words.hpp"
 #include "tools/agora-fetch/dump_stream.hpp"
 #include "tools/agora-fetch/volume_job.hpp"
@@ -20,6 +21,8 @@ using v1::VolumeWork;
 struct backup_reader : volume_job {
   const volume::Backup& backup;
   bool is_dump = backup.form() == "command";
+  double headroom
+    = std::strtod(own_variable(runner::headroom_variable).c_str(), nullptr);
 
   status run() {
     if (work.type() == VolumeWork::VERIFY)
@@ -37,7 +40,9 @@ struct backup_reader : volume_job {
     for (const auto& one : work.volumes())
       if (struct stat info{}; ::stat(one.name().c_str(), &info) == 0) {
         auto space = fs::space(one.name());
-        auto reserve = std::min(space.capacity / 50, uintmax_t{256} << 20);
+        auto reserve = std::min(space.capacity / 50, uintmax_t{256} << 20)
+                       + static_cast<uintmax_t>(
+                         headroom * static_cast<double>(space.capacity));
         if (space.available < reserve)
           return fail(errc::store_full, "the agent's disk is full");
         if (disks.insert(info.st_dev).second)

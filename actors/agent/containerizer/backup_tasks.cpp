@@ -79,6 +79,9 @@ status configure_runner(containerizer_ptr self, container_start& what) {
   auto& variables = what.environment;
   variables.emplace_back(repository_variable, secret);
   variables.emplace_back(runner::work_variable, to_json(*config->volume_work));
+  if (config->trial_copy)
+    variables.emplace_back(runner::headroom_variable,
+                           std::to_string(options.gc.disk_headroom));
   // Go sizes itself by the machine, and restic has buffers for each thread.
   constexpr uint64_t thread_bytes = uint64_t{128} << 20;
   if (auto limit = config->resources.memory_limit; limit > 0) {

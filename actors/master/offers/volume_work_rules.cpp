@@ -121,19 +121,25 @@ void name_volume_data(const cluster_state& state, const accept_request& request,
   const auto& agent = *state.find_agent(request.agent);
   if (agent.data.empty())
     return;
-  // An older agent would pass the field on to an executor, which may refuse it.
   const auto& support = request.abilities->isolation;
-  if (!support
-      || std::ranges::count(support->features(), volume_data_feature) == 0)
-    return;
+  auto is_older
+    = !support
+      || std::ranges::count(support->features(), volume_data_feature) == 0;
   for (const auto* list : {&task.resources(), &task.executor().resources()})
-    for (const auto& tag : volumes_in(*list))
-      if (const auto* data = find_volume_data(agent, tag);
-          data != nullptr && !data->is_presumed()) {
+    for (const auto& tag : volumes_in(*list)) {
+      const auto* data = find_volume_data(agent, tag);
+      if (data == nullptr || data->is_presumed())
+        continue;
+      // An older agent would pass the field on to an executor, which may refuse
+      // it.
+      if (!is_older) {
         auto& one = *task.add_volume_data();
         one.set_key(data->id());
         one.set_value(data->data_id());
+      } else if (has_only_lost(*data) && task.has_command()) {
+        task.mutable_command()->set_needs_volume_data(true);
       }
+    }
 }
 
 status resolve_volume_work(const cluster_state& state,

@@ -27,8 +27,7 @@ bool works_on_data(const task_record* task) {
     return latest.healthy();
   v1::TaskInfo info;
   info.ParseFromString(task->task_info);
-  // An image may turn out to have no check.
-  return !info.has_health_check() || info.health_check().from_image();
+  return !info.has_health_check();
 }
 
 } // namespace

@@ -114,8 +114,7 @@ std::optional<cluster::TransferAdvanced>
 plan_proof_step(const cluster_state& state, const transfer_record& transfer,
                 const transfer_facts& facts, cluster::TransferAdvanced step) {
   const auto& target = *state.find_agent(transfer.target);
-  if (!can_undo(state, transfer)
-      || !target.total.contains(volume_parts(transfer.to)))
+  if (!target.total.contains(volume_parts(transfer.to)))
     return step;
   if (is_returning(transfer.stored)) {
     if (facts.target.done() != Transfer::PLACED
@@ -128,7 +127,8 @@ plan_proof_step(const cluster_state& state, const transfer_record& transfer,
   } else {
     return facts.proof ? std::optional{step} : std::nullopt;
   }
-  step.set_to(Transfer::UNDOING);
+  if (can_undo(state, transfer))
+    step.set_to(Transfer::UNDOING);
   return step;
 }
 

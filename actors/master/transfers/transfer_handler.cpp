@@ -6,6 +6,7 @@
 #include "actors/master/transfers/data_census.hpp"
 #include "runtime/contract/restore_states.hpp"
 #include "runtime/resources/resources_text.hpp"
+#include "storage/cluster/volume_data.hpp"
 
 #include <algorithm>
 
@@ -100,6 +101,9 @@ void transfer_handler::log_identities(const agent_id& agent) {
 
 bool transfer_handler::awaits_data(const agent_record& agent,
                                    const resource_tag& volume) const {
+  if (const auto* data = find_volume_data(agent, volume);
+      data != nullptr && has_only_lost(*data))
+    return true;
   auto report = reports_.find(agent.id);
   // The data of a disk that is not mounted may well be there.
   return report != reports_.end()

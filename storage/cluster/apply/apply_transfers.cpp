@@ -81,6 +81,8 @@ status cluster_applier::on(const cluster::TransferAdvanced& what) {
   if (what.to() == Transfer::SWITCHED && transfer.source != transfer.target)
     if (auto err = hand_over(transfer, false))
       return undo(transfer, text_of(err));
+  if (awaits_proof(transfer.stored) && what.has_failure())
+    transfer.stored.set_failure(what.failure());
   if (what.to() == Transfer::PLACED) {
     auto& target = state_.agents_.at(transfer.target);
     note_arrival(target,
@@ -153,9 +155,12 @@ status cluster_applier::undo(transfer_record& transfer,
 }
 
 void cluster_applier::enter(transfer_record& transfer, Transfer::Phase phase) {
-  // A failed restore that has lost its way back keeps the new data.
-  if (phase == Transfer::RETIRING)
+  // A failed restore that has lost its way back keeps the new data, and ends
+  // without its proof.
+  if (phase == Transfer::RETIRING && transfer.stored.has_failure()) {
     transfer.stored.clear_failure();
+    transfer.stored.clear_proof();
+  }
   transfer.stored.set_phase(phase);
   transfer.stored.set_phase_since_ns(out_.time_ns);
   store(transfer);

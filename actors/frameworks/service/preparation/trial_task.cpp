@@ -92,6 +92,8 @@ std::string trial_command(const App& app) {
       if (!check.from_image())
         script += "await " + quoted_for_shell(readiness_command(check))
                   + " 'the copy is not healthy'\n";
+      else if (rule.has_restore()) // Only the agent knows the image's check.
+        script += "(await listens) 2>/dev/null\n";
     script
       += "(eval " + quoted_for_shell(restore_command_of(rule)) + ") || exit\n";
   }

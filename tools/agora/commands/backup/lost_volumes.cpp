@@ -40,7 +40,8 @@ std::vector<std::string> missing_volumes_of(const json_value& user,
 
 void end_launch_delays(job_invocation& call,
                        const cluster::Transfer& transfer) {
-  auto answer = call.api.get(volume_users_route);
+  auto answer
+    = call.app.id.empty() ? json_value{} : call.api.get(volume_users_route);
   if (!answer)
     return;
   for (const auto& user : (*answer)["users"].items())
@@ -52,25 +53,43 @@ void end_launch_delays(job_invocation& call,
           call.api.ask("DELETE", "/v2/queue" + user["id"].text() + "/delay"));
 }
 
-/// The persistence ids of the app's volumes, and of all that share a user with
-/// them.
-std::set<std::string> volumes_beside(const std::string& app,
-                                     const json_array& users,
-                                     std::string& role) {
-  std::set<std::string> ids;
-  for (size_t before = SIZE_MAX;
-       std::exchange(before, ids.size()) != ids.size();)
-    for (const auto& user : users)
-      if (const auto& own = user["volumes"].items();
-          user["id"].text() == app
-          || std::ranges::any_of(own, [&](const auto& id) {
-               return ids.contains(id.text());
-             })) {
-        role = user["role"].text();
-        for (const auto& id : own)
-          ids.insert(id.text());
-      }
+/// The wanted persistence ids, and all that share an app or a job with them.
+std::set<std::string> volumes_beside(const volume::SetTransfer::Wanted& wanted,
+                                     const target_planner& site) {
+  std::set<std::string> ids{wanted.volumes().begin(), wanted.volumes().end()};
+  auto is_among = [&](const json_value& id) {
+    return ids.contains(id.text());
+  };
+  for (size_t before = 0; std::exchange(before, ids.size()) != ids.size();)
+    for (const auto* users : {&site.users, &site.jobs})
+      for (const auto& user : *users)
+        if (user["role"].text() == wanted.role()
+            && std::ranges::any_of(user["volumes"].items(), is_among))
+          for (const auto& id : user["volumes"].items())
+            ids.insert(id.text());
   return ids;
+}
+
+/// Adds the volumes that await their data, and that no app in `waiting` mounts.
+/// @param roles Empty for all.
+status add_unmounted(cluster_client& masters,
+                     const std::vector<std::string>& roles,
+                     std::vector<waiting_user>& waiting) {
+  auto present = list_volumes(masters);
+  auto listed = present ? list_transfers(masters) : present.error();
+  if (!listed)
+    return listed.error();
+  for (const auto& one : present->volumes())
+    if (one.awaits_data())
+      *listed->add_lost() = one.resource();
+  for (const auto& tag : volumes_in(listed->lost()))
+    if ((roles.empty() || std::ranges::count(roles, tag.role()) > 0)
+        && std::ranges::none_of(waiting, [&](const waiting_user& user) {
+             return user.role == tag.role()
+                    && std::ranges::count(user.volumes, tag.volume()->id) > 0;
+           }))
+      waiting.push_back({{}, "", std::string{tag.role()}, {tag.volume()->id}});
+  return {};
 }
 
 status start_empty(const tool_settings& tool, backup_flags flags,
@@ -78,14 +97,13 @@ status start_empty(const tool_settings& tool, backup_flags flags,
   flags.app.id = user.app;
   job_invocation call{tool, flags.app, flags.job, {tool, user.scheduler}};
   cluster_client masters{tool.masters, tool.timeout};
-  if (auto made = recreate_lost_volumes(call, masters, ""); !made)
-    return made.error();
   volume::SetTransfer::Wanted wanted;
   wanted.set_role(user.role);
   wanted.set_restores(true);
   wanted.set_empties(true);
   wanted.mutable_volumes()->Add(user.volumes.begin(), user.volumes.end());
-  auto begun = start_transfer(tool, masters, wanted, "");
+  auto made = recreate_lost_volumes(call, masters, wanted, "");
+  auto begun = made ? start_transfer(tool, masters, wanted, "") : made.error();
   auto ended = begun ? await_restore(call, masters, begun->id()) : begun;
   if (!ended)
     return ended.error();
@@ -124,23 +142,28 @@ std::vector<waiting_user> find_waiting_users(const tool_settings& tool,
           && std::ranges::count(roles_of(one.info()), user["role"].text()) > 0)
         waiting.push_back({one, user["id"].text(), user["role"].text(), ids});
   }
+  if (auto bad = add_unmounted(masters,
+                               only->has_info() ? roles_of(only->info())
+                                                : std::vector<std::string>{},
+                               waiting))
+    failure = bad;
   return waiting;
 }
 
 result<bool> recreate_lost_volumes(job_invocation& call,
                                    cluster_client& masters,
+                                   const volume::SetTransfer::Wanted& needed,
                                    const std::string& to) {
   auto listed = list_transfers(masters);
   if (listed && listed->lost().empty())
     return false;
-  auto users = listed ? call.api.get(volume_users_route) : listed.error();
-  auto present = users ? list_volumes(masters) : users.error();
-  if (!present)
-    return present.error();
-  std::string role;
-  auto ids = volumes_beside(call.app.id, (*users)["users"].items(), role);
+  const auto& role = needed.role();
+  auto site = listed ? load_targets(call.tool, masters, role) : listed.error();
+  if (!site)
+    return site.error();
+  auto ids = volumes_beside(needed, *site);
   json_array beside;
-  for (const auto& [name, one] : named_volumes_in(*present, role))
+  for (const auto& [name, one] : named_volumes_in(site->volumes, role))
     if (ids.contains(persistence_id_of(name)))
       beside.emplace_back(name);
   wanted_volumes wanted;
@@ -155,13 +178,10 @@ result<bool> recreate_lost_volumes(job_invocation& call,
     beside.emplace_back(volume_name_of(tag));
   }
   master_facts facts;
-  facts.volumes = *present;
+  facts.volumes = site->volumes;
   master_plan plan;
   auto agents = [&]() -> result<session::AgentList> {
-    auto loaded = load_targets(call.tool, masters, role);
-    if (!loaded)
-      return loaded.error();
-    return loaded->agents;
+    return site->agents;
   };
   volume_planner{facts, agents, plan}.add(std::move(wanted), role);
   if (!plan.errors.empty())
@@ -202,7 +222,7 @@ await_restore(job_invocation& call, cluster_client& masters,
     if (is_over)
       return transfer;
     if (has_changed && !transfer.has_failure() && !call.tool.json())
-      std::cerr << printable(call.app.id + ": " + shown) << '\n';
+      std::cerr << printable(volumes_text(transfer) + ": " + shown) << '\n';
     if (each_poll)
       each_poll();
   }

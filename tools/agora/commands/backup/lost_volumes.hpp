@@ -14,10 +14,15 @@ namespace agora {
 /// An app or an instance that cannot start for lack of its data.
 struct waiting_user {
   session::FrameworkSummary scheduler;
+  /// Empty for a volume that no app mounts, as that of a job.
   std::string app;
   std::string role;
   /// The persistence ids of the missing volumes; empty while it has no agent.
   std::vector<std::string> volumes;
+
+  const std::string& name() const {
+    return app.empty() ? volumes.at(0) : app;
+  }
 };
 
 /// Those of the tenant in --tenant, or of all schedulers that the caller sees.
@@ -25,12 +30,13 @@ struct waiting_user {
 std::vector<waiting_user> find_waiting_users(const tool_settings& tool,
                                              status& failure);
 
-/// Creates those of an app's shared volumes again whose agent is gone, with all
-/// that must be beside them. They go on waiting for their data.
+/// Creates those of the needed shared volumes again whose agent is gone, with
+/// all that must be beside them. They go on waiting for their data.
 /// @param to An agent; empty for any.
 /// @returns whether there were any.
 result<bool> recreate_lost_volumes(job_invocation& call,
                                    cluster_client& masters,
+                                   const volume::SetTransfer::Wanted& needed,
                                    const std::string& to);
 
 /// Waits until a restore has ended, and lets the volumes' apps start without

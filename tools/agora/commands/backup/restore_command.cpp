@@ -108,6 +108,10 @@ public:
   }
 
 private:
+  void warn(const std::string& text) const {
+    std::cerr << "warning: " << printable(app_ + ": " + text) << '\n';
+  }
+
   void read_volumes() {
     wanted_.Clear();
     wanted_.set_role(data_["role"].text());
@@ -123,9 +127,10 @@ private:
   /// replace the lost ones.
   status find_target() {
     constexpr int tries_limit = 100;
+    read_volumes();
     auto agent = flags_.to.empty() ? session::AgentSummary{}
                                    : find_agent(masters_, flags_.to);
-    auto recreated = agent ? recreate_lost_volumes(call_, masters_,
+    auto recreated = agent ? recreate_lost_volumes(call_, masters_, wanted_,
                                                    agent->info().id().value())
                            : agent.error();
     if (!recreated)
@@ -195,7 +200,10 @@ private:
       return list.error();
     if (!flags_.at.empty())
       wish_.until = *until;
-    auto chosen = choose_backup(*list, wish_, name_of_backup);
+    std::string warning;
+    auto chosen = choose_backup(*list, wish_, name_of_backup, &warning);
+    if (!warning.empty())
+      warn(warning);
     if (!chosen && code_of(chosen.error()) == errc::not_found)
       return fail(errc::not_found, flags_.from + " " + text_of(chosen.error()));
     return chosen;
@@ -203,9 +211,6 @@ private:
 
   /// Decides which volumes get which of the backup's data.
   status fit(const volume::Backup& chosen) {
-    auto warn = [](const std::string& text) {
-      std::cerr << "warning: " << printable(text) << '\n';
-    };
     if ((chosen.form() == "command") != is_dump_)
       return fail(errc::conflict,
                   "that backup has the form " + chosen.form()
@@ -279,10 +284,11 @@ private:
     std::cerr << "The restore goes on without this command. While the backup "
                  "is read, `agora job stop "
               << printable(job_) << "` cancels it.\n";
-    return follow(begun->id(), start_run(call_, job_, parameters_));
+    return follow(*begun, start_run(call_, job_, parameters_));
   }
 
-  status follow(const std::string& transfer, const result<json_value>& run) {
+  status follow(const cluster::Transfer& begun, const result<json_value>& run) {
+    const auto& transfer = begun.id();
     auto failure = run ? status{} : run.error();
     // If no task was launched, the master would wait for one for ten minutes.
     auto watch = [&] {
@@ -302,6 +308,10 @@ private:
     if (!ended->has_failure())
       if (auto done = await_run_end(call_, run); !done)
         return done.error();
+    if (begun.has_proof() && !ended->has_proof())
+      return fail(
+        errc::conflict,
+        app_ + " does not work on the restored data, and the old is gone");
     return tell_outcome(*ended, failure);
   }
 
@@ -350,26 +360,47 @@ private:
   bool is_unplaced_ = false;
 };
 
-/// @param restored Gets an entry for each instance.
-/// @returns the last failure.
-status restore_waiting(const tool_settings& tool, backup_flags flags,
-                       const waiting_user& user, json_array& restored) {
-  flags.app.id = flags.from = user.app;
-  job_invocation call{tool, flags.app, flags.job, {tool, user.scheduler}};
-  auto jobs = find_backup_jobs(call);
-  if (!jobs)
-    return jobs.error();
-  status failure;
-  for (const auto& job : *jobs)
-    if (auto chosen = instance_restore{call, flags, job}.run(); !chosen)
-      failure = chosen.error();
-    else if (chosen->has_id())
-      restored.emplace_back(
-        json_object{{"app", user.app},
-                    {"role", user.role},
-                    {"backup", *parse_json(to_json(*chosen))}});
-  return failure;
-}
+/// `restore --all`: a failure of one app does not keep the others down.
+struct site_restore {
+  const tool_settings& tool;
+  backup_flags flags;
+  json_array restored = {};
+  tool_exit worst = tool_exit::ok;
+  /// By role and name: why it may still wait. Empty once that is reported.
+  std::map<std::pair<std::string, std::string>, std::string> doubts = {};
+
+  void give_up(const waiting_user& user, const std::string& why) {
+    worst = report(fail(errc::conflict, user.name() + " of role " + user.role
+                                          + " still awaits its data: " + why
+                                          + ". `agora volume forget "
+                                          + user.name() + "` starts it empty"));
+    doubts[{user.role, user.name()}].clear();
+  }
+
+  void restore(const waiting_user& user) {
+    auto [doubt, is_new]
+      = doubts.try_emplace({user.role, user.name()}, "no app backs it up");
+    if (!is_new || user.app.empty())
+      return;
+    flags.app.id = flags.from = user.app;
+    job_invocation call{tool, flags.app, flags.job, {tool, user.scheduler}};
+    auto jobs = find_backup_jobs(call);
+    // An app without backups may get a shared volume back with another app.
+    if (!jobs) {
+      doubt->second = text_of(jobs.error());
+      return;
+    }
+    doubt->second = flags.app.dry_run ? "" : "its backups lack that volume";
+    for (const auto& job : *jobs)
+      if (auto chosen = instance_restore{call, flags, job}.run(); !chosen)
+        give_up(user, text_of(chosen.error()));
+      else if (chosen->has_id())
+        restored.emplace_back(
+          json_object{{"app", user.app},
+                      {"role", user.role},
+                      {"backup", *parse_json(to_json(*chosen))}});
+  }
+};
 
 } // namespace
 
@@ -390,31 +421,18 @@ tool_exit restore_volumes(job_invocation& call, const backup_flags& flags,
 
 tool_exit restore_all(const tool_settings& tool, const backup_flags& flags) {
   status unanswered;
-  json_array restored;
-  std::map<std::pair<std::string, std::string>, status> outcomes;
+  site_restore site{tool, flags};
   for (const auto& user : find_waiting_users(tool, unanswered))
-    if (!outcomes.contains({user.role, user.app}))
-      outcomes[{user.role, user.app}]
-        = restore_waiting(tool, flags, user, restored);
-  if (outcomes.empty() && !unanswered && !tool.json())
+    site.restore(user);
+  if (site.doubts.empty() && !unanswered && !tool.json())
     print_text("no app awaits its data\n");
-  auto worst = tool_exit::ok;
-  // An app without backups may have got a shared volume back with another app.
   for (const auto& user : find_waiting_users(tool, unanswered))
-    if (auto found = outcomes.extract({user.role, user.app});
-        found && (found.mapped() || !flags.app.dry_run)) {
-      const auto& why = found.mapped();
-      worst = report(
-        fail(errc::conflict,
-             user.app + " of role " + user.role + " still awaits its data: "
-               + (why ? text_of(why) : "its backups lack that volume")
-               + ". `agora volume forget " + user.app + "` starts it empty"));
-    }
-  if (unanswered)
-    worst = report(unanswered);
-  return tool.json()
-           ? std::max(worst, print_json(json_object{{"restored", restored}}))
-           : worst;
+    if (auto why = site.doubts[{user.role, user.name()}]; !why.empty())
+      site.give_up(user, why);
+  auto worst = unanswered ? report(unanswered) : site.worst;
+  return tool.json() ? std::max(
+           worst, print_json(json_object{{"restored", site.restored}}))
+                     : worst;
 }
 
 } // namespace agora
