@@ -27,6 +27,7 @@ void send_usage(agent_ptr self, const session::ContainerList& measured) {
                            + used.cpus_system_time_secs());
     if (used.has_mem_rss_bytes())
       task.set_mem_bytes(used.mem_rss_bytes());
+    *task.mutable_unkept_paths() = one.unkept_paths();
   }
   for (auto& [framework, message] : by_framework) {
     message.mutable_usage()->mutable_framework_id()->set_value(framework);

@@ -182,6 +182,10 @@ void list_containers(containerizer_ptr self,
         if (one.has_statistics()) {
           host.read_usage(container_id{one.id()}, *one.mutable_statistics());
           add_tree_usage(shims.at(one.id()), *one.mutable_statistics());
+          if (!one.image().empty() && host.meter() != nullptr)
+            for (auto& path :
+                 host.meter()->unkept_paths(container_id{one.id()}))
+              one.add_unkept_paths(std::move(path));
         }
       return measured;
     },

@@ -3,6 +3,7 @@
 #include "actors/agent/containerizer/disk_cleanup.hpp"
 
 #include "actors/agent/containerizer/disk_jobs.hpp"
+#include "actors/agent/containerizer/disk_limits.hpp"
 #include "actors/agent/sandbox/retained_volumes.hpp"
 #include "actors/agent/sandbox/sandbox_gc_policy.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
@@ -40,7 +41,8 @@ void purge_disk(containerizer_ptr self, const volumes_purge& what) {
 void purge_all_disks(containerizer_ptr self, const volumes_purge& what) {
   self->send(self->state.keepers.janitor, what);
   for (const auto& entry : self->state.disks)
-    purge_disk(self, {entry.first, what.is_expired, what.disk_limit});
+    purge_disk(
+      self, {entry.first, what.is_expired, eviction_limit(self, entry.first)});
 }
 
 /// @param change What a keeper does for the request.
@@ -62,7 +64,7 @@ void purge_retained_volumes(containerizer_ptr self, wall_time now) {
         return jumps.corrected(since) <= oldest;
       };
   purge_all_disks(self, {volume_root(options.work_dir), is_expired,
-                         1.0 - options.gc.disk_headroom});
+                         eviction_limit(self, {})});
 }
 
 void spare_sandboxes_in_use(containerizer_state& state) {

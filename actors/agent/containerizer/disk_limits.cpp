@@ -6,6 +6,7 @@
 #include "actors/agent/containerizer/disk_cleanup.hpp"
 #include "actors/agent/containerizer/disk_jobs.hpp"
 #include "actors/agent/sandbox/retained_volumes.hpp"
+#include "actors/agent/sandbox/volume_files.hpp"
 #include "runtime/base/logfmt.hpp"
 
 #include <algorithm>
@@ -121,6 +122,34 @@ void carry_out(containerizer_ptr self, const disk_orders& orders) {
     self->send(self->state.keepers.janitor, std::move(garbage));
 }
 
+disk_pressure read_pressure(sandbox_files& files,
+                            const std::filesystem::path& root,
+                            double headroom) {
+  if (files.disk_used(root) < 1 - headroom)
+    return disk_pressure::none;
+  return !labelled_volumes(root).empty() ? disk_pressure::evicting
+                                         : disk_pressure::full;
+}
+
+/// Ends the locking phase of a container whose volumes have been measured.
+void admit_volumes(containerizer_ptr self, const container_id& id,
+                   const std::vector<scanned_directory>& measured) {
+  auto* which = find_container(self, id);
+  for (const auto& one : measured) {
+    if (which == nullptr || !self->state.disk_policy.judge_excess(one))
+      continue;
+    if (one.limited_from != disk_pressure::none)
+      return cannot_start(self, id,
+                          fail(errc::limit_reached, describe_excess(one)));
+    if (is_overfull(one, one.used)) {
+      logfmt::warn("overfull volume mounted read-only path={}",
+                   one.directory.string());
+      which->overfull_volumes.insert(one.directory);
+    }
+  }
+  phase_done(self, id);
+}
+
 /// The scan of the root disk reports for all.
 void finish_scan(containerizer_ptr self, disk_scan& measured) {
   auto& state = self->state;
@@ -147,9 +176,13 @@ void scan_disk(containerizer_ptr self, const std::filesystem::path& link) {
       enforce_lowered_memory(self, which.what);
   on_scan_thread(
     self, link,
-    [wanted = state.disk_policy.plan_scan(disk_users_of(self), link)](
+    [wanted = state.disk_policy.plan_scan(disk_users_of(self), link),
+     root = link.empty() ? volume_root(state.options.work_dir) : link,
+     files = state.options.files, headroom = state.options.gc.disk_headroom](
       container_host& host) -> result<disk_scan> {
-      return host.meter()->measure(wanted);
+      auto scan = wanted;
+      set_pressure(scan, read_pressure(*files, root, headroom));
+      return host.meter()->measure(std::move(scan));
     },
     [self, link, begun = self->clock().now()](result<disk_scan> measured) {
       if (measured)
@@ -201,28 +234,32 @@ void reclaim_disk(containerizer_ptr self,
 void find_overfull_volumes(containerizer_ptr self, const container_id& id) {
   const auto* which = find_container(self, id);
   if (which == nullptr || meter_of(self) == nullptr || !which->what.config
-      || !which->what.config->confinement.has_disk_role())
+      || !is_isolated(self, *which))
     return phase_done(self, id);
-  auto found = std::make_shared<std::set<std::filesystem::path>>();
+  auto volumes = std::make_shared<std::vector<scanned_directory>>(
+    self->state.disk_policy.plan_start(which->what));
+  if (volumes->empty())
+    return phase_done(self, id);
   try_slow_work(
     self, job_for_volumes(self, links_of(self, which->what.volumes)),
-    [found, wanted = limited_volumes(self->state.options.work_dir, which->what),
-     host = self->state.options.host] {
-      for (const auto& scan : wanted)
-        if (is_overfull(scan, host->meter()->bytes_in(scan.directory))) {
-          logfmt::warn("overfull volume mounted read-only path={}",
-                       scan.directory.string());
-          found->insert(scan.directory);
-        }
+    [volumes, host = self->state.options.host] {
+      for (auto& one : *volumes)
+        one.used = host->meter()->bytes_in(one.directory);
       return status{};
     },
-    [self, id, found](const status& err) {
+    [self, id, volumes](const status& err) {
       if (err)
         return cannot_start(self, id, err);
-      if (auto* held = find_container(self, id))
-        held->overfull_volumes = *found;
-      phase_done(self, id);
+      admit_volumes(self, id, *volumes);
     });
+}
+
+double eviction_limit(containerizer_ptr self,
+                      const std::filesystem::path& link) {
+  auto headroom = self->state.options.gc.disk_headroom;
+  return meter_of(self) != nullptr
+           ? self->state.disk_policy.eviction_limit(link, headroom)
+           : 1 - headroom;
 }
 
 } // namespace agora

@@ -16,9 +16,14 @@ void watch_disks(containerizer_ptr self);
 /// Kills the containers, and deletes the files, that the master has chosen.
 void reclaim_disk(containerizer_ptr self, const session::UnrequestedDisk& what);
 
-/// Ends the container's locking phase. Under a quota it first measures the
-/// volumes, which could otherwise grow with each start.
+/// Ends the container's locking phase. Under a quota or on a full disk it first
+/// measures the volumes, which could otherwise grow with each start.
 void find_overfull_volumes(containerizer_ptr self, const container_id& id);
+
+/// How full a disk may get before its retained volumes are evicted.
+/// @param link Of a mount or path disk; empty for the root disk.
+double eviction_limit(containerizer_ptr self,
+                      const std::filesystem::path& link);
 
 /// Counts the sandbox of an ended container against its quota, if it has one.
 void count_sandbox(containerizer_ptr self, const container_start& ended);

@@ -7,6 +7,6 @@ agora_library(actors/agent/disks
 # Apart, so that frameworks' tests need not link the file systems' libraries.
 agora_library(actors/agent/disk_meter
   SOURCES deleted_files.cpp linux_disk_meter.cpp place_owners.cpp
-          watched_directories.cpp
+          unkept_data.cpp watched_directories.cpp
   DEPENDS agora::actors_agent_disks agora::runtime_isolation)
 target_compile_options(agora_actors_agent_disk_meter PRIVATE ${AGORA_COLD_CODE})

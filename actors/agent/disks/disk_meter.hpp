@@ -58,6 +58,15 @@ struct idle_place_scan {
   std::set<std::string> pods = {};
 };
 
+/// How urgently a disk needs room.
+enum class disk_pressure {
+  none,
+  /// No more than its headroom is free.
+  full,
+  /// It also has retained volumes, which would be evicted next.
+  evicting,
+};
+
 /// A container's sandbox or volume, whose size a scan checks.
 struct scanned_directory {
   container_id container;
@@ -70,6 +79,8 @@ struct scanned_directory {
   uint64_t limit = 0;
   /// Set by the meter.
   uint64_t used = 0;
+  /// Its limit holds from this pressure on.
+  disk_pressure limited_from = disk_pressure::none;
 };
 
 /// One scan of one disk. The disk_planner asks, and the disk_meter answers.
@@ -88,6 +99,8 @@ struct disk_scan {
   std::shared_ptr<const leftover_map> leftovers = {};
   /// Set by the meter.
   std::vector<idle_place> idle = {};
+  /// See set_pressure().
+  disk_pressure pressure = disk_pressure::none;
 };
 
 /// Measures what takes up disk, and decides nothing. From any thread; a disk
@@ -112,6 +125,10 @@ public:
 
   /// Without deleted files.
   virtual uint64_t bytes_in(const std::filesystem::path& directory) = 0;
+
+  /// The VOLUMEs of a container's image that have data in its overlay.
+  virtual std::vector<std::string> unkept_paths(const container_id& container)
+    = 0;
 
   /// A disk may have only one scan at a time.
   virtual disk_scan measure(disk_scan scan) = 0;

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <array>
+#include <limits>
 #include <string_view>
 
 namespace agora {
@@ -45,16 +46,6 @@ void add_shared_files(const std::vector<scanned_directory*>& pod,
   std::ranges::min(pod, {}, &scanned_directory::limit)->used += bytes;
 }
 
-std::string describe_excess(const scanned_directory& one) {
-  auto sizes = mebibytes(one.limit) + ", with " + mebibytes(one.used);
-  if (one.volume.empty())
-    return "it exceeded its disk limit of " + sizes;
-  return "its volume " + one.volume + " exceeded its size of " + sizes
-         + (one.config->confinement.has_disk_role()
-              ? "; above twice its size it is mounted read-only"
-              : "");
-}
-
 void kill_overfilling_pod(const disk_users& users, const std::string& pod,
                           disk_orders& orders) {
   for (const auto& [id, user] : users.containers)
@@ -71,6 +62,25 @@ std::string_view role_at_depth(std::string_view role, int depth) {
 }
 
 } // namespace
+
+std::string describe_excess(const scanned_directory& one) {
+  auto sizes = mebibytes(one.limit) + ", with " + mebibytes(one.used);
+  if (one.volume.empty())
+    return "it exceeded its disk limit of " + sizes;
+  return "its volume " + one.volume + " exceeded its size of " + sizes
+         + (one.limited_from == disk_pressure::none
+              ? ", under a quota of disk; deploy a larger size. Above twice "
+                "its size it is mounted read-only"
+              : ", and the agent's disk is nearly full; deploy a larger size, "
+                "free space on that disk, or run `agora volume move`");
+}
+
+void set_pressure(disk_scan& scan, disk_pressure pressure) {
+  scan.pressure = pressure;
+  std::erase_if(scan.directories, [&](const scanned_directory& one) {
+    return one.limited_from > pressure;
+  });
+}
 
 void trim_fairly(session::UnrequestedDisk& report, int limit) {
   // Deeper roles share the turns of the role above them.
@@ -106,12 +116,17 @@ std::vector<scanned_directory> limited_volumes(const fs::path& work_dir,
   const uint64_t least_mib = what.config->confinement.has_disk_role() ? 1 : 0;
   std::vector<scanned_directory> all;
   auto add = [&](const resource_tag& tag, const fs::path& directory) {
-    // As in Docker, a named volume grows freely, unless a quota forbids it.
-    if (!tag.is_mount_disk() && (least_mib > 0 || !is_for_named_volume(tag)))
-      all.push_back(
-        {what.container, what.config, directory, tag.volume()->container_path,
-         std::max<uint64_t>(tag.volume()->size.milli() / 1000, least_mib)
-           << 20});
+    if (tag.is_mount_disk())
+      return;
+    all.push_back(
+      {what.container, what.config, directory, tag.volume()->container_path,
+       std::max<uint64_t>(tag.volume()->size.milli() / 1000, least_mib) << 20});
+    // Killing a database frees nothing, so without a quota it needs a reason.
+    // The size of a named volume is often a default that nobody has chosen.
+    if (least_mib == 0)
+      all.back().limited_from = is_for_named_volume(tag)
+                                  ? disk_pressure::evicting
+                                  : disk_pressure::full;
   };
   for (const auto& tag : what.volumes)
     add(tag, volume_directory(work_dir, tag));
@@ -196,11 +211,14 @@ disk_orders disk_planner::judge(const disk_users& users, disk_scan& measured) {
   for (const auto& [group, pod] : pods)
     add_shared_files(pod, measured.shared_bytes[group]);
   disk_orders orders;
-  auto& disk = disks_[measured.places.disk] = {{}, measured.leftovers, {}};
+  auto& disk = disks_[measured.places.disk]
+    = {{}, measured.leftovers, {}, measured.pressure};
+  if (measured.pressure == disk_pressure::none)
+    overfilled_.erase(measured.places.disk);
   for (const auto& one : measured.directories) {
     if (!users.containers.contains(one.container))
       continue;
-    if (one.limit > 0 && one.used > one.limit)
+    if (judge_excess(one))
       orders.kills.push_back({one.container, describe_excess(one)});
     if (one.limit == 0 && one.volume.empty()
         && one.used >= uncounted_disk_bytes) {
@@ -219,6 +237,35 @@ disk_orders disk_planner::judge(const disk_users& users, disk_scan& measured) {
     use.set_bytes(place.bytes);
   }
   return orders;
+}
+
+bool disk_planner::judge_excess(const scanned_directory& one) {
+  if (one.limit == 0 || one.used <= one.limit)
+    return false;
+  if (one.limited_from != disk_pressure::none)
+    overfilled_.insert(disk_link_of(one.directory));
+  return true;
+}
+
+disk_pressure disk_planner::pressure_of(const fs::path& disk) const {
+  auto found = disks_.find(disk);
+  return found != disks_.end() ? found->second.pressure : disk_pressure::none;
+}
+
+std::vector<scanned_directory>
+disk_planner::plan_start(const container_start& what) const {
+  auto volumes = limited_volumes(work_dir_, what);
+  std::erase_if(volumes, [&](const scanned_directory& one) {
+    return one.limited_from > pressure_of(disk_link_of(one.directory));
+  });
+  return volumes;
+}
+
+double disk_planner::eviction_limit(const fs::path& disk,
+                                    double headroom) const {
+  if (pressure_of(disk) == disk_pressure::none)
+    return std::numeric_limits<double>::infinity();
+  return 1 - (overfilled_.contains(disk) ? headroom / 2 : headroom);
 }
 
 session::UnrequestedDisk disk_planner::report() const {

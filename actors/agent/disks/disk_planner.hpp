@@ -86,6 +86,21 @@ public:
   ///   size. A sibling that holds a file there would otherwise have no limit.
   disk_orders judge(const disk_users& users, disk_scan& measured);
 
+  /// The volumes to measure before a container starts. Each start could
+  /// otherwise add to a volume beyond its size, until the next scan.
+  std::vector<scanned_directory> plan_start(const container_start& what) const;
+
+  /// Whether a measured directory is over its limit, so that its container must
+  /// not run. The eviction_limit() of its disk depends on that.
+  bool judge_excess(const scanned_directory& one);
+
+  /// The fraction of a disk from which retained volumes are evicted. One app's
+  /// excess must not cost another its data. So nothing goes until a scan has
+  /// judged the full disk, and if an app was stopped for it, not until half of
+  /// the headroom is used too.
+  double eviction_limit(const std::filesystem::path& disk,
+                        double headroom) const;
+
   /// The unrequested disk that the last scans have found.
   /// - Uses below uncounted_disk_bytes are left out. But a role's small
   ///   sandboxes add up to one use, or many short tasks would escape the quota.
@@ -106,14 +121,26 @@ private:
     std::shared_ptr<const leftover_map> leftovers;
     /// The deleted files of idle places count like sandboxes. By their names.
     leftover_map idle;
+    disk_pressure pressure = disk_pressure::none;
   };
+
+  disk_pressure pressure_of(const std::filesystem::path& disk) const;
 
   idle_place_scan plan_places(const disk_users& users,
                               const std::filesystem::path& disk) const;
 
   std::filesystem::path work_dir_;
   std::map<std::filesystem::path, scanned_disk> disks_;
+  /// The full disks on which a volume has been found beyond its size.
+  std::set<std::filesystem::path> overfilled_;
 };
+
+/// Completes a planned scan, and drops the volumes that are not limited at this
+/// pressure. Measuring them every few seconds would be wasted.
+void set_pressure(disk_scan& scan, disk_pressure pressure);
+
+/// For the status of a task whose directory is over its limit.
+std::string describe_excess(const scanned_directory& one);
 
 /// Cuts the report to `limit` uses. The roles below each role take turns, so a
 /// tenant gains nothing by having many. Each gives its largest use first.

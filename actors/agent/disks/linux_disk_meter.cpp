@@ -3,11 +3,14 @@
 #include "actors/agent/disks/linux_disk_meter.hpp"
 
 #include "actors/agent/disks/deleted_files.hpp"
+#include "actors/agent/disks/unkept_data.hpp"
 #include "actors/agent/disks/watched_directories.hpp"
 #include "actors/agent/sandbox/retained_volumes.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
 #include "runtime/base/directories.hpp"
+#include "runtime/isolation/image_cache.hpp"
+#include "runtime/isolation/image_config.hpp"
 
 #include <mutex>
 #include <utility>
@@ -84,6 +87,16 @@ public:
 
   uint64_t bytes_in(const fs::path& directory) override {
     return disk_usage(directory);
+  }
+
+  std::vector<std::string>
+  unkept_paths(const container_id& container) override {
+    const auto& key = container.text();
+    auto image = read_image_defaults(image_cache{work_dir_}.lease_of(key));
+    if (!image)
+      return {};
+    return find_unkept_paths(container_directory(work_dir_, key) / "upper",
+                             image->volumes);
   }
 
   disk_scan measure(disk_scan scan) override {

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/disks/disk_planner.hpp"
 #include "actors/agent/sandbox/volume_disks.hpp"
+#include "runtime/resources/named_volumes.hpp"
+#include "runtime/resources/tag_codec.hpp"
 
 #include <gmock/gmock.h>
 
@@ -79,6 +81,7 @@ struct disk_bench {
 
   disk_scan measure(const std::filesystem::path& disk = {}) {
     auto scan = plan(disk);
+    set_pressure(scan, pressure);
     for (auto& one : scan.directories)
       one.used = bytes[one.directory];
     for (auto& [pod, size] : scan.shared_bytes)
@@ -120,6 +123,7 @@ struct disk_bench {
   std::map<std::string, uint64_t> shared;
   leftover_map leftovers;
   std::vector<idle_place> idle;
+  disk_pressure pressure = disk_pressure::none;
 };
 
 class DiskPlannerTest : public testing::Test, public disk_bench {};
@@ -170,13 +174,51 @@ TEST_F(DiskPlannerTest, ScansAVolumeWithItsDiskAndAMountDiskNever) {
   auto volume = add_volume(add("path", mib), {{disk_source::kind::path, "/p"}});
   add_volume(add("mount", 0), {{disk_source::kind::mount, "/m"}});
   bytes[volume] = 11 * mib;
+  pressure = disk_pressure::full;
   EXPECT_THAT(kills(), IsEmpty());
   EXPECT_EQ(plan(disk_link("/w", "/p")).directories.size(), 1U);
   EXPECT_THAT(
     kills(disk_link("/w", "/p")),
     ElementsAre(Pair(
-      "path", "its volume data exceeded its size of 10 MiB, with 11 MiB")));
+      "path", testing::StartsWith(
+                "its volume data exceeded its size of 10 MiB, with 11 MiB"))));
   EXPECT_THAT(plan(disk_link("/w", "/m")).directories, IsEmpty());
+}
+
+TEST_F(DiskPlannerTest, AVolumeIsLimitedOnlyByAQuotaOrAFullDisk) {
+  bytes[add_volume(add("quota", 0, "a"))] = 11 * mib;
+  add_volume(add("resident", 0));
+  auto& named = add("named", 0).what;
+  named.volumes = volumes_in(
+    plan_named_volume("r", "/v", {}, scalar_amount::of_milli(10'000))
+      .back()
+      .create()
+      .volumes());
+  EXPECT_THAT(kills(), ElementsAre(Key("quota")));
+  pressure = disk_pressure::full;
+  EXPECT_THAT(kills(), ElementsAre(Key("quota"), Key("resident")));
+  EXPECT_THAT(planner.plan_start(named), IsEmpty());
+  pressure = disk_pressure::evicting;
+  EXPECT_THAT(kills(),
+              ElementsAre(Key("named"), Key("quota"), Key("resident")));
+  EXPECT_EQ(planner.plan_start(named).size(), 1U);
+}
+
+TEST_F(DiskPlannerTest, EvictionWaitsForAScanAndIsLaterAfterAStop) {
+  auto volume = add_volume(add("db", 0));
+  auto limit_at = [&](disk_pressure now) {
+    pressure = now;
+    kills();
+    return planner.eviction_limit({}, 0.5);
+  };
+  EXPECT_GT(planner.eviction_limit({}, 0.5), 1);
+  EXPECT_EQ(limit_at(disk_pressure::evicting), 0.5);
+  bytes[volume] = 11 * mib;
+  EXPECT_EQ(limit_at(disk_pressure::evicting), 0.75);
+  containers.clear();
+  EXPECT_EQ(limit_at(disk_pressure::evicting), 0.75);
+  EXPECT_GT(limit_at(disk_pressure::none), 1);
+  EXPECT_EQ(limit_at(disk_pressure::evicting), 0.5);
 }
 
 TEST_F(DiskPlannerTest, SparesTheReaderOfAnOverfullVolumeButNotItsFetcher) {
