@@ -20,6 +20,10 @@ void examine_nodes(const Snapshot& seen, Diagnosis& out);
 /// What is left of an upgrade.
 void examine_versions(const Snapshot& seen, Diagnosis& out);
 
+/// Whether a volume is nearly full, or lacks its data.
+void examine_volume(const session::VolumeList::Volume& one,
+                    const session::FrameworkList& frameworks, Diagnosis& out);
+
 /// Those and all others, after the snapshot's own findings. Not ranked.
 Diagnosis diagnose(const Snapshot& seen);
 

@@ -123,6 +123,8 @@ Diagnosis diagnose(const Snapshot& seen) {
   examine_agents(seen, out);
   examine_frameworks(seen, out);
   examine_versions(seen, out);
+  for (const auto& one : seen.volumes().volumes())
+    examine_volume(one, seen.frameworks(), out);
   examine_capacity(seen, "cpus", "cpus", out);
   examine_capacity(seen, "mem", "MiB of memory", out);
   examine_capacity(seen, "gpus", "GPUs", out);

@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/doctor/checks.hpp"
+#include "actors/doctor/volume_facts.hpp"
 
 #include <spdlog/fmt/fmt.h>
 
@@ -50,8 +51,8 @@ struct node_examiner {
     constexpr uint64_t ample_bytes = uint64_t{20} << 30;
     auto least
       = disk.free_bytes() < ample_bytes ? std::min(bytes, inodes) : inodes;
-    // An agent keeps old sandboxes until only 10 % are free.
-    auto is_low = least < (is_master ? 15 : 5);
+    // However large its disk, an agent stops apps and evicts data at 90 %.
+    auto is_low = 100 - std::min(bytes, inodes) >= 100 * nearly_full;
     const std::chrono::seconds left{disk.full_in_seconds()};
     auto fills = is_master && left > 0s && left < days{1};
     if (!is_low && !fills)
@@ -63,12 +64,14 @@ struct node_examiner {
       problem += fmt::format(", and {:.0f} % of its inodes", inodes);
     if (fills)
       problem += "; at this rate it is full in " + rough_duration(left);
-    add(least < 2 || (fills && left < 1h), "disk", problem,
-        is_master
-          ? "Free space or enlarge the disk: a master stops if its log cannot "
-            "be written. Lower --history-size or --backup-keep to use less."
-          : "Free space or enlarge the disk. Give tasks that write much a "
-            "`disk` limit.");
+    add(
+      least < 2 || (fills && left < 1h), "disk", problem,
+      is_master
+        ? "Free space or enlarge the disk: a master stops if its log cannot "
+          "be written. Lower --history-size or --backup-keep to use less."
+        : "Free space or enlarge the disk. `agora volumes` shows what volumes "
+          "hold. Lower --sandbox-age, and give tasks that write much a "
+          "`disk` limit.");
   }
 
   void examine(const NodeReport::Backups& backups, int64_t clock_ns) const {
@@ -125,7 +128,8 @@ struct node_examiner {
       return add_unchecked(
         out, subject, "it has not reported its disks, clock and certificates");
     for (const auto& disk : report.disks())
-      examine(disk);
+      if (std::ranges::count(report.unusable_disks(), disk.directory()) == 0)
+        examine(disk);
     if (auto skew = std::chrono::abs(nanoseconds{report.clock_offset_ns()});
         skew > 2s)
       add(skew > 5min, "clock",

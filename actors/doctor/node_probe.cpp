@@ -45,6 +45,10 @@ struct node_probe::disk_cell {
   std::optional<steady_clock::time_point> measured;
   disk_trend trend;
 
+  /// Of all probes. A node has one, so the list does not grow.
+  static inline std::vector<std::weak_ptr<disk_cell>> all;
+  static inline std::mutex all_mutex;
+
   /// @returns false once the probe has ended.
   static bool measure(const std::shared_ptr<disk_cell>& cell) {
     if (!cell)
@@ -102,15 +106,34 @@ std::optional<NodeReport> read_report(const std::string& message,
 node_probe::node_probe(const std::vector<std::filesystem::path>& directories,
                        std::function<void(NodeReport&)> complete)
   : complete_(std::move(complete)) {
+  const std::lock_guard guard{disk_cell::all_mutex};
   for (const auto& directory : directories) {
     auto& cell = disks_.emplace_back(std::make_shared<disk_cell>());
     cell->directory = directory.string();
+    disk_cell::all.emplace_back(cell);
     // A mount that hangs must not hold up the others, or the node's exit.
     std::thread{[weak = std::weak_ptr{cell}] {
       while (disk_cell::measure(weak.lock()))
         std::this_thread::sleep_for(measure_interval);
     }}.detach();
   }
+}
+
+double node_probe::fullest_disk() {
+  auto used = [](uint64_t free, uint64_t total) {
+    return total == 0
+             ? 0
+             : 1 - static_cast<double>(free) / static_cast<double>(total);
+  };
+  double most = 0;
+  const std::lock_guard list_guard{disk_cell::all_mutex};
+  for (const auto& weak : disk_cell::all)
+    if (auto cell = weak.lock()) {
+      const std::lock_guard guard{cell->mutex};
+      most = std::max({most, used(cell->usage.f_bavail, cell->usage.f_blocks),
+                       used(cell->usage.f_favail, cell->usage.f_files)});
+    }
+  return most;
 }
 
 NodeReport node_probe::report() const {

@@ -42,6 +42,10 @@ public:
   /// Serialized Reports: its own, and the recent ones of its peers.
   std::string masters(uint32_t own_number) const;
 
+  /// The highest fraction of bytes or inodes in use on the disks that this
+  /// process probes, for its metrics.
+  static double fullest_disk();
+
 private:
   struct disk_cell;
 

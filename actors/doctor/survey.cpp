@@ -33,8 +33,9 @@ result<ToolResponse> read_pages(const survey& from, const ToolRequest& request,
     if (!one)
       return one;
     all.MergeFrom(*one);
-    page.set_after(one->has_agents() ? one->agents().next()
-                                     : one->frameworks().next());
+    page.set_after(one->has_agents()    ? one->agents().next()
+                   : one->has_volumes() ? one->volumes().next()
+                                        : one->frameworks().next());
   } while (!page.after().empty());
   return all;
 }
@@ -186,6 +187,10 @@ result<Snapshot> survey::take(bool is_for_tenant) const {
   if (!seen.is_old()) {
     survey_network(*this, *seen.mutable_diagnosis());
     examine_channels(*this, *seen.mutable_diagnosis());
+    if (auto got = read_pages(*this, request,
+                              *request.mutable_get_volumes()->mutable_page());
+        is_read("volumes", got))
+      seen.mutable_volumes()->Swap(got->mutable_volumes());
   }
   if (is_for_tenant) {
     add_finding(

@@ -55,6 +55,24 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot start tasks. See `agora agents`."
+      - alert: AgoraDiskNearlyFull
+        expr: agora_node_disk_used_ratio >= 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A disk of {{ $labels.instance }} is nearly full. See `agora doctor`."
+      - alert: AgoraVolumeNearlyFull
+        expr: agora_master_volumes_nearly_full > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} volumes need a larger size. See `agora doctor`."
+      - alert: AgoraVolumeAwaitsData
+        expr: agora_master_volumes_awaiting_data > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} volumes have lost their data. See `agora doctor`."
       - alert: AgoraDiskUnusable
         expr: agora_master_unusable_disks > 0
         for: 5m

@@ -18,6 +18,7 @@
 #include "runtime/process/posix_launcher.hpp"
 #include "runtime/resources/attributes.hpp"
 #include "runtime/resources/detect.hpp"
+#include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/resources_text.hpp"
 #include "storage/store/rocksdb_store.hpp"
@@ -314,11 +315,13 @@ result<running_node> start(const agent_node_settings& settings,
     if (shipper)
       report.set_log_shipping_problem(shipper->problem());
   };
+  std::vector disks{work_dir, sandbox_root(work_dir)};
+  if (auto offered = resources_from_wire(options->info.resources()))
+    for (const auto& source : sources_of(*offered))
+      disks.emplace_back(source.root);
   options->node_report
     = std::bind_front(&doctor::node_probe::answer,
-                      std::make_shared<doctor::node_probe>(
-                        std::vector{work_dir, sandbox_root(work_dir)},
-                        complete));
+                      std::make_shared<doctor::node_probe>(disks, complete));
   auto software = options->software;
   auto agent = spawn_agent(system, std::move(*options), std::move(*seams));
   if (!agent)

@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/doctor/volume_facts.hpp"
 #include "actors/master/access/credential_listing.hpp"
 #include "actors/master/demands/demand_listings.hpp"
 #include "actors/master/external/external_handler.hpp"
@@ -30,6 +31,27 @@ void add_allocator_totals(const session::ClusterStatus& all,
     add(name + "/total", amounts[name + "_total"]);
     add(name + "/offered_or_allocated", amounts[name + "_used"]);
   }
+}
+
+std::map<std::string, double> volume_metrics(const tool_listings& lists) {
+  double full = 0;
+  double awaiting = 0;
+  double fullest = 0;
+  session::GetReservations query;
+  do {
+    session::VolumeList page;
+    lists.volumes(query, page);
+    for (const auto& one : page.volumes()) {
+      auto fill = doctor::volume_facts{one}.fill;
+      full += fill >= doctor::nearly_full ? 1 : 0;
+      awaiting += one.awaits_data() ? 1 : 0;
+      fullest = std::max(fullest, fill);
+    }
+    query.mutable_page()->set_after(page.next());
+  } while (!query.page().after().empty());
+  return {{"volumes_nearly_full", full},
+          {"volumes_awaiting_data", awaiting},
+          {"fullest_volume_ratio", fullest}};
 }
 
 } // namespace
@@ -167,6 +189,8 @@ void tool_listings::metrics(session::MetricList& out) const {
     add(name, value);
   for (const auto& [name, value] : network::network_handler::metrics(
          state_, leading_ != nullptr ? leading_->network.get() : nullptr))
+    add(name, value);
+  for (const auto& [name, value] : volume_metrics(*this))
     add(name, value);
   add_allocator_totals(all, out);
 }

@@ -3,6 +3,7 @@
 #include "actors/mesos_api/agent/agent_api.hpp"
 
 #include "actors/agent/sandbox/sandbox_layout.hpp"
+#include "actors/doctor/node_probe.hpp"
 #include "actors/mesos_api/agent/agent_views.hpp"
 #include "actors/mesos_api/agent/executor_api.hpp"
 #include "actors/mesos_api/protocol/legacy_json.hpp"
@@ -114,6 +115,7 @@ result<metric_values> agent_api::metrics() {
   values["logs/served_lines"] = static_cast<double>(served_log_lines_);
   caches_.add_metrics(values);
   add_system_metrics(values);
+  values["system/disk_used_ratio"] = doctor::node_probe::fullest_disk();
   return values;
 }
 

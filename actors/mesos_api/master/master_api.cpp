@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/mesos_api/master/master_api.hpp"
 
+#include "actors/doctor/node_probe.hpp"
 #include "actors/mesos_api/master/leader_announcer.hpp"
 #include "actors/mesos_api/master/operator_changes.hpp"
 #include "actors/mesos_api/master/operator_reads.hpp"
@@ -146,6 +147,7 @@ result<metric_values> master_api::metrics() {
       = node_.announcer->state().is_published ? 1 : 0;
   node_.sso->add_metrics(values);
   add_system_metrics(values);
+  values["system/disk_used_ratio"] = doctor::node_probe::fullest_disk();
   return values;
 }
 

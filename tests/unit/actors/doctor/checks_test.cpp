@@ -159,13 +159,27 @@ TEST_F(DoctorTest, PreemptibleTasksAreRoomAndReservationsAreNot) {
     "");
 }
 
-TEST_F(DoctorTest, AnAgentMayFillItsDiskFurtherThanAMaster) {
-  const auto* tenth = "disks { total_bytes: 100 free_bytes: 10 }";
-  EXPECT_EQ(with(of_master(), tenth), "WARNING disk");
-  EXPECT_EQ(with(of_agent(), tenth), "");
-  EXPECT_EQ(with(of_master(),
-                 "disks { total_bytes: 900000000000 free_bytes: 90000000000 }"),
-            "");
+TEST_F(DoctorTest, FindsVolumesThatAreNearlyFullOrLackTheirData) {
+  auto& volume = *seen.mutable_volumes()->add_volumes();
+  merge_text(volume, R"(resource {
+    name: 'disk' type: SCALAR scalar { value: 10 }
+    reservations { type: DYNAMIC role: 'r' }
+    disk { persistence { id: 'v' } volume { container_path: 'v' mode: RW } }
+  })");
+  EXPECT_EQ(with(volume, "used_bytes: 8388607"), "");
+  EXPECT_EQ(with(volume, "used_bytes: 8388608"), "WARNING volume-size");
+  EXPECT_EQ(with(volume, "awaits_data: true"), "CRITICAL volume-data");
+}
+
+TEST_F(DoctorTest, WarnsOfADiskOfAnySizeAt80Percent) {
+  const auto* fifth = "disks { total_bytes: 100 free_bytes: 20 }";
+  EXPECT_EQ(with(of_master(), fifth), "WARNING disk");
+  EXPECT_EQ(with(of_agent(), fifth), "WARNING disk");
+  EXPECT_EQ(with(of_agent(), "disks { total_bytes: 100 free_bytes: 21 }"), "");
+  EXPECT_EQ(
+    with(of_agent(),
+         "disks { total_bytes: 9000000000000 free_bytes: 90000000000 }"),
+    "WARNING disk");
   EXPECT_EQ(with(of_agent(), "disks { total_inodes: 100 free_inodes: 1 }"),
             "CRITICAL disk");
   EXPECT_EQ(with(of_master(), "disks { full_in_seconds: 7200 }"),

@@ -3,9 +3,11 @@
 #include "tools/agora/commands/doctor/doctor_command.hpp"
 
 #include "actors/doctor/checks.hpp"
+#include "actors/doctor/volume_facts.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/resources/role_name.hpp"
 #include "runtime/security/client_credentials.hpp"
 #include "tools/agora/client/lookup.hpp"
 #include "tools/agora/client/observer.hpp"
@@ -66,6 +68,11 @@ result<Snapshot> read_snapshot(const tool_settings& tool,
     return tenant.error();
   *seen->mutable_frameworks()
     = subtree_of(seen->frameworks(), tenant->info().id().value());
+  for (auto& one :
+       std::exchange(*seen->mutable_volumes()->mutable_volumes(), {}))
+    if (is_within_role(volume_facts{one}.role,
+                       tenant->lineage().declaration().role()))
+      *seen->mutable_volumes()->add_volumes() = std::move(one);
   return seen;
 }
 

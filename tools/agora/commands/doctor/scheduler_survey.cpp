@@ -3,7 +3,7 @@
 #include "tools/agora/commands/doctor/scheduler_survey.hpp"
 
 #include "actors/doctor/checks.hpp"
-#include "actors/frameworks/service/framework_key.hpp"
+#include "actors/doctor/volume_facts.hpp"
 #include "runtime/contract/markers.hpp"
 #include "tools/agora/client/services_client.hpp"
 #include "tools/agora/commands/doctor/backup_checks.hpp"
@@ -30,14 +30,6 @@ std::string addressed_remedy(std::string remedy, const std::string& flag) {
   return remedy;
 }
 
-/// Empty for the default framework.
-std::string flag_to_reach(const session::FrameworkSummary& framework) {
-  if (framework.has_lineage())
-    return " --tenant " + framework.lineage().path();
-  const auto& name = framework.info().name();
-  return name == service::default_framework_name ? "" : " --services " + name;
-}
-
 /// A job that waits briefly, or that a user has suspended, is no problem.
 void add_job_finding(const json_value& job,
                      const session::FrameworkSummary& framework,
@@ -46,7 +38,7 @@ void add_job_finding(const json_value& job,
   const auto& state = health["state"].text();
   if (state == "waiting" || state == "halted")
     return;
-  auto flag = flag_to_reach(framework);
+  auto flag = flag_to_reach(&framework);
   auto problem = state + ": " + health["reason"].text();
   if (health["restarts"].number() > 0)
     problem += " (restarts: " + to_json(health["restarts"]) + ")";
@@ -97,7 +89,7 @@ void add_backup_findings(const tool_settings& tool, const Snapshot& reachable,
     for (const auto& one : found.findings())
       add_finding(out, one.severity(), one.check(), one.subject(),
                   one.problem(),
-                  addressed_remedy(one.remedy(), flag_to_reach(*framework)));
+                  addressed_remedy(one.remedy(), flag_to_reach(framework)));
   }
 }
 
@@ -151,7 +143,7 @@ void add_scheduler_findings(const tool_settings& tool, const Snapshot& seen,
       continue;
     }
     *reachable.mutable_frameworks()->add_frameworks() = *framework;
-    auto flag = flag_to_reach(*framework);
+    auto flag = flag_to_reach(framework);
     for (const auto& one : theirs.findings())
       add_finding(out, one.severity(), one.check(),
                   one.subject() + (flag.empty() ? "" : owner), one.problem(),
