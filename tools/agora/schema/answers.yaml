@@ -95,6 +95,7 @@ HealthList:
     services:
       - keys: {id: text, health: Health, wanted: count, available: count, needsChange: flag, configuredAt: time, warnings: [text]}
     groups: [text]
+    warningsPending: [text]
 TaskFailure:
   keys: {appId: text, host: text, message: text, slaveId: text, state: text, taskId: text, timestamp: time, version: time}
 

@@ -43,10 +43,13 @@ json_value launch_sample(const std::string& id, v1::Demand demand,
   // Such a task states no demand, but the master can still judge its size.
   if (!volumes.empty())
     demand.set_count(1);
-  return json_object{{"id", id},
-                     {"demand", sample_json(demand)},
-                     {"volumes", std::move(volumes)},
-                     {"tasks", to_json_array(tasks, sample_task)}};
+  json_value sample = json_object{{"id", id},
+                                  {"demand", sample_json(demand)},
+                                  {"volumes", std::move(volumes)},
+                                  {"tasks", to_json_array(tasks, sample_task)}};
+  if (!tasks.empty() && tasks.front().backup().has_to())
+    sample.set("repository", tasks.front().backup().to());
+  return sample;
 }
 
 } // namespace agora::service

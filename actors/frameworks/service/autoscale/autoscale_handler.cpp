@@ -18,7 +18,8 @@ constexpr timestamp usage_answer_wait = 500;
 constexpr timestamp room_retry_pause = 300'000;
 
 bool needs_usage(const service_entry& service) {
-  return service.record.target().app().has_autoscale() || service.has_canary();
+  return service.record.target().app().has_autoscale() || service.has_canary()
+         || keeps_data_of_image(service);
 }
 
 bool awaits_adoption(const service_table& table, const service_entry& service) {
@@ -84,6 +85,7 @@ void autoscale_handler::ask() {
     for (const auto& entry : services_)
       all.push_back(&context_.table.find(entry.first)->instances);
   usage_.ask(all, context_.commits);
+  unkept_.expire(context_.now);
 }
 
 void autoscale_handler::measure(const service_entry& service,

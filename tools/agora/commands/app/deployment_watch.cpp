@@ -163,6 +163,8 @@ struct health_watcher {
   /// One of the last answer that is not fine; null if all are.
   json_value pending = {};
   json_array warnings = {};
+  /// The scheduler may have more warnings in a moment.
+  bool awaits_warnings = false;
 
   [[nodiscard]] bool is_watched(std::string id) const {
     while (!ids.contains(id) && id != "/")
@@ -189,6 +191,9 @@ struct health_watcher {
   status check_answer(const json_value& answer) {
     pending = {};
     warnings.clear();
+    awaits_warnings = false;
+    for (const auto& id : answer["warningsPending"].items())
+      awaits_warnings |= is_watched(id.text());
     auto missing = ids;
     for (const auto& entry : first)
       missing.insert(entry.first);
@@ -315,6 +320,9 @@ status await_health(services_client& api, const tool_settings& tool,
       = 100ms + 1ms * static_cast<int>((*seen)["services"].items().size() / 10);
     if (auto failed = watcher.check_answer(*seen))
       return failed;
+    if (watcher.pending.is_null() && watcher.awaits_warnings
+        && !is_past(deadline))
+      continue;
     if (watcher.pending.is_null())
       break;
     if (is_past(deadline))

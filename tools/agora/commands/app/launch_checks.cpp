@@ -4,7 +4,9 @@
 
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/backup_jobs.hpp"
 #include "runtime/json/json_codec.hpp"
+#include "runtime/validation/volume_work.hpp"
 #include "tools/agora/client/cluster_client.hpp"
 #include "tools/agora/commands/app/canary_room.hpp"
 #include "tools/agora/commands/volume/volume_requests.hpp"
@@ -42,6 +44,35 @@ result<std::vector<std::string>> launch_obstacles(cluster_client& cluster,
   if (preview.status().state() == v1::DemandStatus::NEVER_FITS)
     obstacles.push_back("never fits: " + preview.status().message());
   return obstacles;
+}
+
+std::string backup_obstacle(cluster_client& cluster,
+                            const std::string& framework,
+                            const json_value& sample) {
+  const auto& name = sample["repository"].text();
+  session::ToolRequest request;
+  auto& query = *request.mutable_preview_demand();
+  if (name.empty() || from_json(to_json(sample), query)
+      || query.tasks().empty())
+    return {};
+  query.mutable_framework_id()->set_value(framework);
+  // The master knows whose repositories a role may use. It judges the task with
+  // and without the secret, so a single refusal is about the repository.
+  auto& task = *query.add_tasks();
+  task = query.tasks(0);
+  auto& variable
+    = *task.mutable_command()->mutable_environment()->add_variables();
+  variable.set_name(repository_variable);
+  variable.set_type(v1::Environment::Variable::SECRET);
+  variable.mutable_secret()->set_type(v1::Secret::REFERENCE);
+  variable.mutable_secret()->mutable_reference()->set_name(
+    backup_jobs::secret_prefix + name);
+  auto answer = cluster.ask(request);
+  if (!answer || answer->demand_preview().refusals_size() != 1)
+    return {};
+  return "cannot be backed up: no repository " + name + " was added for role "
+         + query.demand().role()
+         + "; see `agora repository list` and `agora repository add`";
 }
 
 status check_ignored_keys_confirmed(const tool_settings& tool,
@@ -94,6 +125,10 @@ void warn_of_obstacles(const tool_settings& tool, const std::string& services,
         return print_warning("the master has not checked " + id + ": "
                              + text_of(found.error()));
       entry->second = std::move(*found);
+      if (auto why
+          = backup_obstacle(cluster, plan["frameworkId"].text(), sample);
+          !why.empty())
+        entry->second.push_back(why);
     }
     for (const auto& obstacle : entry->second)
       if (++count <= warnings_limit)

@@ -23,6 +23,12 @@ void warn_of_obstacles(const tool_settings& tool, const std::string& services,
 /// Warns of each job that a canary of the plan names, and that is missing.
 void warn_of_missing_checks(services_client& api, const json_value& plan);
 
+/// Says so if the app of a sample names a repository that was never added;
+/// otherwise empty. The app can start all the same.
+std::string backup_obstacle(cluster_client& cluster,
+                            const std::string& framework,
+                            const json_value& sample);
+
 /// Asks at a terminal. An ignored key is only a warning, but may cost an app
 /// its domain or its volume, or run a job in a loop.
 status check_ignored_keys_confirmed(const tool_settings& tool,

@@ -95,6 +95,8 @@ status add_launch_obstacles(deployed_project& project,
         return found.error();
       for (const auto& obstacle : *found)
         ids_by_obstacle[obstacle].push_back(id);
+      if (auto why = backup_obstacle(masters, framework, sample); !why.empty())
+        plan.warnings.push_back(join_words({id, why}));
     }
   for (const auto& [obstacle, ids] : ids_by_obstacle)
     messages.push_back(join_words(ids, ", ") + " " + obstacle

@@ -86,6 +86,12 @@ struct service_examiner {
           "hostname.");
   }
 
+  void examine_data() const {
+    if (auto problem = call.view.scaler.unkept().problem_of(service);
+        !problem.empty())
+      add(false, "image-volume", problem, unkept_table::remedy);
+  }
+
   void examine_deployment() const {
     auto late = judge.overdue_reason(service);
     if (late.empty())
@@ -134,6 +140,7 @@ http_response diagnose_services(api_call& call) {
     if (const auto* spec = table.effective_spec(service)) {
       examiner.examine_health();
       examiner.examine_spread(*spec);
+      examiner.examine_data();
     }
     examiner.examine_deployment();
   }

@@ -10,12 +10,19 @@ http_response list_health(api_call& call) {
   auto id = call.id();
   health_judge judge{call.view};
   list_response list{"services"};
+  json_array pending;
   auto add = [&](const service_entry& service) {
     if (service.target() == nullptr
         || (call.flag("unhealthy")
             && judge.health_of(service).is == kit::health::state::fine))
       return;
     auto counts = judge.counts_of(service);
+    const auto& unkept = call.view.scaler.unkept();
+    auto warnings = balancer_findings(table, service.id);
+    if (auto problem = unkept.problem_of(service); !problem.empty())
+      warnings.emplace_back(problem + ". " + unkept_table::remedy);
+    else if (unkept.is_pending(service, call.now()))
+      pending.emplace_back(service.id);
     list.add(json_object{
       {"id", service.id},
       {"health", judge.health_of(service).as_json()},
@@ -23,7 +30,7 @@ http_response list_health(api_call& call) {
       {"available", counts.available},
       {"needsChange", judge.needs_change(service)},
       {"configuredAt", format_time(service.target()->configured_at())},
-      {"warnings", balancer_findings(table, service.id)}});
+      {"warnings", std::move(warnings)}});
   };
   json_array groups;
   if (table.target_of(id) != nullptr)
@@ -36,7 +43,8 @@ http_response list_health(api_call& call) {
     add(entry.second);
   for (const auto& entry : entries_below(table.groups, id))
     groups.emplace_back(entry.first);
-  return list.finish({{"groups", std::move(groups)}});
+  return list.finish(
+    {{"groups", std::move(groups)}, {"warningsPending", std::move(pending)}});
 }
 
 } // namespace agora::service

@@ -1,0 +1,122 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+"""Volumes and disks that fill up, and data that no volume keeps."""
+import json
+import re
+import shutil
+import subprocess
+
+from cluster import eventually, request
+from images import write_layout
+from volume_fixture import VolumeTest
+
+MIB = 1 << 20
+QUICK = {"minReadySeconds": 0, "portDefinitions": [], "backoffSeconds": 0.2,
+         "backoffFactor": 1}
+
+
+class SpaceTest(VolumeTest):
+    def findings(self, check):
+        found = json.loads(self.agora("doctor", "--output=json", check=False))
+        return [f"{one['subject']}: {one['problem']}. {one['remedy']}"
+                for one in found["findings"] if one["check"] == check]
+
+    def start_on_small_disk(self):
+        """One agent, whose volumes share 100 MiB. Returns their directory."""
+        self.start(agents=0)
+        disk = self.cluster.directory / "agent1"
+        disk.mkdir()
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=100m,mode=755",
+                        "tmpfs", disk], check=True)
+        self.cluster.add_agent(
+            "agent1", "--isolation=strict", "--disk-check-interval=100ms",
+            "--sandbox-disk-headroom=0.4", "--sandbox-age=1s")
+        self.addCleanup(subprocess.run, ["umount", "-l", disk])
+        return disk
+
+    def await_collection(self):
+        """Returns once the agent has scanned its disk and collected garbage."""
+        def removals():
+            return self.cluster.metric("gc/path_removals_succeeded", "agent1")
+        before = removals()
+        self.agora("run", "--", "true")
+        eventually(lambda: removals() > before)
+
+    def test_an_app_stops_only_on_a_full_disk_and_before_data_is_evicted(self):
+        disk = self.start_on_small_disk()
+        self.deploy("/old", volumes={"data": 1}, **QUICK)
+        self.agora("app", "destroy", "/old", "--wait")
+        retained = eventually(lambda: self.volumes("agent1", ".retained"))
+        self.deploy("/db", volumes={"data": 10}, **QUICK)
+        task = self.await_task("/db")["id"]
+        rows = self.volumes("agent1")[0] / "rows"
+
+        rows.write_bytes(bytes(15 * MIB))
+        self.await_collection()
+        self.assertEqual(self.await_task("/db")["id"], task)
+        eventually(lambda: self.cluster.metric("master/volumes_nearly_full"))
+        self.assertRegex(*self.findings("volume-size"),
+                         "15 of 10 MiB .* Deploy /db with a larger size")
+        self.assertIn("volume-size", str(self.cluster.get("/agora/doctor")))
+
+        rows.write_bytes(bytes(65 * MIB))
+        eventually(lambda: "cannot start: its volume data exceeded its size"
+                   in self.explain("/db"))
+        self.assertIn("nearly full; deploy a larger size", self.explain("/db"))
+        for _ in range(2):
+            self.await_collection()
+        self.assertEqual(self.volumes("agent1", ".retained"), retained)
+        self.assertNotIn(str(disk), str(self.findings("disk")))
+
+        (disk / "filler").write_bytes(bytes(16 * MIB))
+        eventually(lambda: not self.volumes("agent1", ".retained"))
+        eventually(lambda: str(disk) in str(self.findings("disk")))
+        self.assertRegex(request(self.cluster.http["agent1"], "/metrics").data,
+                         rb"\nagora_node_disk_used_ratio 0\.[89]")
+
+        self.deploy("/db", volumes={"data": 70}, **QUICK)
+        self.assertEqual(rows.stat().st_size, 65 * MIB)
+
+    def test_a_volume_without_its_data_is_critical(self):
+        self.start(agents=1)
+        self.deploy("/db", volumes={"data": 5}, **QUICK)
+        shutil.rmtree(*self.volumes("agent1"))
+        self.agora("app", "restart", "/db")
+        [finding] = eventually(lambda: self.findings("volume-data"))
+        self.assertIn("`agora volume restore /db`", finding)
+        self.assertEqual(self.cluster.metric("master/volumes_awaiting_data"), 1)
+        [listed] = self.cluster.get("/agora/reservations")["volumes"]
+        self.assertIn("awaits its data", listed["state"])
+        self.agora(*re.search("volume forget [^`]*", finding)[0].split())
+        eventually(lambda: not self.findings("volume-data"))
+
+    def test_data_in_an_uncovered_volume_of_the_image_is_reported(self):
+        self.start(agents=0)
+        place = self.cluster.directory / "image"
+        place.mkdir()
+        self.cluster.add_agent("agent1", "--allowed-host-paths", place)
+        image = write_layout(place,
+                             Volumes={"/db/data": {}, "/db/unused": {}})
+        app = {"image": image, "cpus": 0.1, "mem": 32, **QUICK,
+               "cmd": "cd /db; touch unused/lock; mkdir data/base; "
+                      "echo row >data/base/1; exec sleep 600",
+               "healthChecks": [{
+                   "protocol": "COMMAND", "intervalSeconds": 1,
+                   "delaySeconds": 0,
+                   "command": {"value": "test -s /db/data/base/1"}}]}
+        file = self.cluster.directory / "apps.json"
+        file.write_text(json.dumps([
+            {**app, "id": "/typo", "volumes": {"/db/date": 5}},
+            {**app, "id": "/right", "volumes": {"/db/data": 5}},
+            {**app, "id": "/stateless"}]))
+        tool = self.spawn("app", "deploy", file, "--wait")
+        said = tool.communicate(timeout=120)[0]
+        self.assertEqual((tool.returncode, said.count("VOLUME")), (0, 1), said)
+        warning = "writes to /db/data, a VOLUME"
+        self.assertIn(f"/typo: it {warning}", said)
+        self.assertIn(warning, self.explain("/typo"))
+        for node in "agent1", "services":
+            self.cluster.kill(node)
+            self.cluster.start(node)
+        [finding] = eventually(lambda: self.findings("image-volume"))
+        self.assertIn(f"app /typo: it {warning}", finding)
