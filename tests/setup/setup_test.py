@@ -342,6 +342,9 @@ class Life(unittest.TestCase):
             constraints: [[hostname, IS, 10.0.0.2]]}""")
         code, output = second.run(*second.agorad("leave"))
         self.assertRegex(output, "volumes.*--force")
+        self.assertRegex(output, "of app /db .* 1 MiB, last backup never")
+        self.assertIn("abandons volume db.instance", second.run(
+            *second.agorad("leave", "--offline", "--dry-run"))[1])
         self.assertEqual(code, 1)
         # An interrupted drain is cancelled, and the machine stays.
         leaving = second.spawn(*second.agorad("leave", "--force"))

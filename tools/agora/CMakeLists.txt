@@ -103,6 +103,7 @@ agora_library(tools/agora_commands
           commands/doctor/drill_command.cpp
           commands/sharing/volume_commands.cpp
           commands/volume/volume_transfers.cpp
+          commands/volume/data_notices.cpp
           commands/doctor/scheduler_survey.cpp
           commands/schema/schema_command.cpp commands/app/deployment_watch.cpp
           commands/app/launch_checks.cpp commands/access/certificate_commands.cpp

@@ -6,12 +6,27 @@
 #include "actors/master/announcements/agent_announcements.hpp"
 #include "runtime/resources/lent_room.hpp"
 #include "runtime/resources/reservations.hpp"
+#include "runtime/resources/resources_codec.hpp"
 #include "storage/cluster/rules/operation_rules.hpp"
 #include "storage/cluster/rules/role_rules.hpp"
+#include "storage/cluster/volume_backups.hpp"
 
 namespace agora {
 
 namespace {
+
+void add_lost_volumes(const agent_record& agent, session::Forecast& forecast) {
+  for (const auto& tag : volumes_of(agent.total)) {
+    auto& one = *forecast.add_lost_volumes();
+    one.mutable_agent_id()->set_value(agent.id.text());
+    one.set_hostname(agent.hostname);
+    *one.mutable_resource()
+      = resources_to_wire(*resources::of("disk", tag.volume()->size, tag))
+          .Get(0);
+    if (auto last = last_backup_of(agent, tag); last > 0)
+      one.set_backed_up_ns(last);
+  }
+}
 
 session::Forecast forecast_maintenance(const cluster_state& state,
                                        const session::SetMaintenance& change) {
@@ -61,6 +76,8 @@ session::Forecast forecast_maintenance(const cluster_state& state,
              "`agora drain --move-volumes` moves them"
            : "; without --move-volumes, their tasks wait until it is "
              "reactivated"));
+  if (change.drain().mark_gone())
+    add_lost_volumes(agent, forecast);
   return forecast;
 }
 

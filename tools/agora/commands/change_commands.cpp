@@ -8,6 +8,7 @@
 #include "tools/agora/client/lookup.hpp"
 #include "tools/agora/client/task_lookup.hpp"
 #include "tools/agora/commands/sharing/nesting_commands.hpp"
+#include "tools/agora/commands/volume/data_notices.hpp"
 #include "tools/agora/output/framework_views.hpp"
 
 namespace agora {
@@ -65,6 +66,7 @@ tool_exit teardown_framework(const tool_settings& settings,
       || (subtree.frameworks_size() == 1 && is_tenant(*found)))
     if (auto refused = announce_removal(settings, subtree, recursive))
       return report(refused);
+  print_notice(settings, framework_data_notice(settings, subtree));
   if (auto refused = check_confirmed(
         settings, "End framework " + found->info().name()
                     + " with its tasks and its stored state, for good?"))
@@ -90,13 +92,19 @@ tool_exit teardown_framework(const tool_settings& settings,
 }
 
 tool_exit mark_agent_gone(const tool_settings& settings,
-                          const std::string& agent, bool force) {
+                          const std::string& agent, bool force, bool dry_run) {
   cluster_client cluster{settings.masters, settings.timeout};
   auto found = find_agent(cluster, agent);
   if (!found)
     return report(found.error());
   auto& id = found->info().id();
   auto tasks = std::to_string(found->tasks());
+  print_notice(settings, agent_data_notice(settings, id), dry_run);
+  if (dry_run)
+    return settings.json()
+             ? print_json(*found)
+             : print_text("agent " + id.value() + " would be marked gone, with "
+                          + tasks + " tasks\n");
   if (auto refused = check_confirmed(
         settings, "Write off the agent on " + found->info().hostname()
                     + " with its tasks and volumes, for good?"))

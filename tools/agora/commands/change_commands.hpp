@@ -22,7 +22,8 @@ tool_exit teardown_framework(const tool_settings& settings,
 /// Writes an agent off for good, and its tasks with it.
 /// @param force Also if it is attached: those tasks run, and are killed.
 tool_exit mark_agent_gone(const tool_settings& settings,
-                          const std::string& agent, bool force);
+                          const std::string& agent, bool force,
+                          bool dry_run = false);
 
 /// Decides about a task that an agent holds and the log does not know.
 tool_exit resolve_orphan(const tool_settings& settings, const std::string& id,

@@ -205,8 +205,9 @@ void tool_commands::add_changes() {
   gone.flags_only();
   gone.argument("AGENT", id, "its id, or the beginning or end of it");
   gone.flag("--force", force, "also if it is attached and does its work");
+  gone.flag("--dry-run", sharing.dry_run, "only name the data that is lost");
   act(gone, [this] {
-    return mark_agent_gone(settings, id, force);
+    return mark_agent_gone(settings, id, force, sharing.dry_run);
   });
 
   auto& orphans = line.subcommand(

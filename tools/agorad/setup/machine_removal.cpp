@@ -1,5 +1,10 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/agent/sandbox/volume_disks.hpp"
+#include "actors/agent/sandbox/volume_files.hpp"
+#include "actors/doctor/findings.hpp"
+#include "actors/doctor/volume_facts.hpp"
+#include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/calendar/utc_time.hpp"
 #include "runtime/node/node_config.hpp"
@@ -110,6 +115,50 @@ int tasks_in(const session::Forecast& forecast) {
   return count;
 }
 
+constexpr auto lost_data_advice
+  = "The files stay on this machine, but the cluster never uses them again. An "
+    "app with replicas and no `backup` gets new, empty volumes. Any other "
+    "waits "
+    "for `agora volume restore APP`, or until `agora app wipe` or `agora "
+    "volume "
+    "forget ID` starts it empty.";
+
+void name_lost_volumes(const session::Forecast& forecast) {
+  auto now = std::chrono::system_clock::now().time_since_epoch();
+  for (const auto& one : forecast.lost_volumes()) {
+    const doctor::volume_facts facts{one};
+    auto age = now - std::chrono::nanoseconds{one.backed_up_ns()};
+    say(printable(fmt::format(
+      "Leaving abandons volume {} of {}role {} on {}: {:.0f} MiB, last backup "
+      "{}",
+      facts.id, facts.app.empty() ? "" : "app " + facts.app + " in ",
+      facts.role, one.hostname(), facts.size_mib,
+      one.has_backed_up_ns() ? doctor::rough_duration(age) + " ago"
+                             : "never")));
+  }
+  if (!forecast.lost_volumes().empty())
+    say(lost_data_advice);
+}
+
+/// Without the cluster, only the directories tell. Other disks are not entered,
+/// since one that hangs may be why the machine leaves.
+void name_stored_volumes(const std::filesystem::path& work_dir) {
+  using std::filesystem::directory_iterator;
+  std::set<std::string> all;
+  std::error_code ignored;
+  for (const auto& role : directory_iterator{volume_root(work_dir), ignored})
+    if (is_disk_link(role.path()))
+      all.insert("the volumes in " + read_symlink(role, ignored).string());
+    else if (!role.path().filename().native().starts_with('.'))
+      for (const auto& volume : directory_iterator{role, ignored})
+        all.insert("volume " + volume.path().filename().string() + " of role "
+                   + role.path().filename().string());
+  for (const auto& one : all)
+    say("Leaving abandons " + printable(one));
+  if (!all.empty())
+    say(lost_data_advice);
+}
+
 status drain_agent(const cluster_access& agent,
                    std::chrono::milliseconds deadline) {
   // For the grace periods of the tasks that are killed at the deadline.
@@ -164,6 +213,7 @@ status leave_cluster(caf::actor_system& system, machine& own,
   };
   if (auto bad = agent ? retry(reconnect_timeout, ask) : agent.error())
     return cannot_ask(bad);
+  name_lost_volumes(forecast);
   if (const auto& risks = forecast.warnings();
       !risks.empty() && !settings.force)
     return fail(errc::conflict, join_words({risks.begin(), risks.end()}, "; ")
@@ -260,6 +310,8 @@ status remove_machine(const setup_settings& settings) {
     bad = leave_cluster(system, own, settings);
   if (bad)
     return bad;
+  if (settings.offline)
+    name_stored_volumes(own.node("agent").work_dir());
   say((settings.dry_run ? "Would stop " : "Stopping ")
       + join_words(node_kinds(own.record.is_server), ", "));
   if (settings.dry_run)

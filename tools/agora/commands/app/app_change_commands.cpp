@@ -11,8 +11,8 @@
 #include "tools/agora/commands/app/deployment_watch.hpp"
 #include "tools/agora/commands/app/launch_checks.hpp"
 #include "tools/agora/commands/demand_commands.hpp"
+#include "tools/agora/commands/volume/data_notices.hpp"
 #include "tools/agora/output/work/change_views.hpp"
-#include "tools/agora/output/work/history_views.hpp"
 #include "tools/agora/output/work/service_views.hpp"
 #include "tools/agora/site/key_probe.hpp"
 #include "tools/agora/site/site_reader.hpp"
@@ -84,17 +84,16 @@ std::string deployment_route(const json_value& definition) {
            : "/v2/apps" + named.path() + "?partialUpdate=false";
 }
 
-std::string dry_run_view(const json_value& plan, const view_style& style) {
-  auto volumes = lost_volumes_view(plan["deletes"].items(), style);
-  return plan_view(plan, style)
-         + (volumes.empty() ? ""
-                            : "\n" + volumes
-                                + "`agora app restore` brings the data back "
-                                  "while the agents retain it.\n");
+std::string deleted_data(const tool_settings& tool, const app_settings& app,
+                         const json_value& plan) {
+  auto notice = app_data_notice(tool, app.services, plan["deletes"].items(),
+                                data_fate::retained);
+  return notice.empty() ? "" : "\n" + notice;
 }
 
 /// Shows what a change would delete, if anything, and asks.
 status check_deletions_confirmed(const tool_settings& tool,
+                                 const app_settings& app,
                                  const json_value& plan) {
   size_t count = 0;
   for (const auto& step : plan["steps"].items())
@@ -102,7 +101,8 @@ status check_deletions_confirmed(const tool_settings& tool,
       count += one["action"].text().starts_with("Stop") ? 1 : 0;
   if (count == 0)
     return {};
-  std::fputs(dry_run_view(plan, style_of(tool)).c_str(), stderr);
+  print_notice(tool,
+               plan_view(plan, style_of(tool)) + deleted_data(tool, app, plan));
   return check_confirmed(tool, "Delete " + std::to_string(count)
                                  + (count == 1 ? " app?" : " apps?"));
 }
@@ -198,7 +198,10 @@ tool_exit send_change(services_client& api, const tool_settings& tool,
     warn_of_obstacles(tool, app.services, plan);
     warn_of_missing_checks(api, plan);
   };
-  if (!app.dry_run && (asks || (starts_services && !body.is_null()))) {
+  // The rollback of an app's first deployment deletes the app.
+  if (!app.dry_run
+      && (may_delete || path.starts_with("/agora/rollback")
+          || (starts_services && !body.is_null()))) {
     auto plan = api.ask(method, path + "&dryRun=true&embed=agora", body);
     // A dry run that is answered without a warning has ignored no key.
     if (!api.warnings().empty()
@@ -213,8 +216,10 @@ tool_exit send_change(services_client& api, const tool_settings& tool,
     if (auto refused = check_ignored_keys_confirmed(
           tool, {api.warnings().begin(), api.warnings().end()}))
       return report(refused);
+    if (plan && !asks)
+      print_notice(tool, deleted_data(tool, app, plan->body));
     if (asks)
-      if (auto refused = check_deletions_confirmed(tool, plan->body))
+      if (auto refused = check_deletions_confirmed(tool, app, plan->body))
         return report(refused);
   } else if (auto old = check_keys_known(api, app, body)) {
     return report(old);
@@ -241,7 +246,8 @@ tool_exit send_change(services_client& api, const tool_settings& tool,
   if (app.dry_run && tool.json())
     return print_json(answer->body);
   if (app.dry_run) {
-    auto text = dry_run_view(answer->body, style_of(tool));
+    auto text = plan_view(answer->body, style_of(tool))
+                + deleted_data(tool, app, answer->body);
     // Without a file, the command itself says what changes.
     if (const auto& changes = answer->body["changes"].items();
         !app.file.empty() && !changes.empty())
@@ -345,19 +351,17 @@ tool_exit wipe_instance(const tool_settings& tool, const app_settings& given) {
   auto path = is_pod(*found) ? "/v2/pods" + app.path() + "::instances/"
                              : "/v2/apps" + app.path() + "/tasks/";
   path += percent_encode(app.instance) + "?wipe=true";
-  if (app.dry_run || asks_first(tool)) {
-    auto lost = plan_wipe(api, app, path);
-    if (!lost)
-      return report(lost.error());
-    auto text
-      = lost_volumes_view(*lost, style_of(tool)) + "A wipe cannot be undone.\n";
-    if (app.dry_run)
-      return tool.json() ? print_json(json_object{{"wipes", *lost}})
-                         : print_text(text);
-    std::fputs(text.c_str(), stderr);
-    if (auto refused = check_confirmed(tool, "Wipe " + app.instance + "?"))
-      return report(refused);
-  }
+  auto lost = plan_wipe(api, app, path);
+  if (!lost)
+    return report(lost.error());
+  print_notice(tool,
+               app_data_notice(tool, app.services, *lost, data_fate::destroyed),
+               app.dry_run);
+  if (app.dry_run)
+    return tool.json() ? print_json(json_object{{"wipes", *lost}})
+                       : tool_exit::ok;
+  if (auto refused = check_confirmed(tool, "Wipe " + app.instance + "?"))
+    return report(refused);
   auto answer = api.ask("DELETE", path);
   if (!answer)
     return report(answer.error());

@@ -7,6 +7,7 @@
 #include "runtime/resources/role_name.hpp"
 #include "tools/agora/client/lookup.hpp"
 #include "tools/agora/commands/site/site_applier.hpp"
+#include "tools/agora/commands/volume/data_notices.hpp"
 #include "tools/agora/output/work/change_views.hpp"
 #include "tools/agora/site/volume_objects.hpp"
 
@@ -137,6 +138,10 @@ result<site_plan> deployed_project::plan(const site_objects& wanted) {
 }
 
 status deployed_project::show(const site_plan& planned) const {
+  print_notice(cluster.tool,
+               app_data_notice(cluster.tool, settings.services, planned.deletes,
+                               data_fate::retained),
+               settings.dry_run);
   if (cluster.tool.json())
     return {};
   auto changes = planned.changes;

@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/doctor/volume_facts.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/task_names.hpp"
@@ -7,6 +8,7 @@
 #include "tools/agora/commands/compose/config_command.hpp"
 #include "tools/agora/commands/compose/deployed_project.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
+#include "tools/agora/commands/volume/data_notices.hpp"
 #include "tools/agora/commands/volume/volume_requests.hpp"
 
 #include <algorithm>
@@ -117,6 +119,17 @@ struct project_remover {
     return {};
   }
 
+  void name_data(const std::vector<std::string>& ids, data_fate fate) const {
+    session::VolumeList list;
+    for (const auto& one : project.facts.volumes.volumes())
+      if (const doctor::volume_facts facts{one};
+          std::ranges::count(ids, facts.name) > 0
+          && volumes.at(facts.name).role == facts.role)
+        *list.add_volumes() = one;
+    const auto& tool = project.cluster.tool;
+    print_notice(tool, data_notice(tool, list, fate), project.settings.dry_run);
+  }
+
   status run() const {
     auto plan = project.plan(removals);
     if (auto bad = plan ? check_no_errors(plan->errors) : plan.error())
@@ -128,6 +141,8 @@ struct project_remover {
                     {"action", "delete"},
                     {"tenant", project.listing.tenant}});
     auto failed = project.show(*plan);
+    name_data(kept, data_fate::kept);
+    name_data(deleted, data_fate::destroyed);
     if (!failed && !project.settings.dry_run)
       failed = remove(*plan);
     if (failed)

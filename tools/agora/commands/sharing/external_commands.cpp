@@ -7,6 +7,8 @@
 #include "runtime/node/command_line.hpp"
 #include "runtime/resources/named_volumes.hpp"
 #include "tools/agora/commands/secret_commands.hpp"
+#include "tools/agora/commands/volume/data_notices.hpp"
+#include "tools/agora/output/human.hpp"
 
 #include "agora/volume/external_requests.pb.h"
 
@@ -151,6 +153,14 @@ struct driver_command {
     if (!old)
       return report(old.error());
     auto forgets = flags.keeps_data || old->registered();
+    if (!forgets && !old->id().empty())
+      print_notice(
+        call.tool,
+        printable("This deletes " + title() + " ("
+                  + human_mib(static_cast<double>(old->bytes() >> 20U))
+                  + ", id " + old->id() + ") from the storage of "
+                  + old->driver())
+          + ". Only a backup brings the data back.\n");
     auto bad = forgets ? status{}
                        : check_confirmed(call.tool,
                                          "Destroy " + title() + ", for good?");
@@ -178,8 +188,13 @@ tool_exit change_any_volume(const tool_settings& tool,
                        "for a shared volume, run `agora volume destroy AGENT "
                          + persistence_id_of(what.agent)
                          + "`; `agora volumes` shows its agent"));
-  if (flags == driver_flags{} && !what.volume.empty())
-    return creates ? create_volume(tool, what) : destroy_volume(tool, what);
+  if (flags == driver_flags{} && !what.volume.empty()) {
+    if (creates)
+      return create_volume(tool, what);
+    print_notice(tool,
+                 volume_data_notice(tool, what.agent, what.role, what.volume));
+    return destroy_volume(tool, what);
+  }
   if (flags.driver.empty())
     return report(fail(errc::invalid_config,
                        what.volume.empty()

@@ -9,6 +9,7 @@
 #include "tools/agora/client/lookup.hpp"
 #include "tools/agora/client/services_client.hpp"
 #include "tools/agora/commands/sharing/nesting_commands.hpp"
+#include "tools/agora/commands/volume/data_notices.hpp"
 #include "tools/agora/output/framework_views.hpp"
 
 #include <algorithm>
@@ -38,6 +39,8 @@ tool_exit remove_child(const nesting_request& asked, const std::string& kind) {
     return report(child.error());
   auto obstacle
     = announce_removal(asked.tool, child->subtree, asked.what.recursive);
+  print_notice(asked.tool, framework_data_notice(asked.tool, child->subtree),
+               asked.app.dry_run);
   auto printed = asked.app.dry_run && asked.tool.json()
                    ? print_json(tree_json(child->subtree))
                    : tool_exit::ok;

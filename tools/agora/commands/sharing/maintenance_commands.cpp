@@ -4,6 +4,7 @@
 #include "tools/agora/client/cluster_client.hpp"
 #include "tools/agora/client/lookup.hpp"
 #include "tools/agora/commands/sharing/sharing_commands.hpp"
+#include "tools/agora/commands/volume/data_notices.hpp"
 #include "tools/agora/commands/volume/volume_transfers.hpp"
 
 #include <cstdio>
@@ -128,8 +129,10 @@ tool_exit set_maintenance(const tool_settings& tool,
   session::ToolRequest request;
   *request.mutable_set_maintenance() = std::move(change);
   request.set_dry_run(what.dry_run);
-  if (request.set_maintenance().has_drain() && !what.move_volumes
-      && !what.dry_run && !tool.json())
+  if (what.mark_gone && !what.move_volumes)
+    print_notice(tool, agent_data_notice(tool, id), what.dry_run);
+  else if (request.set_maintenance().has_drain() && !what.move_volumes
+           && !what.dry_run && !tool.json())
     hint_at_moves(cluster, id);
   auto text
     = "agent " + id.value() + " on " + agent->info().hostname() + " is " + done;

@@ -8,8 +8,8 @@
 #include "tools/agora/commands/app/launch_checks.hpp"
 #include "tools/agora/commands/demand_commands.hpp"
 #include "tools/agora/commands/site/site_applier.hpp"
+#include "tools/agora/commands/volume/data_notices.hpp"
 #include "tools/agora/output/work/change_views.hpp"
-#include "tools/agora/output/work/history_views.hpp"
 #include "tools/agora/site/site_reader.hpp"
 #include "tools/agora/site/site_writer.hpp"
 #include "tools/agora/site/volume_objects.hpp"
@@ -160,10 +160,17 @@ std::vector<std::string> obstacles_to(const site_plan& plan,
   return obstacles;
 }
 
-std::string site_plan_view(const site_plan& plan, const view_style& style) {
-  return changes_view(plan.changes, style)
-         + lost_volumes_view(plan.deletes, style)
-         + changes_summary(plan.changes, plan.unchanged);
+/// With JSON, only what a person must know goes to standard error.
+tool_exit show_site_plan(const site_plan& plan, const tool_settings& tool,
+                         const app_settings& app) {
+  auto data
+    = app_data_notice(tool, app.services, plan.deletes, data_fate::retained)
+      + pruned_data_notice(tool, plan.changes);
+  if (!tool.json())
+    return print_text(changes_view(plan.changes, style_of(tool)) + data
+                      + changes_summary(plan.changes, plan.unchanged));
+  print_notice(tool, data);
+  return tool_exit::ok;
 }
 
 status confirm_and_apply(site_plan& plan, site_cluster& cluster) {
@@ -176,7 +183,8 @@ status confirm_and_apply(site_plan& plan, site_cluster& cluster) {
   });
   if (deletions > 0 && asks_first(tool)) {
     if (tool.json())
-      std::fputs(site_plan_view(plan, {}).c_str(), stderr);
+      print_notice(tool, changes_view(plan.changes, {})
+                           + changes_summary(plan.changes, plan.unchanged));
     if (auto refused = check_confirmed(
           tool, "Apply this, and delete " + std::to_string(deletions) + "?"))
       return refused;
@@ -236,8 +244,7 @@ tool_exit apply_site(const tool_settings& tool, const app_settings& app) {
   print_site_messages("warning: ", plan->warnings);
   if (auto bad = check_no_errors(plan->errors))
     return report(bad);
-  if (!tool.json()
-      && print_text(site_plan_view(*plan, style_of(tool))) != tool_exit::ok)
+  if (show_site_plan(*plan, tool, app) != tool_exit::ok)
     return tool_exit::failed;
   auto failed = app.dry_run ? status{} : confirm_and_apply(*plan, cluster);
   auto outcome = failed ? report(failed) : print_applied(*plan, tool, app);

@@ -61,27 +61,6 @@ std::string history_view(const json_array& versions, const view_style& style) {
   return rows.render(style.colour);
 }
 
-std::string lost_volumes_view(const json_array& services,
-                              const view_style& style) {
-  table rows{{{"APP"}, {"PATH"}, {"CAPACITY", true}, {"HOST"}, {"VOLUME"}}};
-  json_array all;
-  for (const auto& one : services) {
-    for (const auto& volume : one["volumes"].items()) {
-      all.push_back(volume);
-      rows.add({one["id"].text(), volume["containerPath"].text(),
-                volumes_size_text(json_array(1, volume)), volume["host"].text(),
-                volume["persistenceId"].text()});
-    }
-  }
-  if (all.empty())
-    return {};
-  return rows.render(style.colour) + "This deletes "
-         + std::to_string(all.size())
-         + (all.size() == 1 ? " volume of " : " volumes, in all ")
-         + volumes_size_text(all)
-         + " as declared; the files were not measured.\n";
-}
-
 std::string deleted_view(const json_array& deleted, const view_style& style) {
   table rows{{{"ID"}, {"DELETED AT"}, {"VOLUMES", true}, {"CAPACITY", true}}};
   for (const auto& one : deleted) {

@@ -22,11 +22,6 @@ std::string change_text(const json_value& change);
 /// Of a list of {version, changes}. The oldest has no changes.
 std::string history_view(const json_array& versions, const view_style& style);
 
-/// The volumes of a list of {id, volumes}, and their sum; empty if there are
-/// none.
-std::string lost_volumes_view(const json_array& services,
-                              const view_style& style);
-
 /// Of the list in GET /agora/deleted.
 std::string deleted_view(const json_array& deleted, const view_style& style);
 

@@ -14,7 +14,7 @@ import {parameter} from "../route";
 interface Deleted {
   id: string;
   deletedAt: string;
-  volumes: {bytes: number}[];
+  volumes: {bytes: number, persistenceId: string, host: string}[];
 }
 
 function volumesText({volumes}: Deleted): string {
@@ -28,8 +28,12 @@ export function LostVolumes({app}: {app: ServiceKey}) {
   const url =
     `${servicesApi(app.framework)}/agora/volumes${encodePath(app.id)}`;
   const {data} = useLive(url, () => get<Deleted>(url));
-  return data ? <p>It has {volumesText(data)}. For a limited time, you can
-    restore it under Apps, Deleted apps.</p> : null;
+  return data ? <>
+    <p>It has {volumesText(data)}. For a limited time, you can
+      restore it under Apps, Deleted apps.</p>
+    <ul>{data.volumes.map(({persistenceId, host}) =>
+      <li key={persistenceId}>{persistenceId} on {host}</li>)}</ul>
+  </> : null;
 }
 
 export function DeletedApps() {
