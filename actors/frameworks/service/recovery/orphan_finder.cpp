@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/recovery/orphan_finder.hpp"
 
+#include "actors/frameworks/kit/reconcile_batch.hpp"
 #include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/model/capacity.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
@@ -44,6 +45,19 @@ std::string find_stand_in(const service_table& table,
            : others.back();
 }
 
+/// The answers precede the list of orphans, which ends the recovery. Otherwise
+/// balancers would get the instances on agents that are gone, and those of a
+/// rehearsal would send requests to the original cluster.
+void reconcile_restored(const service_table& table,
+                        kit::commit_queue& commits) {
+  kit::reconcile_batch batch{commits};
+  for (const auto& entry : table.services)
+    for (const auto& [id, which] : entry.second.instances)
+      for (const auto& task : which.record.tasks())
+        batch.ask(task_id_of(id, task), which.record.agent_id());
+  batch.flush();
+}
+
 } // namespace
 
 void orphan_finder::subscribed(uint64_t generation) {
@@ -72,6 +86,7 @@ void orphan_finder::resume() {
     if (service.instances.size() < wanted)
       adoptions_.await_orphans(service);
   }
+  reconcile_restored(context_.table, context_.commits);
 }
 
 bool orphan_finder::predates_restore(const instance& which) const {
