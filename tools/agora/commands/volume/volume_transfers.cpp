@@ -29,6 +29,19 @@ ask_of_transfers(cluster_client& masters, const session::ToolRequest& request) {
   return list;
 }
 
+/// A role that only jobs use belongs to the job framework beside a service
+/// framework. A tenant always has the role of its volumes.
+std::vector<std::string>
+roles_with_jobs(const session::FrameworkList& all,
+                const session::FrameworkSummary& services) {
+  auto roles = roles_of(services.info());
+  if (!is_tenant(services) && services.key().starts_with(service_key_prefix))
+    for (const auto& one : all.frameworks())
+      if (one.key() == job_framework_key(services.info().name()))
+        std::ranges::copy(roles_of(one.info()), std::back_inserter(roles));
+  return roles;
+}
+
 /// Adds the users of the volumes of `roles`. A scheduler that does not answer
 /// is an error, because a move could break the constraints of its apps.
 status load_users(const tool_settings& tool, cluster_client& masters,
@@ -37,7 +50,7 @@ status load_users(const tool_settings& tool, cluster_client& masters,
   if (!all)
     return all.error();
   for (const auto& one : all->frameworks()) {
-    auto own = roles_of(one.info());
+    auto own = roles_with_jobs(*all, one);
     if ((!is_tenant(one) && !one.key().starts_with(service_key_prefix))
         || std::ranges::find_first_of(own, roles) == own.end()
         || !is_capable(one.info(), v1::FrameworkInfo::Capability::VOLUME_MOVES))
