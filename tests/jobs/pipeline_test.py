@@ -65,8 +65,8 @@ class PipelineTest(ToolTest):
             job("/tidy/clean", f'rm -rf "{scratch}/$DIR"', after="work",
                 trigger="always"),
             job("/tidy/alert", "true", after="work", trigger="failure")]))
-        for end in "false", "kill${IFS}-9${IFS}$$", "":
-            self.agora(f"job run /tidy/work --wait -p END={end}", 1)
+        for end, status in ("false", 1), ("kill${IFS}-9${IFS}$$", 137), ("", 1):
+            self.agora(f"job run /tidy/work --wait -p END={end}", status)
             self.assertEqual(list(scratch.glob("*")), [scratch / "other"])
         self.assertRegex(self.agora("job runs /tidy/clean"),
                          "failed .* not run, .* lacks DIR of /tidy/work")

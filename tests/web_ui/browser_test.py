@@ -225,7 +225,8 @@ class BackfillsTest(TwoTenants):
             {"id": "/etl/load", "after": "extract", "parameters": {"BAD": ""},
              "outputs": ["ROWS"],
              "cmd": "case $JOB_PLANNED_DATE in $BAD) exit 1;; "
-                    "*-04) exec sleep 600; esac; echo ROWS=1 >$AGORA_JOB_OUTPUT"},
+                    "*-04) exec sleep 600; esac; "
+                    "echo ROWS=1 >$AGORA_JOB_OUTPUT"},
             {"id": "/etl/alert", "after": "load", "trigger": "failure",
              "cmd": "true"}]
         self.agora("job", "deploy", "-", "--tenant", "mine",
