@@ -15,6 +15,12 @@ QUICK = {"minReadySeconds": 0, "portDefinitions": [], "backoffSeconds": 0.2,
          "backoffFactor": 1}
 
 
+def fill(disk, mib):
+    """Adds a file, so that this much of the disk is used."""
+    missing = mib * MIB - shutil.disk_usage(disk).used
+    (disk / f"filler{mib}").write_bytes(bytes(missing))
+
+
 class SpaceTest(VolumeTest):
     def findings(self, check):
         found = json.loads(self.agora("doctor", "--output=json", check=False))
@@ -22,7 +28,7 @@ class SpaceTest(VolumeTest):
                 for one in found["findings"] if one["check"] == check]
 
     def start_on_small_disk(self):
-        """One agent, whose volumes share 100 MiB. Returns their directory."""
+        """One agent, whose disk has 100 MiB. Returns its directory."""
         self.start(agents=0)
         disk = self.cluster.directory / "agent1"
         disk.mkdir()
@@ -59,7 +65,7 @@ class SpaceTest(VolumeTest):
                          "15 of 10 MiB .* Deploy /db with a larger size")
         self.assertIn("volume-size", str(self.cluster.get("/agora/doctor")))
 
-        rows.write_bytes(bytes(65 * MIB))
+        fill(disk, 65)
         eventually(lambda: "cannot start: its volume data exceeded its size"
                    in self.explain("/db"))
         self.assertIn("nearly full; deploy a larger size", self.explain("/db"))
@@ -68,14 +74,14 @@ class SpaceTest(VolumeTest):
         self.assertEqual(self.volumes("agent1", ".retained"), retained)
         self.assertNotIn(str(disk), str(self.findings("disk")))
 
-        (disk / "filler").write_bytes(bytes(16 * MIB))
+        fill(disk, 85)
         eventually(lambda: not self.volumes("agent1", ".retained"))
         eventually(lambda: str(disk) in str(self.findings("disk")))
         self.assertRegex(request(self.cluster.http["agent1"], "/metrics").data,
                          rb"\nagora_node_disk_used_ratio 0\.[89]")
 
-        self.deploy("/db", volumes={"data": 70}, **QUICK)
-        self.assertEqual(rows.stat().st_size, 65 * MIB)
+        self.deploy("/db", volumes={"data": 20}, **QUICK)
+        self.assertEqual(rows.stat().st_size, 15 * MIB)
 
     def test_a_volume_without_its_data_is_critical(self):
         self.start(agents=1)
