@@ -26,7 +26,7 @@ class DataTest(VolumeTest):
                    agent_flags=["--allowed-host-paths", self.place,
                                 *self.agent_flags], **self.shape)
         self.agora("policy", "set", "services", "--users", "root",
-                   "--host-paths", self.place)
+                   "--host-paths", f"{self.repository},{self.place}:ro")
         self.agora("repository", "add", "offsite", self.repository,
                    "--password-file", self.place / "password")
 
@@ -68,9 +68,7 @@ class DataTest(VolumeTest):
         self.await_loss()
 
     def lose_machine(self):
-        self.agora("gone", self.agent_id(node := self.node_of("/db")))
-        self.cluster.process(node).wait(60)
-        self.cluster.kill(node)
+        self.destroy_machine(self.node_of("/db"))
 
     def await_loss(self):
         eventually(lambda: "awaits its data" in self.agora("volumes"))

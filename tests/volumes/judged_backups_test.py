@@ -4,10 +4,12 @@
 import json
 import subprocess
 
+import volume_work_test
 from backup_jobs_test import DUMP
 from cluster import BIN, eventually
 from data_fixture import DataTest
 from images import write_layout
+from restic_fixture import PASSWORD
 
 
 class SizeTest(DataTest):
@@ -59,7 +61,8 @@ class TrialTest(DataTest):
             container={"volumes": [
                 {"containerPath": "data", "persistent": {"size": 10}},
                 {"containerPath": "/data", "hostPath": "data"},
-                {"containerPath": "/host", "hostPath": str(self.place)}]})
+                {"containerPath": "/host", "hostPath": str(self.place),
+                 "mode": "RO"}]})
         task = self.await_task("/db")
         inside("echo good >/data/rows")
         self.agora("volume", "backup", "/db")
@@ -81,3 +84,21 @@ class TrialTest(DataTest):
 
     def test_a_dump(self):
         self.check(command="cat /data/rows", restore="cat >>/data/rows")
+
+
+class TenantTrialTest(volume_work_test.TenantFixture):
+    tenants = {"alpha": ()}
+
+    def test_the_copy_has_the_user_namespace_and_owners_of_its_app(self):
+        self.as_tenant("alpha", "repository", "add", "offsite", self.path,
+                       "--password-file", "-", stdin=PASSWORD)
+        check = ("[ $(id -un) = web ] && [ $(wc -l </data/file) = 2 ] && "
+                 "! grep 4294967295 /proc/self/uid_map")
+        for form in {}, {"command": "cat /data/file",
+                         "restore": "cat >>/data/file"}:
+            self.deploy("alpha", {**self.app, "backup": {
+                "to": "offsite", **form,
+                "verify": {"command": check, "waitSeconds": 20}}})
+            self.await_file("start\n")
+            self.as_tenant("alpha", "volume", "backup", "/db")
+            self.as_tenant("alpha", "volume", "verify", "/db")

@@ -4,7 +4,7 @@
 import json
 import shutil
 
-from restic_fixture import RunnerTest, restic
+from restic_fixture import RunnerTest, restic, unpack_repository
 
 SHOP = {"tenant": "alpha", "app": "/shop/db"}
 

@@ -2,6 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """A cluster whose agents have room for volumes, and a service framework."""
 import os
+import shutil
+import signal
 import subprocess
 
 from cluster import BIN, eventually
@@ -54,3 +56,14 @@ class VolumeTest(ServicesTest):
         root = self.cluster.directory / node / "volumes"
         return sorted(path for path in root.glob(f"{kind}*/[!.]*")
                       if path.is_dir())
+
+    def destroy_machine(self, node):
+        agent = self.agent_id(node)
+        pids = [one["status"]["executor_pid"]
+                for one in self.cluster.get("/containers", node)]
+        self.cluster.kill(node)
+        for pid in pids:
+            os.kill(pid, signal.SIGKILL)
+        eventually(lambda: not shutil.rmtree(
+            self.cluster.directory / node / "volumes"))
+        self.agora("gone", agent)

@@ -4,8 +4,6 @@
 import json
 import os
 import pathlib
-import shutil
-import signal
 import tempfile
 
 import real_images
@@ -64,17 +62,6 @@ class RepositoryTest(VolumeTest):
 
     def job(self, name):
         return json.loads(request(self.services, f"/agora/jobs{name}").data)
-
-    def destroy_machine(self, node):
-        agent = self.agent_id(node)
-        pids = [one["status"]["executor_pid"]
-                for one in self.cluster.get("/containers", node)]
-        self.cluster.kill(node)
-        for pid in pids:
-            os.kill(pid, signal.SIGKILL)
-        eventually(lambda: not shutil.rmtree(
-            self.cluster.directory / node / "volumes"))
-        self.agora("gone", agent)
 
 
 class FilesTest(RepositoryTest):
