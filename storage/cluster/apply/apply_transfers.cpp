@@ -88,7 +88,8 @@ status cluster_applier::on(const cluster::TransferAdvanced& what) {
     note_arrival(target,
                  volume_parts(transfer.to).filtered([&](const auto& tag) {
                    return transfer.stored.restores()
-                          || find_volume_data(target, tag) != nullptr;
+                          || (tag.volume() != nullptr
+                              && find_volume_data(target, tag) != nullptr);
                  }));
   }
   enter(transfer, what.to());
