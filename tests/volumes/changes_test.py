@@ -102,7 +102,8 @@ class LayoutTest(ChangeTest):
         renamed = app({"a": 10, "data": 20}, id="/shop/pg")
         restore = "app", "restore", "/db", "--as", "/shop/pg"
         self.assertIn(" ".join(restore), self.said(
-            "apply", "--prune", "--dry-run", self.file(renamed)))
+            "apply", "--prune", "--dry-run",
+            self.file([{"kind": "site", "format": 1}, renamed])))
         self.assertIn("agora app destroy /db", self.refused(*restore))
         self.agora("app", "destroy", "/db", "--wait")
         self.assertIn("`agora app restore /db --deleted-at", self.said(

@@ -33,7 +33,7 @@ agora_library(actors/frameworks/service_decisions ACTORS
           placement/reservation_places.cpp state/lost_data.cpp
           placement/launch_queue.cpp
           placement/reservation_growth.cpp deployment/volume_changes.cpp
-          deployment/volume_matcher.cpp
+          model/volume_matcher.cpp
           placement/placement_round.cpp placement/unable_agents.cpp
           placement/reservation_handler.cpp placement/reservation_planner.cpp
           placement/spec_needs.cpp placement/task_builder.cpp

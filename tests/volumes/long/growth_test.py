@@ -5,6 +5,7 @@ import statistics
 import time
 
 from change_fixture import ChangeTest, app
+from cluster import eventually
 
 
 class LongGrowthTest(ChangeTest):
@@ -36,7 +37,10 @@ class LongGrowthTest(ChangeTest):
         later = app({"a": 5, "data": 20})
         self.change(later)
         self.write("a", "2")
+        self.cluster.kill("services")
         self.cluster.restore(backup)
+        self.cluster.start("services")
+        eventually(lambda: self.tasks("/db") and len(self.sizes()) == 2)
         self.change(later)
         self.assertEqual(self.sizes(), [20, 5])
         self.agora("app", "restart", "/db", "--wait")

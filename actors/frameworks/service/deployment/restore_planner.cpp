@@ -3,9 +3,9 @@
 #include "actors/frameworks/service/deployment/restore_planner.hpp"
 
 #include "actors/frameworks/service/codec/framework_codec.hpp"
-#include "actors/frameworks/service/deployment/volume_matcher.hpp"
 #include "actors/frameworks/service/model/instance_id.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
+#include "actors/frameworks/service/model/volume_matcher.hpp"
 #include "runtime/base/words.hpp"
 
 #include <algorithm>

@@ -252,6 +252,7 @@ bool is_same_target(const Spec& left, const Spec& right) {
   return left.config() == right.config()
          && left.app().instances() == right.app().instances()
          && has_same_volume_sizes(left, right)
+         && left.spare_volumes().size() == right.spare_volumes().size()
          && MessageDifferencer::Equals(left.app().canary(),
                                        right.app().canary())
          && MessageDifferencer::Equals(left.app().autoscale(),

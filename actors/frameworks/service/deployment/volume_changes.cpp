@@ -4,7 +4,7 @@
 
 #include "actors/frameworks/definition/shared_volumes.hpp"
 #include "actors/frameworks/service/codec/volume_codec.hpp"
-#include "actors/frameworks/service/deployment/volume_matcher.hpp"
+#include "actors/frameworks/service/model/volume_matcher.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
 #include "runtime/resources/tag_codec.hpp"
 

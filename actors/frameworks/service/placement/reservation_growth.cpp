@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/frameworks/service/deployment/volume_matcher.hpp"
 #include "actors/frameworks/service/model/instance_id.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
+#include "actors/frameworks/service/model/volume_matcher.hpp"
 #include "actors/frameworks/service/placement/reservation_handler.hpp"
 
 #include <algorithm>

@@ -432,7 +432,7 @@ TEST_F(ResidentTest, NamesAndPathsOfVolumesMustAgree) {
   put("/db", "'volumes':['a:/x','b:/y']");
   for (const std::string list : {"'a:/y','b:/x'", "'a:/z','b:/y','c:/x'"})
     EXPECT_THAT(
-      request("PUT", "/v2/apps/db", "{'volumes':[" + list + "]}").body,
+      to_json(request("PUT", "/v2/apps/db", "{'volumes':[" + list + "]}").body),
       HasSubstr("unclear which volume"));
   put("/db", "'volumes':['c:/a','b:/b','d:/x']");
   auto app = get("/v2/apps/db")["app"];

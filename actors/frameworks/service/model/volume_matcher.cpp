@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/frameworks/service/deployment/volume_matcher.hpp"
+#include "actors/frameworks/service/model/volume_matcher.hpp"
 
 #include <algorithm>
 
