@@ -90,11 +90,12 @@ class RestoreTest(SiteCase):
         copy.agora("--tenant=shop", "app", "scale", "/cart", "2", "--wait")
         self.assertFalse(copy.read("status").get("restore_unconfirmed"))
         self.await_page(copy)
+        self.assertEqual(copy.agora("state", "services").count("balancer/"), 1)
         self.join(copy)
         self.assertEqual(
             [one["state"] for one in copy.read("agents")["agents"]],
             ["attached"] * 2)
-        copy.agora("volume", "restore", "/db")
+        copy.agora("volume", "restore", "--all")
         self.assertEqual(copy.inside("/db", "cat data/rows"), "saved\n")
         self.assertNotIn("mesos_dns", copy.read("network")["settings"])
         self.assertIn("packets 0 ", original.run(

@@ -94,7 +94,7 @@ class RemoteSiteTest(SiteCase):
         self.back_up(first)
         first.stop()
         new = self.restore_site(first)
-        new.agora("volume", "restore", "/db")
+        new.agora("volume", "restore", "--all")
         self.assertEqual(new.inside("/db", "cat data/rows"), "saved\n")
 
     def test_new_directory(self):
