@@ -70,3 +70,14 @@ class LostMachineTest(DataTest):
         self.await_loss()
         self.agora("volume", "forget", "/data")
         self.assertFalse(self.rows().exists())
+
+    def test_a_renamed_app_finds_the_backups_of_its_data(self):
+        self.install(app="/old")
+        self.back_up("saved", app="/old")
+        self.agora("app", "destroy", "/old", "--wait")
+        self.agora("app", "restore", "/old", "--as", "/db", "--wait")
+        self.await_rows("saved")
+        self.lose_machine()
+        self.await_loss()
+        self.agora("volume", "restore", "--all")
+        self.await_rows("saved")

@@ -6,11 +6,13 @@
 #include "runtime/backup/repository_codec.hpp"
 #include "runtime/backup/runner_protocol.hpp"
 #include "runtime/base/utf8.hpp"
+#include "runtime/base/words.hpp"
 #include "runtime/contract/backup_jobs.hpp"
 #include "runtime/json/json_value.hpp"
 #include "runtime/validation/volume_work.hpp"
 #include "tools/agora-fetch/volume_job.hpp"
 
+#include <algorithm>
 #include <csignal>
 #include <iostream>
 
@@ -33,6 +35,19 @@ tagged_backup present_backup(const volume_job& job) {
   return own;
 }
 
+/// Finds the backups that an app has made under an earlier id.
+/// @param names Ids of backups, lineages or identities of data.
+bool is_named_in(const std::string& names, const volume::Backup& backup) {
+  constexpr auto mark = backup_jobs::new_lineage_mark;
+  return std::ranges::any_of(split_words(names), [&](const std::string& name) {
+    return name == backup.id()
+           || (backup.lineage() + mark).starts_with(name + mark)
+           || std::ranges::any_of(backup.data_ids(), [&](const auto& entry) {
+                return entry.second == name;
+              });
+  });
+}
+
 status run_volume_job(const volume_job& job) {
   const auto& work = job.work;
   auto own = present_backup(job);
@@ -44,7 +59,8 @@ status run_volume_job(const volume_job& job) {
   if (stores)
     return write_backup(job, std::move(own), std::move(*all));
   std::erase_if(*all, [&](const tagged_backup& one) {
-    return one.tenant != own.tenant || one.app != own.app;
+    return one.tenant != own.tenant
+           || (one.app != own.app && !is_named_in(work.backup(), one.summary));
   });
   if (work.type() == VolumeWork::LIST) {
     // One damaged dump must not hide the others.

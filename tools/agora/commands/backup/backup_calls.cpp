@@ -89,10 +89,11 @@ result<std::string> output_of_run(job_invocation& call, const json_value& run) {
 
 result<volume::BackupList> read_backups(job_invocation& call,
                                         const backup_flags& flags,
-                                        const std::string& instance) {
+                                        const std::string& instance,
+                                        const std::string& kin) {
   auto run
     = await_run_end(call, start_run(call, call.app.id + backup_jobs::list,
-                                    {{"APP", flags.from}}));
+                                    {{"APP", flags.from}, {"BACKUP", kin}}));
   auto text = run ? output_of_run(call, *run) : run.error();
   volume::BackupList list;
   if (auto bad = text ? from_json(*text, list) : text.error())

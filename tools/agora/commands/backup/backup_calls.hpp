@@ -40,8 +40,11 @@ result<std::string> output_of_run(job_invocation& call, const json_value& run);
 
 /// Only a task has the repository's secret, so a job reads the list.
 /// @param instance Empty for all.
+/// @param kin Lineages and identities of data, whose backups count whatever
+/// their app.
 result<volume::BackupList> read_backups(job_invocation& call,
                                         const backup_flags& flags,
-                                        const std::string& instance);
+                                        const std::string& instance,
+                                        const std::string& kin = {});
 
 } // namespace agora

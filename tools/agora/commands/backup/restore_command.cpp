@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/backup/restore_command.hpp"
 
+#include "actors/frameworks/service/model/instance_id.hpp"
 #include "runtime/backup/restore_choice.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/contract/backup_jobs.hpp"
@@ -58,7 +59,10 @@ public:
       return volume::Backup{};
     if (!bad)
       bad = check_app();
-    auto chosen = bad ? bad : choose();
+    auto chosen = bad ? bad : choose("");
+    if (!bad && !chosen && code_of(chosen.error()) == errc::not_found
+        && flags_.from == app_)
+      chosen = choose(names_of_data());
     if (!chosen)
       return chosen;
     auto what
@@ -191,10 +195,23 @@ private:
     return {};
   }
 
-  result<volume::Backup> choose() {
+  /// By these, a renamed app finds the backups of its earlier id.
+  std::string names_of_data() const {
+    std::string names;
+    for (const auto& one : wish_.volumes) {
+      if (one.data_id != backup_jobs::adopted_prefix)
+        names += one.data_id + " ";
+      // Only a reservation's lineage is unique among apps.
+      if (service::parse_task_id(one.persistence_id).service == app_)
+        names += wish_.lineage + " ";
+    }
+    return names;
+  }
+
+  result<volume::Backup> choose(const std::string& kin) {
     auto until = latest_start(flags_.at);
-    auto list = until ? read_backups(call_, flags_,
-                                     flags_.backup.empty() ? instance_ : "")
+    auto list = until ? read_backups(
+                  call_, flags_, flags_.backup.empty() ? instance_ : "", kin)
                       : until.error();
     if (!list)
       return list.error();
