@@ -131,7 +131,7 @@ std::vector<scanned_directory> limited_volumes(const fs::path& work_dir,
   for (const auto& tag : what.volumes)
     add(tag, volume_directory(work_dir, tag));
   if (const auto& work = what.config->volume_work;
-      work && work->type() == v1::VolumeWork::RESTORE)
+      work && work->type() != v1::VolumeWork::BACKUP)
     for (const auto& one : worked_volumes(work_dir, *work))
       add(one.tag, one.directory);
   return all;
