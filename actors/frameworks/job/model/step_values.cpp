@@ -7,6 +7,8 @@
 #include "runtime/base/words.hpp"
 #include "runtime/contract/task_output.hpp"
 
+#include <algorithm>
+#include <array>
 #include <cctype>
 #include <charconv>
 
@@ -21,16 +23,29 @@ bool expands_without_default(std::string_view text, const std::string& name) {
     return is_there;
   };
   for (size_t at = 0; (at = text.find('$')) != std::string_view::npos;) {
+    auto before = text.substr(0, at);
+    before.remove_suffix(before.ends_with('"') ? 1 : 0);
     text.remove_prefix(at + 1);
     auto is_braced = skip("{");
     if (!skip(name) || skip("_")
         || (!text.empty() && std::isalnum(static_cast<uint8_t>(text[0])) != 0))
       continue;
     skip(":");
-    // `${name:=none}` serves the rest of the script too.
-    if (is_braced && skip("="))
+    // A script that tests the name, or assigns a default, expects it to be
+    // unset.
+    auto is_tested = std::ranges::any_of(
+      std::array{"[ -n ", "[ -z ", "test -n ", "test -z "},
+      [&](const char* test) {
+        return before.ends_with(test);
+      });
+    if (is_tested
+        || (is_braced
+            && (skip("=")
+                || (before.ends_with(name + "=") && text.starts_with('-')))))
       return false;
-    if (!is_braced || !(skip("-") || skip("+")))
+    if (is_braced && skip("+"))
+      text.remove_prefix(std::min(text.find('}'), text.size()));
+    else if (!is_braced || !skip("-"))
       return true;
   }
   return false;

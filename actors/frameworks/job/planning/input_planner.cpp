@@ -96,6 +96,19 @@ void add_unknown_names(const Run& run, parameter_map& to,
       bytes += value.first.size() + value.second.size();
 }
 
+/// A failed run's output may name half a file. So a step that does not handle
+/// failures gets it only if it has no other value.
+parameter_map take_doubtful_outputs(const job_entry& job, const Run& run,
+                                    std::vector<Run>& sources) {
+  parameter_map doubtful;
+  for (auto& source : sources)
+    if (source.state() != Run::SUCCEEDED && !handles_failure(job.trigger))
+      for (const auto& value : std::exchange(*source.mutable_outputs(), {}))
+        if (find_value(job.definition(), run, value.first) == nullptr)
+          doubtful.insert(value);
+  return doubtful;
+}
+
 /// A join of different schedules has parents in other workflows. Their outputs
 /// fill its gaps, and replace no default.
 void borrow_inputs(const job_context& context, Run& run) {
@@ -146,9 +159,15 @@ void gather_inputs(const job_context& context, Run& run) {
           jobs.push_back(parent);
   }
   run.clear_unwritten();
+  // A parent may have been retried since, or have left the history.
+  auto earlier = std::exchange(*run.mutable_inputs(), {});
+  auto doubtful
+    = take_doubtful_outputs(*context.jobs.find(run.job()), run, sources);
   for (auto values : {&Run::outputs, &Run::inputs})
     for (const auto& source : sources)
       add_unknown_names(run, *run.mutable_inputs(), (source.*values)());
+  for (const auto* values : {&doubtful, &earlier})
+    add_unknown_names(run, *run.mutable_inputs(), *values);
   add_unknown_names(run, *run.mutable_unwritten(), declared);
   for (const auto& source : sources)
     add_unknown_names(run, *run.mutable_unwritten(), source.unwritten());

@@ -78,6 +78,22 @@ TEST_P(JobStepTest, ACleanupGetsWhatAFailedAttemptWrote) {
   EXPECT_THAT(values(offer(), "DIR"), ElementsAre("mine"));
 }
 
+TEST_P(JobStepTest, AFailedRunsOutputReplacesNoDefaultAndNoLaterSuccess) {
+  deploy("/a", "outputs: [FILE, DIR], allowFailure: true");
+  deploy("/b", "after: a, parameters: {FILE: whole}");
+  auto parent = start("/a");
+  fail_with(launch("/a"), "FILE=half\nDIR=first\n");
+  auto task = launch("/b");
+  EXPECT_THAT(values({task}, "FILE"), ElementsAre("whole"));
+  EXPECT_THAT(values({task}, "DIR"), ElementsAre("first"));
+  fail_with(task, "");
+  auto child = list_runs(view(), {"/b"})->runs.at(0).id();
+  retry(parent);
+  finish(launch("/a"), "FILE=new\nDIR=second");
+  retry(child);
+  EXPECT_THAT(values({launch("/b")}, "DIR"), ElementsAre("second"));
+}
+
 TEST_P(JobStepTest, AStepThatNamesAMissingOutputIsNotRun) {
   deploy("/a", "outputs: [DIR]");
   deploy("/b", "after: a");
@@ -116,8 +132,10 @@ TEST(JobStepKeysTest, FindsVariablesWithoutADefault) {
   for (const auto* command : {"$DIR", "a/${DIR}b", "$DIR-1", "$DIR:-",
                               "${DIR%/}", "${DIR:?}", "${DIR:-a} $DIR"})
     EXPECT_TRUE(needs(command)) << command;
-  for (const auto* command : {"no DIR $", "$DIRS $DIR_2", "${DIR:-a}",
-                              "${DIR-}", "${DIR:+a}", "${DIR:=a} $DIR"})
+  for (const auto* command :
+       {"no DIR $", "$DIRS $DIR_2", "${DIR:-a}", "${DIR-}", "${DIR:+a}",
+        "${DIR:=a} $DIR", "[ -n \"$DIR\" ] && rm $DIR",
+        "DIR=${DIR:-a}; ls $DIR", "${DIR:+in $DIR}"})
     EXPECT_FALSE(needs(command)) << command;
 }
 
