@@ -4,6 +4,7 @@
 
 #include "runtime/resources/lent_room.hpp"
 #include "runtime/resources/reservations.hpp"
+#include "runtime/resources/resource_operations.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/resources_text.hpp"
 
@@ -81,6 +82,7 @@ void log_checker::check(const cluster::Entry& entry,
       && applied.agent_changed->what == agent_change::kind::gone)
     subnets_.erase(applied.agent_changed->agent);
   check_network(entry.network_changed());
+  follow_growth(entry.resources_changed());
   if (entry.has_framework_subscribed()) {
     auto& known = frameworks_[applied.subscribed->framework];
     if (applied.subscribed->incarnation <= known.incarnation || known.ended)
@@ -112,6 +114,29 @@ void log_checker::check(const cluster::Entry& entry,
     check_acknowledgement(done);
   if (applied.ended)
     frameworks_[applied.ended->framework].ended = true;
+}
+
+void log_checker::follow_growth(const session::ChangeResources& change) {
+  for (const auto& operation : change.operations()) {
+    if (!operation.has_grow_volume())
+      continue;
+    auto step = *conversion_of(operation);
+    auto before = step.consumed.filtered([](const resource_tag& tag) {
+      return tag.volume() != nullptr;
+    });
+    auto grow = [&](resources& amount) {
+      if (amount.contains(before)) {
+        amount -= before;
+        amount += step.converted;
+      }
+    };
+    auto& place = agents_[id_of<agent_id>(change.agent_id())];
+    grow(place.used);
+    for (const auto& key : place.tasks)
+      grow(stories_.at(key).amount);
+    for (auto& executor : place.executors)
+      grow(executor.second);
+  }
 }
 
 void log_checker::check_network(const cluster::NetworkChanged& change) {

@@ -104,6 +104,8 @@ private:
   void check_acknowledgement(const task_acknowledged& done);
   void change_agent(const agent_change& change);
   void check_amounts(const agent_id& agent);
+  /// The users of a volume hold it at its new size.
+  void follow_growth(const session::ChangeResources& change);
   void check_network(const cluster::NetworkChanged& change);
   void violated(const std::string& text);
 

@@ -329,6 +329,13 @@ void orphan_finder::rebuild_reservation(const std::string& id,
           other != id && old.has_number() && old.number() == record.number()
           && old.created_at() < record.created_at())
         reservations_.release(other);
+  // The log has the backup's sizes, so a volume that grew since must grow
+  // again.
+  for (const auto& old : table.reservations[id].resources())
+    for (auto& part : *record.mutable_resources())
+      if (old.disk().has_persistence()
+          && old.disk().persistence().id() == part.disk().persistence().id())
+        *part.mutable_scalar() = old.scalar();
   table.reservations[id] = std::move(record);
   table.save_reservation(id);
 }

@@ -106,7 +106,7 @@ int count_definition_keys(const google::protobuf::Descriptor& type) {
 }
 
 TEST_F(RequirementsTest, EveryKeyOfADefinitionHasBeenConsidered) {
-  EXPECT_EQ(count_definition_keys(*Spec::descriptor()), 515)
+  EXPECT_EQ(count_definition_keys(*Spec::descriptor()), 523)
     << "Older schedulers ignore a new key. Add its feature to "
        "used_features.cpp, and then correct this number.";
 }

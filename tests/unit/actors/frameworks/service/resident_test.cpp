@@ -293,8 +293,9 @@ TEST_F(ResidentTest, ARestoreNeverStartsOnAnEmptyVolume) {
   request("POST", "/agora/restore/db");
   apply_delayed();
   report_agent_gone();
-  EXPECT_THAT(offer_agent(), IsEmpty());
-  EXPECT_THAT(explanation_of("/db"), HasSubstr("cannot be restored"));
+  offer_agent();
+  EXPECT_TRUE(needs_data());
+  EXPECT_THAT(explanation_of("/db"), HasSubstr("whose agent is gone"));
 }
 
 TEST_F(ResidentTest, APodsContainerMountsTheVolumeAtItsOwnPath) {
