@@ -81,3 +81,14 @@ class LostMachineTest(DataTest):
         self.await_loss()
         self.agora("volume", "restore", "--all")
         self.await_rows("saved")
+
+    def test_a_scaled_down_instance_does_not_stand_in(self):
+        self.install()
+        self.back_up("saved")
+        self.agora("deactivate", self.agent_id(home := self.node_of("/db")))
+        for count in "21":
+            self.agora("app", "scale", "/db", count, "--wait")
+        self.destroy_machine(home)
+        self.await_loss()
+        self.agora("volume", "restore", "--all")
+        self.await_rows("saved")

@@ -219,6 +219,9 @@ size_t reservation_handler::review(const service_entry& service,
   std::set<uint32_t> numbers;
   for (const auto& id : active)
     numbers.insert(records.at(id).number());
+  // The outdated volumes of a scaled-down instance must not stand in for lost
+  // ones.
+  count += service.record.lost_data_size();
   for (const auto& id : suspended) {
     if (!is_wanted(id, count)
         || (spec.app().numbered()
@@ -264,14 +267,18 @@ size_t reservation_handler::room_of(const service_entry& service,
                                     const Spec& spec) const {
   if (spec.app().numbered())
     return unreserved_numbers(service, spec).size();
-  auto kept = std::ranges::count_if(
-    context_.table.reservations_of(service.id), [this](const std::string& id) {
-      return context_.table.reservations.at(id).state()
-             != ReservationRecord::RELEASING;
-    });
-  auto allowed
+  auto count_in = [&](ReservationRecord::State state) -> size_t {
+    return std::ranges::count(
+      context_.table.reservations_of(service.id), state,
+      [this](const std::string& id) {
+        return context_.table.reservations.at(id).state();
+      });
+  };
+  size_t room
     = allowed_instances(context_.table, service, spec.app(), context_.now);
-  return allowed - std::min<size_t>(kept, allowed);
+  room -= std::min(room, count_in(ReservationRecord::ACTIVE));
+  auto lost = std::min<size_t>(room, service.record.lost_data_size());
+  return room - std::min(room - lost, count_in(ReservationRecord::SUSPENDED));
 }
 
 void reservation_handler::release(const std::string& id, bool retains) {

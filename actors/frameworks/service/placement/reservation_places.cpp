@@ -47,6 +47,11 @@ void reservation_handler::take_probe(const v1::TaskStatus& answer) {
     = answer.agent_id().value() == record.place().agent_id().value();
   if (answer.state() == v1::TASK_GONE_BY_OPERATOR
       || (answer.state() == v1::TASK_UNKNOWN && is_there)) {
+    // Without a number, only its age says which instance must wait for it. So
+    // it stays until that instance is wanted again.
+    if (record.state() == ReservationRecord::SUSPENDED && !record.has_number()
+        && !record.restoring() && is_awaited_when_lost(context_.table, id))
+      return;
     if (is_awaited_when_lost(context_.table, id))
       record.set_awaits_data(true);
     if (record.awaits_data() || !record.restoring()

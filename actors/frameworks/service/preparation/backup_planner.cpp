@@ -167,7 +167,12 @@ LinkRequest plan_backups(const service_context& context,
       list.set_agent(one.record.agent_id());
   auto places = reservations_by_number(context.table, app.id());
   // An instance that has lost its reservation keeps its jobs and their history.
-  const size_t count = is_resident(app) ? app.instances() : 1;
+  size_t count = is_resident(app) ? app.instances() : 1;
+  for (const auto& [number, id] : places)
+    if (!service.record.lost_data().empty()
+        && context.table.reservations.at(id).state()
+             == ReservationRecord::SUSPENDED)
+      ++count;
   for (uint32_t number = 0; places.size() < count; ++number)
     places.try_emplace(number);
   for (const auto& [number, reservation] : places) {

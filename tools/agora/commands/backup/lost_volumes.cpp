@@ -31,6 +31,9 @@ std::vector<std::string> missing_volumes_of(const json_value& user,
     auto found = std::ranges::find_if(list.volumes(), [&](const auto& one) {
       return volume_id(one) == id.text() && role_of(one) == user["role"].text();
     });
+    // A scaled-down instance gets new volumes only when it is wanted again.
+    if (found == list.volumes().end() && user["isSuspended"].is_true())
+      continue;
     if (found == list.volumes().end() || found->awaits_data()
         || (user["awaitsData"].is_true() && !found->has_data_id()))
       ids.push_back(id.text());

@@ -119,7 +119,7 @@ struct loss_forecast {
                "volumes on another agent.";
     return fmt::format(
       "{0} {1}waits: `agora volume restore {0}{2}` brings a backup back, and "
-      "`agora app wipe` starts it empty.",
+      "`agora volume forget APP` starts it empty.",
       facts.app,
       is_waiting.has_value() ? ""
                              : "gets new, empty volumes if it has replicas and "

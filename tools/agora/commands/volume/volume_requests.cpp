@@ -74,8 +74,10 @@ std::vector<std::string> volume_obstacles(cluster_client& masters,
   for (const auto& id : ids.items()) {
     const auto& one = present[id.text()];
     if (one.agent.empty())
-      obstacles.push_back("volume " + id.text()
-                          + " does not exist; apply it with `kind: volume`");
+      obstacles.push_back(
+        "volume " + id.text()
+        + " does not exist; apply it with `kind: volume`, or if its agent is "
+          "gone, run `agora volume restore --all`");
     else
       agents.insert(one.agent);
     if (!one.problem.empty())

@@ -37,6 +37,8 @@ json_value volume_user_view(const api_call& call, const Spec& spec,
   if (auto found = call.table().reservations.find(reservation);
       found != call.table().reservations.end() && found->second.awaits_data())
     view.set("awaitsData", true);
+  if (since == 0 && !reservation.empty())
+    view.set("isSuspended", true);
   // A dump needs an instance, and the files of a stopped app do not change.
   if (const auto& backup = app.backup(); backup.has_schedule() && since > 0)
     view.set("backup",
@@ -59,7 +61,7 @@ http_response list_volume_users(api_call& call) {
         call, spec, "", spec.app().instances() > 0 ? spec.version() : 0));
     // No agent has had room for the volumes that replace the lost ones.
     if (!service.record.lost_data().empty()
-        && call.table().reservations_of(id).size() < spec.app().instances()) {
+        && call.view.reservations.room_of(service, spec) > 0) {
       auto view = volume_user_view(call, spec, "", 0);
       view.set("volumes", json_array{});
       view.set("awaitsData", true);
