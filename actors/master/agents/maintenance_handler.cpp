@@ -140,6 +140,13 @@ status maintenance_handler::change_resources(const operator_call& call) {
       && !volumes_of(done->total()).empty())
     return fail(errc::version_mismatch,
                 "the agent must be upgraded to keep volumes");
+  // An agent that is not told would hold the tasks to the old size.
+  for (const auto& one : done->grown())
+    if (!context_.agents.of(agent).changes_volumes
+        && !users_of(*context_.state.find_agent(agent), one.consumed).empty())
+      return fail(errc::version_mismatch,
+                  "the agent must be upgraded and connected to grow a volume "
+                  "that is in use");
   cluster::Entry entry;
   *entry.mutable_resources_changed() = call.request.change_resources();
   return propose(call, std::move(entry), agent);

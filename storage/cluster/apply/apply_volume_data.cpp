@@ -23,11 +23,14 @@ cluster::VolumeData& data_record_of(agent_record& agent,
 }
 
 /// Its scheduler knows of data that the log does not, as after a lost machine.
-bool has_demanded_data(const task_record& task) {
+bool has_demanded_data(const task_record& task, const resource_tag& volume) {
   v1::TaskInfo info;
-  return info.ParseFromString(task.task_info)
-         && (info.command().needs_volume_data()
-             || info.executor().command().needs_volume_data());
+  info.ParseFromString(task.task_info);
+  const auto& command
+    = info.has_command() ? info.command() : info.executor().command();
+  return command.needs_volume_data()
+         && std::ranges::count(command.added_volumes(), volume.volume()->id)
+              == 0;
 }
 
 } // namespace
@@ -61,9 +64,10 @@ void cluster_applier::note_data_of(const task_record& task) {
     volumes = volumes_of(executor->second.amount);
   std::erase_if(volumes, [&](const resource_tag& tag) {
     const auto* known = find_volume_data(place, tag);
-    return known != nullptr && !known->is_presumed();
+    return (known != nullptr && !known->is_presumed())
+           || !(has_run || has_demanded_data(task, tag));
   });
-  if (volumes.empty() || !(has_run || has_demanded_data(task)))
+  if (volumes.empty())
     return;
   for (const auto& tag : volumes) {
     auto& record = data_record_of(place, tag);

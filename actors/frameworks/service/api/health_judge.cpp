@@ -107,7 +107,10 @@ kit::health health_judge::health_of(const service_entry& service) {
                     : 0;
   if (const auto* growth = view_.reservations.growth_of(service.id))
     return {growth->is_refused ? never_fits : waiting, restarts,
-            growth->text()};
+            growth->text()
+              + (is_crashing(service, *spec)
+                   ? "; it also crashes: " + crash_reason(service)
+                   : "")};
   if (is_crashing(service, *spec))
     return {
       crashing, restarts,

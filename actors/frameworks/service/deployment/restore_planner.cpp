@@ -57,14 +57,23 @@ bool only_deletes(const service_table& table, const deployment* lock) {
 
 /// A restore must ask for the sizes that the volumes had. The definition's are
 /// smaller after a rollback, and larger after a growth that found no room.
+/// Of instances that differ, the smallest counts: data that finds no room
+/// expires.
 void use_reserved_sizes(const service_table& table, Spec& spec) {
   for (int i = 0; i < spec.app().container().volumes_size(); ++i) {
-    uint32_t most = 0;
-    for (const auto& id : table.reservations_of(spec.app().id()))
-      most = std::max(most, reserved_size(table.reservations.at(id), id, i));
+    std::set<uint32_t> sizes;
+    for (const auto& id : table.reservations_of(spec.app().id())) {
+      const auto& record = table.reservations.at(id);
+      if (auto size = reserved_size(record, id, i);
+          size > 0
+          || (is_added_volume(record, i)
+              && record.state() == ReservationRecord::ACTIVE))
+        sizes.insert(std::max(size, 1U));
+    }
     const auto& defined = spec.app().container().volumes(i).persistent();
-    if (most > 0 && (defined.type() != "mount" || most < defined.size()))
-      set_volume_size(spec, i, most);
+    if (!sizes.empty()
+        && (defined.type() != "mount" || *sizes.begin() < defined.size()))
+      set_volume_size(spec, i, *sizes.begin());
   }
 }
 

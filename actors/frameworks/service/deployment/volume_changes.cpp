@@ -124,6 +124,15 @@ struct volume_carrier {
         && volume_path_of(after, index) == was.container_path())
       (*after.mutable_spare_volumes())[was.container_path()] = from;
     auto path = volume_path_of(after, index);
+    const auto& name = was.container_path();
+    found.require(
+      is_name_taken(name)
+        || std::ranges::count(after.app().container().host_volumes(), name,
+                              &HostVolume::host_path)
+             == 0,
+      volumes_field,
+      "the volume " + name
+        + " has a new name, but a hostPath still has the old one");
     if (from != path)
       warn("the data of " + from + " is at " + path + " from now on");
     auto disk = volume.persistent();
@@ -171,6 +180,15 @@ struct volume_carrier {
   }
 
   void add(int index) {
+    for (const auto& mount : before.app().container().host_volumes())
+      if (mount.mode() != "RO"
+          && (mount.has_external() || mount.host_path().starts_with('/')))
+        found.require(mount.container_path() != volume_path_of(after, index),
+                      volumes_field,
+                      "the data at " + mount.container_path()
+                        + " would stay behind in its host path or external "
+                          "volume; add the volume at another path, copy the "
+                          "data, and then change the path");
     *list.Add() = volumes_defined_in(after)[index];
     warn("the new volume " + volume_path_of(after, index)
          + " does not get the files that instances have there now");
