@@ -125,7 +125,9 @@ void carry_out(containerizer_ptr self, const disk_orders& orders) {
 disk_pressure read_pressure(sandbox_files& files,
                             const std::filesystem::path& root,
                             double headroom) {
-  if (files.disk_used(root) < 1 - headroom)
+  // Old sandboxes go from the headroom on. They must get their turn first, or a
+  // busy agent's logs would stop a database.
+  if (files.disk_used(root) < 1 - headroom + std::min(0.01, headroom / 10))
     return disk_pressure::none;
   return !labelled_volumes(root).empty() ? disk_pressure::evicting
                                          : disk_pressure::full;
