@@ -53,7 +53,7 @@ ACCEPTED = [
 
 # Each with the key at which the validator finds the mistake.
 REFUSED = [
-    (APP + ", volumes: [/data]", "volumes"),
+    (APP + ", volumes: /data", "volumes"),
     (APP + ", health: up", "health"),
     (APP + ", instance: 2", "instance"),
     (APP + ", mem: lots", "mem"),
