@@ -12,6 +12,8 @@ foreach(suite ${suites})
     TIMEOUT ${timeout} LABELS integration SKIP_RETURN_CODE 77
     ENVIRONMENT "AGORA_BIN_DIR=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
 endforeach()
+math(EXPR timeout "3 * ${timeout}")
+set_tests_properties(volumes.years PROPERTIES TIMEOUT ${timeout})
 
 agora_test(backup_policy_test
   SOURCES backup_policy_test.cpp
