@@ -64,8 +64,13 @@ class Years:
 
     def attempt_backup(self, db, judge):
         if is_done := self.attempt("volume", "backup", db.id, LIMIT):
-            judge.saved = set(judge.due)
+            judge.note_backup()
         return is_done
+
+    def restore_last(self, judge, *words):
+        """Among several lineages, Agora may ask which backup is meant."""
+        words = "volume", "restore", *words, LIMIT
+        return self.attempt(*words) or self.run(*words, "--at", judge.saved_at)
 
     def recover(self, judge, said=""):
         if (commands := advice_in(said) or judge.await_advice()) is not None:
@@ -144,7 +149,7 @@ class Years:
         # The user knows why the data has shrunk.
         if self.attempt_backup(db, judge) or self.run(
                 "volume", "backup", db.id, "--accept", LIMIT):
-            judge.saved = set(judge.due)
+            judge.note_backup()
 
     @event
     def fail_backup(self, db, judge):
@@ -165,7 +170,7 @@ class Years:
 
     @event
     def restore(self, db, judge):
-        if is_done := self.run("volume", "restore", db.id, LIMIT):
+        if is_done := self.restore_last(judge, db.id):
             judge.audit_restore(judge.saved)
         return is_done
 
@@ -197,7 +202,7 @@ class Years:
         copy = dataclasses.replace(db, id=self.name("/copy"),
                                    shared=db.shared and self.name("/files"))
         copy.deploy()
-        if self.run("volume", "restore", copy.id, "--from", db.id, LIMIT):
+        if self.restore_last(judge, copy.id, "--from", db.id):
             Judge(copy, judge.saved).audit()
             self.spoil(copy)
         self.run("app", "destroy", copy.id, *WAIT)
@@ -287,4 +292,6 @@ class Years:
             self.destroy_disk(host)
         server = self.site.restore_site(self.terminal.server, *backup)
         self.terminal.server, self.machines = server, {server.address: server}
-        self.run("volume", "restore", "--all", LIMIT)
+        if not self.run("volume", "restore", "--all", LIMIT):
+            for one in self.judges:
+                self.recover(one)

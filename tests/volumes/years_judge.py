@@ -9,6 +9,7 @@ obligation, as a successful backup does, but never removes one.
 """
 import collections
 import re
+import time
 
 from years_database import polls
 
@@ -33,6 +34,7 @@ class Judge:
         self.database = database
         self.due = set(rows)  # To be served now.
         self.saved = set(rows)  # Due at the last acknowledged backup.
+        self.saved_at = ""
         self.promises = []
 
     def require(self, rows, served, why):
@@ -58,6 +60,10 @@ class Judge:
             self.due.add(row)
             self.database.terminal.story.tell(
                 f"{self.database.id} acknowledges row {row}", 2)
+
+    def note_backup(self):
+        self.saved = set(self.due)
+        self.saved_at = time.strftime("%FT%TZ", time.gmtime())
 
     def audit(self, said=""):
         """Rows may be missing only if `said` names a command for them."""
