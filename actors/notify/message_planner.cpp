@@ -26,6 +26,18 @@ bool wants(const Channel& channel, const Item& item) {
          && (!path.starts_with('/') || path.starts_with(channel.app() + "/"));
 }
 
+/// The doctor is one source, although some of its findings concern a tenant.
+source_id source_of_item(const Item& item) {
+  return item.kind() == "doctor" ? source_id{}
+                                 : source_id{item.tenant(), item.services()};
+}
+
+/// Tenants' volumes must leave room for the findings about the cluster.
+size_t room_for(const Item& item) {
+  return item.kind() == "doctor" && !item.tenant().empty() ? open_per_source / 2
+                                                           : open_per_source;
+}
+
 bool is_news(const Item& event, const Progress& told) {
   return std::pair{event.since_ns(), event.index()}
          > std::pair{told.event_ns(), told.event_index()};
@@ -67,14 +79,14 @@ message_plan plan_message(const Channel& channel,
   std::map<source_id, std::map<std::string, Item>> open;
   size_t count = told.open_size();
   for (const auto& item : told.open())
-    open[{item.tenant(), item.services()}][item.subject()] = item;
+    open[source_of_item(item)][item.subject()] = item;
   for (const auto& entry : sources) {
     const auto& source = entry.second;
     auto& own = open[entry.first];
     // False if the channel knows of the problem, or has no room for it.
     auto opens = [&](const Item& item) {
       if (!own.contains(item.subject())
-          && (own.size() >= open_per_source || count++ >= open_limit))
+          && (own.size() >= room_for(item) || count++ >= open_limit))
         return false;
       return std::exchange(own[item.subject()], item).kind() != item.kind();
     };

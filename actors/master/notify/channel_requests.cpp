@@ -68,8 +68,6 @@ std::string flaw_of(const Channel& one) {
   for (const auto& kind : one.on())
     if (!kinds.contains(kind))
       return "--on: " + quoted_excerpt(kind) + " is unknown; see --help";
-    else if (kind == "doctor" && !one.tenant().empty())
-      return "--on: the doctor's findings are not for a tenant's channel";
   return {};
 }
 

@@ -4,6 +4,7 @@
 
 #include "actors/doctor/checks.hpp"
 #include "actors/doctor/survey.hpp"
+#include "actors/doctor/volume_facts.hpp"
 #include "actors/mesos_api/web/destinations.hpp"
 #include "actors/notify/message_planner.hpp"
 #include "actors/notify/requests.hpp"
@@ -203,12 +204,25 @@ struct remote_calls {
                                          doctor::Finding::UNCHECKED,
                                          &doctor::Finding::severity)
                       == 0;
-    auto found = doctor::diagnose(*seen);
-    for (const auto& one : found.findings())
-      if (one.severity() >= doctor::Finding::WARNING)
-        out.items.push_back(make_item({},
-                                      one.subject() + " [" + one.check() + "]",
-                                      "doctor", one.problem()));
+    auto add = [&](const std::string& tenant, const doctor::Diagnosis& found) {
+      for (const auto& one : found.findings())
+        if (one.severity() >= doctor::Finding::WARNING)
+          out.items.push_back(
+            make_item({tenant, ""}, one.subject() + " [" + one.check() + "]",
+                      "doctor", one.problem()));
+    };
+    // A tenant hears of its own volumes, and of no other finding.
+    auto volumes = std::exchange(*seen->mutable_volumes(), {});
+    add("", doctor::diagnose(*seen));
+    for (const auto& one : volumes.volumes()) {
+      doctor::Diagnosis found;
+      doctor::examine_volume(one, seen->frameworks(), found);
+      if (found.findings().empty())
+        continue;
+      const doctor::volume_facts facts{one};
+      const auto* owner = facts.owner_in(seen->frameworks());
+      add(owner != nullptr && owner->has_lineage() ? facts.role : "", found);
+    }
     return out;
   }
 
@@ -380,9 +394,7 @@ struct notifier {
   }
 
   void serve(const Channel& channel) {
-    if (channel.tenant().empty()
-        && (channel.on().empty()
-            || std::ranges::count(channel.on(), "doctor") > 0))
+    if (channel.on().empty() || std::ranges::count(channel.on(), "doctor") > 0)
       poll({}, doctor_interval_ns, &remote_calls::read_doctor, calls);
     auto& last = attempts[{channel.tenant(), channel.name()}];
     if (last.outcome.valid() || channel.has_refusal())

@@ -11,6 +11,7 @@
 #include "tools/agora/client/lookup.hpp"
 #include "tools/agora/client/observer.hpp"
 #include "tools/agora/commands/sharing/sharing_commands.hpp"
+#include "tools/agora/commands/volume/data_notices.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -424,6 +425,14 @@ tool_exit purge_retained(const tool_settings& tool,
       query.add_names(one.name());
   auto volumes = std::to_string(query.names_size()) + " retained volume"
                  + (query.names_size() == 1 ? "" : "s");
+  session::RetainedVolumeList purged;
+  for (const auto& one : listed->retained().volumes())
+    if (what.volume == "all" || what.volume == one.name())
+      *purged.add_volumes() = one;
+  if (!purged.volumes().empty())
+    print_notice(tool, view_of(purged, {})
+                         + "This deletes their data, so that `agora app "
+                           "restore` no longer brings it back.\n");
   if (!query.names().empty())
     if (auto refused = check_confirmed(tool, "Delete the data of " + volumes
                                                + ", for good?"))
