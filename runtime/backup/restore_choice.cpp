@@ -11,25 +11,40 @@ namespace agora {
 
 namespace {
 
+/// An identity goes on with those of the lost data that it was restored from.
+/// @returns where `id` stands among them; npos if nowhere.
+size_t distance_of(const std::string& id, const restore_target& volume) {
+  constexpr size_t own_bytes = 16;
+  return id == backup_jobs::adopted_prefix
+           ? std::string::npos
+           : volume.data_id.find(id.substr(0, own_bytes));
+}
+
 /// The name under which the backup has this volume's data; empty if it has not.
 std::string name_of_data(const volume::Backup& backup,
                          const restore_target& volume) {
   for (const auto& [name, id] : backup.data_ids())
-    if (id == volume.data_id && id != backup_jobs::adopted_prefix)
+    if (distance_of(id, volume) != std::string::npos)
       return name;
   return {};
 }
 
-/// 2 for a backup of the same data, 1 for one of the same reservation, else 0.
-int kinship_of(const volume::Backup& backup, const restore_wish& wish) {
-  constexpr auto mark = backup_jobs::new_lineage_mark;
+/// Highest for a backup of the same data, then for that data's sources; 1 for
+/// one of the same lineage, else 0.
+size_t kinship_of(const volume::Backup& backup, const restore_wish& wish) {
+  size_t best = is_of_lineage(backup, wish.lineage) ? 1 : 0;
   for (const auto& one : wish.volumes)
-    if (!name_of_data(backup, one).empty())
-      return 2;
-  return (backup.lineage() + mark).starts_with(wish.lineage + mark) ? 1 : 0;
+    for (const auto& [name, id] : backup.data_ids())
+      best = std::max(best, std::string::npos - distance_of(id, one));
+  return best;
 }
 
 } // namespace
+
+bool is_of_lineage(const volume::Backup& backup, const std::string& lineage) {
+  constexpr auto mark = backup_jobs::new_lineage_mark;
+  return (backup.lineage() + mark).starts_with(lineage + mark);
+}
 
 result<volume::Backup>
 choose_backup(const volume::BackupList& list, const restore_wish& wish,
@@ -58,6 +73,11 @@ choose_backup(const volume::BackupList& list, const restore_wish& wish,
                                    ? "has no backups"
                                    : "has no such backup; the oldest is "
                                        + name_of(list.backups(0)));
+  if (good != chosen && wish.backup.empty())
+    return fail(errc::conflict,
+                "choose with --backup: " + name_of(*chosen)
+                  + " is empty or far smaller than "
+                  + (good != nullptr ? name_of(*good) : "an earlier one"));
   // On a new cluster, the newest may be that of the empty app. Data that was
   // lost is known not to be.
   auto is_awaited
@@ -77,17 +97,12 @@ choose_backup(const volume::BackupList& list, const restore_wish& wish,
                 "choose with --backup or --at: " + name_of(*earlier)
                   + " is the last before the app got other data, and "
                   + name_of(*chosen) + " is the newest");
-  if (good != chosen && wish.backup.empty())
-    return fail(errc::conflict,
-                "choose with --backup: " + name_of(*chosen)
-                  + " is empty or far smaller than "
-                  + (good != nullptr ? name_of(*good) : "an earlier one"));
   return *chosen;
 }
 
 result<std::map<std::string, std::string>>
-match_volumes(const volume::Backup& backup,
-              std::vector<restore_target> volumes) {
+match_volumes(const volume::Backup& backup, std::vector<restore_target> volumes,
+              bool has_same_order) {
   std::vector<std::string> left{backup.volumes().begin(),
                                 backup.volumes().end()};
   std::map<std::string, std::string> sources;
@@ -95,6 +110,11 @@ match_volumes(const volume::Backup& backup,
     return std::erase(left, name) > 0
            && sources.emplace(one.persistence_id, name).second;
   };
+  if (has_same_order) {
+    for (int i = 0; i < backup.volumes_size() && i < std::ssize(volumes); ++i)
+      take(volumes[i], backup.volumes(i));
+    return sources;
+  }
   // The identity comes first, because a path may have changed.
   std::erase_if(volumes, [&](const auto& one) {
     return take(one, name_of_data(backup, one));

@@ -26,13 +26,16 @@ struct restore_target {
 
 struct restore_wish {
   std::vector<restore_target> volumes;
-  /// Of the last reservation of the instance that had data.
+  /// Of the last reservation of the instance that was backed up.
   std::string lineage = {};
   /// The start of a backup's id.
   std::string backup = {};
   /// The last second at which the backup may have begun.
   std::optional<int64_t> until = {};
 };
+
+/// Whether it is of this lineage, or of a successor.
+bool is_of_lineage(const volume::Backup& backup, const std::string& lineage);
 
 /// Takes the newest backup that fits, and fails rather than guess. Lost data
 /// returns from its own backups, even if a copy has made newer ones.
@@ -45,9 +48,10 @@ choose_backup(const volume::BackupList& list, const restore_wish& wish,
 
 /// Says which directory of a backup of files goes into which volume, by
 /// persistence id. A volume that is newer than the backup gets none.
+/// @param has_same_order A reservation's volumes keep their order for life.
 /// @returns errc::conflict if they cannot be matched.
 result<std::map<std::string, std::string>>
-match_volumes(const volume::Backup& backup,
-              std::vector<restore_target> volumes);
+match_volumes(const volume::Backup& backup, std::vector<restore_target> volumes,
+              bool has_same_order = false);
 
 } // namespace agora

@@ -70,6 +70,7 @@ TEST_F(BackupPolicyTest, ARehearsalsBackupIsNotTakenForTheOriginals) {
   store("copy", 10);
   EXPECT_EQ(chosen({{{"data", "v", "original"}}, "a"}), "none");
   EXPECT_EQ(chosen({{{"data", "v", "original", false}}, "a"}), own);
+  EXPECT_EQ(chosen({{{"data", "v", "heir-original", false}}, "a"}), own);
   EXPECT_EQ(chosen({{{"data", "v", "third"}}, "b"}), "none");
 }
 

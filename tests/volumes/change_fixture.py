@@ -27,13 +27,6 @@ class ChangeTest(VolumeTest):
         path.write_text(json.dumps(definition))
         return str(path)
 
-    def said(self, *arguments):
-        """What a command says that must succeed, with its warnings."""
-        tool = self.spawn(*arguments)
-        said = tool.communicate(timeout=120)[0]
-        self.assertEqual(tool.returncode, 0, said)
-        return said
-
     def change(self, definition):
         return self.said("app", "deploy", self.file(definition), "--wait")
 

@@ -34,13 +34,6 @@ class DataTest(VolumeTest):
         self.deploy(app, **{**DATABASE, "backoffSeconds": 0.1, **fields},
                     backup={"to": "offsite", **dict(backup)})
 
-    def said(self, *arguments):
-        """All that a command says which must succeed."""
-        tool = self.spawn(*arguments)
-        said = tool.communicate(timeout=120)[0]
-        self.assertEqual(tool.returncode, 0, said)
-        return said
-
     def rows(self, app="/db"):
         return self.sandbox(self.await_task(app)) / "data/rows"
 

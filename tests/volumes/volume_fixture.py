@@ -27,6 +27,13 @@ class VolumeTest(ServicesTest):
         self.addCleanup(tool.kill)
         return tool
 
+    def said(self, *arguments):
+        """What a command says that must succeed, with its warnings."""
+        tool = self.spawn(*arguments)
+        said = tool.communicate(timeout=120)[0]
+        self.assertEqual(tool.returncode, 0, said)
+        return said
+
     def refused(self, *arguments):
         """What a command says that must fail."""
         tool = self.spawn(*arguments)

@@ -41,6 +41,14 @@ void pause_randomly() {
     std::chrono::milliseconds{std::random_device{}() % 4000});
 }
 
+/// The id that an operator must give a directory to. In a user namespace, it is
+/// not the one that this process sees.
+uint64_t host_user() {
+  auto map = split_words(read_small_file("/proc/self/uid_map"), " \n");
+  return ::getuid()
+         + (map.size() > 1 ? std::strtoull(map[1].c_str(), nullptr, 10) : 0);
+}
+
 std::string known_hosts(const std::string& keys) {
   std::string lines;
   for (const auto& line : split_words(keys, "\r\n"))
@@ -226,12 +234,13 @@ status restic::create_directory() {
     return fail(errc::not_found, "the directory " + path.string()
                                    + " does not exist on this agent: mount or "
                                      "create it");
+  auto user = host_user();
   const unique_fd lock{
     ::open((path / "init.lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600)};
   if (!lock || ::flock(lock.get(), LOCK_EX) != 0)
     return fail(
       errc::io_failed,
-      "user " + std::to_string(::getuid()) + " cannot create the repository "
+      "user " + std::to_string(user) + " cannot create the repository "
         + path.string() + ": "
         + std::generic_category().message(code ? code.value() : errno));
   if (std::filesystem::exists(path / "config", code))

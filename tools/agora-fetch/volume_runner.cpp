@@ -4,6 +4,7 @@
 
 #include "runtime/backup/lineage_policy.hpp"
 #include "runtime/backup/repository_codec.hpp"
+#include "runtime/backup/restore_choice.hpp"
 #include "runtime/backup/runner_protocol.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
@@ -38,12 +39,12 @@ tagged_backup present_backup(const volume_job& job) {
 /// Finds the backups that an app has made under an earlier id.
 /// @param names Ids of backups, lineages or identities of data.
 bool is_named_in(const std::string& names, const volume::Backup& backup) {
-  constexpr auto mark = backup_jobs::new_lineage_mark;
+
   return std::ranges::any_of(split_words(names), [&](const std::string& name) {
-    return name == backup.id()
-           || (backup.lineage() + mark).starts_with(name + mark)
+    return name == backup.id() || is_of_lineage(backup, name)
            || std::ranges::any_of(backup.data_ids(), [&](const auto& entry) {
-                return entry.second == name;
+                return entry.second != backup_jobs::adopted_prefix
+                       && name.ends_with(entry.second);
               });
   });
 }
@@ -77,8 +78,11 @@ status run_volume_job(const volume_job& job) {
   for (const auto& one : *all)
     if (one.summary.id() == id)
       return read_backup(job, one.summary);
-  return fail(errc::not_found, work.app() + " has no backup "
-                                 + (id.empty() ? "of its present data" : id));
+  return fail(
+    errc::not_found,
+    work.app() + " has no backup "
+      + (id.empty() ? "of its present data yet; `agora volume backup` makes one"
+                    : id));
 }
 
 status do_volume_work() {

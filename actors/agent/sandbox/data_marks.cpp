@@ -5,7 +5,7 @@
 #include "actors/agent/sandbox/volume_files.hpp"
 #include "runtime/contract/backup_jobs.hpp"
 
-#include <fmt/format.h>
+#include <spdlog/fmt/fmt.h>
 #include <sys/stat.h>
 
 #include <fcntl.h>

@@ -127,7 +127,12 @@ plan_proof_step(const cluster_state& state, const transfer_record& transfer,
   } else {
     return facts.proof ? std::optional{step} : std::nullopt;
   }
-  if (can_undo(state, transfer))
+  // Files on which the app fails are still better than none.
+  auto stays = transfer.stored.proof() == Transfer::START
+               && !transfer.stored.has_failure()
+               && std::ssize(volumes_of(transfer.to))
+                    == transfer.stored.without_data_size();
+  if (!stays && can_undo(state, transfer))
     step.set_to(Transfer::UNDOING);
   return step;
 }

@@ -13,6 +13,8 @@
 #include "storage/cluster/transfers/transfer_rules.hpp"
 #include "storage/cluster/volume_data.hpp"
 
+#include <spdlog/fmt/fmt.h>
+
 #include <algorithm>
 
 namespace agora {
@@ -103,6 +105,12 @@ result<resources> take_like(std::string_view name, resource_value value,
     made = made.with_volume(std::move(volume));
   }
   return taken.empty() ? taken : resources::of(name, std::move(value), made);
+}
+
+/// A new identity that still names the last few from which its data came.
+std::string successor_of(const std::string& lost, const std::string& transfer) {
+  return fmt::format("{:016x}-{:.47}",
+                     std::hash<std::string>{}(transfer + lost), lost);
 }
 
 class target_planner {
@@ -261,18 +269,17 @@ private:
       if (is_missing && made.restores())
         made.add_without_data(id);
       // A move must not make the empty stand-in of lost data pass for it.
-      if (data != nullptr && data->has_data_id() && !data->has_lost()
-          && !wanted.is_copy() && !wanted.empties()
-          && (made.restores() || !is_missing))
-        (*made.mutable_data_ids())[id] = data->data_id();
+      if (data != nullptr && data->has_data_id() && !wanted.is_copy()
+          && !wanted.empties() && (made.restores() || !is_missing))
+        (*made.mutable_data_ids())[id]
+          = data->has_lost() ? successor_of(data->data_id(), made.id())
+                             : data->data_id();
     }
     if (wanted.empties())
       made.set_empties(true);
     if (wanted.has_undoes())
       made.set_revives(wanted.undoes());
-    // Files on which the app fails are still better than none.
-    if (wanted.proof() == cluster::Transfer::LOAD
-        || (wanted.has_proof() && made.without_data().empty())) {
+    if (wanted.has_proof()) {
       made.set_proof(wanted.proof());
       made.set_proof_ns(wanted.proof_ns());
     }

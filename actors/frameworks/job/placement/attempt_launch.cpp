@@ -5,6 +5,7 @@
 #include "actors/frameworks/definition/launch/task_needs.hpp"
 #include "actors/frameworks/job/model/attempt_builder.hpp"
 #include "actors/frameworks/job/planning/backup_runs.hpp"
+#include "actors/frameworks/job/runs/backup_jobs.hpp"
 #include "actors/frameworks/job/runs/run_lifecycle.hpp"
 #include "actors/frameworks/job/state/index_set.hpp"
 #include "actors/frameworks/job/state/run_id.hpp"
@@ -212,6 +213,8 @@ v1::Offer::Operation launch_attempt(job_context& context, const Job& job,
   launch.mutable_launch()->mutable_task_infos(0)->set_recovery_data(
     recovery_data_of(record, attempt));
   context.commits.atomically([&] {
+    if (job.task().has_backup())
+      note_lineage(context, *context.jobs.find(job.id()));
     if (!remove_index(*record.mutable_waiting(), index))
       archive_attempt(context, record, run.attempts.at(index));
     if (record.state() == Run::WAITING) {

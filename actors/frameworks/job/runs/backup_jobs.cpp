@@ -96,16 +96,24 @@ status define_backup_job(job_context& context,
   apply_deployment(context, change, *plan);
   auto& job = *context.jobs.find(wanted.id());
   job.backup = std::make_shared<service::BackupJob>(wanted);
-  // The lineage of a reservation outlives it here, so that a restore can tell
-  // the backups of the lost data from those of a copy.
+  // A job's own lineage is a time, which has another length than that of a
+  // reservation. Only a backup replaces the latter; see note_lineage.
   const auto& given = wanted.work().lineage();
   if (given.empty() ? !job.record.has_lineage()
-                    : given != job.record.lineage()) {
+                    : given.size() != job.record.lineage().size()) {
     job.record.set_lineage(given.empty() ? std::to_string(context.now) : given);
     context.jobs.save(job);
   }
   context.changed_jobs.insert(job.id);
   return {};
+}
+
+void note_lineage(job_context& context, job_entry& job) {
+  const auto& work = job.backup->work();
+  if (!work.has_lineage() || work.lineage() == job.record.lineage())
+    return;
+  job.record.set_lineage(work.lineage());
+  context.jobs.save(job);
 }
 
 void wake_backup_runs(job_context& context, const job_entry& job) {

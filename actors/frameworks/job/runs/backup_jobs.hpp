@@ -16,4 +16,9 @@ status define_backup_job(job_context& context,
 /// After a change of the job: has the runs that may wait for it planned again.
 void wake_backup_runs(job_context& context, const job_entry& job);
 
+/// Call it at a launch. The lineage of the last backup outlives its reservation
+/// in the job, so that a restore can tell the backups of lost data from a
+/// copy's.
+void note_lineage(job_context& context, job_entry& job);
+
 } // namespace agora::jobs

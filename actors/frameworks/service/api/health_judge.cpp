@@ -105,7 +105,8 @@ kit::health health_judge::health_of(const service_entry& service) {
   auto restarts = failure.config() == spec->config()
                     ? std::max<uint64_t>(failure.restarts(), failure.streak())
                     : 0;
-  if (const auto* growth = view_.reservations.growth_of(service.id))
+  if (const auto* growth = view_.reservations.growth_of(service.id);
+      growth != nullptr && !has_lost_data(table, service))
     return {growth->is_refused ? never_fits : waiting, restarts,
             growth->text()
               + (is_crashing(service, *spec)

@@ -12,7 +12,8 @@ bool is_awaited_when_lost(const service_table& table, const std::string& id) {
   const auto& record = table.reservations.at(id);
   const auto* spec = table.target_of(parse_task_id(id).service);
   return spec != nullptr
-         && (spec->app().has_backup() || spec->app().instances() <= 1)
+         && (spec->app().has_backup()
+             || (spec->app().instances() <= 1 && !record.restoring()))
          && record.state() != ReservationRecord::RELEASING
          && (!record.resources().empty() || record.restoring());
 }

@@ -53,8 +53,9 @@ tool_exit show_backups(job_invocation& call, const backup_flags& flags,
                        : "-",
        one.lineage(), one.has_host() ? one.host() : "-", trial_of_backup(one),
        doubt_of_backup(one)});
-  return print_text(out.empty() ? "no backups\n"
-                                : out.render(style_of(call.tool).colour));
+  return print_text(
+    out.empty() ? "no backups; --from lists those of another or an earlier id\n"
+                : out.render(style_of(call.tool).colour));
 }
 
 /// One after the other, because a backup may stop its instance.

@@ -1,7 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/backup/repository_codec.hpp"
-#include "runtime/base/text_file.hpp"
+#include "runtime/backup/repository_flags.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/backup_jobs.hpp"
 #include "tools/agora/commands/backup/backup_commands.hpp"
@@ -17,24 +16,6 @@ struct repository_flags : access_settings {
   volume::Repository given;
   bool replaces = false;
 };
-
-result<std::string> repository_secret(volume::Repository made) {
-  constexpr size_t file_bytes = size_t{16} << 10;
-  if (made.password().empty())
-    return fail(errc::invalid_config, "--password-file is required");
-  for (auto* field : {made.mutable_password(), made.mutable_secret_key(),
-                      made.mutable_ca_certificate(), made.mutable_ssh_key(),
-                      made.mutable_host_key()}) {
-    auto text = field->empty() ? *field : read_text_file(*field, file_bytes);
-    if (!text)
-      return text.error();
-    *field = *text;
-  }
-  // restic reads a password file the same way.
-  for (auto* field : {made.mutable_password(), made.mutable_secret_key()})
-    *field = std::string{trim_blanks(*field)};
-  return encode_repository(made);
-}
 
 result<session::AccessRecords> stored_repositories(access_call& call) {
   auto all = call.list(&session::ToolRequest::mutable_get_secrets);
@@ -80,7 +61,7 @@ tool_exit add_repository(access_call& call, const repository_flags& flags) {
   if (!is_token(flags.name, "._-", backup_jobs::repository_name_bytes))
     return report(
       fail(errc::invalid_config, "NAME has up to 64 letters, digits and ._-"));
-  auto secret = repository_secret(flags.given);
+  auto secret = read_repository_options(flags.given);
   return secret ? store_repository(call, flags, *secret)
                 : report(fail(errc::invalid_config, text_of(secret.error())));
 }
@@ -122,18 +103,7 @@ void add_repository_commands(command& line, const tool_settings& tool) {
   add.argument("NAME", flags->name, "for `backup.to` of apps");
   add.argument("URL", *given.mutable_url(),
                "/PATH, sftp:USER@HOST:PATH or s3:https://HOST/BUCKET");
-  add.option("--password-file", *given.mutable_password(),
-             "the password that encrypts it; - for standard input");
-  add.option("--access-key", *given.mutable_access_key(), "S3: the key's id");
-  add.option("--secret-key-file", *given.mutable_secret_key(),
-             "S3: its secret");
-  add.option("--region", *given.mutable_region(), "S3: the bucket's region");
-  add.option("--server-ca-file", *given.mutable_ca_certificate(),
-             "S3: a private CA");
-  add.option("--ssh-key-file", *given.mutable_ssh_key(),
-             "SFTP: a private key without a passphrase");
-  add.option("--host-key-file", *given.mutable_host_key(),
-             "SFTP: the server's public keys");
+  add_repository_options(add, given);
   add.flag("--replace", flags->replaces, "overwrite the one of this name");
   declare("list", list_repositories, "Lists the repositories' names.");
   declare("remove", remove_repository,

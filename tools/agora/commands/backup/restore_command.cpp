@@ -195,16 +195,18 @@ private:
     return {};
   }
 
+  bool is_resident() const {
+    return !wish_.volumes.empty()
+           && service::parse_task_id(wish_.volumes[0].persistence_id).service
+                == app_;
+  }
+
   /// By these, a renamed app finds the backups of its earlier id.
   std::string names_of_data() const {
-    std::string names;
-    for (const auto& one : wish_.volumes) {
-      if (one.data_id != backup_jobs::adopted_prefix)
-        names += one.data_id + " ";
-      // Only a reservation's lineage is unique among apps.
-      if (service::parse_task_id(one.persistence_id).service == app_)
-        names += wish_.lineage + " ";
-    }
+    // Only a reservation's lineage is unique among apps.
+    auto names = is_resident() ? wish_.lineage : "";
+    for (const auto& one : wish_.volumes)
+      names += " " + one.data_id;
     return names;
   }
 
@@ -239,7 +241,9 @@ private:
     if (size_mib_ > 0 && static_cast<double>(chosen.bytes() >> 20) > size_mib_)
       warn("that backup is larger than the volumes of " + app_
            + ", which a quota of disk does not allow; deploy a larger size");
-    auto sources = match_volumes(chosen, wish_.volumes);
+    auto sources
+      = match_volumes(chosen, wish_.volumes,
+                      is_resident() && is_of_lineage(chosen, wish_.lineage));
     if (!sources)
       return sources.error();
     if (std::ssize(*sources) < chosen.volumes_size())
@@ -271,8 +275,10 @@ private:
     constexpr double longest_proof_seconds = 1e9;
     wanted_.set_is_copy(flags_.from != app_ || chosen.instance() != instance_);
     // An older scheduler names no timeout, and would not resume its backups.
+    // With --all, an app may crash only because its database is still to come.
     if (auto seconds = data_["timeoutSeconds"].number();
-        seconds > 0 && !data_["isIdle"].is_true()) {
+        seconds > 0 && !data_["isIdle"].is_true()
+        && (is_dump_ || !flags_.all)) {
       wanted_.set_proof(is_dump_ ? Transfer::LOAD : Transfer::START);
       wanted_.set_proof_ns(static_cast<int64_t>(
         std::min(seconds, longest_proof_seconds) * std::nano::den));
@@ -387,10 +393,11 @@ struct site_restore {
   std::map<std::pair<std::string, std::string>, std::string> doubts = {};
 
   void give_up(const waiting_user& user, const std::string& why) {
-    worst = report(fail(errc::conflict, user.name() + " of role " + user.role
-                                          + " still awaits its data: " + why
-                                          + ". `agora volume forget "
-                                          + user.name() + "` starts it empty"));
+    worst
+      = report(fail(errc::conflict, user.name() + " of role " + user.role
+                                      + " still awaits its data: " + why
+                                      + ". `agora volume forget " + user.name()
+                                      + "` starts the lost volumes empty"));
     doubts[{user.role, user.name()}].clear();
   }
 

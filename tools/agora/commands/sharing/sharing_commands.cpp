@@ -91,8 +91,9 @@ struct sharing_builder {
     auto& create = with_reservation(of_agent(
       volume, "create", create_volume,
       "Makes a volume of reserved disk, or with --driver an external one."));
-    auto& resize = of_agent(volume, "resize", resize_volume,
-                            "Grows or shrinks a volume that is not in use.");
+    auto& resize
+      = of_agent(volume, "resize", resize_volume,
+                 "Grows a volume, or shrinks one that is not in use.");
     auto& destroy
       = of_agent(volume, "destroy", destroy_volume,
                  "Deletes a volume and its data; the disk stays reserved.");

@@ -104,10 +104,6 @@ http_response get_usage(api_call& call) {
 
 void explain_autoscaling(const api_call& call, const service_entry& service,
                          json_array& lines) {
-  // The same readings tell this, also of an app that is not autoscaled.
-  if (auto problem = call.view.scaler.unkept().problem_of(service);
-      !problem.empty())
-    lines.emplace_back("Warning: " + problem + ". " + unkept_table::remedy);
   const auto& app = service.record.target().app();
   if (!app.has_autoscale())
     return;

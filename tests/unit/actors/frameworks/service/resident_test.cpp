@@ -293,9 +293,8 @@ TEST_F(ResidentTest, ARestoreNeverStartsOnAnEmptyVolume) {
   request("POST", "/agora/restore/db");
   apply_delayed();
   report_agent_gone();
-  offer_agent();
-  EXPECT_TRUE(needs_data());
-  EXPECT_THAT(explanation_of("/db"), HasSubstr("whose agent is gone"));
+  EXPECT_THAT(offer_agent(), IsEmpty());
+  EXPECT_THAT(explanation_of("/db"), HasSubstr("cannot be restored"));
 }
 
 TEST_F(ResidentTest, APodsContainerMountsTheVolumeAtItsOwnPath) {
@@ -426,6 +425,15 @@ TEST_F(ResidentTest, AnAddedVolumeIsCreatedOnlyOnce) {
   });
   for (int i = 0; i < 2; ++i, pass(5000))
     EXPECT_EQ(offer_agent(), "");
+}
+
+TEST_F(ResidentTest, ANewVolumeHidesNoHostPathsData) {
+  put("/db", "'cmd':'x','instances':0,'container':{'volumes':[{'hostPath':'/"
+             "srv','containerPath':'/x'}]}");
+  EXPECT_THAT(to_json(request("PUT", "/v2/apps/db?partialUpdate=false",
+                              "{'cmd':'x','volumes':['a:/x']}")
+                        .body),
+              HasSubstr("would stay behind"));
 }
 
 TEST_F(ResidentTest, NamesAndPathsOfVolumesMustAgree) {
