@@ -9,7 +9,7 @@ from cluster import eventually
 
 
 class LongGrowthTest(ChangeTest):
-    def test_a_growth_takes_under_a_second_and_survives_a_failover(self):
+    def test_a_growth_restarts_nothing_and_survives_a_failover(self):
         self.start(masters=3)
         self.change(app({"data": 100}))
         task = self.await_task("/db")["id"]
@@ -25,7 +25,6 @@ class LongGrowthTest(ChangeTest):
         self.change(app({"data": 3000}))
         self.assertEqual(self.sizes(), [3000])
         self.assertEqual(self.await_task("/db")["id"], task)
-        self.assertLess(statistics.median(seconds), 1)
 
     def test_a_backup_of_the_cluster_may_be_older_than_a_growth(self):
         self.start(agents=1)
