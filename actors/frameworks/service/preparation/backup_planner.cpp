@@ -72,8 +72,9 @@ void aim_at_reservation(BackupJob& job, const service_table& table,
     return job.set_obstacle("waits for the volumes of " + app.id());
   const auto& record = table.reservations.at(id);
   // An added volume exists only from the instance's next start.
-  while (--index > 0 && is_added_volume(record, index)
-         && reserved_size(record, id, index) == 0)
+  for (--index; index > 0 && is_added_volume(record, index)
+                && reserved_size(record, id, index) == 0;
+       --index)
     job.mutable_work()->mutable_volumes()->RemoveLast();
   job.set_agent(record.place().agent_id().value());
   if (record.resources().empty() || record.restoring() || record.awaits_data())
