@@ -124,6 +124,7 @@ void read_last_line(containerizer_ptr self, const held_container& which,
   constexpr int64_t tail_bytes = 2048;
   const auto& options = self->state.options;
   const auto& id = which.what.container;
+  // NOLINTNEXTLINE(*.NewDeleteLeaks): it misreads a captured std::function.
   auto give_up = [then](std::string_view output) {
     auto why = trim_blanks(output);
     then(valid_utf8(why.substr(why.rfind('\n') + 1)));

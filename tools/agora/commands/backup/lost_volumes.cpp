@@ -244,8 +244,7 @@ tool_exit forget_lost_data(const tool_settings& tool,
     auto is_named = user.app == path;
     if (is_named && user.volumes.empty())
       return report(fail(errc::conflict,
-                         path
-                           + " has no new volumes yet; see `agora explain app "
+                         "it has no new volumes yet; see `agora explain app "
                            + path + "`"));
     std::erase_if(user.volumes, [&](const auto& id) {
       return !is_named && id != persistence_id_of(path);
