@@ -105,7 +105,9 @@ bool cluster_applier::take_lost_data(agent_record& place,
         auto& taken = place.data.emplace_back(*lost);
         taken.clear_is_presumed();
         taken.clear_since_ns();
-        gone->data.erase(gone->data.begin() + (lost - gone->data.data()));
+        std::erase_if(gone->data, [&](const auto& one) {
+          return one.id() == taken.id() && one.role() == taken.role();
+        });
         store(*gone);
         return true;
       }
