@@ -42,9 +42,9 @@ class AdviceTest(ServicesTest):
                             readinessChecks=[{"path": "/warm"}]),
                 r"ports \(.default.\), not .http-api.")
         with self.subTest("volume"):
-            self.assertIn(
-                "another id, or run `agora app destroy /shop/web` first",
-                self.submit("/shop/web", status=1, volumes={"data": 1}))
+            self.submit("/db", "--wait", instances=0, volumes={"data": 1})
+            self.assertIn("must keep that role", self.submit(
+                "/db", status=1, role="other", volumes={"data": 1}))
         with self.subTest("group"):
             self.assertIn("--group",
                           self.messages("app", "destroy", "/shop", status=4))
