@@ -198,10 +198,7 @@ tool_exit send_change(services_client& api, const tool_settings& tool,
     warn_of_obstacles(tool, app.services, plan);
     warn_of_missing_checks(api, plan);
   };
-  // The rollback of an app's first deployment deletes the app.
-  if (!app.dry_run
-      && (may_delete || path.starts_with("/agora/rollback")
-          || (starts_services && !body.is_null()))) {
+  if (!app.dry_run && (may_delete || (starts_services && !body.is_null()))) {
     auto plan = api.ask(method, path + "&dryRun=true&embed=agora", body);
     // A dry run that is answered without a warning has ignored no key.
     if (!api.warnings().empty()
