@@ -89,7 +89,10 @@ TEST_P(JobStepTest, AFailedRunsOutputReplacesNoDefaultAndNoLaterSuccess) {
   fail_with(task, "");
   auto child = list_runs(view(), {"/b"})->runs.at(0).id();
   retry(parent);
-  finish(launch("/a"), "FILE=new\nDIR=second");
+  auto both = offer();
+  ASSERT_THAT(values(both, "AGORA_JOB_ID"), ElementsAre("/a", "/b"));
+  finish(both[0], "FILE=new\nDIR=second");
+  fail_with(both[1], "");
   retry(child);
   EXPECT_THAT(values({launch("/b")}, "DIR"), ElementsAre("second"));
 }
