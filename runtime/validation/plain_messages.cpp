@@ -38,7 +38,8 @@ bool is_plain(const v1::TaskInfo& task) {
          && !task.has_max_completion_time() && task.limits().empty()
          && !task.has_confinement() && !task.has_preemptible()
          && !task.has_gang() && !task.has_volume_work()
-         && is_plain(task.command()) && is_plain(task.labels())
+         && task.volume_data().empty() && is_plain(task.command())
+         && is_plain(task.labels())
          && std::ranges::all_of(task.resources(), [](const auto& one) {
               return is_plain(one);
             });
