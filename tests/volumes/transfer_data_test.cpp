@@ -81,7 +81,11 @@ protected:
     return err ? text_of(err) : "";
   }
 
+  /// Ends the transfer, which hides its retained data from collection.
   std::vector<labelled_volume> retained() const {
+    EXPECT_TRUE(labelled_volumes(volume_root(scratch.file("target"))).empty()
+                || !std::filesystem::exists(target.staged.parent_path()));
+    std::filesystem::remove_all(target.staged.parent_path());
     return labelled_volumes(volume_root(scratch.file("target")));
   }
 

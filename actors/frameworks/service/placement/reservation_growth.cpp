@@ -65,7 +65,8 @@ reservation_handler::review_growth(const service_entry& service) {
     for (int i = 0; i < volumes.size(); ++i) {
       auto size = reserved_size(record, id, i);
       auto wanted = volumes[i].persistent().size();
-      if (size == 0 || size >= wanted
+      // A lost volume never grows, and must not hold the deployment up.
+      if (size == 0 || size >= wanted || lacks_volumes(id)
           || record.state() == ReservationRecord::RELEASING)
         continue;
       auto& wait = waits[volume_id_of(id, i)] = known[volume_id_of(id, i)];

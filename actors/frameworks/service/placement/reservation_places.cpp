@@ -50,8 +50,10 @@ void reservation_handler::take_probe(const v1::TaskStatus& answer) {
     // Without a number, only its age says which instance must wait for it. So
     // it stays until that instance is wanted again.
     if (record.state() == ReservationRecord::SUSPENDED && !record.has_number()
-        && !record.restoring() && is_awaited_when_lost(context_.table, id))
+        && !record.restoring() && is_awaited_when_lost(context_.table, id)) {
+      lacking_volumes_.insert(id);
       return;
+    }
     if (is_awaited_when_lost(context_.table, id))
       record.set_awaits_data(true);
     if (record.awaits_data() || !record.restoring()
