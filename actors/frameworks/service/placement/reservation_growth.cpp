@@ -131,9 +131,22 @@ reservation_handler::growth_of(const std::string& service) const {
   auto waits = growing_.find(service);
   if (waits == growing_.end())
     return nullptr;
-  return &std::ranges::max_element(waits->second, {}, [](const auto& entry) {
-            return entry.second.is_refused;
-          })->second;
+  const auto& table = context_.table;
+  const auto* spec = table.target_of(service);
+  const growth_wait* worst = nullptr;
+  for (const auto& [volume, wait] : waits->second) {
+    // The volume of a scaled-down instance may be moving or away for long. It
+    // grows when it can, and must not hold up the instances that run.
+    auto record = table.reservations.find(parse_task_id(volume).instance);
+    auto can_wait = spec != nullptr && spec->app().instances() > 0
+                    && !wait.obstacle.empty()
+                    && record != table.reservations.end()
+                    && record->second.state() == ReservationRecord::SUSPENDED;
+    if (!can_wait
+        && (worst == nullptr || (wait.is_refused && !worst->is_refused)))
+      worst = &wait;
+  }
+  return worst;
 }
 
 void reservation_handler::note_used_volumes(const service_entry& service,
