@@ -6,6 +6,8 @@
 #include "runtime/security/certificates.hpp"
 #include "runtime/security/tls.hpp"
 
+#include "agora/session/credentials.pb.h"
+
 #include <condition_variable>
 #include <functional>
 

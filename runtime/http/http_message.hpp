@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "agora/session/access.pb.h"
+#include "agora/session/principal.pb.h"
 
 #include <initializer_list>
 #include <memory>

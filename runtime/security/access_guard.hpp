@@ -7,6 +7,8 @@
 #include "runtime/security/http_certificate.hpp"
 #include "runtime/security/tls.hpp"
 
+#include "agora/session/credentials.pb.h"
+
 #include <chrono>
 #include <deque>
 #include <functional>

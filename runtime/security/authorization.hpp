@@ -4,7 +4,7 @@
 
 #include "runtime/base/result.hpp"
 
-#include "agora/session/access.pb.h"
+#include "agora/session/principal.pb.h"
 
 #include <cstdint>
 #include <memory>

@@ -5,7 +5,7 @@
 #include "runtime/base/result.hpp"
 #include "runtime/base/wall_clock.hpp"
 
-#include "agora/session/access.pb.h"
+#include "agora/session/principal.pb.h"
 
 #include <optional>
 #include <string>

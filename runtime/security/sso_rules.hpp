@@ -4,7 +4,7 @@
 
 #include "runtime/base/words.hpp"
 
-#include "agora/session/access.pb.h"
+#include "agora/session/credentials.pb.h"
 
 #include <string_view>
 

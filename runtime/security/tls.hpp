@@ -4,7 +4,7 @@
 
 #include "runtime/security/transport.hpp"
 
-#include "agora/session/access.pb.h"
+#include "agora/session/principal.pb.h"
 
 #include <atomic>
 #include <chrono>

@@ -4,7 +4,7 @@
 
 #include "actors/local_messages.hpp"
 
-#include "agora/session/access.pb.h"
+#include "agora/session/credentials.pb.h"
 
 #include <chrono>
 #include <map>
