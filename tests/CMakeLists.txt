@@ -10,9 +10,7 @@ endif()
 agora_precompiled_header(agora_test_pch test_pch.hpp agora::proto GTest::gmock)
 target_compile_options(agora_test_pch PRIVATE -O0)
 
-# These suites run one at a time, and their sum decides how long all tests take.
-# The cost lets the next one start as soon as the lock is free.
-set(uses_default_ports RESOURCE_LOCK default_host_ports COST 1000)
+include(AgoraSuites)
 
 # Each folder below is one target.
 add_subdirectory(actor)

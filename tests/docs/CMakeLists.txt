@@ -42,12 +42,12 @@ agora_test_code(agora_tests_documented_pieces)
 add_test(NAME docs.every_block_is_compiled
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_blocks ${document}
           ${CMAKE_CURRENT_SOURCE_DIR}/CMakeLists.txt)
-add_test(NAME docs.framework_runs_as_documented
+agora_suite(docs.framework_runs_as_documented
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run_documented_framework
           ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}
           $<TARGET_FILE:documented_hello_framework>
           $<TARGET_FILE:documented_counting_framework>)
-add_test(NAME docs.discovery_runs_as_documented
+agora_suite(docs.discovery_runs_as_documented
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run_documented_discovery
           ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${PROJECT_SOURCE_DIR})
 add_test(NAME docs.links_lead_somewhere
@@ -60,14 +60,6 @@ add_test(NAME docs.events_are_listed
 set_tests_properties(docs.every_block_is_compiled docs.links_lead_somewhere
   docs.cells_hold_no_paragraph docs.events_are_listed PROPERTIES
   TIMEOUT 180 LABELS unit)
-set_tests_properties(docs.discovery_runs_as_documented
-  docs.framework_runs_as_documented PROPERTIES
-  TIMEOUT 120 LABELS integration)
 
-add_test(NAME docs.tutorial_runs_as_documented
-  COMMAND /usr/bin/python3 -B -m unittest tutorial_test
-  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-math(EXPR timeout "240 * ${AGORA_TEST_PATIENCE}")
-set_tests_properties(docs.tutorial_runs_as_documented PROPERTIES
-  TIMEOUT ${timeout} LABELS integration ${uses_default_ports}
-  ENVIRONMENT "AGORA_BIN_DIR=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=../support")
+agora_suite(docs.tutorial_runs_as_documented
+  COMMAND /usr/bin/python3 -B -m unittest tutorial_test)

@@ -1,11 +1,6 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
-foreach(suite fewer_machines forgotten lone_master members secure_copy story use)
-  add_test(NAME history.${suite}
-           COMMAND /usr/bin/python3 -B -m unittest ${suite}_test
-           WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-  math(EXPR timeout "240 * ${AGORA_TEST_PATIENCE}")
-  set_tests_properties(history.${suite} PROPERTIES
-    TIMEOUT ${timeout} LABELS integration
-    ENVIRONMENT "AGORA_BIN_DIR=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=../support:../security")
+foreach(suite fewer_machines forgotten lone_master members secure_copy story
+              use)
+  agora_suite(history.${suite} IMPORTS security)
 endforeach()

@@ -15,19 +15,15 @@ if(AGORA_INSTALL)
     set(compiler ${CMAKE_CXX_COMPILER})
     set(flags ${CMAKE_CXX_FLAGS})
   endif()
-  add_test(NAME install.frameworks_outside_the_tree
+  agora_suite(install.frameworks_outside_the_tree
+    TIMEOUT 2400 COST 600 LABEL install
+    ENVIRONMENT GLIBC_TUNABLES=glibc.malloc.hugetlb=1
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/build_outside
             ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR}
             -G ${CMAKE_GENERATOR}
             -D CMAKE_BUILD_TYPE=
             -D CMAKE_CXX_FLAGS=${flags}
             -D CMAKE_CXX_COMPILER=${compiler})
-  math(EXPR timeout "1200 * ${AGORA_TEST_PATIENCE}")
-  set_tests_properties(install.frameworks_outside_the_tree PROPERTIES
-    TIMEOUT ${timeout} LABELS install ENVIRONMENT GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
 endif()
 
-add_test(NAME install.long_parts
-         COMMAND /usr/bin/python3 -B -m unittest long_parts_test
-         WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-set_tests_properties(install.long_parts PROPERTIES TIMEOUT 120 LABELS install)
+agora_suite(install.long_parts LABEL install)

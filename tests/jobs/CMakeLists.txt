@@ -3,11 +3,5 @@
 file(GLOB files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *_test.py)
 list(TRANSFORM files REPLACE "_test.py$" "" OUTPUT_VARIABLE suites)
 foreach(suite ${suites})
-  add_test(NAME jobs.${suite}
-           COMMAND /usr/bin/python3 -B -m unittest ${suite}_test
-           WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-  math(EXPR timeout "240 * ${AGORA_TEST_PATIENCE}")
-  set_tests_properties(jobs.${suite} PROPERTIES
-    TIMEOUT ${timeout} LABELS integration
-    ENVIRONMENT "AGORA_BIN_DIR=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=../support:../security:../services")
+  agora_suite(jobs.${suite} IMPORTS security services)
 endforeach()

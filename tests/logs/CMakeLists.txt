@@ -1,11 +1,5 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 foreach(suite reading following)
-  add_test(NAME logs.${suite}
-           COMMAND /usr/bin/python3 -B -m unittest ${suite}_test
-           WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-  math(EXPR timeout "240 * ${AGORA_TEST_PATIENCE}")
-  set_tests_properties(logs.${suite} PROPERTIES
-    TIMEOUT ${timeout} LABELS integration
-    ENVIRONMENT "AGORA_BIN_DIR=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=../support:../security")
+  agora_suite(logs.${suite} IMPORTS security)
 endforeach()

@@ -1,19 +1,13 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 # Those in long/ are `tools/test-long volumes`.
-math(EXPR timeout "300 * ${AGORA_TEST_PATIENCE}")
 file(GLOB suites CONFIGURE_DEPENDS *_test.py)
 foreach(suite ${suites})
   cmake_path(GET suite STEM name)
   string(REGEX REPLACE "_test$" "" name ${name})
-  add_test(NAME volumes.${name}
-           COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run ${name}_test)
-  set_tests_properties(volumes.${name} PROPERTIES
-    TIMEOUT ${timeout} LABELS integration SKIP_RETURN_CODE 77
-    ENVIRONMENT "AGORA_BIN_DIR=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
+  agora_suite(volumes.${name} TIMEOUT 1200 COMMAND ./run ${name}_test)
 endforeach()
-math(EXPR timeout "3 * ${timeout}")
-set_tests_properties(volumes.years PROPERTIES TIMEOUT ${timeout})
+set_tests_properties(volumes.years PROPERTIES COST 300)
 
 agora_test(backup_policy_test
   SOURCES backup_policy_test.cpp

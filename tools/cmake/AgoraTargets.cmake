@@ -138,6 +138,9 @@ function(agora_test name)
   agora_test_code(${name})
   if(arg_INTEGRATION)
     set(label integration)
+    # Before CMake 3.29, only this property puts a command before each case.
+    set_target_properties(${name} PROPERTIES
+      CROSSCOMPILING_EMULATOR ${AGORA_ISOLATED})
   else()
     set(label unit)
   endif()

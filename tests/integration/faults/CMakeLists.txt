@@ -17,19 +17,10 @@ add_dependencies(faults_integration_test agora agora-shim agorad clock_step
                  disk_sync state_history)
 
 # A short round of everything at once; tools/test-long has the long one.
-math(EXPR timeout "300 * ${AGORA_TEST_PATIENCE}")
-add_test(NAME torture
+agora_suite(torture
   COMMAND ${PROJECT_SOURCE_DIR}/tools/torture --seconds 15 --seed 7
           --bin ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-set_tests_properties(torture PROPERTIES
-  TIMEOUT ${timeout} LABELS integration SKIP_RETURN_CODE 77)
 
 foreach(suite divergence node_faults scheduled_backup)
-  add_test(NAME faults.${suite}
-           COMMAND /usr/bin/python3 -B -m unittest ${suite}_test
-           WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-  math(EXPR timeout "240 * ${AGORA_TEST_PATIENCE}")
-  set_tests_properties(faults.${suite} PROPERTIES
-    TIMEOUT ${timeout} LABELS integration
-    ENVIRONMENT "AGORA_BIN_DIR=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=../../support")
+  agora_suite(faults.${suite})
 endforeach()
