@@ -5,7 +5,7 @@
 agora_library(tools/agorad_supervisor
   SOURCES child.cpp local_cluster.cpp agent/resources_flag.cpp
           restart_policy.cpp security/key_files.cpp check/check_report.cpp
-          local_overrides.cpp supervisor.cpp work_directory.cpp
+          local_overrides.cpp local_ports.cpp supervisor.cpp work_directory.cpp
           services/cluster_hosts.cpp
           setup/machine_plan.cpp setup/settings_file.cpp
   DEPENDS agora::actors_master_decisions agora::runtime_json

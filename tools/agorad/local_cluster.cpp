@@ -9,6 +9,7 @@
 #include "runtime/security/login_path.hpp"
 #include "tools/agorad/child.hpp"
 #include "tools/agorad/local_overrides.hpp"
+#include "tools/agorad/local_ports.hpp"
 #include "tools/agorad/agent/resources_flag.hpp"
 #include "actors/security/http_certificate_flags.hpp"
 #include "tools/agorad/security/key_files.hpp"
@@ -23,17 +24,11 @@ namespace agora {
 
 namespace {
 
-// Each agent offers ports of its own: all of them are on one machine.
-constexpr uint32_t first_port = 31'000;
-constexpr uint32_t ports_per_agent = 600;
-
 // Adds the ports unless the user has said which.
-std::string resources_of_agent(const std::string& setting, uint32_t number) {
+std::string resources_of_agent(const std::string& setting, interval own) {
   if (setting.find("ports") != std::string::npos)
     return setting;
-  auto begin = first_port + number * ports_per_agent;
-  auto ports = "ports:[" + std::to_string(begin) + "-"
-               + std::to_string(begin + ports_per_agent - 1) + "]";
+  auto ports = "ports:[" + to_string(own) + "]";
   return setting.empty() ? ports : setting + ";" + ports;
 }
 
@@ -202,7 +197,7 @@ local_parts(const local_settings& settings,
       "--listen",
       to_string(beside),
       "--resources",
-      resources_of_agent(settings.resources, i)};
+      resources_of_agent(settings.resources, local_agent_ports(work_dir, i))};
     parts.push_back(part_of("agent-" + std::to_string(i + 1), work_dir,
                             std::move(arguments), settings));
   }
@@ -420,6 +415,8 @@ int run_local_cluster(
   if (!http_port)
     return refuse(http_port.error());
   http.port = http_port->port;
+  if (auto err = mark_local_ports(*work_dir))
+    return refuse(err);
   std::ofstream{masters_note(*work_dir)} << settings.masters << '\n';
   if (settings.end_with_parent != 0
       && !end_with_parent(settings.end_with_parent))

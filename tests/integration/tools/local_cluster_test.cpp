@@ -95,6 +95,19 @@ TEST_F(local_cluster, refuses_another_number_of_masters_than_before) {
   start_cluster(1);
 }
 
+TEST_F(local_cluster, OffersNoEphemeralPortsAlsoAfterARestart) {
+  for (int agents : {3, 4}) {
+    start_cluster(agents);
+    auto listed = agora({"agents", "--output", "json"}).out;
+    EXPECT_THAT(listed, HasSubstr("32767"));
+    if (agents == 4) {
+      EXPECT_THAT(listed, HasSubstr("61599"));
+    }
+    cluster_->signal(SIGTERM);
+    ASSERT_EQ(cluster_->wait(), 0) << cluster_->err();
+  }
+}
+
 TEST_F(local_cluster, names_a_port_that_is_taken) {
   start_cluster(1);
   auto second

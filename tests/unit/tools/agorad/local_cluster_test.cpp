@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/support/scratch_directory.hpp"
 #include "tools/agorad/local_cluster.hpp"
+#include "tools/agorad/local_ports.hpp"
 #include "tools/agorad/work_directory.hpp"
 
 #include <gmock/gmock.h>
@@ -63,6 +64,29 @@ TEST(local_cluster, leaves_ports_to_who_names_them) {
   settings.resources = "ports:[1-2]";
   auto parts = local_parts(settings, "/work", {{"127.0.0.1", 7050}});
   EXPECT_THAT(parts[1].arguments, Contains("ports:[1-2]"));
+}
+
+TEST(local_ports, AreDisjointAndNotEphemeralForTenAgents) {
+  scratch_directory scratch;
+  // The name is a stored format.
+  std::ofstream{scratch.file("avoids-ephemeral-ports")}.flush();
+  for (uint32_t i = 0; i < local_agents_limit; ++i) {
+    auto own = local_agent_ports(scratch.path(), i);
+    EXPECT_LE(own.last, 65535u);
+    EXPECT_TRUE(i >= 10 || own.last < 32768 || own.first > 60999) << i;
+    for (uint32_t j = 0; j < i; ++j) {
+      auto other = local_agent_ports(scratch.path(), j);
+      EXPECT_TRUE(other.last < own.first || own.last < other.first) << i;
+    }
+  }
+}
+
+TEST(local_ports, StayInADirectoryOfAnOlderRelease) {
+  scratch_directory scratch;
+  std::filesystem::create_directory(scratch.file("agent-3"));
+  ASSERT_FALSE(mark_local_ports(scratch.path()));
+  EXPECT_EQ(to_string(local_agent_ports(scratch.path(), 2)), "32200-32799");
+  EXPECT_EQ(to_string(local_agent_ports(scratch.path(), 3)), "32800-33399");
 }
 
 TEST(work_directory, is_held_by_one) {
