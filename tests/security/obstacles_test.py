@@ -81,7 +81,7 @@ class ObstaclesTest(TwoTenantsTest):
             if forbidden:
                 self.assertRegex(done.stderr, f"not allow {forbidden}")
 
-    def test_kill_and_exec_stay_within_the_named_tenant(self):
+    def test_task_ids_stay_within_the_named_tenant(self):
         tasks = {}
         for tenant in None, "alpha":
             self.try_app(app("/idle", cmd="exec sleep 600"), "app", "deploy",
@@ -89,8 +89,11 @@ class ObstaclesTest(TwoTenantsTest):
             scope = ["--tenant", tenant] if tenant else []
             shown = self.agora(*scope, "app", "show", "/idle", "--output=json")
             tasks[tenant] = json.loads(shown)["app"]["tasks"][0]["id"]
-        for command in ["kill", tasks[None]], ["exec", tasks[None], "--", "id"]:
-            done = self.tool("--tenant", "alpha", *command)
+        for command in "task", "logs":
+            self.agora("--tenant", "alpha", command, tasks["alpha"])
+        for command, *rest in (["task"], ["logs"], ["kill"],
+                               ["exec", "--", "id"]):
+            done = self.tool("--tenant", "alpha", command, tasks[None], *rest)
             self.assertNotEqual(done.returncode, 0)
             self.assertIn("tenant alpha has no task", done.stderr)
         self.agora("tenant", "create", "alpha/kid")

@@ -4,6 +4,7 @@
 
 #include "runtime/contract/task_names.hpp"
 #include "runtime/resources/role_name.hpp"
+#include "runtime/security/client_credentials.hpp"
 #include "runtime/validation/framework_roles.hpp"
 #include "tools/agora/output/framework_views.hpp"
 #include "tools/agora/output/short_id.hpp"
@@ -233,6 +234,10 @@ result<session::TaskSummary> find_task_of(cluster_client& cluster,
   if (!task || tenant.empty())
     return task;
   auto owner = find_tenant(cluster, tenant);
+  // A tenant need not have a scheduler, and its token sees only its own tasks.
+  if (!owner && uses_tls())
+    if (auto who = own_principal(cluster); who && who->role() == tenant)
+      return task;
   if (!owner)
     return owner.error();
   session::ToolRequest request;
@@ -244,10 +249,21 @@ result<session::TaskSummary> find_task_of(cluster_client& cluster,
   auto answer = cluster.ask(std::move(request));
   if (!answer)
     return answer.error();
-  if (answer->tasks().tasks().empty())
-    return fail(errc::not_found,
-                "tenant " + tenant + " has no task " + task->task_id().value());
-  return task;
+  if (!answer->tasks().tasks().empty())
+    return task;
+  // The master remembers few ended tasks, and the history has the others.
+  if (!task->has_info()) {
+    history::Query recorded;
+    recorded.set_framework_id(task->framework_id().value());
+    recorded.set_task_id(task->task_id().value());
+    recorded.set_role(owner->lineage().declaration().role());
+    recorded.set_limit(1);
+    if (auto found = ask_history(cluster, recorded);
+        found && !found->events().empty())
+      return task;
+  }
+  return fail(errc::not_found,
+              "tenant " + tenant + " has no task " + task->task_id().value());
 }
 
 result<session::Orphan> find_orphan(cluster_client& cluster,

@@ -48,8 +48,8 @@ result<session::AgentSummary> find_agent(cluster_client& cluster,
 result<session::TaskSummary> find_task(cluster_client& cluster,
                                        const std::string& text);
 
-/// The same for a command that acts on the task. Unless `tenant` is empty, the
-/// task must be that tenant's, or of one below it.
+/// The same for an id from the user. Unless `tenant` is empty, the task must be
+/// that tenant's, or of one below it.
 result<session::TaskSummary> find_task_of(cluster_client& cluster,
                                           const std::string& tenant,
                                           const std::string& text);

@@ -182,7 +182,7 @@ tool_exit show_tasks(const tool_settings& settings, const task_filter& filter) {
 
 tool_exit show_task(const tool_settings& settings, const std::string& id) {
   auto cluster = observer(settings);
-  auto task = find_task(cluster, id);
+  auto task = find_task_of(cluster, settings.tenant, id);
   if (!task && code_of(task.error()) != errc::unreachable)
     task = find_one_task(cluster, settings.tenant, id, among_several::choose);
   if (!task)

@@ -105,7 +105,7 @@ tool_exit show_logs(const tool_settings& tool, const app_settings& app,
     return show_lines(tool, app, flags);
   // Ids come first, so that a name never changes what a script's id prints.
   cluster_client cluster{tool.masters, tool.timeout};
-  auto task = find_task(cluster, app.id);
+  auto task = find_task_of(cluster, tool.tenant, app.id);
   if (!task && code_of(task.error()) != errc::unreachable) {
     if (!has_file)
       return show_lines(tool, app, flags);
