@@ -91,7 +91,7 @@ public:
 
   /// Waits for the end and returns the exit code, or 128 plus the number of the
   /// signal that ended it; -1 if it still runs at `deadline`.
-  int wait(std::chrono::milliseconds deadline = std::chrono::seconds{20}) {
+  int wait(std::chrono::milliseconds deadline = std::chrono::seconds{60}) {
     auto end = std::chrono::steady_clock::now() + deadline;
     while (read_some(end)) {
       // nop

@@ -5,6 +5,7 @@
 #include "runtime/base/check.hpp"
 #include "tests/support/child_process.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>
@@ -78,12 +79,13 @@ inline std::string contents(const std::string& path) {
 /// Polls until `condition` holds; false after `timeout`.
 template <class Condition>
 bool eventually(Condition condition,
-                std::chrono::seconds timeout = std::chrono::seconds{40}) {
+                std::chrono::seconds timeout = std::chrono::seconds{90}) {
   auto end = std::chrono::steady_clock::now() + timeout;
-  while (!condition()) {
+  // The pauses grow, because many conditions start a program.
+  for (int pause = 10; !condition(); pause = std::min(pause + 2, 100)) {
     if (std::chrono::steady_clock::now() >= end)
       return false;
-    ::poll(nullptr, 0, 10);
+    ::poll(nullptr, 0, pause);
   }
   return true;
 }

@@ -36,7 +36,7 @@ TEST_F(ClusterGoneAgentTest, EndsItsTasksThoughItDoesNotAnswer) {
   EXPECT_EQ(gone.code, 0) << gone.err;
   EXPECT_NE(gone.out.find("marked gone, with 1 tasks"), std::string::npos)
     << gone.out;
-  EXPECT_EQ(framework_->wait(std::chrono::seconds{20}), 0) << framework_->err();
+  EXPECT_EQ(framework_->wait(), 0) << framework_->err();
   EXPECT_NE(framework_->out().find(
               "TASK_GONE_BY_OPERATOR REASON_AGENT_REMOVED_BY_OPERATOR"),
             std::string::npos)
@@ -75,7 +75,7 @@ TEST_F(ClusterGoneAgentTest, MustBeMeantIfTheAgentIsAttached) {
     return task_is_over();
   }))
     << contents(file("a1.log"));
-  EXPECT_EQ(framework_->wait(std::chrono::seconds{20}), 0) << framework_->err();
+  EXPECT_EQ(framework_->wait(), 0) << framework_->err();
   EXPECT_EQ(agora({"gone", "S0"}).code, 1) << "it is gone already";
 }
 

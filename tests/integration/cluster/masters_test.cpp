@@ -65,8 +65,18 @@ protected:
                                    : std::atoi(list.c_str() + at + mark.size());
   }
 
+  /// A busy machine may cause an election at any time.
+  int await_leader() const {
+    int found = 0;
+    EXPECT_TRUE(eventually([&] {
+      found = leader();
+      return found != 0;
+    }));
+    return found;
+  }
+
   int a_follower() const {
-    return leader() == 1 ? 2 : 1;
+    return await_leader() == 1 ? 2 : 1;
   }
 
   static std::string name_of(int master) {
@@ -101,7 +111,7 @@ TEST_F(MastersTest, AnotherOneLeadsWhenTheLeaderIsKilledAndATaskRunsOn) {
      "/bin/sh", "-c",
      "echo started; " + test::wait_for_gate(gate) + "; echo ended; exit 7"}};
   ASSERT_TRUE(run.wait_for_output("started")) << run.err();
-  auto old = leader();
+  auto old = await_leader();
   ASSERT_NE(old, 0);
   // If the supervisor restarted it at once, it could win the election.
   cluster_->signal(SIGSTOP);
@@ -127,7 +137,7 @@ TEST_F(MastersTest, AnotherOneLeadsWhenTheLeaderIsKilledAndATaskRunsOn) {
 
 TEST_F(MastersTest, ALeaderThatWasStoppedForAWhileStepsDown) {
   start();
-  auto old = leader();
+  auto old = await_leader();
   signal(old, SIGSTOP);
   ASSERT_TRUE(eventually([&] {
     auto now = leader();
@@ -144,7 +154,7 @@ TEST_F(MastersTest, ALeaderThatWasStoppedForAWhileStepsDown) {
 
 TEST_F(MastersTest, WithoutAMajorityNothingIsDecidedAndItIsSaid) {
   start();
-  auto leads = leader();
+  auto leads = await_leader();
   std::set<int> stopped;
   for (int i = 1; i <= 3; ++i)
     if (i != leads && stopped.insert(i).second)
@@ -206,7 +216,7 @@ TEST_F(MastersTest, LeadershipIsHandedOver) {
 TEST_F(MastersTest, AMasterThatLostItsDiskIsTakenInAnew) {
   start();
   ASSERT_EQ(agora({"run", "--", "/bin/true"}).code, 0);
-  auto lost = leader() == 3 ? 2 : 3;
+  auto lost = await_leader() == 3 ? 2 : 3;
   auto data = scratch_.file("cluster/" + name_of(lost) + "/data");
   signal(lost, SIGSTOP);
   std::filesystem::remove_all(data);

@@ -95,7 +95,7 @@ protected:
 
 TEST_F(ClockSteps, TheClockOfALeaderJumpsAndNothingElseHappens) {
   start_with_clocks();
-  auto leads = leader();
+  auto leads = await_leader();
   auto before = list_of_leader()->term();
   begin_batch(jobs);
   int begun = 0;
@@ -131,7 +131,7 @@ TEST_F(ClockSteps, MastersWithClocksHoursApartAgree) {
   set_clock(2, 7'200s);
   begin_batch(jobs);
   for (int i = 0; i < 5; ++i) {
-    auto to = 1 + leader() % masters;
+    auto to = 1 + await_leader() % masters;
     auto moved = agora({"masters", "transfer", std::to_string(to)});
     EXPECT_EQ(moved.code, 0) << moved.err;
   }

@@ -98,34 +98,34 @@ protected:
 
 TEST_F(DiskFaults, AFollowerWhoseDiskIsFullEndsAndComesBack) {
   fill_disk_of([this] {
-    return others({leader()}).front();
+    return others({await_leader()}).front();
   });
 }
 
 TEST_F(DiskFaults, ALeaderWhoseDiskIsFullEndsAndComesBack) {
   fill_disk_of([this] {
-    return leader();
+    return await_leader();
   });
 }
 
 TEST_F(DiskFaults, AFollowerWithATornFileCatchesUp) {
   start();
   fill_logs();
-  auto torn = others({leader()}).front();
+  auto torn = others({await_leader()}).front();
   kill_master(torn);
   auto wal = wal_of(torn);
   ASSERT_GT(fs::file_size(wal), 4'096u);
   // Entries that it has confirmed are behind that.
   fs::resize_file(wal, fs::file_size(wal) / 4 * 3);
   start_master(torn);
-  EXPECT_TRUE(log_says(leader(), "it is sent again what it lacks"));
+  EXPECT_TRUE(log_says(await_leader(), "it is sent again what it lacks"));
   expect_whole();
 }
 
 TEST_F(DiskFaults, AFlippedBitStopsTheStartAndNothingElse) {
   start();
   fill_logs();
-  auto damaged = others({leader()}).front();
+  auto damaged = others({await_leader()}).front();
   kill_master(damaged);
   auto wal = wal_of(damaged);
   auto middle = fs::file_size(wal) / 2;
@@ -142,7 +142,7 @@ TEST_F(DiskFaults, AFlippedBitStopsTheStartAndNothingElse) {
 
 TEST_F(DiskFaults, AMemberWithoutItsDiskDoesNotVoteUnderItsOldNumber) {
   start();
-  auto leads = leader();
+  auto leads = await_leader();
   auto wiped = others({leads}).front();
   auto away = others({leads, wiped}).front();
   kill_master(wiped);
@@ -164,7 +164,7 @@ TEST_F(DiskFaults, AMemberWithoutItsDiskDoesNotVoteUnderItsOldNumber) {
 TEST_F(DiskFaults, TheDataOfAnotherMemberAreRefused) {
   start();
   fill_logs();
-  auto leads = leader();
+  auto leads = await_leader();
   auto one = others({leads})[0];
   auto other = others({leads})[1];
   kill_master(one);

@@ -74,7 +74,7 @@ TEST_F(DiskSync, AMasterWhoseDiskFailsEndsAndNothingIsLost) {
   begin_history();
   begin_batch(40);
   ASSERT_TRUE(await_begun(10));
-  auto failing = leader();
+  auto failing = await_leader();
   set_failing(failing, true);
   EXPECT_EQ(master(failing).wait(), 1);
   EXPECT_THAT(log_of(failing), HasSubstr("Input/output error"));

@@ -106,6 +106,11 @@ protected:
   /// 0: none is reached that leads.
   int leader() const;
 
+  /// Outlasts an election, which a busy machine may cause at any time.
+  int await_leader() const {
+    return await_leader_but(0);
+  }
+
   /// Waits until another one leads than `old`, and says which; 0 if none does
   /// in time.
   int await_leader_but(int old) const;

@@ -24,7 +24,7 @@ protected:
     begin_history();
     begin_batch(jobs);
     ASSERT_TRUE(await_begun(5));
-    auto old = leader();
+    auto old = await_leader();
     ASSERT_NE(old, 0);
     fault(name_of(old));
     EXPECT_NE(await_leader_but(old), 0);
@@ -65,7 +65,7 @@ TEST_F(Partitions, ALeaderThatOnlyMastersReachLeadsOn) {
   start();
   begin_batch(jobs);
   ASSERT_TRUE(await_begun(5));
-  auto old = leader();
+  auto old = await_leader();
   network().cut({name_of(old)}, {"agent-1", "agent-2", "user"});
   auto seen = agora({"--timeout", "3s", "status"});
   EXPECT_EQ(seen.code, 3) << seen.out;
@@ -77,7 +77,7 @@ TEST_F(Partitions, ALeaderThatOnlyMastersReachLeadsOn) {
 
 TEST_F(Partitions, AFollowerThatIsCutOffDoesNotDisturbAnybody) {
   start();
-  auto leads = leader();
+  auto leads = await_leader();
   auto before = term();
   auto away = others({leads}).front();
   network().cut({name_of(away)}, all_but({name_of(away)}));
@@ -94,7 +94,7 @@ TEST_F(Partitions, AFollowerThatIsCutOffDoesNotDisturbAnybody) {
 
 TEST_F(Partitions, AFollowerThatHearsNobodyDoesNotDisturbAnybody) {
   start();
-  auto leads = leader();
+  auto leads = await_leader();
   auto before = term();
   auto deaf = others({leads}).front();
   network().drop(all_but({name_of(deaf)}), {name_of(deaf)});
@@ -109,7 +109,7 @@ TEST_F(Partitions, AFollowerThatHearsNobodyDoesNotDisturbAnybody) {
 // TCP alone would wait for as long again as they were apart.
 TEST_F(Partitions, MastersNoticeSoonThatTheyDoNotHearEachOther) {
   start();
-  auto leads = leader();
+  auto leads = await_leader();
   auto away = others({leads}).front();
   network().cut({name_of(away)}, all_but({name_of(away)}));
   EXPECT_TRUE(eventually(
@@ -125,7 +125,7 @@ TEST_F(Partitions, MastersNoticeSoonThatTheyDoNotHearEachOther) {
 TEST_F(Partitions, WhoIsLeftWithAMinorityHearsSo) {
   start();
   begin_history();
-  auto old = leader();
+  auto old = await_leader();
   auto here = name_of(old);
   // The user and the leader on one side, everything else on the other.
   network().cut({here, "user"}, all_but({here}));

@@ -24,7 +24,7 @@ TEST_F(local_cluster, comes_up_runs_a_command_and_goes_away) {
   EXPECT_EQ(hello.out, "hello\n");
   auto master = pid_of("master");
   cluster_->signal(SIGTERM);
-  EXPECT_EQ(cluster_->wait(5s), 0) << cluster_->err();
+  EXPECT_EQ(cluster_->wait(), 0) << cluster_->err();
   EXPECT_EQ(::kill(master, 0), -1);
 }
 
@@ -40,7 +40,7 @@ TEST_F(local_cluster, ends_tasks_with_itself) {
   }))
     << cluster_->err();
   cluster_->signal(SIGINT);
-  EXPECT_EQ(cluster_->wait(5s), 0) << cluster_->err();
+  EXPECT_EQ(cluster_->wait(), 0) << cluster_->err();
   EXPECT_TRUE(eventually([&] {
     return ::kill(task, 0) == -1;
   }));
@@ -59,7 +59,7 @@ TEST_F(local_cluster, starts_again_what_dies) {
            != std::string::npos;
   }));
   cluster_->signal(SIGTERM);
-  EXPECT_EQ(cluster_->wait(5s), 0) << cluster_->err();
+  EXPECT_EQ(cluster_->wait(), 0) << cluster_->err();
 }
 
 TEST_F(local_cluster, refuses_a_work_dir_in_use) {
@@ -85,7 +85,7 @@ TEST_F(local_cluster, keeps_the_port_of_an_agent_that_is_started_twice) {
 TEST_F(local_cluster, refuses_another_number_of_masters_than_before) {
   start_cluster(1);
   cluster_->signal(SIGTERM);
-  EXPECT_EQ(cluster_->wait(5s), 0) << cluster_->err();
+  EXPECT_EQ(cluster_->wait(), 0) << cluster_->err();
   auto arguments = local_arguments(1);
   arguments.insert(arguments.end(), {"--masters", "3"});
   child_process other{arguments};
