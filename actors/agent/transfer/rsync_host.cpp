@@ -71,9 +71,9 @@ public:
       open_.insert(before.extract(id));
       open_[id].order = order;
     }
-    has_orders_ = true;
     for (auto& [root, disk] : disks_)
-      disk.is_outdated |= !before.empty();
+      disk.is_outdated |= !before.empty() || !has_orders_;
+    has_orders_ = true;
   }
 
   std::string ticket(const std::string& transfer) override {
@@ -102,8 +102,11 @@ public:
 
   void add_uses(volume::TransferReport& report) override {
     const std::lock_guard lock{mutex_};
-    for (const auto& [root, disk] : disks_)
+    for (auto& [root, disk] : disks_) {
+      if (has_orders_)
+        disk.uses.clear_transfers();
       report.MergeFrom(disk.uses);
+    }
     // A disk that is not counted yet must not pass for an empty one.
     if (has_ticked_ && std::ranges::all_of(disks_, [](const auto& entry) {
           return entry.second.census.has_value();
@@ -229,6 +232,11 @@ private:
           static_cast<void>(remove_volume(staged));
         static_cast<void>(purge_volumes(root));
         ::rmdir(upper.c_str());
+      } else if (const std::string name = upper.filename();
+                 name.starts_with(staging_prefix)) {
+        // The transfer may have ended while the agent was down. The leader then
+        // sends orders only if a report names it.
+        found.add_transfers()->set_id(name.substr(std::strlen(staging_prefix)));
       } else if (!upper.filename().native().starts_with('.')) {
         for (const auto& directory : entries_in(upper)) {
           auto& use = *found.add_uses();
