@@ -10,6 +10,7 @@
 #include "actors/frameworks/definition/service_id.hpp"
 #include "actors/frameworks/definition/short/short_keys.hpp"
 #include "actors/frameworks/service/codec/app_validator.hpp"
+#include "actors/frameworks/service/codec/backup_key.hpp"
 #include "actors/frameworks/service/codec/extension_codec.hpp"
 #include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/codec/output_keys.hpp"
@@ -272,6 +273,7 @@ Spec app_reader::read(json_value definition, findings& found) const {
   auto is_supported = found.errors.size() == errors;
   normalize_constraints(definition, path, found);
   normalize_check_commands(definition);
+  warn_of_blank_dump(definition["backup"], path + "/backup", found);
   normalize_unreachable_strategy(definition);
   if (definition["portDefinitions"].is_null())
     definition.set("portDefinitions",

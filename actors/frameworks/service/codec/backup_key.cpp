@@ -108,6 +108,16 @@ std::string restore_command_of(const Backup& rule) {
          + postgres_load_script;
 }
 
+void warn_of_blank_dump(const json_value& backup, const std::string& path,
+                        findings& found) {
+  if (backup["command"].is_null() && backup["files"].is_null()
+      && std::ranges::count(backup.members(), "command",
+                            &json_object::value_type::first)
+           > 0)
+    found.warn(path + "/command",
+               "has no value, so the files are backed up while the app runs");
+}
+
 void validate_backup(const App& app, const std::string& path, findings& found) {
   constexpr size_t app_id_bytes = 140;
   constexpr uint32_t keep_limit = 10'000;

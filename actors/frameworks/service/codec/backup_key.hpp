@@ -20,4 +20,8 @@ std::string restore_command_of(const Backup& rule);
 
 void validate_backup(const App& app, const std::string& path, findings& found);
 
+/// In YAML, `command:` is null, which counts as no key.
+void warn_of_blank_dump(const json_value& backup, const std::string& path,
+                        findings& found);
+
 } // namespace agora::service
