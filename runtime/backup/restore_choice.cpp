@@ -11,32 +11,21 @@ namespace agora {
 
 namespace {
 
-/// An identity goes on with those of the lost data that it was restored from.
-/// @returns where `id` stands among them; npos if nowhere.
-size_t distance_of(const std::string& id, const restore_target& volume) {
-  constexpr size_t own_bytes = 16;
-  return id == backup_jobs::adopted_prefix
-           ? std::string::npos
-           : volume.data_id.find(id.substr(0, own_bytes));
-}
-
 /// The name under which the backup has this volume's data; empty if it has not.
 std::string name_of_data(const volume::Backup& backup,
                          const restore_target& volume) {
   for (const auto& [name, id] : backup.data_ids())
-    if (distance_of(id, volume) != std::string::npos)
+    if (backup_jobs::find_identity(volume.data_id, id) != std::string::npos)
       return name;
   return {};
 }
 
-/// Highest for a backup of the same data, then for that data's sources; 1 for
-/// one of the same lineage, else 0.
-size_t kinship_of(const volume::Backup& backup, const restore_wish& wish) {
-  size_t best = is_of_lineage(backup, wish.lineage) ? 1 : 0;
-  for (const auto& one : wish.volumes)
-    for (const auto& [name, id] : backup.data_ids())
-      best = std::max(best, std::string::npos - distance_of(id, one));
-  return best;
+/// Whether its data is older than identities.
+bool has_adopted_data(const volume::Backup& backup) {
+  return backup.data_ids().empty()
+         || std::ranges::any_of(backup.data_ids(), [](const auto& entry) {
+              return entry.second.starts_with(backup_jobs::adopted_prefix);
+            });
 }
 
 } // namespace
@@ -44,6 +33,20 @@ size_t kinship_of(const volume::Backup& backup, const restore_wish& wish) {
 bool is_of_lineage(const volume::Backup& backup, const std::string& lineage) {
   constexpr auto mark = backup_jobs::new_lineage_mark;
   return (backup.lineage() + mark).starts_with(lineage + mark);
+}
+
+size_t kinship_of(const volume::Backup& backup, const restore_wish& wish) {
+  // A copy of the cluster has the job's lineage too, but never adopted data.
+  size_t best
+    = is_of_lineage(backup, wish.lineage) && has_adopted_data(backup) ? 1 : 0;
+  for (size_t i = 0; i < wish.reservations.size(); ++i)
+    if (is_of_lineage(backup, wish.reservations[i]))
+      best = i + 1;
+  for (const auto& one : wish.volumes)
+    for (const auto& [name, id] : backup.data_ids())
+      best = std::max(best, std::string::npos
+                              - backup_jobs::find_identity(one.data_id, id));
+  return best;
 }
 
 result<volume::Backup>
@@ -54,7 +57,10 @@ choose_backup(const volume::BackupList& list, const restore_wish& wish,
   const volume::Backup* earlier = nullptr;
   const volume::Backup* good = nullptr;
   const volume::Backup* newest = nullptr;
+  const volume::Backup* first_own = nullptr;
   for (const auto& one : list.backups()) {
+    if (first_own == nullptr && kinship_of(one, wish) > 0)
+      first_own = &one;
     if (one.seconds() > wish.until.value_or(INT64_MAX)
         || !one.id().starts_with(wish.backup))
       continue;
@@ -97,6 +103,13 @@ choose_backup(const volume::BackupList& list, const restore_wish& wish,
                 "choose with --backup or --at: " + name_of(*earlier)
                   + " is the last before the app got other data, and "
                   + name_of(*chosen) + " is the newest");
+  // A rehearsal's backups outlast the app's own, which `keep` removes.
+  if (warning != nullptr && first_own != nullptr && wish.backup.empty()
+      && kinship_of(*chosen, wish) == 0)
+    *warning = name_of(*chosen)
+               + " is of earlier data, a copy or another cluster; the oldest "
+                 "of the app's own data is "
+               + name_of(*first_own);
   return *chosen;
 }
 

@@ -26,21 +26,27 @@ struct restore_target {
 
 struct restore_wish {
   std::vector<restore_target> volumes;
-  /// Of the last reservation of the instance that was backed up.
+  /// Of the backup job.
   std::string lineage = {};
   /// The start of a backup's id.
   std::string backup = {};
   /// The last second at which the backup may have begun.
   std::optional<int64_t> until = {};
+  /// The lineages of a resident instance's reservations, oldest first.
+  std::vector<std::string> reservations = {};
 };
 
 /// Whether it is of this lineage, or of a successor.
 bool is_of_lineage(const volume::Backup& backup, const std::string& lineage);
 
+/// Highest for a backup of the same data, then for that data's sources, then
+/// for the reservations from the last to the first; 0 for one of other data.
+size_t kinship_of(const volume::Backup& backup, const restore_wish& wish);
+
 /// Takes the newest backup that fits, and fails rather than guess. Lost data
 /// returns from its own backups, even if a copy has made newer ones.
 /// @param name_of Names a backup for people.
-/// @param warning Set in that last case.
+/// @param warning Set in that last case, and if only other data is old enough.
 result<volume::Backup>
 choose_backup(const volume::BackupList& list, const restore_wish& wish,
               const std::function<std::string(const volume::Backup&)>& name_of,

@@ -27,6 +27,14 @@ inline constexpr int suspect_status = 3;
 /// continues the backups that name no identity.
 inline constexpr const char* adopted_prefix = "old-";
 
+/// An identity goes on with those of the lost data that it was restored from.
+/// @returns where `id` stands among those of `heir`; npos if nowhere.
+inline size_t find_identity(const std::string& heir, const std::string& id) {
+  constexpr size_t own_bytes = 16;
+  return id == adopted_prefix ? std::string::npos
+                              : heir.find(id.substr(0, own_bytes));
+}
+
 /// The master appends it to the lineage of a named volume's first backup.
 inline constexpr char new_lineage_mark = '+';
 

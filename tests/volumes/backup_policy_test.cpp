@@ -18,7 +18,7 @@ protected:
     tagged_backup own{{}, "", "/db", keep};
     own.summary.set_id(std::to_string(++count));
     own.summary.set_seconds(count);
-    own.summary.set_lineage("a");
+    own.summary.set_lineage(lineage);
     own.summary.set_bytes(bytes);
     (*own.summary.mutable_data_ids())["data"] = data;
     join_lineage(own, all);
@@ -30,15 +30,17 @@ protected:
     return own.summary.id();
   }
 
-  std::string chosen(const restore_wish& wish) const {
+  std::string chosen(const restore_wish& wish) {
     volume::BackupList list;
     for (const auto& one : all)
       (*list.add_backups() = one.summary).set_is_suspect(is_suspect(one));
-    auto found = choose_backup(list, wish, &volume::Backup::id);
+    auto found = choose_backup(list, wish, &volume::Backup::id, &warning);
     return found ? found->id() : "none";
   }
 
   tagged_backups all;
+  std::string lineage = "a";
+  std::string warning;
   int64_t count = 1000;
 };
 
@@ -72,6 +74,30 @@ TEST_F(BackupPolicyTest, ARehearsalsBackupIsNotTakenForTheOriginals) {
   EXPECT_EQ(chosen({{{"data", "v", "original", false}}, "a"}), own);
   EXPECT_EQ(chosen({{{"data", "v", "heir-original", false}}, "a"}), own);
   EXPECT_EQ(chosen({{{"data", "v", "third"}}, "b"}), "none");
+  EXPECT_EQ(chosen({{{"data", "v", "", false}}, "a"}), "none");
+}
+
+TEST_F(BackupPolicyTest, TheLastReservationWithABackupCounts) {
+  std::map<std::string, std::string> ids;
+  for (const auto* name : {"a", "b", "rehearsal"}) {
+    lineage = name;
+    ids[name] = store(name, 10);
+  }
+  EXPECT_EQ(chosen({.volumes = {{"data", "v", "", false}},
+                    .lineage = "a",
+                    .reservations = {"a", "b", "c"}}),
+            ids["b"]);
+}
+
+TEST_F(BackupPolicyTest, WarnsIfOnlyOtherDataIsOldEnough) {
+  auto other = store("copy", 10);
+  auto own = store("original", 10);
+  restore_wish wish{.volumes = {{"data", "v", "original"}}, .until = count};
+  EXPECT_EQ(chosen(wish), own);
+  EXPECT_EQ(warning, "");
+  wish.until = count - 1;
+  EXPECT_EQ(chosen(wish), other);
+  EXPECT_TRUE(warning.ends_with(own)) << warning;
 }
 
 TEST_F(BackupPolicyTest, VolumesAreMatchedByIdentityBeforeTheirPaths) {

@@ -43,8 +43,8 @@ bool is_named_in(const std::string& names, const volume::Backup& backup) {
   return std::ranges::any_of(split_words(names), [&](const std::string& name) {
     return name == backup.id() || is_of_lineage(backup, name)
            || std::ranges::any_of(backup.data_ids(), [&](const auto& entry) {
-                return entry.second != backup_jobs::adopted_prefix
-                       && name.ends_with(entry.second);
+                return backup_jobs::find_identity(name, entry.second)
+                       != std::string::npos;
               });
   });
 }

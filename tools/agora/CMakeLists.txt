@@ -109,7 +109,8 @@ agora_library(tools/agora_commands
           commands/app/launch_checks.cpp commands/access/certificate_commands.cpp
           commands/access/notify_commands.cpp
           commands/backup/backup_commands.cpp commands/backup/repository_commands.cpp
-          commands/backup/backup_calls.cpp commands/backup/lost_volumes.cpp
+          commands/backup/backup_calls.cpp
+          commands/backup/backup_search.cpp commands/backup/lost_volumes.cpp
           commands/backup/restore_command.cpp
           commands/network_commands.cpp
   DEPENDS agora::actors_frameworks_batch agora::operator_proto

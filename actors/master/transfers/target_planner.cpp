@@ -4,6 +4,7 @@
 
 #include "actors/master/announcements/agent_features.hpp"
 #include "actors/master/transfers/transfer_handler.hpp"
+#include "runtime/contract/backup_jobs.hpp"
 #include "runtime/resources/named_volumes.hpp"
 #include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
@@ -108,9 +109,15 @@ result<resources> take_like(std::string_view name, resource_value value,
 }
 
 /// A new identity that still names the last few from which its data came.
-std::string successor_of(const std::string& lost, const std::string& transfer) {
+std::string successor_of(const std::string& lost, const std::string& transfer,
+                         const wanted_transfer& wanted) {
+  // Losses with no backup between them must not push the backup's one out.
+  auto source = lost;
+  for (const auto& id : wanted.backed_up_ids())
+    if (auto at = backup_jobs::find_identity(lost, id); at != std::string::npos)
+      source = lost.substr(at);
   return fmt::format("{:016x}-{:.47}",
-                     std::hash<std::string>{}(transfer + lost), lost);
+                     std::hash<std::string>{}(transfer + lost), source);
 }
 
 class target_planner {
@@ -272,7 +279,7 @@ private:
       if (data != nullptr && data->has_data_id() && !wanted.is_copy()
           && !wanted.empties() && (made.restores() || !is_missing))
         (*made.mutable_data_ids())[id]
-          = data->has_lost() ? successor_of(data->data_id(), made.id())
+          = data->has_lost() ? successor_of(data->data_id(), made.id(), wanted)
                              : data->data_id();
     }
     if (wanted.empties())

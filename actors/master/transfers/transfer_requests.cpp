@@ -147,8 +147,13 @@ status transfer_handler::get_transfers(const operator_call& call) {
   context_.state.for_each_agent([&](const agent_record& agent) {
     for (const auto& one : agent.data)
       if (agent.state == cluster::AGENT_GONE
-          && !authorize(who, permission::view, one.role()))
+          && !authorize(who, permission::view, one.role())) {
         *list.add_lost() = one.lost();
+        auto& data = *list.add_lost_data();
+        data.set_role(one.role());
+        data.set_id(one.id());
+        data.set_data_id(one.data_id());
+      }
     return true;
   });
   call.answer().set_transfers(list.SerializeAsString());

@@ -281,7 +281,7 @@ JobStatus:
     lastFailureAt: time
     lastRun: Run
     recentStates: [RunState]
-    backup: {keys: {role: text, instance: text, isDump: flag, isIdle: flag, lineage: text, timeoutSeconds: amount, volumes: {map: text}}}
+    backup: {keys: {role: text, instance: text, isDump: flag, isIdle: flag, lineage: text, lineages: [text], timeoutSeconds: amount, volumes: {map: text}}}
     followers: [text]
     outcome: JobOutcome
     definition: Job

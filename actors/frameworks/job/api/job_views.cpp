@@ -84,6 +84,7 @@ json_value backup_view(const service::BackupJob& job,
                      {"isDump", job.app().backup().has_command()},
                      {"isIdle", job.is_idle()},
                      {"lineage", lineage},
+                     {"lineages", to_json_array(job.lineages())},
                      {"timeoutSeconds", job.app().backup().timeout_seconds()},
                      {"volumes", std::move(volumes)}};
 }

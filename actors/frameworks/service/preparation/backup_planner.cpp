@@ -7,6 +7,7 @@
 #include "actors/frameworks/service/codec/backup_key.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
 #include "actors/frameworks/service/preparation/trial_task.hpp"
+#include "actors/frameworks/service/state/lost_data.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/backup_jobs.hpp"
 #include "runtime/resources/named_volumes.hpp"
@@ -77,10 +78,12 @@ void aim_at_reservation(BackupJob& job, const service_table& table,
        --index)
     job.mutable_work()->mutable_volumes()->RemoveLast();
   job.set_agent(record.place().agent_id().value());
+  *job.mutable_lineages() = record.lost_lineages();
+  job.add_lineages(lineage_of_reservation(id));
   if (record.resources().empty() || record.restoring() || record.awaits_data())
     job.set_obstacle("waits for the data of " + app.id());
   else
-    job.mutable_work()->set_lineage(id.substr(id.rfind('-') + 1));
+    job.mutable_work()->set_lineage(lineage_of_reservation(id));
 }
 
 void aim_at_task(BackupJob& job, const service_context& context,

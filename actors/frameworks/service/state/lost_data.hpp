@@ -11,6 +11,11 @@
 
 namespace agora::service {
 
+/// Names the backups of the reservation `id`, also after its app is renamed.
+inline std::string lineage_of_reservation(const std::string& id) {
+  return id.substr(id.rfind('-') + 1);
+}
+
 /// Whether the successor of the reservation `id` must wait. One of several
 /// instances without `backup` does not: only its peers can bring its data back.
 bool is_awaited_when_lost(const service_table& table, const std::string& id);

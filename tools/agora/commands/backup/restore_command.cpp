@@ -2,13 +2,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/backup/restore_command.hpp"
 
-#include "actors/frameworks/service/model/instance_id.hpp"
-#include "runtime/backup/restore_choice.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/contract/backup_jobs.hpp"
-#include "runtime/history_report/typed_time.hpp"
 #include "runtime/json/json_codec.hpp"
 #include "tools/agora/client/lookup.hpp"
+#include "tools/agora/commands/backup/backup_search.hpp"
 #include "tools/agora/commands/backup/lost_volumes.hpp"
 #include "tools/agora/commands/volume/volume_requests.hpp"
 #include "tools/agora/commands/volume/volume_transfers.hpp"
@@ -19,23 +17,6 @@
 namespace agora {
 
 namespace {
-
-/// The last second at which the wanted backup may have begun.
-result<int64_t> latest_start(const std::string& at) {
-  if (at.empty())
-    return INT64_MAX;
-  auto zone = time_zone::find(history::local_zone_name());
-  const std::chrono::nanoseconds now
-    = std::chrono::system_clock::now().time_since_epoch();
-  auto ns
-    = zone ? history::parse_typed_time(at, *zone, now.count()) : zone.error();
-  if (!ns)
-    return fail(errc::invalid_config, "--at: " + text_of(ns.error()));
-  // "03:00" means the backup that was planned for then, and began just after.
-  auto seconds = *ns / std::nano::den;
-  auto has_seconds = seconds % 60 != 0 || std::ranges::count(at, ':') > 1;
-  return has_seconds ? seconds : seconds + 59;
-}
 
 /// The restore of one instance: first all checks, then the change.
 class instance_restore {
@@ -59,10 +40,11 @@ public:
       return volume::Backup{};
     if (!bad)
       bad = check_app();
-    auto chosen = bad ? bad : choose("");
-    if (!bad && !chosen && code_of(chosen.error()) == errc::not_found
-        && flags_.from == app_)
-      chosen = choose(names_of_data());
+    std::string warning;
+    auto chosen
+      = bad ? bad : search_backup(call_, masters_, flags_, data_, warning);
+    if (!warning.empty())
+      warn(warning);
     if (!chosen)
       return chosen;
     auto what
@@ -120,11 +102,8 @@ private:
     wanted_.Clear();
     wanted_.set_role(data_["role"].text());
     wanted_.set_restores(true);
-    wish_ = {{}, data_["lineage"].text(), flags_.backup};
-    for (const auto& [name, id] : data_["volumes"].members()) {
+    for (const auto& [name, id] : data_["volumes"].members())
       wanted_.add_volumes(id.text());
-      wish_.volumes.push_back({name, id.text(), {}, false});
-    }
   }
 
   /// Just after `agora gone`, the scheduler has yet to make the volumes that
@@ -160,15 +139,13 @@ private:
   bool describe_volumes(const session::VolumeList& list) {
     size_t found = 0;
     size_mib_ = 0;
+    wish_ = wish_of_instance(app_, data_, list);
     for (const auto& one : list.volumes())
-      for (auto& own : wish_.volumes)
+      for (const auto& own : wish_.volumes)
         if (volume_id(one) == own.persistence_id
             && role_of(one) == wanted_.role()) {
           ++found;
           size_mib_ += one.resource().scalar().value();
-          own.data_id = one.data_id();
-          own.has_data
-            = !one.awaits_data() && (one.has_data_id() || one.has_used_bytes());
         }
     return found >= wish_.volumes.size();
   }
@@ -195,39 +172,6 @@ private:
     return {};
   }
 
-  bool is_resident() const {
-    return !wish_.volumes.empty()
-           && service::parse_task_id(wish_.volumes[0].persistence_id).service
-                == app_;
-  }
-
-  /// By these, a renamed app finds the backups of its earlier id.
-  std::string names_of_data() const {
-    // Only a reservation's lineage is unique among apps.
-    auto names = is_resident() ? wish_.lineage : "";
-    for (const auto& one : wish_.volumes)
-      names += " " + one.data_id;
-    return names;
-  }
-
-  result<volume::Backup> choose(const std::string& kin) {
-    auto until = latest_start(flags_.at);
-    auto list = until ? read_backups(
-                  call_, flags_, flags_.backup.empty() ? instance_ : "", kin)
-                      : until.error();
-    if (!list)
-      return list.error();
-    if (!flags_.at.empty())
-      wish_.until = *until;
-    std::string warning;
-    auto chosen = choose_backup(*list, wish_, name_of_backup, &warning);
-    if (!warning.empty())
-      warn(warning);
-    if (!chosen && code_of(chosen.error()) == errc::not_found)
-      return fail(errc::not_found, flags_.from + " " + text_of(chosen.error()));
-    return chosen;
-  }
-
   /// Decides which volumes get which of the backup's data.
   status fit(const volume::Backup& chosen) {
     if ((chosen.form() == "command") != is_dump_)
@@ -241,9 +185,11 @@ private:
     if (size_mib_ > 0 && static_cast<double>(chosen.bytes() >> 20) > size_mib_)
       warn("that backup is larger than the volumes of " + app_
            + ", which a quota of disk does not allow; deploy a larger size");
-    auto sources
-      = match_volumes(chosen, wish_.volumes,
-                      is_resident() && is_of_lineage(chosen, wish_.lineage));
+    auto sources = match_volumes(
+      chosen, wish_.volumes,
+      std::ranges::any_of(wish_.reservations, [&](const auto& lineage) {
+        return is_of_lineage(chosen, lineage);
+      }));
     if (!sources)
       return sources.error();
     if (std::ssize(*sources) < chosen.volumes_size())
@@ -274,6 +220,8 @@ private:
     using cluster::Transfer;
     constexpr double longest_proof_seconds = 1e9;
     wanted_.set_is_copy(flags_.from != app_ || chosen.instance() != instance_);
+    for (const auto& [name, id] : chosen.data_ids())
+      wanted_.add_backed_up_ids(id);
     // An older scheduler names no timeout, and would not resume its backups.
     // With --all, an app may crash only because its database is still to come.
     if (auto seconds = data_["timeoutSeconds"].number();

@@ -1,0 +1,133 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agora/commands/backup/backup_search.hpp"
+
+#include "actors/frameworks/service/model/instance_id.hpp"
+#include "runtime/base/words.hpp"
+#include "runtime/contract/backup_jobs.hpp"
+#include "runtime/history_report/typed_time.hpp"
+#include "tools/agora/commands/volume/volume_requests.hpp"
+#include "tools/agora/commands/volume/volume_transfers.hpp"
+
+namespace agora {
+
+namespace {
+
+/// The last second at which the wanted backup may have begun.
+result<int64_t> latest_start(const std::string& at) {
+  if (at.empty())
+    return INT64_MAX;
+  auto zone = time_zone::find(history::local_zone_name());
+  const std::chrono::nanoseconds now
+    = std::chrono::system_clock::now().time_since_epoch();
+  auto ns
+    = zone ? history::parse_typed_time(at, *zone, now.count()) : zone.error();
+  if (!ns)
+    return fail(errc::invalid_config, "--at: " + text_of(ns.error()));
+  // "03:00" means the backup that was planned for then, and began just after.
+  auto seconds = *ns / std::nano::den;
+  auto has_seconds = seconds % 60 != 0 || std::ranges::count(at, ':') > 1;
+  return has_seconds ? seconds : seconds + 59;
+}
+
+/// Also knows the data of lost volumes that were not created again, as in a
+/// dry run.
+result<restore_wish> load_wish(cluster_client& masters, const std::string& app,
+                               const json_value& data) {
+  auto volumes = list_volumes(masters);
+  auto transfers = volumes ? list_transfers(masters) : volumes.error();
+  if (!transfers)
+    return transfers.error();
+  auto wish = wish_of_instance(app, data, *volumes);
+  for (auto& own : wish.volumes)
+    for (const auto& lost : transfers->lost_data())
+      if (own.data_id.empty() && lost.id() == own.persistence_id
+          && lost.role() == data["role"].text())
+        own.data_id = lost.data_id();
+  return wish;
+}
+
+/// By these, a renamed app finds the backups of its earlier ids.
+std::string names_of_data(const restore_wish& wish) {
+  auto names = wish.reservations;
+  for (const auto& one : wish.volumes)
+    names.push_back(one.data_id);
+  return join_words(names, " ");
+}
+
+} // namespace
+
+restore_wish wish_of_instance(const std::string& app, const json_value& data,
+                              const session::VolumeList& volumes) {
+  restore_wish wish{{}, data["lineage"].text()};
+  for (const auto& [name, id] : data["volumes"].members()) {
+    restore_target own{name, id.text(), {}, false};
+    for (const auto& one : volumes.volumes())
+      if (volume_id(one) == id.text() && role_of(one) == data["role"].text()) {
+        own.data_id = one.data_id();
+        own.has_data
+          = !one.awaits_data() && (one.has_data_id() || one.has_used_bytes());
+      }
+    wish.volumes.push_back(std::move(own));
+  }
+  // The job's lineage is all that an older scheduler has kept of a lost
+  // reservation.
+  if (!wish.volumes.empty()
+      && service::parse_task_id(wish.volumes[0].persistence_id).service == app)
+    wish.reservations.push_back(wish.lineage);
+  for (const auto& lineage : data["lineages"].items())
+    wish.reservations.push_back(lineage.text());
+  return wish;
+}
+
+result<volume::Backup> search_backup(job_invocation& call,
+                                     cluster_client& masters,
+                                     const backup_flags& flags,
+                                     const json_value& data,
+                                     std::string& warning) {
+  auto until = latest_start(flags.at);
+  if (!until)
+    return until.error();
+  // With --from, only that app can tell its backups from a rehearsal's.
+  const auto& instance = data["instance"].text();
+  auto job = flags.from == call.app.id
+               ? json_value{}
+               : call.api.get("/agora/jobs"
+                              + backup_jobs::id_of(
+                                flags.from, backup_jobs::backup, instance));
+  if (!job && code_of(job.error()) != errc::not_found)
+    return job.error();
+  auto has_source = job && !(*job)["backup"].is_null();
+  auto wish = has_source ? load_wish(masters, flags.from, (*job)["backup"])
+                         : load_wish(masters, call.app.id, data);
+  if (!wish)
+    return wish.error();
+  wish->backup = flags.backup;
+  if (!flags.at.empty())
+    wish->until = *until;
+  auto read = [&](const std::string& names) {
+    return read_backups(call, flags, flags.backup.empty() ? instance : "",
+                        names);
+  };
+  auto fits = [&](const volume::Backup& one) {
+    return flags.backup.empty()
+             ? one.seconds() <= *until && kinship_of(one, *wish) > 0
+             : one.id().starts_with(flags.backup);
+  };
+  auto kin
+    = has_source || flags.from == call.app.id ? names_of_data(*wish) : "";
+  // Another app may back up a shared volume too, and in another form.
+  auto is_shared = wish->reservations.empty();
+  auto list = read(is_shared ? "" : kin);
+  if (list && is_shared && !kin.empty()
+      && std::ranges::none_of(list->backups(), fits))
+    list = read(kin);
+  if (!list)
+    return list.error();
+  auto chosen = choose_backup(*list, *wish, name_of_backup, &warning);
+  if (!chosen && code_of(chosen.error()) == errc::not_found)
+    return fail(errc::not_found, flags.from + " " + text_of(chosen.error()));
+  return chosen;
+}
+
+} // namespace agora
