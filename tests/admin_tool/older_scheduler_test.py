@@ -20,6 +20,8 @@ class Forgetful(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         key = self.server.key
+        if self.path == "/agora/keys":
+            return self.send_keys()
         body = self.rfile.read(int(self.headers["Content-Length"] or 0))
         body = body.decode().replace(f'"{key}":', '"forgotten":').encode()
         real = request(self.server.scheduler, self.path, body,
@@ -31,6 +33,14 @@ class Forgetful(http.server.BaseHTTPRequestHandler):
         self.wfile.write(real.data.replace(b"forgotten", key.encode()))
     do_POST = do_PUT = do_GET
 
+    def send_keys(self):
+        real = request(self.server.scheduler,
+                       self.path if self.server.publishes else "/agora/none")
+        self.send_response_only(real.status)
+        self.end_headers()
+        self.wfile.write(real.data.replace(f'{self.server.key}"'.encode(),
+                                           b'forgotten"'))
+
 
 class OlderScheduler(ToolTest):
     def setUp(self):
@@ -39,6 +49,7 @@ class OlderScheduler(ToolTest):
             http.server.HTTPServer(("127.0.0.1", 0), Forgetful))
         self.proxy.scheduler = self.cluster.start_services("--root")
         self.proxy.key = "domains"
+        self.proxy.publishes = False
         self.agora("app", "list")
         threading.Thread(target=self.proxy.serve_forever, args=[0.02]).start()
         self.addCleanup(self.proxy.shutdown)
@@ -70,6 +81,15 @@ class OlderScheduler(ToolTest):
             self.send(line, {"kind": "job", "id": "/j", "cmd": "date",
                              "image": "a"}, 1, "/image: unknown key")
         self.assertNotIn("/g", self.agora("app", "list"))
+
+    def test_published_keys_reveal_nested_ones_too(self):
+        self.proxy.publishes = True
+        nested = {**APP, "fetch": [{"uri": "/a", "destPath": "b"}]}
+        for line in "app deploy", "apply":
+            self.proxy.key = "domains"
+            self.refused(line, [POD, SHORT])
+            self.proxy.key = "destPath"
+            self.send(line, nested, 1, "too old for the key fetch.destPath;")
 
     def test_stray_keys_and_forced_changes_only_warn(self):
         for line in "app deploy", "apply":

@@ -3,6 +3,7 @@
 #include "actors/frameworks/definition/definition_codec.hpp"
 
 #include "actors/frameworks/definition/constraint_codec.hpp"
+#include "actors/frameworks/definition/declared_keys.hpp"
 #include "actors/frameworks/definition/definition_keys.hpp"
 #include "actors/frameworks/definition/definition_values.hpp"
 #include "actors/frameworks/definition/docker_checks.hpp"
@@ -294,9 +295,8 @@ json_value write_definition(const pb::Message& message) {
   json_object members;
   for (int i = 0; i < message.GetDescriptor()->field_count(); ++i) {
     const auto* field = message.GetDescriptor()->field(i);
-    // Clients of older Marathons fail on this key.
-    if (field->name() == "network_names"
-        && message.GetReflection()->FieldSize(message, field) == 0)
+    if (field->is_repeated() && field->options().GetExtension(key::omit_empty)
+        && !has_key(message, field))
       continue;
     if (field->is_repeated())
       members.emplace_back(field->json_name(), write_list(message, field));

@@ -24,7 +24,8 @@ field_of_key(const google::protobuf::Descriptor& holder,
 /// Sets the unset fields of `message` that have a default.
 void set_defaults(google::protobuf::Message& message);
 
-/// The fields that are set, and all lists and maps.
+/// The fields that are set, and all lists and maps but those that
+/// key::omit_empty leaves out.
 json_value write_definition(const google::protobuf::Message& message);
 
 /// Whether `value` asks for nothing: null, false, "", [] or {}.

@@ -16,62 +16,59 @@ namespace {
 constexpr auto empty_claim = "\x32\x01\xff";
 
 struct feature_key {
-  feature which;
+  std::string_view which;
   const char* key;
-  const char* value = empty_claim;
 };
 
 /// A new feature gets the key "requires/NAME": every release refuses a kind of
 /// key that it does not know. That would also stop the release that has the
 /// first eight features but not this table, so their keys are those of the
-/// services' claims, which came with them.
+/// services' claims, which came with them. All features in this table are
+/// stored with the value empty_claim.
 constexpr auto feature_keys = std::to_array<feature_key>({
   {feature::named_networks,
    "deployment/claim/upgrade this scheduler for named networks"},
-  {feature::executors, "deployment/claim/upgrade this scheduler for executors"},
+  {"executors", "deployment/claim/upgrade this scheduler for executors"},
   {feature::disks,
    "deployment/claim/upgrade this scheduler for mount and path disks"},
   {feature::read_only_volumes,
    "deployment/claim/upgrade this scheduler for read-only volumes"},
-  {feature::pull_config,
-   "deployment/claim/upgrade this scheduler for pullConfig"},
-  {feature::shared_cgroups,
+  {"pull-config", "deployment/claim/upgrade this scheduler for pullConfig"},
+  {"shared-cgroups",
    "deployment/claim/upgrade this scheduler for legacySharedCgroups"},
   {feature::docker_parameters,
    "deployment/claim/upgrade this scheduler for Docker parameters"},
   {feature::inferred_definitions,
    "deployment/claim/upgrade this scheduler for inferred definitions"},
-  {feature::canary, "requires/canary"},
-  {feature::canary_criteria, "requires/canary-criteria"},
-  {feature::autoscale, "requires/autoscale"},
-  {feature::sleep, "requires/sleep", "1"},
-  {feature::volume_changes, "requires/volume-changes", "1"},
-  {feature::preemption, "requires/preemption"},
-  {feature::demands, "requires/demands", "1"},
-  {feature::external_volumes, "requires/external-volumes", "1"},
-  {feature::backups, "requires/backups", "1"},
-  {feature::backup_trials, "requires/backup-trials", "1"},
-  {feature::cluster_network, "requires/cluster-network", "1"},
-  {feature::pipelines, "requires/pipelines", "1"},
-  {feature::compose, "requires/compose", "1"},
+  {"canary", "requires/canary"},
+  {"canary-criteria", "requires/canary-criteria"},
+  {"autoscale", "requires/autoscale"},
+  {"preemption", "requires/preemption"},
 });
 
-const feature_key& key_of(feature which) {
+/// The key and the value that are stored while a feature is in use.
+std::pair<std::string, std::string> stored_feature(std::string_view which) {
   const auto* found
     = std::ranges::find(feature_keys, which, &feature_key::which);
-  AGORA_CHECK(found != feature_keys.end());
-  return *found;
+  if (found != feature_keys.end())
+    return {found->key, empty_claim};
+  return {"requires/" + std::string{which}, "1"};
 }
 
 } // namespace
 
+requirements::requirements(commit_queue& commits, feature_set declared)
+  : commits_(commits) {
+  declared.insert(feature::found_by_code.begin(), feature::found_by_code.end());
+  for (auto which : declared)
+    known_.emplace(stored_feature(which).first, which);
+}
+
 bool requirements::load(const std::string& key) {
-  const auto* found = std::ranges::find_if(feature_keys, [&](const auto& one) {
-    return key == one.key;
-  });
-  if (found != feature_keys.end())
-    users_.try_emplace(found->which);
-  return found != feature_keys.end();
+  auto found = known_.find(key);
+  if (found != known_.end())
+    users_.try_emplace(found->second);
+  return found != known_.end();
 }
 
 void requirements::note(const std::string& record, const feature_set& needed) {
@@ -79,8 +76,12 @@ void requirements::note(const std::string& record, const feature_set& needed) {
     if (!needed.contains(which))
       users.erase(record);
   for (auto which : needed)
-    if (!users_.contains(which))
-      commits_.write(key_of(which).key, key_of(which).value);
+    if (!users_.contains(which)) {
+      auto [key, value] = stored_feature(which);
+      // Otherwise this release could not load its own state.
+      AGORA_CHECK(known_.contains(key));
+      commits_.write(key, value);
+    }
   note_loaded(record, needed);
 }
 
@@ -93,7 +94,7 @@ void requirements::note_loaded(const std::string& record,
 void requirements::erase_unused() {
   std::erase_if(users_, [this](const auto& entry) {
     if (entry.second.empty())
-      commits_.write(key_of(entry.first).key, std::nullopt);
+      commits_.write(stored_feature(entry.first).first, std::nullopt);
     return entry.second.empty();
   });
 }

@@ -2,9 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/schema/message_shapes.hpp"
 
+#include "actors/frameworks/definition/declared_keys.hpp"
 #include "actors/frameworks/definition/definition_codec.hpp"
 #include "actors/frameworks/definition/definition_values.hpp"
-#include "actors/frameworks/job/model/task_keys.hpp"
 #include "actors/frameworks/service/codec/output_keys.hpp"
 #include "runtime/base/text_file.hpp"
 
@@ -123,8 +123,11 @@ json_value message_shapes() {
         session::TaskPolicy::descriptor()})
     add_message(*root, shapes);
   shapes.set("operator", json_value{shapes["Constraint"]["keys"]["operator"]});
+  json_array task_keys;
+  for (const auto* field : service::keys_with<key::job>())
+    task_keys.emplace_back(field->json_name());
   shapes.set("TaskKeys", json_object{{"extends", json_array(1, "App")},
-                                     {"only", to_json_array(jobs::task_keys)}});
+                                     {"only", std::move(task_keys)}});
   json_object ignored;
   for (const auto* key : service::output_keys)
     ignored.emplace_back(key, "ignored");

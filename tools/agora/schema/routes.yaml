@@ -169,6 +169,7 @@ routes:
     POST /agora/promote/{id}: {name: promoteCanary, does: Passes a canary's step, takes: [step, full], 200: CanaryState}
     GET /agora/rollback/{id}: {name: getRollback, does: Lists the stable and the rejected versions, 200: RollbackState}
     POST /agora/rollback/{id}: {name: rollBackCanary, does: Rolls a canary back, takes: [step], 200: Change}
+    GET /agora/keys: {name: listKeys, does: Lists the keys of apps and pods that the scheduler reads, 200: {keys: {app: [text], pod: [text]}}}
     GET /agora/site: {name: getSite, does: Lists all definitions in their short form, 200: SiteObjects}
     POST /agora/site: {name: applySite, does: Applies objects as one deployment, takes: [stopped, force, dryRun, rollbackAfter], body: SiteChange, 200: SiteOutcome}
     GET /agora/volumes/{id}: {name: listVolumes, does: Lists a service's persistent volumes, 200: Volumes}
@@ -197,6 +198,7 @@ routes:
     GET /agora/job-volumes: {name: listJobVolumes, does: Lists the jobs that mount shared volumes, 200: {keys: {users: [VolumeUser]}}}
     GET /agora/job-grid/{jobId}: {name: getJobGrid, does: "Lists a job's workflows with their steps, newest time first", takes: [gridLimit], 200: JobGrid}
     GET /agora/job-explain/{jobId}: {name: explainJob, does: Says why a job waits or fails, 200: Explanation}
+    GET /agora/job-keys: {name: listJobKeys, does: Lists the keys of jobs that the scheduler reads, 200: {keys: {job: [text], workers: [text]}}}
     GET /agora/job-site: {name: getJobSite, does: Lists the definitions of jobs in their short form, takes: *jobPage, 200: SiteObjects}
     POST /agora/job-site: {name: applyJobSite, does: "Deploys and deletes jobs, all or none", takes: [dryRun, force, stopped], body: SiteChange, 200: SiteOutcome}
 

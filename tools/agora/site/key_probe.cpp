@@ -96,6 +96,10 @@ status key_probe::check(const dry_run& ask) const {
         is_of_unknown_key(text)
         || (has_new_volumes_ && key_of_warning(text) == "volumes"))
       ignored.insert(key_of_warning(text));
+  return check_none_ignored(ignored);
+}
+
+status check_none_ignored(const std::set<std::string>& ignored) {
   if (ignored.empty())
     return {};
   return fail(errc::version_mismatch,

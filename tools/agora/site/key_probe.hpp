@@ -11,9 +11,8 @@
 
 namespace agora {
 
-/// During an upgrade, an older scheduler would run an app without its image or
-/// its volume. This finds the top-level keys of apps and pods that this release
-/// knows and a scheduler ignores. A job's unknown key is an error anyway.
+/// For a scheduler that is too old to publish its keys: finds the top-level
+/// keys of apps and pods that this release knows and that scheduler ignores.
 ///
 /// The warnings of a large change are cut short. So it asks about one made-up
 /// app and pod, which have all keys that the change uses.
@@ -35,5 +34,8 @@ private:
   /// An app has `volumes` in a form that older schedulers drop with a warning.
   bool has_new_volumes_ = false;
 };
+
+/// @returns errc::version_mismatch, naming the keys, if there are any.
+status check_none_ignored(const std::set<std::string>& ignored);
 
 } // namespace agora

@@ -6,7 +6,7 @@
 #include "actors/frameworks/definition/definition_values.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/resources/role_name.hpp"
-#include "tools/agora/site/key_probe.hpp"
+#include "tools/agora/site/key_check.hpp"
 #include "tools/agora/site/running_totals.hpp"
 #include "tools/agora/site/volume_objects.hpp"
 
@@ -274,11 +274,17 @@ struct site_planner {
   }
 
   void check_keys(const planned_scheduler& scheduler, const site_edits& batch) {
-    key_probe probe;
+    json_array definitions;
     for (const auto& one : batch)
       if (one.kind != "job" && one.kind != "rule")
-        probe.add(one.fields);
-    if (auto old = probe.check(std::bind_front(ask.dry_run, scheduler.asked)))
+        definitions.push_back(one.fields);
+    if (definitions.empty())
+      return;
+    auto published = ask.list_keys ? ask.list_keys(scheduler.asked)
+                                   : result<json_value>{json_value{}};
+    if (auto old
+        = check_scheduler_keys(std::move(definitions), published,
+                               std::bind_front(ask.dry_run, scheduler.asked)))
       plan.errors.push_back(place_of(scheduler.tenant) + text_of(old));
   }
 

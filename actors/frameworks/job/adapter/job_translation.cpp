@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/job/adapter/job_translation.hpp"
 
+#include "actors/frameworks/definition/declared_keys.hpp"
 #include "actors/frameworks/definition/definition_values.hpp"
 #include "runtime/base/words.hpp"
 
@@ -126,9 +127,10 @@ translated_job job_translation::finish(bool refuses_unknown_keys) {
 json_value kept_keys(const Job* stored, std::vector<const char*> more) {
   json_object kept;
   const auto all = stored != nullptr ? short_form(*stored) : json_value{};
-  more.insert(more.end(), {"role", "acceptedResourceRoles", "resourceLimits",
-                           "array", "parameters", "atMostOnce", "history",
-                           "gang", "preemptible", "priority"});
+  for (const auto* field : service::keys_with<key::adapters_keep>())
+    more.push_back(field->json_name().c_str());
+  for (const auto* field : service::keys_with<key::adapters_keep, Job>())
+    more.push_back(field->json_name().c_str());
   for (const auto* key : more)
     if (!all[key].is_null())
       kept.emplace_back(key, all[key]);

@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/definition/api/job_outcome.hpp"
+#include "actors/frameworks/definition/published_keys.hpp"
 #include "actors/frameworks/definition/shared_volumes.hpp"
 #include "actors/frameworks/job/api/job_views.hpp"
 #include "actors/frameworks/job/api/native_routes.hpp"
@@ -76,6 +77,10 @@ http_response get_site(job_call& call) {
   };
   return page_of_jobs(call, "objects", {{"tenant", call.view.scope.path}},
                       view);
+}
+
+http_response get_keys(job_call&) {
+  return json_response(service::published_job_keys(*Job::descriptor()));
 }
 
 http_response get_volumes(job_call& call) {

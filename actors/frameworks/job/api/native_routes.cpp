@@ -52,6 +52,7 @@ std::span<const job_route> routes() {
     {"GET", "agora/job-explain/+", "explain_job", view,
      with_job<get_explanation>},
     {"GET", "agora/job-volumes", "list_job_volumes", view, get_volumes},
+    {"GET", "agora/job-keys", "list_job_keys", view, get_keys},
     {"GET", "agora/job-site", "get_job_site", view, get_site},
     {"POST", "agora/job-site", "apply_job_site", operate,
      with_job_body<post_site>},

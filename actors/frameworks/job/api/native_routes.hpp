@@ -19,6 +19,7 @@ http_response get_jobs(job_call& call);
 http_response get_job(job_call& call);
 http_response get_graph(job_call& call);
 http_response get_explanation(job_call& call);
+http_response get_keys(job_call& call);
 http_response get_site(job_call& call);
 http_response get_volumes(job_call& call);
 

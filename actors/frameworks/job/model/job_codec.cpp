@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/definition/constraint_codec.hpp"
 #include "actors/frameworks/definition/container_codec.hpp"
+#include "actors/frameworks/definition/declared_keys.hpp"
 #include "actors/frameworks/definition/definition_codec.hpp"
 #include "actors/frameworks/definition/definition_defaults.hpp"
 #include "actors/frameworks/definition/network_codec.hpp"
@@ -12,7 +13,6 @@
 #include "actors/frameworks/definition/short/volumes_key.hpp"
 #include "actors/frameworks/job/model/job_id.hpp"
 #include "actors/frameworks/job/model/job_validator.hpp"
-#include "actors/frameworks/job/model/task_keys.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
 
@@ -58,9 +58,9 @@ void expand_shorthands(json_value& job) {
 
 json_value take_task_keys(json_value& from) {
   json_object task;
-  for (const auto* key : task_keys)
-    if (auto value = from.take(key); !value.is_null())
-      task.emplace_back(key, std::move(value));
+  for (const auto* field : service::keys_with<key::job>())
+    if (auto value = from.take(field->json_name()); !value.is_null())
+      task.emplace_back(field->json_name(), std::move(value));
   return task;
 }
 
@@ -135,8 +135,6 @@ json_value write_task(const service::App& task) {
   json.set("constraints", service::write_constraints(task.constraints()));
   service::write_container(task, json);
   service::write_limits(json);
-  if (task.files().empty())
-    json.take("files");
   return json;
 }
 
@@ -163,12 +161,7 @@ json_value short_task(const service::App& task) {
 json_value write_own_keys(Job job) {
   job.clear_task();
   service::set_defaults(job);
-  auto json = service::write_definition(job);
-  // An older scheduler refuses these keys, even if they are empty.
-  for (const auto* key : {"outputs", "required"})
-    if (json[key].items().empty())
-      json.take(key);
-  return json;
+  return service::write_definition(job);
 }
 
 json_value with_lower_case(json_value holder,

@@ -3,8 +3,7 @@
 #include "actors/frameworks/job/state/job_table.hpp"
 
 #include "actors/frameworks/definition/cluster_keys.hpp"
-#include "actors/frameworks/definition/external_volumes.hpp"
-#include "actors/frameworks/definition/shared_volumes.hpp"
+#include "actors/frameworks/definition/key_guards.hpp"
 #include "actors/frameworks/job/model/attempt_builder.hpp"
 #include "actors/frameworks/job/model/job_codec.hpp"
 #include "actors/frameworks/job/model/job_schedule.hpp"
@@ -22,25 +21,18 @@ std::string definition_key(const std::string& id, uint64_t version) {
   return definition_prefix + id + "@" + std::to_string(version);
 }
 
+const service::key_guards& job_guards() {
+  static const service::key_guards guards{*Job::descriptor(), key::job_feature};
+  return guards;
+}
+
 kit::feature_set features_of(const Job& definition) {
   kit::feature_set used;
-  if (definition.once() || !definition.after_jobs().empty()
-      || !definition.after_apps().empty())
-    used.insert(kit::feature::compose);
-  if (!service::shared_volumes_of(definition.task()).empty())
-    used.insert(kit::feature::compose);
-  if (definition.task().docker_defaults() || !definition.task().files().empty())
-    used.insert(kit::feature::compose);
-  if (service::has_external_volume(definition.task()))
-    used.insert(kit::feature::external_volumes);
-  if (definition.task().has_backup())
-    used.insert(kit::feature::backups);
-  if (class_of(definition).needs_demand())
-    used.insert(kit::feature::demands);
+  job_guards().add_used(definition, used);
   if (service::is_on_cluster_network(definition.task()))
     used.insert(kit::feature::cluster_network);
-  if (handles_failure(definition.trigger()) || !definition.outputs().empty()
-      || !definition.required().empty() || !array_source_of(definition).empty())
+  if (handles_failure(definition.trigger())
+      || !array_source_of(definition).empty())
     used.insert(kit::feature::pipelines);
   return used;
 }
@@ -69,6 +61,10 @@ Job job_entry::definition(uint64_t version) const {
   Job parsed;
   parsed.ParseFromString(versions.at(version));
   return parsed;
+}
+
+kit::feature_set job_table::declared_features() {
+  return job_guards().declared();
 }
 
 const job_entry* job_table::find(const std::string& id) const {

@@ -117,6 +117,8 @@ public:
   bool load(const std::string& key, const std::string& value);
 
 private:
+  static kit::feature_set declared_features();
+
   void add_version(job_entry& job, uint64_t version, const Job& definition);
   void index(job_entry& job, const Job& definition);
 
@@ -127,7 +129,7 @@ private:
   job_graph graph_;
   std::map<std::string, size_t> roles_;
   size_t bytes_ = 0;
-  kit::requirements requirements_{commits_};
+  kit::requirements requirements_{commits_, declared_features()};
 };
 
 /// Whether two schedules plan the same times.

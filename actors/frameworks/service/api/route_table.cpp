@@ -88,6 +88,7 @@ constexpr auto all = std::to_array<http_route<state_handler>>({
   {"GET", "agora/definitions/+", "get_definition", view, {get_definition}},
   {"PUT", "agora/definitions/+", "edit_definition",
    operate, {with_body<edit_definition>}},
+  {"GET", "agora/keys", "list_keys", view, {list_keys}},
   {"GET", "agora/site", "get_site", view, {get_site}},
   {"POST", "agora/site", "apply_site", operate, {with_body<apply_site>}},
   {"GET", "agora/deployments/?", "get_deployment", view, {get_deployment}},

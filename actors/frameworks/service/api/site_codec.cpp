@@ -3,6 +3,7 @@
 #include "actors/frameworks/service/api/site_codec.hpp"
 
 #include "actors/frameworks/definition/api/object_change.hpp"
+#include "actors/frameworks/definition/declared_keys.hpp"
 #include "actors/frameworks/definition/definition_codec.hpp"
 #include "actors/frameworks/service/codec/app_codec.hpp"
 #include "actors/frameworks/service/codec/framework_codec.hpp"
@@ -45,8 +46,10 @@ bool changes_in_place(std::string_view key) {
   auto top = key.substr(0, key.find_first_of(".["));
   return top == "instances" || key == "scaling.instances" || top == "failover"
          || top == "guarantees" || top == "limits" || top == "weight"
-         || top == "canary" || top == "autoscale" || top == "allow"
-         || top == "backup";
+         || std::ranges::any_of(keys_with<key::in_place>(),
+                                [&](const auto* field) {
+                                  return field->json_name() == top;
+                                });
 }
 
 /// Null if the definition stays, although a deployment may still have work.

@@ -5,6 +5,7 @@
 #include "actors/frameworks/definition/cluster_keys.hpp"
 #include "actors/frameworks/definition/constraint_codec.hpp"
 #include "actors/frameworks/definition/container_codec.hpp"
+#include "actors/frameworks/definition/declared_keys.hpp"
 #include "actors/frameworks/definition/definition_codec.hpp"
 #include "actors/frameworks/definition/network_codec.hpp"
 #include "actors/frameworks/definition/service_id.hpp"
@@ -420,8 +421,8 @@ json_value write_app(const Spec& spec) {
   // Marathon's clients fail on keys that they do not know.
   json.take("failover");
   json.take("tenant");
-  for (const auto* key : extension_keys)
-    json.take(key);
+  for (const auto* field : keys_with<key::extension>())
+    json.take(field->json_name());
   for (const auto* key : {"args", "acceptedResourceRoles"})
     if (is_blank(json[key]))
       json.take(key);

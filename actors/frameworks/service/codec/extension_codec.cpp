@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/codec/extension_codec.hpp"
 
+#include "actors/frameworks/definition/declared_keys.hpp"
 #include "actors/frameworks/definition/definition_codec.hpp"
 #include "actors/frameworks/definition/definition_values.hpp"
 #include "actors/frameworks/definition/docker_checks.hpp"
@@ -138,18 +139,17 @@ void add_check_keys(const App& app, json_value& definition) {
 
 void add_extension_keys(const App& app, json_value& definition) {
   add_check_keys(app, definition);
-  auto is_set = [&](const char* key) {
-    const auto* field = App::descriptor()->FindFieldByCamelcaseName(key);
-    return field->is_repeated()
-             ? App::GetReflection()->FieldSize(app, field) > 0
-             : App::GetReflection()->HasField(app, field);
+  const auto& fields = keys_with<key::extension>();
+  auto is_set = [&](const auto* field) {
+    return has_key(app, field);
   };
   // Most apps have none, and a listing would write each of them twice.
-  if (std::ranges::none_of(extension_keys, is_set))
+  if (std::ranges::none_of(fields, is_set))
     return;
   auto all = write_definition(app);
-  for (const auto* key : extension_keys)
-    if (definition[key].is_null() && !is_blank(all[key]))
+  for (const auto* field : fields)
+    if (const auto& key = field->json_name();
+        definition[key].is_null() && !is_blank(all[key]))
       definition.set(key, all.take(key));
   // An empty list admits nobody, and a missing one the whole tenant.
   if (app.has_allow() && definition["allow"].is_null())
@@ -157,10 +157,9 @@ void add_extension_keys(const App& app, json_value& definition) {
 }
 
 void set_extension_defaults(json_value& definition) {
-  // A partial update keeps a key that is null, so {} or false removes it.
-  for (const auto* key : {"canary", "autoscale", "backup"})
-    if (is_blank(definition[key]))
-      definition.take(key);
+  for (const auto* field : keys_with<key::blank_removes>())
+    if (is_blank(definition[field->json_name()]))
+      definition.take(field->json_name());
   if (flag_in(definition["numbered"]) == true
       && definition["unreachableStrategy"].is_null())
     definition.set("unreachableStrategy", "disabled");

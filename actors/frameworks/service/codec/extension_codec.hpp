@@ -7,17 +7,9 @@
 
 #include "agora/service/state.pb.h"
 
-#include <array>
-
 // The keys that Agora adds to an app: see docs/running/stateful-apps.md.
 
 namespace agora::service {
-
-inline constexpr std::array extension_keys{
-  "numbered",    "daemon",         "addresses", "files",     "minReadySeconds",
-  "preemptible", "priority",       "canary",    "autoscale", "network",
-  "allow",       "bandwidth",      "aliases",   "before",    "init",
-  "afterJobs",   "dockerDefaults", "backup",    "csi"};
 
 /// In the sandbox of every instance.
 inline constexpr auto task_description_file = ".task.json";

@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/definition/cluster_keys.hpp"
 #include "actors/frameworks/definition/container_codec.hpp"
+#include "actors/frameworks/definition/declared_keys.hpp"
 #include "actors/frameworks/definition/definition_codec.hpp"
 #include "actors/frameworks/definition/network_codec.hpp"
 #include "actors/frameworks/definition/service_id.hpp"
@@ -371,8 +372,9 @@ App container_app(const Spec& spec, const Container& container) {
 Spec read_pod(json_value definition, const std::string& group,
               const std::string& path, findings& found) {
   Spec spec;
-  for (const auto* key : {"canary", "autoscale", "backup"})
-    found.require(is_blank(definition.take(key)), path + "/" + key,
+  for (const auto* field : keys_with<key::pod_refuses>())
+    found.require(is_blank(definition.take(field->json_name())),
+                  path + "/" + field->json_name(),
                   "is not supported for a pod");
   auto is_supported = normalize_pod(definition, path, found);
   auto& pod = *spec.mutable_pod();

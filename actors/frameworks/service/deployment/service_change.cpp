@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/deployment/service_change.hpp"
 
+#include "actors/frameworks/definition/declared_keys.hpp"
 #include "actors/frameworks/definition/task_network.hpp"
 #include "actors/frameworks/service/codec/extension_codec.hpp"
 #include "actors/frameworks/service/codec/framework_codec.hpp"
@@ -208,6 +209,14 @@ std::vector<bool> presence_of(const Spec& spec) {
   return present;
 }
 
+key_fields in_place_keys_of(const Spec& spec) {
+  key_fields present;
+  for (const auto* field : keys_with<key::in_place>())
+    if (has_key(spec.app(), field))
+      present.push_back(field);
+  return present;
+}
+
 } // namespace
 
 std::string action_name(const Spec* original, const Spec* target) {
@@ -225,12 +234,6 @@ bool is_same_config(const Spec& left, const Spec& right) {
   auto scaled = right;
   set_instances(scaled, left.app().instances());
   copy_volume_sizes(left, scaled);
-  *scaled.mutable_app()->mutable_canary() = left.app().canary();
-  *scaled.mutable_app()->mutable_autoscale() = left.app().autoscale();
-  *scaled.mutable_app()->mutable_allow() = left.app().allow();
-  *scaled.mutable_app()->mutable_backup() = left.app().backup();
-  if (scaled.has_pod())
-    *scaled.mutable_pod()->mutable_allow() = left.pod().allow();
   // Quota and timeouts change without a new scheduler.
   if (is_framework(left.app()) && is_framework(right.app()))
     *scaled.mutable_app()->mutable_failover() = left.app().failover();
@@ -240,11 +243,17 @@ bool is_same_config(const Spec& left, const Spec& right) {
       right.app().tenant().service_ports());
   }
   using google::protobuf::util::MessageDifferencer;
-  // Equivalent() takes an unset field for its default.
+  MessageDifferencer fixed;
+  // This takes an unset field for its default.
+  fixed.set_message_field_comparison(MessageDifferencer::EQUIVALENT);
+  for (const auto* field : keys_with<key::in_place>())
+    fixed.IgnoreField(field);
+  for (const auto* field : keys_with<key::in_place, Pod>())
+    fixed.IgnoreField(field);
   return trial_of(left) == trial_of(right)
          && presence_of(left) == presence_of(right)
-         && MessageDifferencer::Equivalent(left.app(), scaled.app())
-         && MessageDifferencer::Equivalent(left.pod(), scaled.pod());
+         && fixed.Compare(left.app(), scaled.app())
+         && fixed.Compare(left.pod(), scaled.pod());
 }
 
 bool is_same_target(const Spec& left, const Spec& right) {
@@ -253,14 +262,9 @@ bool is_same_target(const Spec& left, const Spec& right) {
          && left.app().instances() == right.app().instances()
          && has_same_volume_sizes(left, right)
          && left.spare_volumes().size() == right.spare_volumes().size()
-         && MessageDifferencer::Equals(left.app().canary(),
-                                       right.app().canary())
-         && MessageDifferencer::Equals(left.app().autoscale(),
-                                       right.app().autoscale())
-         && MessageDifferencer::Equals(left.app().backup(),
-                                       right.app().backup())
-         && left.app().has_allow() == right.app().has_allow()
-         && MessageDifferencer::Equals(left.app().allow(), right.app().allow())
+         && MessageDifferencer{}.CompareWithFields(left.app(), right.app(),
+                                                   in_place_keys_of(left),
+                                                   in_place_keys_of(right))
          && (!is_framework(left.app())
              || MessageDifferencer::Equivalent(left.app(), right.app()));
 }

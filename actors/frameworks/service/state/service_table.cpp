@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <utility>
 
 namespace agora::service {
 
@@ -94,7 +95,7 @@ const Spec* service_entry::find_config(timestamp config) const {
 
 service_table::service_table(kit::commit_queue& commits)
   : deleted(commits),
-    requirements(commits),
+    requirements(commits, declared_features()),
     commits_(commits),
     port_users_(UINT16_MAX + 1) {
   groups.try_emplace("/");
@@ -333,6 +334,7 @@ void service_table::add_version(const Spec& spec) {
   else if (service.find_version(spec.version()) != nullptr)
     return;
   service.history[spec.version()] = spec;
+  service.noted_specs = {};
   total_.bytes += spec.ByteSizeLong();
   newest_version = std::max(newest_version, spec.version());
   commits_.write(version_key(service.id, spec.version()),
@@ -351,14 +353,15 @@ void service_table::set_original(const Spec& spec, timestamp claimed_at) {
 
 void service_table::note_requirements(const service_entry& service) {
   // A running deployment may be rolled back to the original.
-  requirements.note(
-    service.id,
-    features_of(
-      {&service.last_spec(), service.old_spec(),
-       lock_of(service) != nullptr ? &service.record.original() : nullptr}));
+  const std::array specs{
+    &service.last_spec(), service.old_spec(),
+    lock_of(service) != nullptr ? &service.record.original() : nullptr};
+  if (std::exchange(service.noted_specs, specs) != specs)
+    requirements.note(service.id, features_of({specs[0], specs[1], specs[2]}));
 }
 
 void service_table::save_service(const service_entry& service) {
+  service.noted_specs = {};
   note_requirements(service);
   commits_.write("service" + service.id, service.record.SerializeAsString());
 }

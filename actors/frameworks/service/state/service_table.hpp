@@ -13,6 +13,7 @@
 #include "agora/service/catalog.pb.h"
 #include "agora/v1/nesting.pb.h"
 
+#include <array>
 #include <map>
 #include <set>
 #include <string>
@@ -67,6 +68,9 @@ struct service_entry {
   FailureRecord old_failure = {};
   /// By configuration. Not stored: one more failure tells a new scheduler.
   std::map<timestamp, wrong_architectures> mismatches = {};
+  /// The versions whose features are noted, so that a launch does not search
+  /// them again. Storing a version resets it.
+  mutable std::array<const Spec*, 3> noted_specs = {};
 
   /// Null while it is being deleted.
   const Spec* target() const {

@@ -8,6 +8,9 @@
 
 namespace agora::service {
 
+/// The features that the keys of apps and pods name.
+kit::feature_set declared_features();
+
 /// What these definitions need of a scheduler; null ones are skipped.
 kit::feature_set features_of(std::initializer_list<const Spec*> specs);
 

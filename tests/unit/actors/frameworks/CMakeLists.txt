@@ -29,7 +29,7 @@ agora_test(actors_service_test
           service/requirements_test.cpp service/traffic_test.cpp
           service/preemption_test.cpp service/size_guard_test.cpp
           service/autoscale_test.cpp service/scaling_planner_test.cpp
-          service/sleep_test.cpp
+          service/sleep_test.cpp service/keys_test.cpp
           service/autoscale_room_test.cpp service/health_test.cpp
   DEPENDS agora::actors_discovery_decisions
           agora::tools_agora_site agora::tools_agora_views

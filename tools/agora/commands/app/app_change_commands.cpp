@@ -14,7 +14,7 @@
 #include "tools/agora/commands/volume/data_notices.hpp"
 #include "tools/agora/output/work/change_views.hpp"
 #include "tools/agora/output/work/service_views.hpp"
-#include "tools/agora/site/key_probe.hpp"
+#include "tools/agora/site/key_check.hpp"
 #include "tools/agora/site/site_reader.hpp"
 
 #include <algorithm>
@@ -111,14 +111,13 @@ status check_keys_known(services_client& api, const app_settings& app,
                         const json_value& definition) {
   if (app.force || app.file.empty())
     return {};
-  key_probe probe;
-  probe.add(definition);
-  return probe.check([&](const json_value& request) -> result<json_value> {
+  auto dry_run = [&](const json_value& request) -> result<json_value> {
     auto answer = api.ask("POST", "/agora/site?dryRun=true", request);
     if (!answer)
       return answer.error();
     return std::move(answer->body);
-  });
+  };
+  return check_scheduler_keys(definition, api.get("/agora/keys"), dry_run);
 }
 
 /// The instance whose task has this short name; otherwise `text` itself.

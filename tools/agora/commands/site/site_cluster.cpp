@@ -193,6 +193,9 @@ scheduler_queries site_cluster::queries() {
           },
           [this] {
             return list_agents();
+          },
+          [this](const std::string& tenant) {
+            return scheduler(tenant).get("/agora/keys");
           }};
 }
 

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/routes/definition_routes.hpp"
 
+#include "actors/frameworks/definition/published_keys.hpp"
 #include "actors/frameworks/service/api/group_reader.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
 #include "actors/frameworks/service/api/site_codec.hpp"
@@ -33,6 +34,10 @@ std::string revision_of_text(const std::string& text) {
 }
 
 } // namespace
+
+http_response list_keys(api_call&) {
+  return json_response(published_service_keys());
+}
 
 http_response get_definition(api_call& call) {
   const auto* spec = call.table().target_of(call.id());

@@ -17,6 +17,9 @@ http_response get_definition(api_call& call);
 /// Replaces a service. With `revision`, 409 if it has changed since that GET.
 http_response edit_definition(api_call& call);
 
+/// The keys of apps and pods that this release reads.
+http_response list_keys(api_call& call);
+
 /// As api_call::deploy, for a change of one service. With `embed=agora`, a dry
 /// run also answers with the definition as it would be stored.
 http_response deploy_service(

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/unit/actors/frameworks/service/service_fixture.hpp"
 
+#include "agora/service/key_options.pb.h"
+
 namespace agora::service {
 namespace {
 
@@ -95,20 +97,24 @@ TEST_F(RequirementsTest, RefusesAFeatureOfALaterRelease) {
             errc::version_mismatch);
 }
 
-int count_definition_keys(const google::protobuf::Descriptor& type) {
-  auto count = type.field_count();
-  for (int i = 0; i < type.field_count(); ++i)
+/// The fields without a feature, and all enumerators.
+int count_unguarded_keys(const google::protobuf::Descriptor& type) {
+  int count = 0;
+  for (int i = 0; i < type.field_count(); ++i) {
+    if (!type.field(i)->options().HasExtension(key::feature))
+      ++count;
     if (const auto* inner = type.field(i)->message_type())
-      count += count_definition_keys(*inner);
+      count += count_unguarded_keys(*inner);
     else if (const auto* choices = type.field(i)->enum_type())
       count += choices->value_count();
+  }
   return count;
 }
 
 TEST_F(RequirementsTest, EveryKeyOfADefinitionHasBeenConsidered) {
-  EXPECT_EQ(count_definition_keys(*Spec::descriptor()), 523)
-    << "Older schedulers ignore a new key. Add its feature to "
-       "used_features.cpp, and then correct this number.";
+  EXPECT_EQ(count_unguarded_keys(*Spec::descriptor()), 498)
+    << "Older schedulers ignore a new key. Give its field a (key.feature). "
+       "If used_features.cpp or an outer key guards it, correct this number.";
 }
 
 } // namespace
