@@ -7,19 +7,21 @@ import json
 import shlex
 import socket
 import sys
-from contextlib import closing
+from contextlib import closing, suppress
 from pathlib import Path
 from typing import Any
 
 from ._bootstrap import (ANNOUNCEMENT, SECRET_BYTES, digest, python_version,
                          read_exactly)
-from ._errors import Error, Refused
+from ._client import Client
+from ._errors import Error, NotFound, Refused
 from ._forward import Forward
 from ._nodes import ANSWER_SECONDS, Endpoint
 from ._transport import Json, check
 
-# The keys that do not change when, how often or with which command tasks run.
-USERS_KEYS = """acceptedResourceRoles bandwidth constraints container cpus
+# A scheduler publishes the keys that workers take. Those too old for that have
+# these, so a new key is never added here.
+FIRST_KEYS = """acceptedResourceRoles bandwidth constraints container cpus
     description disk dockerDefaults env fetch files gpus highPriority image
     labels mem network networks portDefinitions preemptible priority
     resourceLimits role secrets taskKillGracePeriodSeconds user""".split()
@@ -35,13 +37,20 @@ echo the task finds no Python: it has tried {0} >&2; exit 127"""
 HERE = Path(__file__).parent
 
 
-def worker_job(job: str, keys: Json, python: str | None) -> Json:
+def check_worker_keys(client: Client, keys: Json) -> None:
+    taken = FIRST_KEYS
+    if keys.keys() - {*taken, *OTHER_NAMES}:
+        with suppress(NotFound):
+            taken = client.request("GET", "/agora/job-keys")["workers"]
     for key in keys:
         if key in OTHER_NAMES:
             raise TypeError(f"workers take no {key!r}; use {OTHER_NAMES[key]}")
-        if key not in USERS_KEYS:
+        if key not in taken:
             raise TypeError(f"workers take no {key!r}; the keys of their job "
-                            f"are {', '.join(USERS_KEYS)}")
+                            f"are {', '.join(taken)}")
+
+
+def worker_job(job: str, keys: Json, python: str | None) -> Json:
     keys = {key: value for key, value in keys.items() if value is not None}
     pythons = ["python%d.%d" % sys.version_info[:2], "python3"]
     if "image" not in keys and "docker" not in keys.get("container", {}):

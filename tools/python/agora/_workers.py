@@ -23,7 +23,7 @@ from ._channel import Channel
 from ._client import Client
 from ._errors import Error, NotFound, Refused
 from ._forward import Forward
-from ._handshake import connect, worker_job
+from ._handshake import check_worker_keys, connect, worker_job
 from ._sources import find_source, preferred_names
 from ._transport import Json
 
@@ -166,6 +166,7 @@ class Workers:
         self.failure = ""
         self.is_closed = False
         self._client, self._on_ready, self._on_end = client, on_ready, on_end
+        check_worker_keys(client, definition)
         self._definition = worker_job(self.job, definition, python)
         self._preferred = preferred_names()
         # All workers get the same code, even if the user edits it meanwhile.
