@@ -15,7 +15,7 @@ from unittest import mock
 
 import agora
 import executor_calls as calls
-from agora import _bootstrap
+from agora import _bootstrap, _handshake
 from cluster import eventually
 from python_fixture import ClusterTest
 
@@ -182,6 +182,13 @@ class ExecutorTest(PoolTest):
         eventually(lambda: not self.active_runs(pool.job))
         self.client.remove_job(pool.job, force=True)
         self.assertEqual(pool.submit(abs, -2).result(120), 2)
+
+    def test_the_scheduler_names_the_keys_that_workers_take(self):
+        keys = dict.fromkeys(_handshake.FIRST_KEYS)
+        with mock.patch.object(_handshake, "FIRST_KEYS", []):
+            _handshake.check_worker_keys(self.client, keys)
+            with self.assertRaisesRegex(TypeError, "no 'gang'.* cpus,"):
+                _handshake.check_worker_keys(self.client, {"gang": 2})
 
     def test_bad_settings_name_their_cause(self):
         for key, value, kind in (

@@ -128,7 +128,7 @@ TEST_F(NewKeyTest, StopsOnlySchedulersThatLackIt) {
   kit::requirements present{
     commits, key_guards{*App::descriptor(), key::feature}.declared()};
   next.note("/a", used(app, "{'newKey':['a']}"));
-  EXPECT_TRUE(commits.take().has_value());
+  EXPECT_TRUE(commits.take().value().writes.contains("requires/new"));
   for (const auto* stored : {"requires/new", "requires/nested"}) {
     EXPECT_TRUE(next.load(stored));
     EXPECT_FALSE(present.load(stored));
