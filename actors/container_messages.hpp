@@ -268,6 +268,7 @@ struct container_failed {
   bool cancelled = false;
   /// Re-attached, and never started by the earlier agent process.
   bool never_started = false;
+  v1::TaskCause cause = {};
 };
 
 /// The command, and all that it had started, is over.
@@ -280,6 +281,8 @@ struct container_exited {
   std::string limit_text = {};
   /// Why volume work has failed.
   std::string failure_text = {};
+  /// Which limit, where `limit` does not tell.
+  v1::TaskCause::Kind limit_kind = v1::TaskCause::OTHER;
 };
 
 using container_event

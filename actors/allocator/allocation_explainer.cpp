@@ -93,10 +93,10 @@ public:
     for (auto& [number, agent] : state_.agents) {
       with_detail_ = static_cast<size_t>(result.agents_size())
                      < allocation_limits::explained_agents;
-      auto [name, detail] = judge(agent);
+      auto [name, detail, withheld] = judge(agent);
       ++verdicts_[name];
       if (with_detail_)
-        *result.add_agents() = entry(agent, name, std::move(detail));
+        *result.add_agents() = entry(agent, name, std::move(detail), withheld);
     }
     if (auto rest
         = state_.agents.size() - static_cast<size_t>(result.agents_size()))
@@ -109,6 +109,7 @@ private:
   struct judgement {
     std::string_view name;
     std::string detail;
+    std::string withheld = {};
   };
 
   std::vector<std::string> general_reasons() const {
@@ -267,12 +268,15 @@ private:
                 + (filter->prolonged ? shortest_refusal() : "");
     if (state_.paced.contains(number))
       text += "; its REVIVE calls come too often, and are paced";
-    if (usable != free)
-      text += "; not offered" + withheld_text(agent, client, usable);
+    auto withheld = usable != free
+                      ? "not offered" + withheld_text(agent, client, usable)
+                      : "";
+    if (!withheld.empty())
+      text += "; " + withheld;
     // What it refused was cut, so quota is what stands in the way.
     if (!cause.name.empty())
-      return {cause.name, cause.detail + "; filtered " + text};
-    return {verdict::filtered, text};
+      return {cause.name, cause.detail + "; filtered " + text, withheld};
+    return {verdict::filtered, text, withheld};
   }
 
   judgement too_little(const allocator_agent& agent) const {
@@ -293,18 +297,24 @@ private:
               agent.account.problem()};
     std::string_view first;
     std::vector<std::string> details;
+    std::vector<std::string> withheld;
     for (auto client : competing_) {
       auto one = judge_in_role(agent, client);
       if (one.name == verdict::offerable)
         return one;
       first = first.empty() ? one.name : first;
+      const auto& part
+        = one.name == verdict::reserved ? one.detail : one.withheld;
+      if (!part.empty() && std::ranges::count(withheld, part) == 0)
+        withheld.push_back(part);
       if (details.empty() || details.back() != one.detail)
         details.push_back(std::move(one.detail));
     }
     if (auto offered = offered_to_it(agent); !offered.empty())
       return {verdict::offered, "on offer to it: " + join(offered, "; ")};
     if (!first.empty())
-      return {first, join(details, "; ")};
+      return {first, join(details, "; "),
+              first == verdict::filtered ? join(withheld, "; ") : ""};
     if (agent.account.enough_free())
       return {verdict::no_role, "no role of the framework wants offers"};
     return too_little(agent);
@@ -374,12 +384,15 @@ private:
   }
 
   session::AgentExplanation entry(const allocator_agent& agent,
-                                  std::string_view name, std::string detail) {
+                                  std::string_view name, std::string detail,
+                                  const std::string& withheld) {
     session::AgentExplanation made;
     made.mutable_agent_id()->set_value(agent.id.text());
     made.set_hostname(agent.hostname);
     made.set_verdict(std::string{name});
     made.set_detail(std::move(detail));
+    if (!withheld.empty())
+      made.set_withheld(withheld);
     *made.mutable_free() = resources_to_wire(agent.account.free());
     return made;
   }

@@ -61,17 +61,22 @@ container_machine::outputs container_machine::phase_done(bool needs_helper) {
   return enter(next);
 }
 
-container_machine::outputs container_machine::phase_failed(std::string text,
-                                                           bool never_started) {
+container_machine::outputs
+container_machine::phase_failed(std::string text, bool never_started,
+                                v1::TaskCause cause) {
   if (phase_ == container_phase::cleaning)
     return phase_done();
   if (limit_ && phase_ == container_phase::fetching)
     text = "cannot fetch its files: " + limit_text_;
   else if (limit_ && phase_ == container_phase::launching)
     text += ": " + limit_text_;
+  if (phase_ == container_phase::pulling)
+    cause.set_step(v1::TaskCause::PULL);
+  if (limit_kind_ != v1::TaskCause::OTHER)
+    cause.set_kind(limit_kind_);
   return finish(container_failed{
     id_, is_cancelled_ ? "killed before it was started" : std::move(text),
-    is_cancelled_, never_started});
+    is_cancelled_, never_started, std::move(cause)});
 }
 
 container_machine::outputs
@@ -85,8 +90,8 @@ container_machine::process_started(container_started event) {
 container_machine::outputs
 container_machine::process_exited(const exit_status& how,
                                   std::string failure_text) {
-  return finish(
-    container_exited{id_, how, limit_, limit_text_, std::move(failure_text)});
+  return finish(container_exited{id_, how, limit_, limit_text_,
+                                 std::move(failure_text), limit_kind_});
 }
 
 container_machine::outputs container_machine::finish(container_event end) {
@@ -108,15 +113,24 @@ container_machine::outputs container_machine::signal(kill_mode mode) {
 
 container_machine::outputs
 container_machine::limit_exceeded(v1::TaskStatus::Reason reason,
-                                  std::string text) {
+                                  std::string text, v1::TaskCause::Kind kind) {
   auto is_fetching = phase_ == container_phase::fetching;
   auto has_shim = phase_ == container_phase::launching
                   || phase_ == container_phase::running;
   if (limit_ || (!has_shim && !is_fetching))
     return {};
   limit_ = reason;
+  limit_kind_ = reason == v1::TaskStatus::REASON_CONTAINER_LIMITATION_MEMORY
+                  ? v1::TaskCause::OUT_OF_MEMORY
+                  : kind;
   limit_text_ = std::move(text);
   return is_fetching ? outputs{abort_phase{}} : outputs{kill_mode::kill};
+}
+
+v1::TaskCause make_cause(v1::TaskCause::Kind kind) {
+  v1::TaskCause cause;
+  cause.set_kind(kind);
+  return cause;
 }
 
 } // namespace agora

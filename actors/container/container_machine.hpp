@@ -91,14 +91,16 @@ public:
   outputs phase_done(bool needs_helper = false);
 
   /// @param never_started See container_failed.
-  outputs phase_failed(std::string text, bool never_started = false);
+  outputs phase_failed(std::string text, bool never_started = false,
+                       v1::TaskCause cause = {});
 
   outputs process_started(container_started event);
   outputs process_exited(const exit_status& how, std::string failure_text = {});
   outputs signal(kill_mode mode);
 
   /// Kills it, if it has not ended, and reports this as the cause.
-  outputs limit_exceeded(v1::TaskStatus::Reason reason, std::string text);
+  outputs limit_exceeded(v1::TaskStatus::Reason reason, std::string text,
+                         v1::TaskCause::Kind kind = v1::TaskCause::OTHER);
 
 private:
   bool is_needed(container_phase phase) const;
@@ -112,7 +114,11 @@ private:
   bool has_pulled_ = false;
   std::optional<v1::TaskStatus::Reason> limit_;
   std::string limit_text_;
+  v1::TaskCause::Kind limit_kind_ = v1::TaskCause::OTHER;
   std::optional<container_event> end_;
 };
+
+/// A cause of which only the kind is known.
+v1::TaskCause make_cause(v1::TaskCause::Kind kind);
 
 } // namespace agora

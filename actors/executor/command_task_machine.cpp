@@ -179,6 +179,7 @@ void command_task_machine::failed(const task_id& id, task& which,
                                   const container_failed& how) {
   v1::TaskStatus news;
   news.set_message(how.text);
+  *news.mutable_cause() = how.cause;
   news.set_source(v1::TaskStatus::SOURCE_AGENT);
   if (which.kill_asked || how.cancelled) {
     news.set_state(v1::TASK_KILLED);
@@ -196,6 +197,19 @@ void command_task_machine::failed(const task_id& id, task& which,
   }
   end(id, std::move(news), now_);
 }
+
+namespace {
+
+void set_exit_cause(const container_exited& event, v1::TaskCause& cause) {
+  cause.set_step(v1::TaskCause::COMMAND);
+  cause.set_kind(event.limit_kind);
+  if (event.status.how == exit_status::kind::exited)
+    cause.set_exit_code(event.status.code);
+  else if (event.status.how == exit_status::kind::signaled)
+    cause.set_signal(event.status.signal);
+}
+
+} // namespace
 
 void command_task_machine::exited(const task_id& id, task& which,
                                   const container_exited& event) {
@@ -230,6 +244,8 @@ void command_task_machine::exited(const task_id& id, task& which,
     news.set_state(v1::TASK_FAILED);
     news.set_reason(v1::TaskStatus::REASON_COMMAND_EXECUTOR_FAILED);
   }
+  if (news.state() != v1::TASK_FINISHED)
+    set_exit_cause(event, *news.mutable_cause());
   end(id, std::move(news), now_);
 }
 

@@ -19,9 +19,13 @@ constexpr size_t open_limit = 1'000;
 
 bool wants(const Channel& channel, const Item& item) {
   auto path = item.subject().substr(item.subject().find(' ') + 1) + "/";
+  // Channels that are older than `rollback-failed` rely on `rolled-back` for
+  // it.
+  auto is_implied = item.kind() == "rollback-failed"
+                    && std::ranges::count(channel.on(), "rolled-back") > 0;
   return kinds.contains(item.kind())
          && is_within_role(item.tenant(), channel.tenant())
-         && (channel.on().empty()
+         && (channel.on().empty() || is_implied
              || std::ranges::count(channel.on(), item.kind()) > 0)
          && (!path.starts_with('/') || path.starts_with(channel.app() + "/"));
 }

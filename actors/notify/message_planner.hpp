@@ -14,8 +14,9 @@ inline constexpr int64_t second_ns = 1'000'000'000;
 /// With the seconds that a problem must last, so that deployments and failovers
 /// make no noise. A rollback or a failed run in the history is told at once.
 inline const std::map<std::string, int64_t> kinds{
-  {"crashing", 0}, {"rolled-back", 0}, {"job-failed", 10}, {"never-fits", 30},
-  {"halted", 30},  {"overdue", 30},    {"doctor", 45},     {"waiting", 120}};
+  {"crashing", 0},    {"rolled-back", 0}, {"rollback-failed", 0},
+  {"job-failed", 10}, {"never-fits", 30}, {"halted", 30},
+  {"overdue", 30},    {"doctor", 45},     {"waiting", 120}};
 
 /// A message only counts further items.
 inline constexpr size_t items_limit = 50;

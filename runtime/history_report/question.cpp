@@ -5,6 +5,7 @@
 #include "runtime/base/digits.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/codes.hpp"
 #include "runtime/history_report/typed_time.hpp"
 
 namespace agora::history {
@@ -98,7 +99,8 @@ result<question> read_question(Query::Kind kind, question_words words,
   if (auto name = std::exchange(words["zone"], {}); !name.empty()) {
     auto zone = time_zone::find(name);
     if (!zone)
-      return fail(errc::invalid_argument, text_of(zone.error()));
+      return codes::error(errc::invalid_argument, codes::unknown_time_zone,
+                          text_of(zone.error()));
     made.zone = *zone;
     made.zone_name = name;
   }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "runtime/base/words.hpp"
+#include "runtime/contract/codes.hpp"
 #include "runtime/http/http_message.hpp"
 #include "runtime/http/route_pattern.hpp"
 #include "runtime/security/authorization.hpp"
@@ -48,8 +49,11 @@ struct route_match {
   /// @param error Makes the API's response from a status and a message.
   template <class Format>
   http_response refusal(Format error) const {
-    if (allowed.empty())
-      return error(404, "URI not found");
+    if (allowed.empty()) {
+      http_response missing = error(404, "URI not found");
+      missing.headers.emplace_back(codes::error_header, codes::unknown_request);
+      return missing;
+    }
     http_response response = error(405, "Method not allowed");
     response.headers.emplace_back("Allow", join_words(allowed, ", "));
     return response;

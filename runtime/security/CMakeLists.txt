@@ -10,5 +10,5 @@ agora_library(runtime/security
           revoked_servers.cpp security_counters.cpp served_names.cpp
           app_certificates.cpp
   DEPENDS agora::proto agora::runtime_base OpenSSL::SSL spdlog::spdlog
-          Threads::Threads)
+          Threads::Threads agora::runtime_contract)
 target_compile_options(agora_runtime_security PRIVATE ${AGORA_COLD_CODE})

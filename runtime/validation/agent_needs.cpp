@@ -3,6 +3,7 @@
 #include "runtime/validation/agent_needs.hpp"
 
 #include "runtime/base/architecture.hpp"
+#include "runtime/contract/older_wording.hpp"
 #include "runtime/network/network_keys.hpp"
 #include "runtime/validation/compose_feature.hpp"
 #include "runtime/validation/container_options.hpp"
@@ -98,17 +99,10 @@ std::string user_obstacle(const v1::AgentFeatures& agent,
 }
 
 std::string wrong_architecture_of(const v1::TaskStatus& update) {
-  constexpr size_t name_bytes = 32;
   if (update.state() != v1::TASK_FAILED
       || update.reason() != v1::TaskStatus::REASON_CONTAINER_LAUNCH_FAILED)
     return {};
-  auto at = update.message().rfind(architecture_marker);
-  if (at == std::string::npos)
-    return {};
-  auto name
-    = update.message().substr(at + architecture_marker.size(), name_bytes);
-  return name.substr(
-    0, name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_"));
+  return older_wording::architecture_in(update.message());
 }
 
 } // namespace agora

@@ -6,5 +6,5 @@ agora_library(storage/history
           event_search.cpp history_directory.cpp loss_table.cpp queries.cpp
           query_coverage.cpp queue_shares.cpp recorder.cpp segment_codec.cpp
           segment_replay.cpp spare_catalog.cpp use_store.cpp
-  DEPENDS agora::history_proto agora::runtime_security
+  DEPENDS agora::history_proto agora::runtime_contract agora::runtime_security
           agora::storage_cluster agora::storage_store)

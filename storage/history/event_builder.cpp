@@ -5,10 +5,9 @@
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/older_wording.hpp"
 #include "runtime/validation/framework_roles.hpp"
 #include "storage/cluster/format/record_codec.hpp"
-
-#include <charconv>
 
 namespace agora::history {
 
@@ -41,22 +40,6 @@ void set_amounts(Event& event, const resources& held) {
     add_amount(*event.mutable_resources(), name,
                static_cast<double>(milli) / 1000);
   });
-}
-
-/// The part of a status message that cannot be a secret.
-std::string exit_phrase(std::string_view message) {
-  for (const std::string_view phrase :
-       {"exited with status ", "terminated by signal "}) {
-    auto at = message.rfind(phrase);
-    uint8_t number = 0;
-    if (at != std::string_view::npos
-        && std::from_chars(message.data() + at + phrase.size(),
-                           message.data() + message.size(), number)
-               .ec
-             == std::errc{})
-      return std::string{phrase} + std::to_string(number);
-  }
-  return {};
 }
 
 /// Without security, entries have no audit record.
@@ -393,7 +376,9 @@ void event_builder::add_transition(const task_transition& change) {
   if (news.has_reason())
     event_.set_reason(news.reason());
   if (change.to != v1::TASK_FINISHED)
-    set_message(exit_phrase(news.message()));
+    // The rest may quote a secret. Masters of all releases must keep the same
+    // part, so this does not use the cause.
+    set_message(older_wording::exit_phrase(news.message()));
   finish();
 }
 

@@ -7,6 +7,7 @@
 #include "actors/agent/machine/attachment.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
 #include "runtime/base/logfmt.hpp"
+#include "runtime/contract/codes.hpp"
 #include "runtime/security/access_guard.hpp"
 
 #include <algorithm>
@@ -62,7 +63,8 @@ void remove_destroyed_volume(agent_ptr self,
 
 status check_task_files(const held_task* task, const v1::WriteFiles& call) {
   if (task == nullptr || task->ended())
-    return fail(errc::not_found, "the task does not run on this agent");
+    return codes::error(errc::not_found, codes::task_not_running,
+                        "the task does not run on this agent");
   if (!task->executor.executor.empty())
     return fail(errc::invalid_argument, "the task has a custom executor");
   for (const auto& file : call.files())
@@ -87,6 +89,8 @@ void write_task_files(agent_ptr self, session::WriteTaskFiles& request) {
     auto reply = message;
     if (err)
       reply.mutable_files_written()->mutable_result()->set_error(text_of(err));
+    if (auto code = codes::of(err); !code.empty())
+      reply.mutable_files_written()->mutable_result()->set_code(code);
     send_to_master(self, std::move(reply));
   };
   const auto* task = self->state.books().tasks.find(

@@ -19,6 +19,7 @@
 #include "actors/agent/sandbox/volume_files.hpp"
 #include "actors/container/container_secrets.hpp"
 #include "runtime/base/logfmt.hpp"
+#include "runtime/contract/codes.hpp"
 
 #include <algorithm>
 
@@ -305,14 +306,18 @@ void phase_done(containerizer_ptr self, const container_id& id,
 }
 
 void phase_failed(containerizer_ptr self, const container_id& id,
-                  const std::string& text, bool never_started) {
+                  const std::string& text, bool never_started,
+                  const v1::TaskCause& cause) {
   if (auto* which = find_container(self, id))
-    advance(self, id, which->machine.phase_failed(text, never_started));
+    advance(self, id, which->machine.phase_failed(text, never_started, cause));
 }
 
 void cannot_start(containerizer_ptr self, const container_id& id,
                   const status& why) {
-  phase_failed(self, id, "cannot start: " + text_of(why));
+  phase_failed(self, id, "cannot start: " + text_of(why), false,
+               make_cause(codes::of(why) == codes::data_lost
+                            ? v1::TaskCause::DATA_LOST
+                            : v1::TaskCause::OTHER));
 }
 
 void deliver_status(caf::typed_response_promise<caf::ok_atom> answer,

@@ -30,7 +30,8 @@ void advance(containerizer_ptr self, const container_id& id,
 void phase_done(containerizer_ptr self, const container_id& id,
                 bool needs_helper = false);
 void phase_failed(containerizer_ptr self, const container_id& id,
-                  const std::string& text, bool never_started = false);
+                  const std::string& text, bool never_started = false,
+                  const v1::TaskCause& cause = {});
 
 /// Fails the current phase with "cannot start: " and the reason.
 void cannot_start(containerizer_ptr self, const container_id& id,

@@ -105,9 +105,11 @@ port_verdict enforce_claim(containerizer_ptr self, const port_claim& claim) {
               + claim.foreign->address;
   advance(self, claim.container,
           which->machine.phase() == container_phase::probing
-            ? which->machine.phase_failed("cannot start: " + text)
+            ? which->machine.phase_failed("cannot start: " + text, false,
+                                          make_cause(v1::TaskCause::PORT_TAKEN))
             : which->machine.limit_exceeded(
-              v1::TaskStatus::REASON_CONTAINER_LIMITATION, text));
+              v1::TaskStatus::REASON_CONTAINER_LIMITATION, text,
+              v1::TaskCause::PORT_TAKEN));
   return port_verdict::foreign;
 }
 

@@ -12,6 +12,7 @@
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
+#include "runtime/contract/older_wording.hpp"
 #include "runtime/process/shim/shim_record.hpp"
 
 namespace agora {
@@ -20,13 +21,14 @@ namespace {
 
 void helper_failed(containerizer_ptr self, const held_container& which,
                    const exit_status& how) {
-  read_last_line(
-    self, which,
-    [self, how, id = which.what.container,
-     text = helper_failure(which)](const std::string& why) {
-      phase_failed(
-        self, id, text + (why.empty() ? "the fetcher " + to_string(how) : why));
-    });
+  read_last_line(self, which,
+                 [self, how, id = which.what.container,
+                  text = helper_failure(which)](const std::string& why) {
+                   auto said
+                     = why.empty() ? "the fetcher " + to_string(how) : why;
+                   phase_failed(self, id, text + said, false,
+                                older_wording::cause_in(text + said));
+                 });
 }
 
 void helper_changed(containerizer_ptr self, const container_id& id,
@@ -47,7 +49,8 @@ void helper_changed(containerizer_ptr self, const container_id& id,
   else if (exited->status.out_of_memory)
     phase_failed(self, id,
                  helper_failure(*which)
-                   + "that needs more memory than the task has");
+                   + "that needs more memory than the task has",
+                 false, make_cause(v1::TaskCause::OUT_OF_MEMORY));
   else
     helper_failed(self, *which, exited->status);
 }
@@ -57,8 +60,10 @@ void helper_changed(containerizer_ptr self, const container_id& id,
 void start_failed(containerizer_ptr self, held_container& which,
                   const process_start_failed& how) {
   auto id = which.what.container;
+  // The shim's record has only a sentence about an init step.
   if (how.step == to_string(shim::start_step::init))
-    return phase_failed(self, id, valid_utf8(how.text));
+    return phase_failed(self, id, valid_utf8(how.text), false,
+                        older_wording::cause_in(how.text));
   std::error_code ignored;
   auto has_run = which.reattached
                  && (which.started
@@ -72,7 +77,10 @@ void start_failed(containerizer_ptr self, held_container& which,
               exit_status::make_unknown(exit_status::cause::record_lost)));
   else
     phase_failed(self, id, "cannot start: " + valid_utf8(how.text),
-                 which.reattached);
+                 which.reattached,
+                 make_cause(how.step == to_string(shim::start_step::execute)
+                              ? v1::TaskCause::NOT_EXECUTABLE
+                              : v1::TaskCause::OTHER));
 }
 
 void process_runs(containerizer_ptr self, held_container& which,

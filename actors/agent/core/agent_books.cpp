@@ -2,17 +2,19 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/core/agent_books.hpp"
 
-#include "actors/agent/core/gpu_assignment.hpp"
 #include "actors/agent/core/executor_contract.hpp"
+#include "actors/agent/core/gpu_assignment.hpp"
 #include "actors/agent/core/task_checks.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "runtime/base/check.hpp"
+#include "runtime/contract/older_wording.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/validation/claimed_networks.hpp"
 #include "runtime/validation/framework_roles.hpp"
 #include "runtime/validation/network_options.hpp"
 
 #include <algorithm>
+#include <cctype>
 #include <utility>
 
 namespace agora {
@@ -65,9 +67,19 @@ void use_mesos_form(const held_task& task, const std::string& ip,
       ->add_network_infos()
       ->add_ip_addresses()
       ->set_ip_address(ip);
-  if (task.info.has_executor() || !news.message().starts_with("command "))
+  auto tells_exit = news.state() == v1::TASK_FINISHED;
+  if (!tells_exit && !news.message().empty()) {
+    auto cause = older_wording::cause_of(news);
+    tells_exit = cause.step() == v1::TaskCause::COMMAND
+                 && (cause.has_exit_code() || cause.has_signal());
+  }
+  // Mesos' clients may refuse a field that they do not know.
+  news.clear_cause();
+  if (task.info.has_executor() || !tells_exit || news.message().empty())
     return;
-  news.mutable_message()->front() = 'C';
+  auto& initial = news.mutable_message()->front();
+  initial
+    = static_cast<char>(std::toupper(static_cast<unsigned char>(initial)));
   if (news.reason() == v1::TaskStatus::REASON_COMMAND_EXECUTOR_FAILED)
     news.clear_reason();
 }

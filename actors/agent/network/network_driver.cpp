@@ -4,6 +4,7 @@
 
 #include "actors/agent/network/task_sockets.hpp"
 #include "runtime/base/logfmt.hpp"
+#include "runtime/contract/codes.hpp"
 
 #include <utility>
 
@@ -325,10 +326,12 @@ void network_driver::run_probe(guard& lock, const Probe& probe) {
       return "the name has no address";
     if (auto problem
         = outcome.has_resolved() ? try_connection(space, gateway, 53) : "";
-        !problem.empty())
+        !problem.empty()) {
+      outcome.set_code(codes::lookup_failed);
       return fmt::format(
         "the task cannot reach its resolver, at port {} of its agent: {}",
         resolver_port, problem);
+    }
     return try_connection(space, target, static_cast<uint16_t>(probe.port()));
   }));
   machine_.report_probe(std::move(outcome));

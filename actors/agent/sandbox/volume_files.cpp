@@ -8,6 +8,7 @@
 #include "actors/agent/sandbox/tree_removal.hpp"
 #include "actors/agent/sandbox/volume_disks.hpp"
 #include "runtime/base/directories.hpp"
+#include "runtime/contract/codes.hpp"
 #include "runtime/process/unique_fd.hpp"
 
 #include <sys/stat.h>
@@ -43,11 +44,11 @@ status check_has_data(const volume_link& volume, bool is_demanded) {
   if (!is_lost)
     return {};
   auto id = volume.directory.filename().string();
-  return fail(errc::not_found, "the agent no longer has the data of volume "
-                                 + id
-                                 + "; `agora volume restore --all` brings back "
-                                   "a backup, and `agora volume forget "
-                                 + id + "` starts it empty");
+  return codes::error(errc::not_found, codes::data_lost,
+                      "the agent no longer has the data of volume " + id
+                        + "; `agora volume restore --all` brings back a "
+                          "backup, and `agora volume forget "
+                        + id + "` starts it empty");
 }
 
 status make_volume(const volume_link& volume,

@@ -178,6 +178,8 @@ struct demand_status {
   uint32_t held = 0;
   /// Preempted tasks whose end it waits for.
   uint32_t victims = 0;
+  /// See DemandStatus.code.
+  std::string code = {};
 
   bool operator==(const demand_status&) const = default;
 };

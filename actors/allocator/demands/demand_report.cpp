@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/allocator/demands/demand_report.hpp"
 
+#include "runtime/contract/codes.hpp"
 #include "runtime/resources/resources_text.hpp"
 
 namespace agora::demands {
@@ -52,6 +53,22 @@ std::string obstacle_text(const demand& what) {
   }
 }
 
+const char* obstacle_code(const demand& what) {
+  if (what.held() > 0 && what.wanted() == 0)
+    return "";
+  switch (what.blocked_by) {
+    case obstacle::limit:
+    case obstacle::limit_too_low:
+      return codes::quota_limit;
+    case obstacle::no_agent:
+      return codes::no_agent;
+    case obstacle::none_allowed:
+      return codes::unmet_needs;
+    default:
+      return "";
+  }
+}
+
 std::string status_text(const demand& what, demand_phase phase) {
   if (what.held() == 0)
     return obstacle_text(what)
@@ -85,7 +102,8 @@ void report_status(context& at, demand& what, std::vector<demand_status>& to) {
   if (is_paused)
     text += "; it preempts nothing for a while, because its framework has left "
             "preempted room unused";
-  to.push_back({what.key, phase, std::move(text), what.held(), victims});
+  to.push_back({what.key, phase, std::move(text), what.held(), victims,
+                obstacle_code(what)});
 }
 
 } // namespace agora::demands

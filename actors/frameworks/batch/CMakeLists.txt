@@ -8,4 +8,4 @@ agora_library(actors/frameworks/batch ACTORS
           run_command.cpp run_scheduler_actor.cpp batch_demands.cpp
           demand_book.cpp rank_prefixer.cpp run_planner.cpp task_request.cpp
   DEPENDS agora::actors_sandbox_reader agora::actors_scheduler agora::proto
-          agora::runtime_base agora::runtime_resources)
+          agora::runtime_base agora::runtime_contract agora::runtime_resources)

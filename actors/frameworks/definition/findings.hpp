@@ -2,7 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "runtime/contract/codes.hpp"
+
 #include <algorithm>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -24,6 +27,8 @@ struct findings {
 
   std::vector<error> errors;
   std::vector<std::string> warnings;
+  /// By warning, for those that clients decide by.
+  std::map<std::string, std::string> warning_codes;
   /// The regular expressions that were compiled for the request.
   std::set<std::string> patterns;
   /// Marathon ignores unknown keys, so for apps they are only warnings.
@@ -52,9 +57,19 @@ struct findings {
     require(!used, path, "not supported yet: " + feature);
   }
 
-  void warn(const std::string& path, const std::string& text) {
-    if (warnings.size() < limit)
-      warnings.push_back(path + ": " + text);
+  void warn(const std::string& path, const std::string& text,
+            std::string_view code = {}) {
+    if (warnings.size() >= limit)
+      return;
+    warnings.push_back(path + ": " + text);
+    if (!code.empty())
+      warning_codes[warnings.back()] = code;
+  }
+
+  /// Empty if `warning` has none.
+  [[nodiscard]] std::string code_for(const std::string& warning) const {
+    auto known = warning_codes.find(warning);
+    return known != warning_codes.end() ? known->second : "";
   }
 };
 

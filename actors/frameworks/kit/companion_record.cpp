@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/kit/companion_name.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
+#include "runtime/contract/older_wording.hpp"
 
 namespace agora::kit {
 
@@ -60,7 +61,7 @@ void companion_record::driver_ended(const status& reason) {
   // The master's ERROR has no code, so only its text tells a teardown from a
   // takeover. The end of a child is reported instead.
   if (!child_.role().empty() || code_of(reason) != errc::conflict
-      || text_of(reason).find(" has ended") == std::string::npos)
+      || !older_wording::means(codes::framework_ended, reason))
     return;
   state_ = presence::absent;
   commits_.write(key_, std::nullopt);

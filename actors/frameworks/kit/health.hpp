@@ -32,6 +32,8 @@ struct health {
   std::string reason;
   /// It is no state of its own, because alerts fire for all states but `fine`.
   bool is_asleep = false;
+  /// Of `reason`, where clients decide by it.
+  std::string code = {};
 
   /// As users read it, in JSON and in the labels of metrics too.
   [[nodiscard]] const char* name() const {
@@ -46,6 +48,8 @@ struct health {
       {"state", name()}, {"restarts", restarts}, {"reason", reason}};
     if (is_asleep)
       view.emplace_back("asleep", true);
+    if (!code.empty())
+      view.emplace_back("code", code);
     return view;
   }
 };

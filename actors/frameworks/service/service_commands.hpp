@@ -27,12 +27,13 @@ public:
 
   /// Ends a running deployment, and deploys what was there before it.
   change_outcome roll_back(const std::string& id, findings& found) const {
-    return parts_.deployments.roll_back(id, "rolled back", found);
+    return parts_.deployments.roll_back(id, {codes::rolled_back, "rolled back"},
+                                        found);
   }
 
   /// Ends a running deployment, and keeps its definitions.
   void cancel_deployment(const std::string& id) const {
-    parts_.deployments.cancel(id, "cancelled");
+    parts_.deployments.cancel(id, {codes::cancelled, "cancelled"});
   }
 
   /// See canary_handler::promote.

@@ -74,13 +74,15 @@ void explain_confinement(const cluster_state& state, bool is_secure,
       continue;
     auto policy = effective_policy(state, role);
     auto applied = plan_confinement(state, framework->info, policy, is_secure);
+    auto add_cap = [&](const std::string& text) {
+      explanation.add_caps(("the task policy of role " + role).append(text));
+      explanation.add_cap_roles(role);
+    };
     if (policy.has_max_priority())
-      explanation.add_caps("the task policy of role " + role
-                           + " allows priorities up to "
-                           + std::to_string(policy.max_priority()));
-    auto add = [&](const char* text) {
-      explanation.add_caps("the task policy of role " + role + " has no "
-                           + text);
+      add_cap(" allows priorities up to "
+              + std::to_string(policy.max_priority()));
+    auto add = [&](const std::string& text) {
+      add_cap(" has no " + text);
     };
     if (applied.caps_memory())
       add("--bursting, so a task's mem is its limit, whatever its "

@@ -259,6 +259,8 @@ v1::DemandStatus status_to_wire(const demand_status& from) {
   to.set_message(from.message);
   to.set_held(from.held);
   to.set_victims(from.victims);
+  if (!from.code.empty())
+    to.set_code(from.code);
   return to;
 }
 

@@ -5,6 +5,7 @@
 #include "actors/master/state/framework_reports.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/older_wording.hpp"
 #include "runtime/network/network_keys.hpp"
 #include "runtime/security/authorization.hpp"
 #include "runtime/validation/network_options.hpp"
@@ -61,7 +62,7 @@ void blame_missing_client(const identity& client, Connection& answer) {
 std::string probe_problem(const Connection& found) {
   if (!found.has_not_probed() && !found.has_probe_error())
     return {};
-  if (found.probe_error().find("resolve") != std::string::npos)
+  if (found.probe_code() == codes::lookup_failed)
     return "The client cannot look the name up. Let its machine's firewall "
            "accept port 653 from the network's range, and run `agora doctor`.";
   if (found.service().ready() == 0)
@@ -269,6 +270,11 @@ void network_handler::end_probe(uint64_t id, const ProbeResult* outcome) {
              && ipv4_text(outcome->resolved()) != answer.address())
       answer.set_probe_error("the task does not resolve the name to "
                              + answer.address());
+    if (outcome->error().empty()
+          ? answer.has_probe_error()
+          : older_wording::means(codes::lookup_failed, outcome->error(),
+                                 outcome->code()))
+      answer.set_probe_code(codes::lookup_failed);
   }
   context_.out.to_tool(open.request.session, open.request.request_id)
     .set_network(with_verdict(std::move(answer)));

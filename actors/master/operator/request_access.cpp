@@ -88,6 +88,7 @@ struct response_filter {
     for (auto& agent : *explanation.mutable_agents()) {
       if (agent.verdict() != verdict::cannot_confine)
         agent.clear_detail();
+      agent.clear_withheld();
       filter(agent.mutable_free());
     }
   }

@@ -14,6 +14,7 @@
 #include "runtime/base/wall_clock.hpp"
 #include "runtime/contract/event_kinds.hpp"
 #include "runtime/contract/markers.hpp"
+#include "runtime/contract/older_wording.hpp"
 #include "runtime/http/cluster_request.hpp"
 #include "runtime/http/mail_client.hpp"
 #include "runtime/json/json_value.hpp"
@@ -286,6 +287,21 @@ struct notifier {
   std::map<std::pair<std::string, std::string>, attempt> attempts = {};
   int64_t history_ns = 0;
 
+  /// Empty unless `event` tells of a rollback.
+  static std::string rollback_kind(const history::Event& event) {
+    if (event.action() != events::rollout_failed.action)
+      return {};
+    std::string outcome;
+    for (const auto& detail : event.details())
+      if (detail.key() == "outcome")
+        outcome = detail.value();
+    if (older_wording::means(codes::rollback_failed, event.message(), outcome))
+      return "rollback-failed";
+    return older_wording::means(codes::rolled_back, event.message(), outcome)
+             ? "rolled-back"
+             : "";
+  }
+
   /// The history has what has happened between two polls, or two leaders.
   std::vector<history::Event> read_events(master_reader& leader) {
     history::Query query;
@@ -314,9 +330,7 @@ struct notifier {
              && std::ranges::count(one.details(), "temporary",
                                    &history::Detail::key)
                   == 0)
-            || (one.action() == events::rollout_failed.action
-                && (one.message().find("rolled back") != std::string::npos
-                    || one.message().ends_with("rollback"))))
+            || !rollback_kind(one).empty())
           found.push_back(one);
       }
       query.set_after(page.next());
@@ -326,11 +340,11 @@ struct notifier {
   }
 
   void take_event(const source_id& id, const history::Event& event) {
-    auto item
-      = event.has_job()
-          ? make_item(id, "job " + event.job(), "job-failed",
-                      "run " + event.message())
-          : make_item(id, "app " + event.app(), "rolled-back", event.message());
+    auto item = event.has_job()
+                  ? make_item(id, "job " + event.job(), "job-failed",
+                              "run " + event.message())
+                  : make_item(id, "app " + event.app(), rollback_kind(event),
+                              event.message());
     item.set_since_ns(event.time_ns());
     item.set_index(event.index());
     for (const auto& detail : event.details())

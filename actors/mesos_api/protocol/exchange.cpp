@@ -6,6 +6,7 @@
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/codes.hpp"
 #include "runtime/http/request_authentication.hpp"
 #include "runtime/json/json_stream.hpp"
 #include "runtime/validation/required_fields.hpp"
@@ -60,6 +61,11 @@ http_response text_response(int code, std::string text) {
 }
 
 http_response response_for(const status& error) {
+  if (auto code = codes::of(error); !code.empty()) {
+    auto response = response_for(fail(code_of(error), text_of(error)));
+    response.headers.emplace_back(codes::error_header, std::move(code));
+    return response;
+  }
   switch (code_of(error)) {
     case errc::invalid_argument:
     case errc::invalid_resources:

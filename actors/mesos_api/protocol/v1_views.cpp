@@ -34,6 +34,7 @@ void trim_status(v1::TaskStatus& status) {
   status.clear_data();
   status.clear_stdout_bytes();
   status.clear_stderr_bytes();
+  status.clear_cause();
 }
 
 } // namespace

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/mesos_api/web/drill_route.hpp"
 
+#include "runtime/contract/codes.hpp"
 #include "runtime/isolation/host_program.hpp"
 
 #include "agora/doctor/snapshot.pb.h"
@@ -35,7 +36,8 @@ result<std::string> drill_zones(master_reader& reader, const exchange& asked) {
   static std::mutex one_at_a_time;
   const std::unique_lock turn{one_at_a_time, std::try_to_lock};
   if (!turn)
-    return fail(errc::limit_reached, "Another drill is running");
+    return codes::error(errc::limit_reached, codes::drill_running,
+                        "Another drill is running");
   session::GetAgents query;
   query.set_detailed(true);
   query.set_with_holdings(true);

@@ -48,8 +48,9 @@ http_response sanitized(const std::string& origin, result<http_response> got) {
     : type.starts_with("text/plain")     ? "text/plain; charset=utf-8"
     : type.starts_with("text/csv")       ? "text/csv; charset=utf-8"
                                          : "application/octet-stream");
-  keep_fields(got->headers, {"agora-next", "agora-notes", "agora-warning",
-                             "marathon-deployment-id", "retry-after"});
+  keep_fields(got->headers,
+              {"agora-code", "agora-next", "agora-notes", "agora-warning",
+               "agora-warning-codes", "marathon-deployment-id", "retry-after"});
   got->headers.insert(got->headers.begin(), headers.begin(), headers.end());
   return std::move(*got);
 }

@@ -124,6 +124,7 @@ void read_statuses(std::string_view stored, v1::Task& task) {
   // Mesos' clients may refuse a field that they do not know.
   newest.clear_stdout_bytes();
   newest.clear_stderr_bytes();
+  newest.clear_cause();
   for (auto& one : *task.mutable_statuses()) {
     *one.mutable_task_id() = task.task_id();
     *one.mutable_agent_id() = task.agent_id();

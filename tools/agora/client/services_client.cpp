@@ -6,6 +6,7 @@
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/markers.hpp"
+#include "runtime/contract/older_wording.hpp"
 #include "runtime/http/cluster_request.hpp"
 #include "runtime/security/crypto.hpp"
 #include "runtime/validation/framework_roles.hpp"
@@ -60,7 +61,9 @@ status refusal_of(const http_response& response) {
       text += std::exchange(separator, "; ") + detail["path"].text() + ": "
               + error.text();
   if (response.status == 404)
-    return fail(errc::not_found, text);
+    return codes::error(
+      errc::not_found,
+      std::string{field_value(response.headers, codes::error_header)}, text);
   auto did_nothing = !field_value(response.headers, "Retry-After").empty();
   return fail(did_nothing ? errc::unreachable : errc::conflict, text);
 }
@@ -214,13 +217,11 @@ services_client::try_once(http_request request,
       "the service framework at " + url_ + ": " + text_of(response.error())
         + (may_repeat ? "" : "; the change may or may not have been applied"));
   }
-  for (const auto& [name, value] : response->headers)
-    if (name == "Agora-Warning" && printed_warnings_.insert(value).second)
-      std::fprintf(stderr, "agora: warning: %s\n", printable(value).c_str());
+  print_warnings(response->headers);
   if (response->status == 503 && repeats_changes_)
     return fail(errc::unreachable, text_of(refusal_of(*response)));
   if ((is_for_jobs || is_for_backfills) && response->status == 404
-      && text_of(refusal_of(*response)) == "URI not found")
+      && older_wording::means(codes::unknown_request, refusal_of(*response)))
     return fail(
       errc::version_mismatch,
       fmt::format("the scheduler is too old for {}; upgrade and restart it",
@@ -304,6 +305,21 @@ void services_client::repeat_under_key() {
   constexpr size_t key_bytes = 16;
   idempotency_key_ = encode_hex(secure_random(key_bytes));
   repeat_changes();
+}
+
+void services_client::print_warnings(const http_fields& headers) {
+  auto words = split_words(field_value(headers, codes::warnings_header), " ");
+  size_t next = 0;
+  for (const auto& [name, text] : headers) {
+    if (name != "Agora-Warning")
+      continue;
+    auto code = next < words.size() ? words[next++] : "";
+    if (std::ranges::count(printed_warnings_, text, &api_warning::text) > 0)
+      continue;
+    printed_warnings_.push_back(
+      {text, code == "-" ? "" : code, text.substr(0, text.find(": "))});
+    std::fprintf(stderr, "agora: warning: %s\n", printable(text).c_str());
+  }
 }
 
 } // namespace agora

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "runtime/contract/codes.hpp"
 #include "runtime/http/http_client.hpp"
 #include "runtime/json/json_value.hpp"
 #include "tools/agora/client/cluster_client.hpp"
@@ -62,7 +63,7 @@ public:
   void repeat_under_key();
 
   /// What the API has warned of so far.
-  const std::set<std::string>& warnings() const {
+  const std::vector<api_warning>& warnings() const {
     return printed_warnings_;
   }
 
@@ -72,6 +73,8 @@ public:
   }
 
 private:
+  void print_warnings(const http_fields& headers);
+
   /// Also gets the ticket.
   result<std::string> locate();
   /// The first of the user's URLs that answers, beginning with the last choice.
@@ -90,7 +93,7 @@ private:
   std::string url_;
   std::string idempotency_key_;
   /// A change and its dry run have the same warnings.
-  std::set<std::string> printed_warnings_;
+  std::vector<api_warning> printed_warnings_;
   size_t chosen_ = 0;
   bool repeats_changes_ = false;
   /// For a scheduler that the masters have named, which may be a tenant's; a

@@ -4,6 +4,7 @@
 
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
+#include "runtime/contract/older_wording.hpp"
 #include "runtime/http/cluster_request.hpp"
 #include "runtime/json/base64.hpp"
 #include "runtime/security/crypto.hpp"
@@ -159,7 +160,7 @@ result<std::vector<std::string>> sso_client::log_in() {
   auto device = post_within(timeout_, "device",
                             {{"code_challenge", code_challenge_of(verifier)}});
   // An older master refuses the field.
-  if (!device && text_of(device.error()).starts_with("The field ")) {
+  if (!device && older_wording::means(codes::unknown_field, device.error())) {
     verifier.clear();
     device = post_within(timeout_, "device", {});
   }

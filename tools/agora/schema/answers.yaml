@@ -89,6 +89,7 @@ Health:
     asleep: flag
     restarts: total
     reason: text
+    code: text
 HealthList:
   required: [services, groups]
   keys:

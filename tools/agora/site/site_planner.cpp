@@ -5,6 +5,7 @@
 #include "actors/frameworks/definition/api/object_change.hpp"
 #include "actors/frameworks/definition/definition_values.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/older_wording.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "tools/agora/site/key_check.hpp"
 #include "tools/agora/site/running_totals.hpp"
@@ -86,12 +87,14 @@ struct site_planner {
     for (const auto& text : totals.excesses())
       plan.errors.push_back(place_of(tenant) + text);
     // The scheduler of apps knows no jobs, and takes their ids for typos.
-    std::erase_if(plan.warnings, [&](const std::string& text) {
-      return text.ends_with("only for jobs")
-             && std::ranges::any_of(wanted_jobs[tenant], [&](const auto& job) {
-                  return text.find(" " + job.id + ",") != std::string::npos;
-                });
-    });
+    for (const auto& warning : plan.api_warnings)
+      if (older_wording::means(codes::unknown_client, warning.text,
+                               warning.code)
+          && std::ranges::any_of(wanted_jobs[tenant], [&](const auto& job) {
+               return warning.text.find(" " + job.id + ",")
+                      != std::string::npos;
+             }))
+        std::erase(plan.warnings, warning.text);
     note_locks(tenant, present);
     wanted.erase(tenant);
     wanted_jobs.erase(tenant);
@@ -255,7 +258,7 @@ struct site_planner {
     if (!answer)
       return answer.error();
     add_messages((*answer)["errors"], batch, plan.errors);
-    add_messages((*answer)["warnings"], batch, plan.warnings);
+    add_warnings((*answer)["warnings"], batch);
     if (!options.force && !(*answer)["warnings"].items().empty())
       check_keys(scheduler, batch);
     check_secrets((*answer)["secrets"], batch);
@@ -332,6 +335,19 @@ struct site_planner {
       });
       const auto& text = item["text"].text();
       to.push_back(cause != batch.end() ? cause->message(text) : place + text);
+    }
+  }
+
+  void add_warnings(const json_value& list, const site_edits& batch) {
+    auto next = plan.warnings.size();
+    add_messages(list, batch, plan.warnings);
+    for (const auto& item : list.items()) {
+      // Both texts end alike, but the placed one begins with the file.
+      const auto& placed = plan.warnings[next++];
+      const auto& sent = item["text"].text();
+      auto tail = sent.size() - std::min(sent.find(": "), sent.size());
+      plan.api_warnings.push_back(
+        {placed, item["code"].text(), placed.substr(0, placed.size() - tail)});
     }
   }
 

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "runtime/contract/codes.hpp"
 #include "tools/agora/site/master_objects.hpp"
 #include "tools/agora/site/site_edits.hpp"
 
@@ -73,6 +74,8 @@ struct site_plan {
   skipped_tenants skipped;
   std::vector<std::string> errors;
   std::vector<std::string> warnings;
+  /// Those of `warnings` that schedulers have sent.
+  std::vector<api_warning> api_warnings;
 
   /// A site_request with what its scheduler must know of the rest of the plan.
   json_value request_for(const site_edits& edits) const;

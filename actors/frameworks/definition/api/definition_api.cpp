@@ -5,6 +5,7 @@
 #include "actors/frameworks/definition/definition_keys.hpp"
 #include "actors/frameworks/definition/external_volumes.hpp"
 #include "runtime/base/text_file.hpp"
+#include "runtime/base/words.hpp"
 #include "runtime/yaml/yaml_reader.hpp"
 
 namespace agora::service {
@@ -52,17 +53,23 @@ http_response invalid_response(const findings& found) {
     422);
 }
 
-void add_warning_headers(http_response& response,
-                         std::vector<std::string> warnings) {
+void add_warning_headers(http_response& response, const findings& found) {
   constexpr size_t warnings_limit = 20;
   constexpr size_t warning_bytes = 300;
+  auto warnings = found.warnings;
   if (warnings.size() > warnings_limit) {
     warnings.resize(warnings_limit);
     warnings.emplace_back("there are more warnings");
   }
-  for (const auto& warning : warnings)
+  std::vector<std::string> words;
+  for (const auto& warning : warnings) {
     response.headers.emplace_back("Agora-Warning",
                                   warning.substr(0, warning_bytes));
+    auto code = found.code_for(warning);
+    words.push_back(code.empty() ? "-" : code);
+  }
+  if (!words.empty())
+    response.headers.emplace_back(codes::warnings_header, join_words(words));
 }
 
 std::string error_text(const findings::error& error) {
@@ -70,9 +77,13 @@ std::string error_text(const findings::error& error) {
 }
 
 void add_finding(json_array& list, const std::string& text,
-                 const json_value& kind, const json_value& id) {
-  if (list.size() < findings::limit)
-    list.emplace_back(json_object{{"kind", kind}, {"id", id}, {"text", text}});
+                 const json_value& kind, const json_value& id,
+                 const std::string& code) {
+  if (list.size() >= findings::limit)
+    return;
+  list.emplace_back(json_object{{"kind", kind}, {"id", id}, {"text", text}});
+  if (!code.empty())
+    list.back().set("code", code);
 }
 
 void add_used_secrets(const App& app, std::set<std::string>& names) {

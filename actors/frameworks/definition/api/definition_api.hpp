@@ -20,16 +20,16 @@ std::optional<http_response> parse_request_body(const http_request& request,
 /// The 422 for the errors in `found`.
 http_response invalid_response(const findings& found);
 
-/// Adds the first warnings as Agora-Warning headers.
-void add_warning_headers(http_response& response,
-                         std::vector<std::string> warnings);
+/// Adds the first warnings as Agora-Warning headers, and their codes.
+void add_warning_headers(http_response& response, const findings& found);
 
 /// "PATH: TEXT".
 std::string error_text(const findings::error& error);
 
 /// Adds to the `errors` or `warnings` of a site's dry run.
 void add_finding(json_array& list, const std::string& text,
-                 const json_value& kind = {}, const json_value& id = {});
+                 const json_value& kind = {}, const json_value& id = {},
+                 const std::string& code = {});
 
 /// An entry of `secrets` that nothing refers to need not exist.
 void add_used_secrets(const App& app, std::set<std::string>& names);

@@ -128,15 +128,15 @@ job_change read_site(job_call& call, const job_context& before) {
 
 /// Turns "/(2)/cmd: TEXT" into a finding of the third object.
 void add_site_finding(json_array& list, const std::string& text,
-                      const json_array& objects) {
+                      const json_array& objects, const std::string& code = {}) {
   auto index = objects.size();
   if (text.starts_with("/("))
     std::from_chars(text.data() + 2, text.data() + text.size(), index);
   if (index >= objects.size())
-    return service::add_finding(list, text);
+    return service::add_finding(list, text, {}, {}, code);
   auto rest = text.substr(text.find(')') + 1);
   service::add_finding(list, rest.substr(rest.starts_with(": ") ? 2 : 0), "job",
-                       objects[index]["id"]);
+                       objects[index]["id"], code);
 }
 
 http_response plan_site(job_call& call, const job_context& before,
@@ -149,7 +149,7 @@ http_response plan_site(job_call& call, const job_context& before,
   for (const auto& error : call.found.errors)
     add_site_finding(errors, service::error_text(error), objects);
   for (const auto& warning : std::exchange(call.found.warnings, {}))
-    add_site_finding(warnings, warning, objects);
+    add_site_finding(warnings, warning, objects, call.found.code_for(warning));
   if (!outcomes && errors.empty())
     service::add_finding(errors, text_of(outcomes.error()));
   auto changes = outcomes ? describe_change(before, change, *outcomes)

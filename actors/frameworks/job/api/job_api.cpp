@@ -53,7 +53,7 @@ kit::route_result job_api::run(const job_route& route,
   job_call call{asked, machine_.view(), machine_.parts(),
                 machine_.commands(is_dry_run)};
   auto response = route.handler(call);
-  service::add_warning_headers(response, std::move(call.found.warnings));
+  service::add_warning_headers(response, call.found);
   return {.response = std::move(response), .is_dry_run = is_dry_run};
 }
 

@@ -232,6 +232,11 @@ std::string demand_table::explain(const std::string& key) const {
          + (detail.empty() ? "" : " (" + detail + ")");
 }
 
+std::string demand_table::obstacle_code(const std::string& key) const {
+  auto found = entries_.find(key);
+  return found != entries_.end() ? found->second.status.code() : "";
+}
+
 bool demand_table::never_fits(const std::string& key) const {
   auto found = entries_.find(key);
   return found != entries_.end()

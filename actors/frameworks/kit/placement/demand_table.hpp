@@ -75,6 +75,9 @@ public:
   /// Whether the master has said that not even an empty cluster would hold it.
   [[nodiscard]] bool never_fits(const std::string& key) const;
 
+  /// The master's code for what explain() says; it may be empty.
+  [[nodiscard]] std::string obstacle_code(const std::string& key) const;
+
 private:
   /// Turns taken, whether it is preemptible, negated priority, and number.
   using queue_position = std::tuple<uint32_t, bool, int32_t, uint64_t>;

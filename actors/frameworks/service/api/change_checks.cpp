@@ -33,7 +33,8 @@ void warn_of_missing_clients(const service_change& change,
         found.warn(
           id,
           "allows " + entry
-            + ", which is no app, pod or group; that is right only for jobs");
+            + ", which is no app, pod or group; that is right only for jobs",
+          codes::unknown_client);
   }
 }
 

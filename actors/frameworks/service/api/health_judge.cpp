@@ -5,6 +5,7 @@
 #include "actors/doctor/findings.hpp"
 #include "actors/frameworks/service/deployment/crash_watch.hpp"
 #include "actors/frameworks/service/model/capacity.hpp"
+#include "runtime/contract/codes.hpp"
 
 #include <spdlog/fmt/fmt.h>
 
@@ -40,16 +41,31 @@ bool has_lost_data(const service_table& table, const service_entry& service) {
 
 /// Another attempt would fail in the same way, whatever else starts meanwhile.
 bool cannot_start(const FailureRecord& failure) {
-  // A shell exits with 126 or 127 if it cannot execute a program. The last
-  // three are what registries say of an image that they do not have.
-  constexpr std::array phrases{
-    "exited with status 126", "exited with status 127",
-    "cannot execute",         "manifest unknown",
-    "name unknown",           "access to the resource is denied"};
-  return failure.state() == v1::TASK_ERROR
-         || std::ranges::any_of(phrases, [&](const char* phrase) {
-              return failure.message().find(phrase) != std::string::npos;
-            });
+  auto cause = cause_of(failure);
+  // A shell exits with 126 or 127 if it cannot execute a program.
+  return failure.state() == v1::TASK_ERROR || cause.exit_code() == 126
+         || cause.exit_code() == 127
+         || cause.kind() == v1::TaskCause::NOT_EXECUTABLE
+         || cause.kind() == v1::TaskCause::IMAGE_MISSING;
+}
+
+/// The app's own command or init step has ended. A command whose end nobody
+/// saw, as after a reboot, is not to blame.
+bool has_command_ended(const FailureRecord& failure) {
+  auto cause = cause_of(failure);
+  return failure.state() == v1::TASK_FINISHED
+         || cause.step() == v1::TaskCause::INIT
+         || (cause.step() == v1::TaskCause::COMMAND
+             && (cause.has_exit_code() || cause.has_signal()));
+}
+
+const char* crash_code(const service_table& table,
+                       const service_entry& service) {
+  return service.failure.state() == v1::TASK_FAILED && describes_crash(service)
+             && has_command_ended(service.failure)
+             && !has_lost_data(table, service)
+           ? codes::command_failed
+           : "";
 }
 
 /// Why an instance of `spec` is unhealthy; empty if none is.
@@ -119,7 +135,8 @@ kit::health health_judge::health_of(const service_entry& service) {
         ? "its data was lost with its agent; run `agora volume "
             + std::string{spec->app().has_backup() ? "restore " : "forget "}
             + service.id + "`"
-        : crash_reason(service)};
+        : crash_reason(service),
+      false, crash_code(table, service)};
   if (is_upgrade_halted(table, service))
     return {halted, restarts,
             "its deployment was cancelled, and an older version runs; deploy "
@@ -131,11 +148,12 @@ kit::health health_judge::health_of(const service_entry& service) {
         ? view_.launches.explain(key)
         : "";
   if (!room.empty() && view_.launches.never_fits(key))
-    return {never_fits, restarts, room};
+    return {never_fits, restarts, room, false,
+            view_.launches.obstacle_code(key)};
   if (auto late = overdue_reason(service); !late.empty())
     return {overdue, restarts, late};
   if (!room.empty())
-    return {waiting, restarts, room};
+    return {waiting, restarts, room, false, view_.launches.obstacle_code(key)};
   auto counts = counts_of(service);
   auto lack = counts.available < counts.wanted ? counts.text() : "";
   if (auto why = unhealthy_reason(service, *spec); !why.empty())
@@ -186,10 +204,9 @@ bool health_judge::needs_change(const service_entry& service) const {
     return like_docker && !unhealthy_reason(service, *spec).empty();
   return cannot_start(service.failure)
          || (like_docker
-             && service.failure.message().starts_with("cannot pull image"))
+             && cause_of(service.failure).step() == v1::TaskCause::PULL)
          || (service.old_spec() == nullptr && !is_checked(*spec)
-             && (service.failure.message().starts_with("command ")
-                 || service.failure.message().starts_with("init step ")));
+             && has_command_ended(service.failure));
 }
 
 /// When the deployment began, or last got an instance to work. A long rollout

@@ -147,7 +147,7 @@ kit::route_result run_route(state_handler handler, api_call call) {
   if (changes && response.status < 400 && call.flag("dryRun")
       && !call.sending.is_dry_run)
     call.found.warn("dryRun", "is not supported here; the change was applied");
-  add_warning_headers(response, std::move(call.found.warnings));
+  add_warning_headers(response, call.found);
   call.sending.response = std::move(response);
   return std::move(call.sending);
 }

@@ -136,13 +136,14 @@ site_change read_site_change(const json_value& body, const service_table& table,
       add_finding(change.errors, error_text(error), object["kind"],
                   object["id"]);
     for (const auto& warning : std::exchange(found.warnings, {}))
-      add_finding(change.warnings, warning, object["kind"], object["id"]);
+      add_finding(change.warnings, warning, object["kind"], object["id"],
+                  found.code_for(warning));
     if (change.errors.size() == findings::limit)
       break;
   }
   warn_of_missing_clients(change.definitions, table, found);
   for (const auto& warning : found.warnings)
-    add_finding(change.warnings, warning);
+    add_finding(change.warnings, warning, {}, {}, found.code_for(warning));
   auto rules = table.rules.size();
   for (const auto& [id, rule] : change.rules)
     rules = rules + (rule ? 1 : 0) - table.rules.count(id);
@@ -181,7 +182,7 @@ json_value plan_site_change(site_change change, const service_table& table,
     }
   }
   for (const auto& warning : found.warnings)
-    add_finding(change.warnings, warning);
+    add_finding(change.warnings, warning, {}, {}, found.code_for(warning));
   for (const auto& [id, rule] : change.rules) {
     auto before = table.rules.contains(id) ? site_fields_of(table.rules.at(id))
                                            : json_value{};

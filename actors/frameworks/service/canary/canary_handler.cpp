@@ -14,6 +14,16 @@ bool is_same_step(const Canary::Step& left, const Canary::Step& right) {
   return left.SerializeAsString() == right.SerializeAsString();
 }
 
+/// A canary's crash is "WHAT: STATUS". Where `reason` has it, the quote begins
+/// with the task's status.
+rollout_end split_at_crash(const service_entry& service, const char* outcome,
+                           const std::string& reason) {
+  const auto& crash = service.record.canary().crash();
+  auto start = crash.empty() ? reason.size() : reason.find(crash);
+  auto at = std::min(reason.find(": ", start), reason.size());
+  return {outcome, reason.substr(0, at), reason.substr(at)};
+}
+
 } // namespace
 
 std::optional<timestamp> canary_handler::review(service_entry& service,
@@ -118,10 +128,12 @@ void canary_handler::judge(service_entry& service) {
     findings found;
     roll_back(service, verdict.reason, found);
     // That halts the canary, which takes its requests away too.
-    if (!found.errors.empty())
-      deployments_.cancel(service.record.deployment(),
-                          verdict.reason + ". It cannot be rolled back: "
-                            + found.errors.front().text);
+    if (!found.errors.empty()) {
+      auto end = split_at_crash(service, codes::rollback_failed,
+                                verdict.reason + ". It cannot be rolled back");
+      end.quote += ": " + found.errors.front().text;
+      deployments_.cancel(service.record.deployment(), end);
+    }
   }
 }
 
@@ -167,7 +179,10 @@ change_outcome canary_handler::roll_back(service_entry& service,
   if (const auto* lock = context_.table.lock_of(service)) {
     auto is_alone = lock->steps.size() == 1 && lock->steps.front().size() == 1;
     outcome = deployments_.roll_back(
-      lock->id, is_alone ? reason : service.id + " " + reason, found);
+      lock->id,
+      split_at_crash(service, codes::rolled_back,
+                     is_alone ? reason : service.id + " " + reason),
+      found);
   } else {
     service_change change;
     change.services[service.id] = stable_spec(context_.table, service);
@@ -234,7 +249,7 @@ void canary_handler::publish(const service_entry& service, const char* state,
      {"percent", percent_in_force(canary)},
      {"reason", reason}},
     !reason.empty()
-      ? reason
+      ? split_at_crash(service, "", reason).reason
       : "step " + std::to_string(canary.step() + 1) + " is " + state + " at "
           + std::to_string(percent_in_force(canary)) + " %",
     {{"state", state}, {"version", format_time(canary.config())}});

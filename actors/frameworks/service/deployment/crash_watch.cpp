@@ -3,10 +3,17 @@
 #include "actors/frameworks/service/deployment/crash_watch.hpp"
 
 #include "actors/frameworks/service/model/capacity.hpp"
+#include "runtime/contract/older_wording.hpp"
 
 #include <algorithm>
 
 namespace agora::service {
+
+v1::TaskCause cause_of(const FailureRecord& failure) {
+  return failure.has_cause() && failure.cause_at() == failure.at()
+           ? failure.cause()
+           : older_wording::cause_in(failure.message());
+}
 
 void note_crash(FailureRecord& failure, const Spec& spec,
                 timestamp worked_for) {

@@ -19,6 +19,9 @@ namespace agora::service {
 /// @param worked_for How long the failed instance had worked; 0 if it had not.
 void note_crash(FailureRecord& failure, const Spec& spec, timestamp worked_for);
 
+/// The cause of the last failure, also if an older release has recorded it.
+v1::TaskCause cause_of(const FailureRecord& failure);
+
 /// Ends the state if the service has recovered.
 /// @param wanted How many instances the crashing version should have.
 /// @returns when to look again.

@@ -47,15 +47,15 @@ std::string change_summary(const Spec* from, const std::optional<Spec>& to) {
 }
 
 /// A rollback is sent as a forced change, but its user has forced nothing.
-std::string superseded_by(const service_table& table,
+rollout_end superseded_by(const service_table& table,
                           const service_change& change) {
   for (const auto& [id, spec] : change.services)
     if (const auto* service = table.find(id);
         service == nullptr || !spec
         || (spec->config() >= service->record.target().config()
             && !is_same_target(*spec, service->record.original())))
-      return "superseded by a forced change";
-  return "superseded by a rollback";
+      return {codes::superseded, "superseded by a forced change"};
+  return {codes::rolled_back, "superseded by a rollback"};
 }
 
 } // namespace
@@ -78,7 +78,7 @@ change_outcome deployment_handler::submit(service_change change,
 
 change_outcome deployment_handler::deploy(service_change change,
                                           const std::string& replaced,
-                                          const std::string& reason,
+                                          const rollout_end& end,
                                           findings& found) {
   auto& table = context_.table;
   change_outcome outcome;
@@ -124,7 +124,7 @@ change_outcome deployment_handler::deploy(service_change change,
     change.before_apply();
   context_.commits.atomically([&] {
     for (const auto& id : outcome.locked_by)
-      cancel(id, reason.empty() ? superseded_by(table, change) : reason);
+      cancel(id, end.outcome.empty() ? superseded_by(table, change) : end);
     apply(std::move(change), outcome, interrupted);
   });
   outcome.locked_by.clear();
@@ -255,7 +255,7 @@ void deployment_handler::apply_groups(const service_change& change,
 }
 
 change_outcome
-deployment_handler::roll_back(const std::string& id, const std::string& reason,
+deployment_handler::roll_back(const std::string& id, const rollout_end& end,
                               findings& found,
                               const std::set<std::string>& spared) {
   const auto& which = context_.table.deployments.at(id);
@@ -294,7 +294,7 @@ deployment_handler::roll_back(const std::string& id, const std::string& reason,
   for (const auto& entry : which.record.original_groups())
     change.groups[entry.first].emplace(entry.second.dependencies().begin(),
                                        entry.second.dependencies().end());
-  return deploy(std::move(change), std::string{id}, reason, found);
+  return deploy(std::move(change), std::string{id}, end, found);
 }
 
 void deployment_handler::reorder(const std::string& id,
@@ -329,11 +329,10 @@ void deployment_handler::reorder(const std::string& id,
   });
 }
 
-void deployment_handler::cancel(const std::string& id,
-                                const std::string& reason) {
+void deployment_handler::cancel(const std::string& id, const rollout_end& end) {
   auto& which = context_.table.deployments.at(id);
   publish(events::deployment_step_failure, which, true);
-  finish(which, DeploymentRecord::FAILED, reason);
+  finish(which, DeploymentRecord::FAILED, end);
 }
 
 void deployment_handler::begin_step(deployment& which) {
@@ -348,9 +347,12 @@ void deployment_handler::begin_step(deployment& which) {
 
 void deployment_handler::finish(deployment& which,
                                 DeploymentRecord::Outcome outcome,
-                                const std::string& reason) {
+                                const rollout_end& end) {
   which.record.set_outcome(outcome);
-  which.record.set_reason(reason);
+  which.record.set_reason(end.reason + end.quote);
+  kit::event_details details{{"deployment", which.id}};
+  if (!end.outcome.empty())
+    details["outcome"] = end.outcome;
   publish(outcome == DeploymentRecord::SUCCEEDED ? events::deployment_success
                                                  : events::deployment_failed,
           which, false);
@@ -360,7 +362,7 @@ void deployment_handler::finish(deployment& which,
       context_.publish(outcome == DeploymentRecord::SUCCEEDED
                          ? events::rollout_succeeded
                          : events::rollout_failed,
-                       {{"appId", id}}, reason, {{"deployment", which.id}});
+                       {{"appId", id}}, end.reason, details);
     }
   deadlines_.erase({which.record.deadline(), which.id});
   progressed_.erase(which.id);
@@ -394,10 +396,11 @@ void deployment_handler::advance() {
   while (!deadlines_.empty() && deadlines_.begin()->first <= context_.now) {
     auto id = deadlines_.begin()->second;
     findings found;
-    roll_back(id, "rolled back at its deadline", found);
+    roll_back(id, {codes::rolled_back, "rolled back at its deadline"}, found);
     if (!found.errors.empty())
-      cancel(id, "its deadline has passed, and it cannot be rolled back: "
-                   + found.errors.front().text);
+      cancel(id, {codes::rollback_failed,
+                  "its deadline has passed, and it cannot be rolled back",
+                  ": " + found.errors.front().text});
   }
 }
 

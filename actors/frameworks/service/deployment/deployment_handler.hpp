@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/service/deployment/service_change.hpp"
 #include "actors/frameworks/service/state/service_context.hpp"
+#include "runtime/contract/codes.hpp"
 
 namespace agora::service {
 
@@ -13,6 +14,16 @@ struct change_outcome {
   std::string deployment_id;
   timestamp version = 0;
   deployment_steps steps;
+};
+
+/// Why a deployment fails.
+struct rollout_end {
+  /// One of the outcomes in codes.hpp.
+  std::string outcome;
+  std::string reason;
+  /// Continues `reason` with a task's status or a part of a definition. That
+  /// may hold a secret, so it stays out of the history.
+  std::string quote = {};
 };
 
 /// Starts, advances and ends deployments. A deployment only says which step has
@@ -31,7 +42,7 @@ public:
 
   /// Ends a running deployment, and deploys what was there before it.
   /// @param spared Its services that keep their definitions.
-  change_outcome roll_back(const std::string& id, const std::string& reason,
+  change_outcome roll_back(const std::string& id, const rollout_end& end,
                            findings& found,
                            const std::set<std::string>& spared = {});
 
@@ -41,7 +52,7 @@ public:
                findings& found);
 
   /// Ends a running deployment. Definitions and instances stay as they are.
-  void cancel(const std::string& id, const std::string& reason);
+  void cancel(const std::string& id, const rollout_end& end);
 
   /// Notes whether a service has reached its effective spec.
   void report(const service_entry& service, bool converged);
@@ -59,7 +70,7 @@ public:
 
 private:
   change_outcome deploy(service_change change, const std::string& replaced,
-                        const std::string& reason, findings& found);
+                        const rollout_end& end, findings& found);
   /// Takes the services out of a change that a running deployment is bringing
   /// to the same target.
   /// @returns that deployment, if the request only repeats the one that began
@@ -73,7 +84,7 @@ private:
   void apply_groups(const service_change& change, DeploymentRecord& record);
   void begin_step(deployment& which);
   void finish(deployment& which, DeploymentRecord::Outcome outcome,
-              const std::string& reason);
+              const rollout_end& end);
   void publish(const event_kind& kind, const deployment& which, bool with_step);
 
   service_context& context_;

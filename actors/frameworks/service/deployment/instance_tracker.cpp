@@ -10,6 +10,7 @@
 #include "actors/frameworks/service/model/instance_network.hpp"
 #include "actors/frameworks/service/state/network_membership.hpp"
 #include "runtime/base/utf8.hpp"
+#include "runtime/contract/older_wording.hpp"
 #include "runtime/validation/agent_needs.hpp"
 
 #include <algorithm>
@@ -127,14 +128,6 @@ void note_mismatch(service_entry& service, timestamp config,
                             service.old_failure.delayed_until()});
 }
 
-/// The kill of an `init` step or of a download is reported as a failed launch.
-bool is_memory_kill(const v1::TaskStatus& update) {
-  const auto& text = update.message();
-  return update.reason() == v1::TaskStatus::REASON_CONTAINER_LIMITATION_MEMORY
-         || text.find("it exceeded its memory limit") != std::string::npos
-         || text.ends_with("needs more memory than the task has");
-}
-
 /// Keeps a canary's failure for its judge, unless the agent is to blame.
 void note_canary_crash(service_table& table, service_entry& service,
                        timestamp config) {
@@ -142,7 +135,7 @@ void note_canary_crash(service_table& table, service_entry& service,
   const auto& message = service.failure.message();
   if (canary.has_entered_at() && canary.config() == config
       && !canary.has_crash()
-      && message.find("is held by another process") == std::string::npos)
+      && cause_of(service.failure).kind() != v1::TaskCause::PORT_TAKEN)
     table.edit(service, [&](ServiceRecord& record) {
       record.mutable_canary()->set_crash("a new instance failed: " + message);
     });
@@ -281,13 +274,15 @@ void instance_tracker::note_failure(service_entry& service,
                       {"reason", task.failure_cause()},
                       {"host", record.host()},
                       {"slaveId", record.agent_id()}});
-  if (is_memory_kill(update))
+  auto cause = older_wording::cause_of(update);
+  if (cause.kind() == v1::TaskCause::OUT_OF_MEMORY)
     note_memory_kill(context_, service, record.config());
   service.avoided.note_failure(service.record.target().app(), update,
                                context_.now);
-  record_failure(service, record, task_id, state,
-                 unhealthy ? task.failure_cause()
-                           : short_message(update.message()));
+  record_failure(
+    service, record, task_id, state,
+    unhealthy ? task.failure_cause() : short_message(update.message()),
+    unhealthy ? older_wording::cause_in(task.failure_cause()) : cause);
   if (auto wrong = wrong_architecture_of(update); !wrong.empty())
     note_mismatch(service, record.config(), std::move(wrong), context_.now);
   else
@@ -306,7 +301,8 @@ void instance_tracker::record_failure(service_entry& service,
                                       const InstanceRecord& record,
                                       const std::string& task_id,
                                       v1::TaskState state,
-                                      const std::string& message) {
+                                      const std::string& message,
+                                      const v1::TaskCause& cause) {
   ++failures_;
   auto& failure = service.failure;
   failure.set_task_id(task_id);
@@ -316,6 +312,8 @@ void instance_tracker::record_failure(service_entry& service,
   failure.set_agent_id(record.agent_id());
   failure.set_version(record.version());
   failure.set_at(context_.now);
+  *failure.mutable_cause() = cause;
+  failure.set_cause_at(context_.now);
   const auto* spec = context_.table.effective_spec(service);
   auto worked_for = [&](timestamp least) {
     return instance{record}.has_worked()
@@ -344,7 +342,7 @@ void instance_tracker::give_up(service_entry& service, const std::string& id,
                                const std::string& why) {
   const auto& record = service.instances.at(id).record;
   record_failure(service, record, task_id_of(id, record.tasks(0)),
-                 v1::TASK_KILLED, why);
+                 v1::TASK_KILLED, why, {});
   stop(service, id);
 }
 

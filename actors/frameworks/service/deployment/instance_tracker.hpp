@@ -71,7 +71,7 @@ private:
   void note_preemption(service_entry& service, const v1::TaskStatus& update);
   void record_failure(service_entry& service, const InstanceRecord& record,
                       const std::string& task_id, v1::TaskState state,
-                      const std::string& message);
+                      const std::string& message, const v1::TaskCause& cause);
   void kill_tasks(const std::string& id, const InstanceRecord& record);
 
   service_context& context_;

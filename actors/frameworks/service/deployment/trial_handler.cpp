@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/service/model/instance_id.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
+#include "runtime/contract/older_wording.hpp"
 
 #include <algorithm>
 
@@ -12,9 +13,6 @@ namespace agora::service {
 namespace {
 
 constexpr timestamp trial_probe_pause = 1'000;
-
-/// Any other error of an agent is about files, and implies that the task runs.
-constexpr std::string_view ended_task_error = "does not run";
 
 /// A failed health check starts the trial anew.
 timestamp trial_end(const InstanceRecord& record) {
@@ -63,9 +61,10 @@ void take_trial_answer(service_context& context,
   if (service == nullptr || !service->instances.contains(name.instance))
     return;
   auto& one = service->instances.at(name.instance);
+  // Any other error is about files, and implies that the task runs.
   if (!one.record.has_trial() || !one.is_available()
-
-      || answer.error().find(ended_task_error) != std::string::npos)
+      || older_wording::means(codes::task_not_running, answer.error(),
+                              answer.code()))
     return;
   // An agent that was frozen may answer before it has noticed an exit, so it is
   // asked a second time.

@@ -221,6 +221,10 @@ std::string launch_queue::explain(const demand_key& key) const {
   return stated_.explain(key_text(key));
 }
 
+std::string launch_queue::obstacle_code(const demand_key& key) const {
+  return stated_.obstacle_code(key_text(key));
+}
+
 bool launch_queue::never_fits(const demand_key& key) const {
   return stated_.never_fits(key_text(key));
 }

@@ -54,6 +54,7 @@ public:
   std::string explain(const demand_key& key) const;
 
   [[nodiscard]] bool never_fits(const demand_key& key) const;
+  [[nodiscard]] std::string obstacle_code(const demand_key& key) const;
 
   const std::map<demand_key, launch_demand>& demands() const {
     return demands_;

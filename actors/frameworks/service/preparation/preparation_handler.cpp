@@ -254,9 +254,9 @@ void preparation_handler::withdraw(service_entry& service,
       *record.mutable_failed_job() = failure;
     });
     findings found;
-    deployments_.roll_back(id, reason, found, spared);
+    deployments_.roll_back(id, {codes::withdrawn, reason}, found, spared);
     if (!found.errors.empty())
-      deployments_.cancel(id, reason);
+      deployments_.cancel(id, {codes::rollback_failed, reason});
     else if (!rest.services.empty())
       deployments_.submit(std::move(rest), found);
   });

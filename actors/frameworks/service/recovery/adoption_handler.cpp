@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/recovery/adoption_handler.hpp"
 
+#include "actors/frameworks/service/deployment/crash_watch.hpp"
 #include "actors/frameworks/service/model/capacity.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
 #include "actors/frameworks/service/state/missing_agents.hpp"
@@ -71,8 +72,9 @@ void adoption_handler::cancel_restored_deployment(
   const service_entry& service) {
   if (const auto* lock = context_.table.lock_of(service);
       lock != nullptr && lock->record.step() >= service.record.step())
-    deployments_.cancel(std::string{lock->id},
-                        "its instances are newer than the restored backup");
+    deployments_.cancel(
+      std::string{lock->id},
+      {codes::cancelled, "its instances are newer than the restored backup"});
 }
 
 void adoption_handler::await_orphans(service_entry& service) {
@@ -196,8 +198,9 @@ void adoption_handler::deploy_running_version(const std::string& id) {
   context_.table.set_original(*spec, service->record.claimed_at());
   adopt(*service);
   if (is_mixed)
-    deployments_.cancel(outcome.deployment_id,
-                        "an adoption does not replace other versions");
+    deployments_.cancel(
+      outcome.deployment_id,
+      {codes::cancelled, "an adoption does not replace other versions"});
 }
 
 std::string
@@ -229,8 +232,7 @@ std::string adoption_handler::explain(const service_entry& service) const {
     return "It allows no extra instance, and one that the restored backup "
            "lacks may still run. If none does, deploy or scale it to launch "
            "again.";
-  if (service.failure.message().find("no longer has the data")
-        != std::string::npos
+  if (cause_of(service.failure).kind() == v1::TaskCause::DATA_LOST
       && context_.table.groups.at("/").has_restore()
       && service.instances.size() < service.record.target().app().instances())
     return "The data of a volume is gone; `agora app wipe` starts its instance "

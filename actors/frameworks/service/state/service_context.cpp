@@ -20,13 +20,7 @@ std::string service_context::new_uuid() {
 void service_context::publish(const event_kind& kind, json_object fields,
                               const std::string& message,
                               kit::event_details details) {
-  // After these phrases, a reason quotes a task's status or a definition.
-  auto end = message.size();
-  for (const auto* phrase :
-       {"instance failed", "cannot be rolled back", "has refused it"})
-    end = std::min(end, message.find(": ", message.find(phrase)));
-  kit::emit(commits, now, kind, std::move(fields), message.substr(0, end),
-            std::move(details));
+  kit::emit(commits, now, kind, std::move(fields), message, std::move(details));
 }
 
 } // namespace agora::service

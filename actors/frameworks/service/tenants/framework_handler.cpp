@@ -216,12 +216,12 @@ void framework_handler::refused(service_entry& service, const open_call& call) {
         wanted_by(record.has_original() ? &record.original() : nullptr)))
     return;
   auto id = lock->id;
-  auto reason = "the master has refused it: "
-                + context_.table.children.at(service.id).refusal;
+  const auto* reason = "the master has refused it";
+  auto quote = ": " + context_.table.children.at(service.id).refusal;
   findings found;
-  deployments_.roll_back(id, reason, found);
+  deployments_.roll_back(id, {codes::withdrawn, reason, quote}, found);
   if (!found.errors.empty())
-    deployments_.cancel(id, reason);
+    deployments_.cancel(id, {codes::rollback_failed, reason, quote});
 }
 
 bool framework_handler::declare(service_entry& service, verdict& made) {

@@ -139,7 +139,8 @@ void add_notify_commands(command& line, const tool_settings& tool) {
   add.option("--user", *with->channel.mutable_user(), "at the mail server");
   add.option("--password-file", with->password_file, "has the user's password");
   add.repeated("--on", with->on, "KIND[,...]",
-               "crashing, rolled-back, job-failed, never-fits, halted, "
+               "crashing, rolled-back, rollback-failed, job-failed, "
+               "never-fits, halted, "
                "overdue, waiting or doctor; by default all");
   add.option("--app", with->app, "only the apps and jobs at or below this id");
   declare(Request::LIST, "Lists channels, with their last delivery.", "");

@@ -4,6 +4,7 @@
 
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/older_wording.hpp"
 #include "runtime/security/authorization.hpp"
 #include "runtime/security/cluster_key.hpp"
 #include "runtime/security/sso_clients.hpp"
@@ -256,8 +257,7 @@ status end_saved_login(const tool_settings& tool) {
     done = cluster.ask(request);
   // The code is another if some master is down, and one refusal is proof
   // enough.
-  if (done
-      || text_of(done.error()).find(login_renewal_hint) != std::string::npos)
+  if (done || older_wording::means(codes::login_ended, done.error()))
     return {};
   return fail(code_of(done.error()),
               "the login is forgotten here, but may stay valid until it "

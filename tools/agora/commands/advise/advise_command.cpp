@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/definition/service_id.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/older_wording.hpp"
 #include "runtime/history_report/question.hpp"
 #include "runtime/history_report/typed_time.hpp"
 #include "runtime/node/command_line.hpp"
@@ -174,7 +175,7 @@ tool_exit apply_advice(const tool_settings& tool, const app_settings& app,
   }
   auto path = "/agora/size" + percent_encode(survey.id);
   if (auto tried = survey.api.ask("PUT", path + "?dryRun=true", size);
-      !tried && text_of(tried.error()) == "URI not found")
+      !tried && older_wording::means(codes::unknown_request, tried.error()))
     return report(fail(errc::version_mismatch,
                        "the scheduler is too old to undo a size; upgrade it"));
   std::cerr << advice_view(survey.rows, false)

@@ -209,8 +209,7 @@ tool_exit send_change(services_client& api, const tool_settings& tool,
       return report(plan.error());
     if (plan)
       warn_of(plan->body);
-    if (auto refused = check_ignored_keys_confirmed(
-          tool, {api.warnings().begin(), api.warnings().end()}))
+    if (auto refused = check_ignored_keys_confirmed(tool, api.warnings()))
       return report(refused);
     if (plan && !asks)
       print_notice(tool, deleted_data(tool, app, plan->body));

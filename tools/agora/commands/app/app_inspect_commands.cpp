@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/older_wording.hpp"
 #include "runtime/network/network_keys.hpp"
 #include "tools/agora/client/cluster_client.hpp"
 #include "tools/agora/client/services_client.hpp"
@@ -45,9 +46,10 @@ void add_master_reasons(const tool_settings& tool, json_value& explanation) {
                                      return one["agentId"].text();
                                    });
     const std::string_view verdict = agent.verdict();
-    auto is_own_refusal
-      = verdict == "filtered"
-        && agent.detail().find("not offered") == std::string::npos;
+    auto withheld = agent.has_withheld()
+                      ? agent.withheld()
+                      : older_wording::withheld_in(agent.detail());
+    auto is_own_refusal = verdict == "filtered" && withheld.empty();
     if (is_own_refusal || verdict == "offered" || verdict == "offerable")
       continue;
     auto& entry
@@ -56,10 +58,9 @@ void add_master_reasons(const tool_settings& tool, json_value& explanation) {
           : agents.emplace_back(json_object{
             {"agentId", agent.agent_id().value()}, {"host", agent.hostname()}});
     auto why = entry["reasons"].items();
-    why.emplace_back(
-      verdict == "filtered"
-        ? agent.detail().substr(agent.detail().find("not offered"))
-        : agent.verdict() + ": " + agent.detail());
+    why.emplace_back(verdict == "filtered"
+                       ? withheld
+                       : agent.verdict() + ": " + agent.detail());
     entry.set("reasons", std::move(why));
   }
   explanation.set("reasons", std::move(reasons))
@@ -77,10 +78,13 @@ void add_policy_caps(const tool_settings& tool, json_value& explanation) {
   if (!answer)
     return;
   auto reasons = explanation["reasons"].items();
-  for (const auto& cap : answer->explanation().caps())
-    if (cap.find(" role " + explanation["role"].text() + " ")
-        != std::string::npos)
-      reasons.emplace_back("The master says: " + cap + ".");
+  const auto& told = answer->explanation();
+  const auto& role = explanation["role"].text();
+  for (int i = 0; i < told.caps_size(); ++i)
+    if (i < told.cap_roles_size()
+          ? told.cap_roles(i) == role
+          : older_wording::is_cap_of(told.caps(i), role))
+      reasons.emplace_back("The master says: " + told.caps(i) + ".");
   explanation.set("reasons", std::move(reasons));
 }
 

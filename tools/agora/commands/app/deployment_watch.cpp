@@ -6,6 +6,7 @@
 #include "runtime/base/await_condition.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/older_wording.hpp"
 #include "tools/agora/commands/app/app_commands.hpp"
 #include "tools/agora/commands/inspect_commands.hpp"
 #include "tools/agora/output/progress_printer.hpp"
@@ -116,8 +117,9 @@ struct deployment_reporter {
     }
     const auto& state = service["health"]["state"].text();
     auto is_stuck = has_failed || state == "never fits"
-                    || service["health"]["reason"].text().find("a quota limit")
-                         != std::string::npos;
+                    || older_wording::means(codes::quota_limit,
+                                            service["health"]["reason"].text(),
+                                            service["health"]["code"].text());
     if (is_stuck && told.insert(id + " " + state).second) {
       progress.clear();
       told.insert(id);
@@ -307,7 +309,7 @@ status await_health(services_client& api, const tool_settings& tool,
     progress.clear();
     auto seen = api.get(route);
     // An older scheduler does not know health, so its deployment must do.
-    if (!seen && text_of(seen.error()) == "URI not found")
+    if (!seen && older_wording::means(codes::unknown_request, seen.error()))
       return {};
     if (!seen && code_of(seen.error()) == errc::not_found)
       return fail(errc::conflict, *ids.begin() + " was removed meanwhile");

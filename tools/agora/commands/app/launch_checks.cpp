@@ -5,6 +5,7 @@
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/backup_jobs.hpp"
+#include "runtime/contract/older_wording.hpp"
 #include "runtime/json/json_codec.hpp"
 #include "runtime/validation/volume_work.hpp"
 #include "tools/agora/client/cluster_client.hpp"
@@ -25,7 +26,8 @@ void print_warning(const std::string& text) {
 
 result<std::vector<std::string>> launch_obstacles(cluster_client& cluster,
                                                   const std::string& framework,
-                                                  const json_value& sample) {
+                                                  const json_value& sample,
+                                                  v1::DemandStatus* fit) {
   session::ToolRequest request;
   auto& query = *request.mutable_preview_demand();
   if (auto bad = from_json(to_json(sample), query))
@@ -35,6 +37,8 @@ result<std::vector<std::string>> launch_obstacles(cluster_client& cluster,
   if (!answer)
     return answer.error();
   const auto& preview = answer->demand_preview();
+  if (fit != nullptr)
+    *fit = preview.status();
   std::vector<std::string> obstacles;
   for (const auto& refusal : preview.refusals())
     obstacles.push_back("cannot start: " + refusal);
@@ -76,14 +80,13 @@ std::string backup_obstacle(cluster_client& cluster,
 }
 
 status check_ignored_keys_confirmed(const tool_settings& tool,
-                                    const std::vector<std::string>& warnings) {
+                                    const std::vector<api_warning>& warnings) {
   for (const auto& warning : warnings) {
-    if (warning.find("this looks like a job") != std::string::npos)
+    if (older_wording::means(codes::looks_like_job, warning.text, warning.code))
       return check_confirmed(
         tool, "Deploy it as an app, which restarts whenever it ends?");
-    if (auto at = warning.find(": is ignored: "); at != std::string::npos)
-      return check_confirmed(tool,
-                             "Deploy without " + warning.substr(0, at) + "?");
+    if (older_wording::means(codes::ignored_key, warning.text, warning.code))
+      return check_confirmed(tool, "Deploy without " + warning.subject + "?");
   }
   return {};
 }

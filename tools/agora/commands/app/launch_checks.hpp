@@ -7,9 +7,10 @@
 namespace agora {
 
 /// Why the tasks of one sample would not run: "cannot start: ...".
-result<std::vector<std::string>> launch_obstacles(cluster_client& cluster,
-                                                  const std::string& framework,
-                                                  const json_value& sample);
+/// @param fit Gets the verdict on room. If that is an obstacle, it is the last.
+result<std::vector<std::string>>
+launch_obstacles(cluster_client& cluster, const std::string& framework,
+                 const json_value& sample, v1::DemandStatus* fit = nullptr);
 
 /// Asks the master about the `samples` of a dry run's plan, and warns on
 /// standard error of each definition that it would refuse to launch, or that no
@@ -32,7 +33,7 @@ std::string backup_obstacle(cluster_client& cluster,
 /// Asks at a terminal. An ignored key is only a warning, but may cost an app
 /// its domain or its volume, or run a job in a loop.
 status check_ignored_keys_confirmed(const tool_settings& tool,
-                                    const std::vector<std::string>& warnings);
+                                    const std::vector<api_warning>& warnings);
 
 /// Of the service scheduler; empty if it does not answer. The samples of jobs
 /// are checked as its tasks, because their own framework has the same policies,

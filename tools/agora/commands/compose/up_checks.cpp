@@ -3,6 +3,7 @@
 #include "tools/agora/commands/compose/up_checks.hpp"
 
 #include "runtime/base/words.hpp"
+#include "runtime/contract/older_wording.hpp"
 #include "tools/agora/commands/app/launch_checks.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
 #include "tools/agora/output/work/network_views.hpp"
@@ -85,25 +86,32 @@ status add_launch_obstacles(deployed_project& project,
         continue;
       sample = without_planned_parts(std::move(sample), plan);
       const auto& framework = part["frameworkId"].text();
-      auto found = launch_obstacles(masters, framework, sample);
-      while (found && !project.is_forced
-             && join_words(*found).find("the network cluster")
-                  != std::string::npos
+      v1::DemandStatus fit;
+      auto never_fits = [&](const char* code) {
+        return fit.state() == v1::DemandStatus::NEVER_FITS
+               && older_wording::means(code, fit.message(), fit.code());
+      };
+      auto needs_network
+        = std::ranges::count(sample["demand"]["needs"]["networks"].items(),
+                             "cluster", &json_value::text)
+          > 0;
+      auto found = launch_obstacles(masters, framework, sample, &fit);
+      while (found && !project.is_forced && needs_network
+             && never_fits(codes::unmet_needs)
              && project.cluster.pause_for_startup())
-        found = launch_obstacles(masters, framework, sample);
+        found = launch_obstacles(masters, framework, sample, &fit);
       if (!found)
         return found.error();
+      if (never_fits(codes::no_agent) || never_fits(codes::unmet_needs))
+        found->back() += "; see `agora agents` and `agora doctor`, or use "
+                         "--force to wait for such an agent";
       for (const auto& obstacle : *found)
         ids_by_obstacle[obstacle].push_back(id);
       if (auto why = backup_obstacle(masters, framework, sample); !why.empty())
         plan.warnings.push_back(join_words({id, why}));
     }
   for (const auto& [obstacle, ids] : ids_by_obstacle)
-    messages.push_back(join_words(ids, ", ") + " " + obstacle
-                       + (obstacle.starts_with("never fits: no agent")
-                            ? "; see `agora agents` and `agora doctor`, or use "
-                              "--force to wait for such an agent"
-                            : ""));
+    messages.push_back(join_words(ids, ", ") + " " + obstacle);
   return {};
 }
 

@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/base/utf8.hpp"
+#include "runtime/contract/older_wording.hpp"
 #include "runtime/http/cluster_request.hpp"
 #include "runtime/messaging/forwarded_socket.hpp"
 #include "tools/agora/client/container_client.hpp"
@@ -60,7 +61,7 @@ status ask_to_forward(const forward_target& to, uint16_t port,
       ? "/agora/forward/input?id=" + id
       : "/agora/forward?id=" + id + "&container=" + to.container + "&port="
           + std::to_string(to.ports.contains(port) ? to.ports.at(port) : port));
-  if (!done && text_of(done.error()).starts_with("No such endpoint"))
+  if (!done && older_wording::means(codes::unknown_request, done.error()))
     return fail(errc::version_mismatch,
                 "agent " + to_string(to.agent)
                   + " must be upgraded to forward ports");

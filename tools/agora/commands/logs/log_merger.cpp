@@ -3,6 +3,7 @@
 #include "tools/agora/commands/logs/log_merger.hpp"
 
 #include "runtime/base/words.hpp"
+#include "runtime/contract/older_wording.hpp"
 #include "runtime/contract/task_names.hpp"
 #include "runtime/http/cluster_request.hpp"
 
@@ -136,7 +137,8 @@ void log_merger::take_page(source& into, const json_value& page) {
   };
   // Each loss is told. The other notices are fixed texts, and told once.
   for (const auto& one : page["notices"].items())
-    if (one.text().ends_with("away") || into.notices.insert(one.text()).second)
+    if (older_wording::means(codes::output_lost, one.text())
+        || into.notices.insert(one.text()).second)
       tell(one);
   if (!page["error"].is_null())
     worst_ = std::max(worst_, tell(page["error"]));

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/site/site_cluster.hpp"
 
+#include "runtime/contract/older_wording.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/security/client_credentials.hpp"
 #include "tools/agora/client/lookup.hpp"
@@ -19,7 +20,7 @@ namespace {
 status scheduler_failure(const std::string& tenant, const status& why) {
   auto name = tenant.empty() ? "the service framework"
                              : "the scheduler of tenant " + tenant;
-  if (text_of(why) == "URI not found")
+  if (older_wording::means(codes::unknown_request, why))
     return fail(errc::version_mismatch,
                 name
                   + " is too old for export and apply; upgrade and restart it");

@@ -176,7 +176,7 @@ tool_exit show_site_plan(const site_plan& plan, const tool_settings& tool,
 status confirm_and_apply(site_plan& plan, site_cluster& cluster) {
   const auto& tool = cluster.tool;
   if (!plan.changes.empty())
-    if (auto refused = check_ignored_keys_confirmed(tool, plan.warnings))
+    if (auto refused = check_ignored_keys_confirmed(tool, plan.api_warnings))
       return refused;
   auto deletions = std::ranges::count_if(plan.changes, [](const auto& change) {
     return change["action"].text() == "delete";

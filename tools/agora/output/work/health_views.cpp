@@ -3,6 +3,7 @@
 #include "tools/agora/output/work/health_views.hpp"
 
 #include "runtime/base/utf8.hpp"
+#include "runtime/contract/older_wording.hpp"
 
 namespace agora {
 
@@ -56,7 +57,8 @@ std::string health_sentence(const std::string& id, const json_value& health,
   auto reason = health["reason"].text();
   const auto& output = explanation["stderr"].items();
   if (state == "crashing" && !output.empty()
-      && (reason.starts_with("command ") || reason.starts_with("init step ")))
+      && older_wording::means(codes::command_failed, reason,
+                              health["code"].text()))
     reason
       = valid_utf8(std::string{
           without_shell_prefix(output.back().text()).substr(0, line_bytes)})

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 import type {Task} from "./cluster";
-import {get, type Query, slowTimeoutMs} from "./http";
+import {type ApiError, get, type Query, slowTimeoutMs} from "./http";
 import {useLive} from "./live";
 
 export interface HistoryEvent extends Record<"cpus" | "mem" | "gpus", number> {
@@ -36,7 +36,7 @@ export function useHistory(query: Query) {
   // A master that lacks the browser's zone answers in UTC.
   return useLive(JSON.stringify(query), () =>
     ask(new Intl.DateTimeFormat().resolvedOptions().timeZone)
-      .catch((error: Error) => /time zone|TZDIR/.test(error.message) ? ask()
+      .catch((error: ApiError) => error.code === "unknown_time_zone" ? ask()
         : Promise.reject(error)), 5000);
 }
 

@@ -7,6 +7,9 @@ const readTimeoutMs = 10_000;
 export const slowTimeoutMs = 30_000;
 
 export class ApiError extends Error {
+  /** The Agora-Code header, or "locked" if a deployment is in the way. */
+  code = "";
+
   /** @param status 0 if the master did not answer. */
   constructor(readonly status: number, message: string,
     readonly details: string[] = []) {
@@ -43,11 +46,15 @@ export function encodePath(path: string): string {
 /** The master refuses in text, and the services API in Marathon's JSON. */
 function refusal(status: number, text: string): ApiError {
   try {
-    const {message, details = []} = JSON.parse(text) as {
+    const {message, details = [], deployments} = JSON.parse(text) as {
       message: string, details?: string | {path: string, errors: string[]}[],
+      deployments?: unknown,
     };
-    return new ApiError(status, message, typeof details === "string" ? [details]
-      : details.map((one) => `${one.path}: ${one.errors.join("; ")}`));
+    const lines = typeof details === "string" ? [details]
+      : details.map((one) => `${one.path}: ${one.errors.join("; ")}`);
+    const error = new ApiError(status, message, lines);
+    error.code = deployments ? "locked" : "";
+    return error;
   } catch {
     return new ApiError(status, text.trim() || `HTTP status ${status}`);
   }
@@ -76,6 +83,7 @@ export async function send(method: string, path: string, body?: string,
     return response;
   }
   const error = refusal(response.status, await response.text());
+  error.code = response.headers.get("Agora-Code") ?? error.code;
   // A mistyped key is often why a definition is refused.
   const warnings = response.headers.get("Agora-Warning");
   if (warnings) {

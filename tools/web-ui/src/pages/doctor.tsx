@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-import {get, send} from "../data/http";
+import {asApiError, get, send} from "../data/http";
 import {useLive} from "../data/live";
 import {gather, schedulerTimeoutMs, servicesApi, useGathered}
   from "../data/services";
@@ -54,7 +54,7 @@ async function postDrill(body: string, retries = 8): Promise<Response> {
   try {
     return await send("POST", "/agora/drill", body);
   } catch (thrown) {
-    if (retries === 0 || !String(thrown).includes("Another drill")) {
+    if (retries === 0 || asApiError(thrown).code !== "drill_running") {
       throw thrown;
     }
     await new Promise((resolve) => setTimeout(resolve, 2000));

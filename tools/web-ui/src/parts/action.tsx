@@ -35,7 +35,7 @@ export function ChangeForm({label, change, danger, disabled, cancel, children}:
       .then(refresh, (thrown) => setError(asApiError(thrown)))
       .finally(() => setBusy(false));
   };
-  const locked = error?.status === 409 && /locked/.test(error.message);
+  const locked = error?.code === "locked";
   return <form onSubmit={submit}>
     {children}
     {locked ? <p class="notice warn" role="alert">

@@ -8,6 +8,7 @@
 #include "actors/frameworks/service/api/routes/size_routes.hpp"
 #include "actors/frameworks/service/api/routes/usage_routes.hpp"
 #include "actors/frameworks/service/codec/app_validator.hpp"
+#include "actors/frameworks/service/deployment/crash_watch.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
 #include "actors/frameworks/service/placement/spec_needs.hpp"
 #include "actors/frameworks/service/state/network_membership.hpp"
@@ -434,8 +435,7 @@ http_response explain_service(api_call& call) {
     lines.emplace_back("Last preemption, at "
                        + format_time(failure.preempted_at()) + ": "
                        + failure.preemption());
-  if (service->failure.message().find("is held by another process")
-      != std::string::npos)
+  if (cause_of(service->failure).kind() == v1::TaskCause::PORT_TAKEN)
     lines.emplace_back("If that process listens for the app, as with `docker "
                        "run -p`, set the label AGORA_SHARED_PORTS=true.");
   for (auto& line : balancer_findings(call.table(), service->id))

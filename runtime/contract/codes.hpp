@@ -1,0 +1,76 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The codes by which one program tells another what a message is about. They
+// cross releases, so none may change. docs/reference/codes.md explains each.
+
+#include "runtime/base/result.hpp"
+
+namespace agora {
+
+/// A scheduler's warning about a definition, as a client keeps it.
+struct api_warning {
+  std::string text;
+  /// Empty if it has none, or the scheduler is older.
+  std::string code;
+  /// The key or the id that it is about.
+  std::string subject;
+};
+
+} // namespace agora
+
+namespace agora::codes {
+
+// Outcomes of a failed rollout.
+inline constexpr const char* rolled_back = "rolled_back";
+inline constexpr const char* rollback_failed = "rollback_failed";
+inline constexpr const char* withdrawn = "withdrawn";
+inline constexpr const char* superseded = "superseded";
+inline constexpr const char* cancelled = "cancelled";
+
+// Warnings about a definition.
+inline constexpr const char* looks_like_job = "looks_like_job";
+inline constexpr const char* ignored_key = "ignored_key";
+inline constexpr const char* unknown_client = "unknown_client";
+
+// Why an app is not fine, or a demand waits.
+inline constexpr const char* command_failed = "command_failed";
+inline constexpr const char* quota_limit = "quota_limit";
+inline constexpr const char* no_agent = "no_agent";
+inline constexpr const char* unmet_needs = "unmet_needs";
+
+// Errors.
+inline constexpr const char* unknown_request = "unknown_request";
+inline constexpr const char* drill_running = "drill_running";
+inline constexpr const char* unknown_time_zone = "unknown_time_zone";
+inline constexpr const char* task_not_running = "task_not_running";
+inline constexpr const char* lookup_failed = "lookup_failed";
+
+// These stay within a process.
+inline constexpr const char* data_lost = "data_lost";
+inline constexpr const char* unknown_field = "unknown_field";
+inline constexpr const char* framework_ended = "framework_ended";
+inline constexpr const char* login_ended = "login_ended";
+inline constexpr const char* foreign_cluster = "foreign_cluster";
+inline constexpr const char* output_lost = "output_lost";
+
+/// Codes go in headers, so that Mesos' and Marathon's bodies keep their form.
+inline constexpr const char* error_header = "Agora-Code";
+/// Has a word for each Agora-Warning, in order: its code, or "-".
+inline constexpr const char* warnings_header = "Agora-Warning-Codes";
+
+/// An error with a code that is finer than its `kind`.
+inline status error(errc kind, std::string code, std::string text) {
+  return caf::make_error(kind, std::move(text), std::move(code));
+}
+
+/// The code that error() was given; empty for any other status.
+inline std::string of(const status& what) {
+  return code_of(what) != errc::none && what.context().size() == 2
+             && what.context().match_element<std::string>(1)
+           ? what.context().get_as<std::string>(1)
+           : std::string{};
+}
+
+} // namespace agora::codes
