@@ -26,6 +26,8 @@ constexpr std::pair<std::string_view, std::string_view> code_phrases[]{
   {codes::rollback_failed, "cannot be rolled back"},
   {codes::rolled_back, "rolled back"},
   {codes::rolled_back, "rollback$"},
+  {codes::unknown_key, ": unknown key"},
+  {codes::unknown_key, "^/health: has no effect"},
   {codes::looks_like_job, "this looks like a job"},
   {codes::ignored_key, ": is ignored: "},
   {codes::unknown_client, "only for jobs$"},

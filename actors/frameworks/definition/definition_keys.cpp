@@ -144,15 +144,17 @@ void warn_of_unknown_key(const std::string& key,
   if (holder.name() == "App"
       && (key == "services" || key == "healthcheck" || key == "depends_on"))
     hint += " (for a Compose file, use `agora up`)";
-  if (holder.name() == "App" && !is_strict
-      && (key == "schedule" || key == "after" || key == "array"))
+  auto is_job_key = holder.name() == "App" && !is_strict
+                    && (key == "schedule" || key == "after" || key == "array");
+  if (is_job_key)
     hint = "; this looks like a job: use `agora job deploy`, or `kind: job` "
            "with `agora apply`";
   // Ignoring a mistyped `allow` would open the service to its whole tenant.
   if (is_strict || (takes_allow && meant == "allow"))
     found.require(false, path + "/" + key, "unknown key" + hint);
   else
-    found.warn(path + "/" + key, "unknown key, ignored" + hint);
+    found.warn(path + "/" + key, "unknown key, ignored" + hint,
+               is_job_key ? codes::looks_like_job : codes::unknown_key);
 }
 
 void warn_of_repeated_keys(const json_value& document, findings& found) {

@@ -7,6 +7,7 @@
 #include "actors/frameworks/service/codec/definition_kind.hpp"
 #include "actors/frameworks/service/codec/pod_codec.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/older_wording.hpp"
 
 #include <algorithm>
 
@@ -14,10 +15,9 @@ namespace agora {
 
 namespace {
 
-/// Older releases have the second text for `health`.
-bool is_of_unknown_key(const std::string& warning) {
-  return warning.find(": unknown key") != std::string::npos
-         || warning.starts_with("/health: has no effect");
+bool is_of_unknown_key(const std::string& warning, const std::string& code) {
+  return code == codes::looks_like_job
+         || older_wording::means(codes::unknown_key, warning, code);
 }
 
 std::string key_of_warning(const std::string& warning) {
@@ -32,7 +32,7 @@ json_value known_fields(const std::string& kind, json_value fields) {
   else
     service::read_app(fields, "/", nullptr, false, "", found);
   for (const auto& warning : found.warnings)
-    if (is_of_unknown_key(warning))
+    if (is_of_unknown_key(warning, found.code_for(warning)))
       fields.take(key_of_warning(warning));
   return fields;
 }
@@ -93,7 +93,7 @@ status key_probe::check(const dry_run& ask) const {
   std::set<std::string> ignored;
   for (const auto& warning : (*answer)["warnings"].items())
     if (const auto& text = warning["text"].text();
-        is_of_unknown_key(text)
+        is_of_unknown_key(text, warning["code"].text())
         || (has_new_volumes_ && key_of_warning(text) == "volumes"))
       ignored.insert(key_of_warning(text));
   return check_none_ignored(ignored);

@@ -50,7 +50,8 @@ bool normalize_pod(json_value& pod, const std::string& path, findings& found) {
   if (auto bad = expand_short_key("network", given, pod))
     if (found.require(!asks_for_cluster_network(given), path + "/network",
                       text_of(bad)))
-      found.warn(path + "/network", "is ignored: it " + text_of(bad));
+      found.warn(path + "/network", "is ignored: it " + text_of(bad),
+                 codes::ignored_key);
   normalize_networks(pod, path, found);
   if (is_blank(pod["legacySharedCgroups"]))
     pod.take("legacySharedCgroups");
