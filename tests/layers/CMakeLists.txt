@@ -7,5 +7,8 @@ add_test(NAME layers.check_finds_every_violation
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_layers_test)
 add_test(NAME layers.class_names_are_unique
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_names ${PROJECT_SOURCE_DIR})
+add_test(NAME layers.nothing_decides_by_wording
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_wording ${PROJECT_SOURCE_DIR})
 set_tests_properties(layers.tree_obeys_the_rules layers.class_names_are_unique
+  layers.nothing_decides_by_wording
   layers.check_finds_every_violation PROPERTIES TIMEOUT 60 LABELS unit)

@@ -25,6 +25,7 @@ class SchedulerTest(ApiTest):
                          self.agent)
         status = scheduler.status("a job", "TASK_FAILED")
         self.assertEqual(status["message"], "Command exited with status 3")
+        self.assertNotIn("cause", status)
         self.assertNotIn("reason", status)
         self.assertEqual(
             status["container_status"]["network_infos"][0]["ip_addresses"],

@@ -30,6 +30,31 @@ class DeliveryTest(unittest.TestCase):
         return eventually(
             lambda: channels(self.cluster)[name]["progress"].get("error"))
 
+    def test_a_failed_rollback_is_told_as_such(self):
+        cluster = self.cluster = self.enterContext(Cluster(secure=False))
+        services = cluster.start_services()
+        hook = Webhook()
+        self.add("hook", "--webhook", hook.url, "--on=rolled-back")
+
+        def put(target, **fields):
+            got = request(
+                services, "/v2/apps" + target,
+                json.dumps({**CRASHES, "instances": 0, **fields}),
+                {"Content-Type": "application/json"}, "PUT")
+            self.assertIn(got.status, (200, 201), got.data)
+
+        put("/db")
+        put("/web", dependencies=["/db"])
+        eventually(
+            lambda: not json.loads(request(services, "/v2/deployments").data))
+        stuck = {"dependencies": [], "instances": 1, "cpus": 9999}
+        put("/web", **stuck)
+        # The first version of /web would now close a cycle.
+        put("/db", dependencies=["/web"])
+        put("/web?rollbackAfter=1", **stuck)
+        self.assertEqual(eventually(hook.told),
+                         {("app /web", "rollback-failed")})
+
     def test_problems_and_recoveries_arrive_across_a_failover(self):
         cluster = self.cluster = self.enterContext(Cluster(
             masters=3, secure=False, resources="cpus:4;mem:4096;ports:[]"))

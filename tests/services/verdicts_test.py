@@ -252,7 +252,7 @@ class Verdicts(ServicesTest):
             self.skipTest("the framework belongs to root")
         self.start_from_backup(BACKUP)
         self.assertEqual(self.health("/web"), {
-            "state": "crashing", "restarts": 3,
+            "state": "crashing", "restarts": 3, "code": "command_failed",
             "reason": "command exited with status 3"})
 
 

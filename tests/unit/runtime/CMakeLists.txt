@@ -1,6 +1,7 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 add_subdirectory(base)
+add_subdirectory(contract)
 add_subdirectory(dns)
 add_subdirectory(history_report)
 add_subdirectory(json)

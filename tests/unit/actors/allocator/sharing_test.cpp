@@ -103,6 +103,17 @@ TEST_F(AllocatorSharingTest, AReservationGoesToItsRoleAndThoseBelow) {
   EXPECT_EQ(amounts(), strings{"f2 a1 cpus(eng):2"});
 }
 
+TEST_F(AllocatorSharingTest, AFilteredAgentNamesWhatIsReservedForOthers) {
+  subscribe("f1", {"ops"});
+  attach_text("a1", "cpus:1;cpus(eng):2");
+  ASSERT_EQ(amounts(), strings{"f1 a1 cpus:1"});
+  decline(last[0], std::chrono::seconds{60});
+  auto agent = explain("f1").agents(0);
+  EXPECT_EQ(agent.verdict(), "filtered");
+  EXPECT_THAT(agent.withheld(), HasSubstr("eng"));
+  EXPECT_THAT(agent.detail(), testing::EndsWith("; " + agent.withheld()));
+}
+
 TEST_F(AllocatorSharingTest, ConstraintsAndRegionsSelectAgents) {
   attach_with("text", "rack:r1", "home/a");
   attach_with("other", "rack:x1", "home/b");

@@ -139,6 +139,17 @@ TEST_F(CommandTaskMachineTest, FailureSaysHow) {
   EXPECT_EQ(last_.state(), v1::TASK_FAILED);
   EXPECT_EQ(last_.reason(), v1::TaskStatus::REASON_COMMAND_EXECUTOR_FAILED);
   EXPECT_EQ(last_.message(), "command terminated by signal 9 (Killed)");
+  EXPECT_EQ(last_.cause().step(), v1::TaskCause::COMMAND);
+  EXPECT_EQ(last_.cause().signal(), SIGKILL);
+}
+
+TEST_F(CommandTaskMachineTest, AFinishedTaskHasNoCause) {
+  launch("t");
+  started("t");
+  exited("t", exit_status::make_exited(0));
+  outputs();
+  EXPECT_EQ(last_.state(), v1::TASK_FINISHED);
+  EXPECT_FALSE(last_.has_cause());
 }
 
 TEST_F(CommandTaskMachineTest, LaunchFailureIsTheAgents) {

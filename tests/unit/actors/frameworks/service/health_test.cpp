@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The one health of an app, and what a change is warned of.
+#include "actors/frameworks/service/deployment/crash_watch.hpp"
 #include "tests/unit/actors/frameworks/service/service_fixture.hpp"
 
 #include <gmock/gmock.h>
@@ -173,6 +174,37 @@ TEST_F(AppHealthTest, OnlyACrashThatCannotEndNeedsAChange) {
   EXPECT_TRUE(entry()["needsChange"].is_true());
   request("PUT", "/v2/apps/web?rollbackAfter=600", "{" + checked + "}");
   EXPECT_FALSE(entry()["needsChange"].is_true());
+}
+
+TEST_F(AppHealthTest, TheCauseDecidesWhateverTheMessageSays) {
+  put("/web", checked);
+  crash(5, 1);
+  for (auto code : {127, 1}) {
+    update(launch(), v1::TASK_FAILED, [code](v1::TaskStatus& status) {
+      status.set_message(code == 1 ? "cannot execute" : "reworded");
+      status.mutable_cause()->set_step(v1::TaskCause::COMMAND);
+      status.mutable_cause()->set_exit_code(code);
+    });
+    EXPECT_EQ(entry()["needsChange"].is_true(), code == 127);
+    EXPECT_EQ(entry()["health"]["code"].text(), "command_failed");
+  }
+}
+
+TEST_F(AppHealthTest, IgnoresACauseThatAnOlderSchedulerLeftBehind) {
+  FailureRecord failure;
+  failure.mutable_cause()->set_exit_code(127);
+  failure.set_cause_at(1);
+  failure.set_at(2);
+  failure.set_message("command exited with status 3");
+  EXPECT_EQ(cause_of(failure).exit_code(), 3);
+}
+
+TEST_F(AppHealthTest, WarningsAndErrorsHaveCodes) {
+  auto got = request("PUT", "/v2/apps/web", "{'cmd':'x','schedule':'daily'}");
+  EXPECT_THAT(std::string{field_value(got.raw.headers, "Agora-Warning-Codes")},
+              HasSubstr("looks_like_job"));
+  got = request("PUT", "/agora/nothing", "{}");
+  EXPECT_EQ(field_value(got.raw.headers, "Agora-Code"), "unknown_request");
 }
 
 TEST_F(AppHealthTest, AnUnhealthyInstanceIsNamedAndWaitedFor) {

@@ -1,0 +1,5 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+agora_test(runtime_contract_test
+  SOURCES older_wording_test.cpp
+  DEPENDS agora::runtime_contract)
