@@ -11,6 +11,13 @@ set(rename_statics [[
 #define schemas AGORA_JOIN(schemas_, AGORA_PROTO_FILE)
 #define file_default_instances AGORA_JOIN(instances_, AGORA_PROTO_FILE)]])
 
+# Otherwise each parse and serialization checks all strings for UTF-8, only to
+# log. Code outside these files keeps Protobuf's checks of indexes.
+set(unchecked $<$<CONFIG:Release>:NDEBUG>)
+
+agora_precompiled_header(agora_proto_pch proto_pch.hpp protobuf::libprotobuf)
+target_compile_definitions(agora_proto_pch PRIVATE ${unchecked})
+
 # agora_proto_library(<name> <file>...)
 function(agora_proto_library name)
   # Generated code is not held to our warnings: its headers are SYSTEM, and it is
@@ -26,9 +33,8 @@ function(agora_proto_library name)
   target_include_directories(agora_${name} PUBLIC
     $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}/agora>)
 
-  # Otherwise each parse and serialization checks all strings for UTF-8, only to
-  # log. Code outside these files keeps Protobuf's checks of indexes.
-  target_compile_definitions(agora_${name} PRIVATE $<$<CONFIG:Release>:NDEBUG>)
+  target_compile_definitions(agora_${name} PRIVATE ${unchecked})
+  target_precompile_headers(agora_${name} REUSE_FROM agora_proto_pch)
 
   # Generated files share most of their headers and templates, so unity units
   # halve their build.

@@ -7,7 +7,8 @@ if(AGORA_HAS_MOLD AND NOT AGORA_FUZZ)
   add_link_options(-fuse-ld=mold)
 endif()
 
-agora_precompiled_header(agora_test_pch test_pch.hpp agora::proto GTest::gmock)
+agora_precompiled_header(agora_test_pch test_pch.hpp
+  agora::proto CAF::core spdlog::spdlog GTest::gmock)
 target_compile_options(agora_test_pch PRIVATE -O0)
 
 include(AgoraSuites)

@@ -27,15 +27,14 @@ function(agora_precompiled_header name header)
   target_precompile_headers(${name} PRIVATE
     ${PROJECT_SOURCE_DIR}/tools/cmake/${header})
   target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR})
-  target_link_libraries(${name} PRIVATE agora_compile_options agora::proto
-                        CAF::core spdlog::spdlog ${ARGN})
+  target_link_libraries(${name} PRIVATE agora_compile_options ${ARGN})
   # Without timestamps, ccache recognizes a header that was built again.
   target_compile_options(${name} PRIVATE
     "$<${clang}:SHELL:-Xclang -fno-pch-timestamp>")
 endfunction()
 
 # Parsing CAF and the generated messages takes 10 s for each unit without it.
-agora_precompiled_header(agora_pch pch.hpp)
+agora_precompiled_header(agora_pch pch.hpp agora::proto CAF::core spdlog::spdlog)
 
 function(agora_use_pch name)
   target_precompile_headers(${name} REUSE_FROM agora_pch)
