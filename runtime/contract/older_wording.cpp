@@ -49,13 +49,15 @@ constexpr std::pair<std::string_view, std::string_view> code_phrases[]{
   {codes::foreign_cluster, "has no TLS"},
   {codes::output_lost, "rotated away$"}};
 
-/// The first match decides.
+/// The first match decides. The shim and the fetcher of this release report
+/// failures to start only as text, so keep their wording.
 constexpr std::pair<v1::TaskCause::Kind, std::string_view> kind_phrases[]{
   {v1::TaskCause::OUT_OF_MEMORY, "it exceeded its memory limit"},
   {v1::TaskCause::OUT_OF_MEMORY, "needs more memory than the task has$"},
   {v1::TaskCause::PORT_TAKEN, "is held by another process"},
   {v1::TaskCause::DATA_LOST, "no longer has the data"},
   {v1::TaskCause::NOT_EXECUTABLE, "cannot execute"},
+  {v1::TaskCause::NOT_EXECUTABLE, "cannot be executed"},
   // Registries say these of an image that they do not have.
   {v1::TaskCause::IMAGE_MISSING, "manifest unknown"},
   {v1::TaskCause::IMAGE_MISSING, "name unknown"},

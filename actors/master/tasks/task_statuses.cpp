@@ -55,6 +55,8 @@ v1::TaskStatus brief_status(const v1::TaskStatus& update) {
     brief.set_timestamp(update.timestamp());
   if (update.has_healthy())
     brief.set_healthy(update.healthy());
+  if (update.has_cause())
+    (*brief.mutable_cause() = update.cause()).DiscardUnknownFields();
   brief.set_message(std::string{cut_text(update.message(), brief_text_bytes)});
   return brief;
 }
