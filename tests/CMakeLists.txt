@@ -51,6 +51,7 @@ add_subdirectory(unit)
 add_subdirectory(volumes)
 add_subdirectory(web_ui)
 
+agora_suite(support.harness LABEL unit)
 add_test(NAME support.skipped_tests_are_counted
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/support/count_tests_test)
 set_tests_properties(support.skipped_tests_are_counted PROPERTIES

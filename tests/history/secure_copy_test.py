@@ -10,7 +10,7 @@ from cluster import Cluster, eventually
 class SecureCopyTest(unittest.TestCase):
     def test_a_stop_leaves_no_gap_and_a_lost_history_returns(self):
         cluster = self.enterContext(Cluster(masters=3, secure=True))
-        name = next(one for one in cluster.masters if one != cluster.leader())
+        name = min(set(cluster.masters) - {cluster.leader()})
 
         def agent_events():
             return cluster.get("/agora/history?kind=agent")["rows"]

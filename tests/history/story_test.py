@@ -16,7 +16,7 @@ REFUSED_FILE = {"fetch": [{"uri": "file:///nowhere/hunter2"}]}
 
 
 class StoryTest(two_tenants.TwoTenantsTest):
-    shape = {"resources": "cpus:16;mem:4096;disk:1024;ports:[27500-27549]"}
+    shape = {"resources": "cpus:16;mem:4096;disk:1024"}
 
     def rows(self, *arguments, **options):
         text = self.agora(*arguments, "--output=json", "--zone=UTC", **options)

@@ -40,7 +40,7 @@ class Generator(unittest.TestCase):
 
 class OnSecureCluster(SecureTest):
     shape = {"masters": 3, "agent_flags": ["--attributes", "rack:a"],
-             "resources": "cpus:4;mem:4096;ports:[26800-26899]"}
+             "resources": "cpus:4;mem:4096"}
 
     @classmethod
     def setUpClass(cls):

@@ -76,7 +76,7 @@ class FailoverTest(JobsTest):
 
 
 class TenantTest(TwoTenantsTest):
-    shape = {"resources": "cpus:16;mem:4096;disk:1024;ports:[28750-28799]"}
+    shape = {"resources": "cpus:16;mem:4096;disk:1024"}
     tenants = {"alpha": ()}
 
     def setUp(self):

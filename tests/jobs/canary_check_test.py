@@ -39,7 +39,7 @@ def await_wait(api, text):
 
 class CanaryCheckTest(JobsTest):
     def test_it_waits_for_its_job_and_runs_it_once_through_a_failover(self):
-        self.start(resources="cpus:8;mem:4096;ports:[30700-30749]",
+        self.start(resources="cpus:8;mem:4096",
                    secure=False)
         cluster = self.cluster
         api = JobsApi(cluster.reserve())
@@ -60,7 +60,7 @@ class CanaryCheckTest(JobsTest):
 
 
 class TenantCanaryCheckTest(TwoTenantsTest):
-    shape = {"resources": "cpus:16;mem:4096;disk:1024;ports:[30750-30799]"}
+    shape = {"resources": "cpus:16;mem:4096;disk:1024"}
     tenants = {"alpha": ()}
 
     def test_the_tenants_own_job_tests_the_new_instances(self):

@@ -38,7 +38,7 @@ class DemandsTest(JobsTest):
         self.assertEqual(len({one["slaveId"] for one in app()["tasks"]}), 2)
 
     def test_a_job_displaces_a_preemptible_app_which_returns(self):
-        self.start(resources="cpus:1;mem:1024;ports:[29750-29759]")
+        self.start(resources="cpus:1;mem:1024")
         self.api.call("PUT", "/v2/apps/spare", {
             "cmd": "sleep 600", "preemptible": True, "backoffSeconds": 300,
         }, 201)

@@ -13,8 +13,7 @@ from two_tenants import TwoTenantsTest
 
 
 class TenantJobsTest(TwoTenantsTest):
-    # Their schedulers bind host ports, which other suites must not offer.
-    shape = {"resources": "cpus:16;mem:4096;disk:1024;ports:[30600-30699]"}
+    shape = {"resources": "cpus:16;mem:4096;disk:1024"}
     tenants = {"alpha": ("--limit", "cpus:1"), "v1": ()}
 
     def jobs(self, tenant, token=None):

@@ -21,8 +21,7 @@ class FollowingTest(LogTools, TwoTenantsTest):
     shape = {
         "masters": 3,
         "agents": 2,
-        # Only the tenant's scheduler takes a port.
-        "resources": "cpus:8;mem:4096;disk:1024;ports:[29470-29479]",
+        "resources": "cpus:8;mem:4096;disk:1024",
         "agent_flags": ["--output-file-size", "4KiB", "--output-files", "1000"],
     }
     tenants = {"alpha": ()}

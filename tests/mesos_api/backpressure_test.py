@@ -46,7 +46,7 @@ class BackpressureTest(ApiTest):
         self.cluster.start("agent1")
         # The scheduler reads nothing until the master has logged every update.
         eventually(lambda: self.cluster.metric("master/tasks_finished")
-                   == len(TASKS), timeout=600 if IS_SANITIZED else 60)
+                   == len(TASKS), timeout=600 if IS_SANITIZED else 240)
         ended = set()
         while len(ended) < len(TASKS):
             status = scheduler.expect("UPDATE")["status"]

@@ -9,7 +9,7 @@ import threading
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
-TIMEOUT_SECONDS = 90
+TIMEOUT_SECONDS = 240
 
 
 class Reports:

@@ -9,7 +9,7 @@ from receivers import CRASHES, SECRET, SMALL, Webhook, channels
 
 
 class TenantTest(two_tenants.TwoTenantsTest):
-    shape = {"resources": "cpus:16;mem:4096;disk:1024;ports:[28700-28749]"}
+    shape = {"resources": "cpus:16;mem:4096;disk:1024"}
 
     def refusal(self, *arguments, token=None):
         done = self.tool("notify", *arguments, token=token)

@@ -16,7 +16,7 @@ from work import WorkTest, app
 
 ARCHIVE = (pathlib.Path(__file__).parents[1]
            / "compatibility/lending/cluster-22.tar.xz")
-LENDS = {"resources": "cpus:2;mem:256;disk:100;ports:[27400-27409]",
+LENDS = {"resources": "cpus:2;mem:256;disk:100",
          "agent_flags": ("--lend", "--lend-after", "1s")}
 needs_cgroups = unittest.skipUnless(
     os.geteuid() == 0 and os.access("/sys/fs/cgroup", os.W_OK),

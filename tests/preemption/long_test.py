@@ -21,7 +21,7 @@ EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "docs/examples"
 class LongTest(WorkTest):
     def test_an_all_reduce_displaces_a_batch_on_two_agents(self):
         self.cluster = self.enterContext(
-            Cluster(resources="cpus:4;mem:4096;ports:[21000-21999]"))
+            Cluster(resources="cpus:4;mem:4096"))
         self.cluster.add_agent("agent2")
         self.fill(8)
         said = self.do("run --gang 4 --cpus 2",

@@ -103,7 +103,7 @@ class PreemptionTest(WorkTest):
 
 
 class TenantsTest(WorkTest, two_tenants.TwoTenantsTest):
-    shape = {"resources": "cpus:2.9;mem:4096;disk:1024;ports:[27550-27599]"}
+    shape = {"resources": "cpus:2.9;mem:4096;disk:1024"}
 
     def test_tenants_displace_each_other_without_learning_names(self):
         alpha, bravo = ({"token": one} for one in self.tokens.values())

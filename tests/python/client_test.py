@@ -42,7 +42,7 @@ def losing_one_answer():
 class ClientTest(ClusterTest):
     """All that is sent to the scheduler, and answered, must be documented."""
 
-    shape = {"resources": "cpus:4;mem:4096;ports:[28000-28019]"}
+    shape = {"resources": "cpus:4;mem:4096"}
 
     @classmethod
     def setUpClass(cls):
@@ -206,7 +206,7 @@ class ClientTest(ClusterTest):
 
 class TenantTest(ClusterTest):
     shape = {"tenant": "alpha",
-             "resources": "cpus:4;mem:4096;disk:1024;ports:[28020-28039]"}
+             "resources": "cpus:4;mem:4096;disk:1024"}
 
     def test_the_tools_login_reaches_its_tenant(self):
         invitation = self.cluster.agora(

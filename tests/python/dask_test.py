@@ -15,7 +15,7 @@ from python_fixture import ClusterTest
 
 
 class DaskTest(ClusterTest):
-    shape = {"resources": "cpus:8;mem:8192;disk:8192;ports:[28400-28599]"}
+    shape = {"resources": "cpus:8;mem:8192;disk:8192"}
 
     def assert_needs_certificate(self, address):
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)

@@ -69,7 +69,7 @@ class PoolTest(ClusterTest):
 
 
 class ExecutorTest(PoolTest):
-    shape = {"resources": "cpus:4;mem:8192;ports:[28100-28199]"}
+    shape = {"resources": "cpus:4;mem:8192"}
 
     def test_keeps_its_worker_and_removes_its_job(self):
         with self.pool() as pool:
@@ -226,7 +226,7 @@ class ExecutorTest(PoolTest):
 
 class TenantTest(PoolTest):
     shape = {"tenant": "alpha",
-             "resources": "cpus:4;mem:4096;ports:[28200-28299]"}
+             "resources": "cpus:4;mem:4096"}
 
     def test_takes_and_returns_a_large_value(self):
         data = os.urandom(10_000_000)

@@ -21,7 +21,7 @@ WEB = {"id": "/shop/web", "cpus": 0.5, "mem": 512, "minReadySeconds": 0,
 
 
 class AdviseTest(TwoTenantsTest):
-    shape = {"resources": "cpus:4;mem:4096;disk:1024;ports:[26740-26759]",
+    shape = {"resources": "cpus:4;mem:4096;disk:1024",
              "agent_flags": ["--use-interval", "100ms"]}
     tenants = {"alpha": ()}
 

@@ -14,7 +14,7 @@ import subprocess
 import unittest
 
 from client import JSON, Scheduler
-from cluster import BIN, Cluster, eventually, request
+from cluster import BIN, INHERITED, Cluster, LeaderAddress, eventually, request
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 IS_ROOT = os.geteuid() == 0
@@ -64,6 +64,7 @@ def open_session(
 class SecureTest(unittest.TestCase):
     shape = {}
     master_flags = ()
+    master = LeaderAddress()
 
     @classmethod
     def setUpClass(cls):
@@ -74,7 +75,6 @@ class SecureTest(unittest.TestCase):
                 master_flags=["--default-user", TASK_USER, *cls.master_flags],
             )
         )
-        cls.master = cls.cluster.http[cls.cluster.leader()]
         cls.agent = cls.cluster.http["agent1"]
 
     @classmethod
@@ -90,7 +90,7 @@ class SecureTest(unittest.TestCase):
             env=env
             or {
                 **cls.cluster.environment,
-                "TSAN_OPTIONS": os.environ.get("TSAN_OPTIONS", ""),
+                **INHERITED,
                 "AGORA_MASTER": cls.cluster.master_list,
                 **({"AGORA_TOKEN": token} if token else {}),
             },

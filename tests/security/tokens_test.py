@@ -40,11 +40,9 @@ class TokensTest(SecureTest):
         super().setUpClass()
         cls.services = cls.cluster.start_services()
 
-    def setUp(self):
-        # A busy machine may have caused an election since the last test.
-        leader = self.cluster.leader()
-        self.master = self.cluster.http[leader]
-        self.port = self.cluster.address[leader]
+    @property
+    def port(self):
+        return self.cluster.address[self.cluster.leader()]
 
     def everywhere(self, headers):
         """The responses of the leader, an agent and the service framework."""

@@ -5,7 +5,7 @@ import contextlib
 import json
 import unittest
 
-from cluster import Cluster, connect, request
+from cluster import Cluster, LeaderAddress, connect, request
 
 JSON = {"Content-Type": "application/json"}
 
@@ -123,10 +123,10 @@ class ApiTest(unittest.TestCase):
     """Each test has a cluster of its own."""
 
     shape = {}
+    master = LeaderAddress()
 
     def setUp(self):
         self.cluster = self.enterContext(Cluster(**self.shape))
-        self.master = self.cluster.http[self.cluster.leader()]
         self.agent = self.cluster.http["agent1"]
 
     def opened(self, stream):

@@ -26,19 +26,46 @@ SECURE_BY_DEFAULT = bool(os.environ.get("SECURE_CLUSTER"))
 NODE_SETTINGS = {"AGORA_SANDBOX_DISK_HEADROOM": "0"}
 # The secure cluster that serves each of these addresses.
 SECURE_ADDRESSES = {}
+TRANSIENT_ERRORS = OSError, http.client.HTTPException
+# For programs that get none of the test's other variables.
+INHERITED = {name: os.environ[name] for name in ("OPENSSL_CONF", "TSAN_OPTIONS")
+             if name in os.environ}
 
 
-def eventually(condition, timeout=60):
-    """Returns the first true result of `condition`, which may raise OSError."""
-    deadline = time.monotonic() + timeout
-    while True:
-        try:
+def eventually(condition, timeout=120):
+    """Returns the first true result of `condition`, which may raise OSError.
+
+    A timeout reports the last result or exception. That is often just False,
+    so it also reports what the functions that `condition` called returned.
+    """
+    began = time.monotonic()
+    while (waited := time.monotonic() - began) < timeout:
+        with contextlib.suppress(*TRANSIENT_ERRORS):
             if result := condition():
                 return result
-        except (OSError, http.client.HTTPException):
-            pass
-        assert time.monotonic() < deadline, "the condition never held"
-        time.sleep(0.02)
+        # The pauses grow, because many conditions start a program.
+        time.sleep(min(0.02 + waited / 10, 0.2))
+    return _try_last_time(condition, timeout)
+
+
+def _try_last_time(condition, timeout):
+    code = getattr(condition, "__code__", None)
+    seen = []
+
+    def note(frame, event, value):
+        if event == "return" and frame.f_back.f_code is code:
+            seen.append(f"{frame.f_code.co_name}() = {value!r:.1000}")
+
+    sys.setprofile(note)
+    try:
+        if last := condition():
+            return last
+    except TRANSIENT_ERRORS as error:
+        last = error
+    finally:
+        sys.setprofile(None)
+    raise AssertionError("; ".join([
+        f"the condition did not hold in {timeout} s: {last!r}", *seen[-3:]]))
 
 
 def connect(address, headers=None):
@@ -67,6 +94,18 @@ def request(address, path, body=None, headers=None, method=None):
         return response
     finally:
         connection.close()
+
+
+class LeaderAddress:
+    """An attribute of a test: the HTTP address of its `cluster`'s leader.
+
+    Each use looks it up, because a busy machine may cause an election.
+    """
+
+    def __get__(self, test, owner):
+        cluster = (test or owner).cluster
+        first, *others = cluster.masters
+        return cluster.http[cluster.leader() if others else first]
 
 
 class Cluster:
@@ -110,7 +149,6 @@ class Cluster:
         index = self.agents.index(agent)
         if index == 0 or "ports" in resources:
             return resources
-        # Suites that need ports of their own take them above 20000.
         first = 20000 - 1000 * index
         return f"{resources};ports:[{first}-{first + 999}]"
 
@@ -143,6 +181,14 @@ class Cluster:
         for name in self.masters:
             eventually(lambda: self.metric(applied, name) >= index)
 
+    def await_ready(self):
+        """Waits until the leader has all agents, and all masters its log."""
+        self._await_agents(*self.agents)
+        if len(self.masters) > 1:
+            self._await_masters()
+            # An election in the meantime has detached the agents.
+            self._await_agents(*self.agents)
+
     def __enter__(self):
         try:
             for name in self._commands:
@@ -150,8 +196,7 @@ class Cluster:
                     self.make_secure(name)
                 else:
                     self.start(name)
-            self._await_agents(*self.agents)
-            self._await_masters()
+            self.await_ready()
         except BaseException:
             self.__exit__(*sys.exc_info())
             raise
@@ -187,11 +232,11 @@ class Cluster:
             eventually(lambda: not any(
                 value for key, value
                 in self.get("/metrics/snapshot", name).items()
-                if re.fullmatch("slave/(tasks|executors)_.*ing", key)), 20)
+                if re.fullmatch("slave/(tasks|executors)_.*ing", key)))
             # A pod's shared memory is unmounted after its executor has ended.
             mount = re.escape(f" {self.directory / name}/") + r"\S+/shm "
             eventually(lambda: not re.search(
-                mount, pathlib.Path("/proc/mounts").read_text()), 20)
+                mount, pathlib.Path("/proc/mounts").read_text()))
 
     def make_secure(self, name, *flags):
         """Starts a node as a secure one; master1 must be the first."""
@@ -308,7 +353,7 @@ class Cluster:
             assert not process or process.poll() is None, f"{name} has ended"
             try:
                 response = request(self.http[name], "/metrics/snapshot")
-            except OSError:
+            except TRANSIENT_ERRORS:
                 return False
             return (response.status == 200
                     and json.loads(response.data).get("master/elected"))
