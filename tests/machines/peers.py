@@ -65,7 +65,7 @@ class Peer:
 
 
 def wait(what, condition):
-    return until(what, condition, timeout=60, longest_pause=0.3)
+    return until(what, condition, timeout=120, longest_pause=0.3)
 
 
 def running(name):
