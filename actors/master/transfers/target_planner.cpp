@@ -112,9 +112,11 @@ result<resources> take_like(std::string_view name, resource_value value,
 std::string successor_of(const std::string& lost, const std::string& transfer,
                          const wanted_transfer& wanted) {
   // Losses with no backup between them must not push the backup's one out.
+  constexpr size_t last_whole_start = 47 - 16;
   auto source = lost;
   for (const auto& id : wanted.backed_up_ids())
-    if (auto at = backup_jobs::find_identity(lost, id); at != std::string::npos)
+    if (auto at = backup_jobs::find_identity(lost, id);
+        at != std::string::npos && at > last_whole_start)
       source = lost.substr(at);
   return fmt::format("{:016x}-{:.47}",
                      std::hash<std::string>{}(transfer + lost), source);

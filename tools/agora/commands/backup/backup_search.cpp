@@ -116,15 +116,28 @@ result<volume::Backup> search_backup(job_invocation& call,
   };
   auto kin
     = has_source || flags.from == call.app.id ? names_of_data(*wish) : "";
-  // Another app may back up a shared volume too, and in another form.
-  auto is_shared = wish->reservations.empty();
-  auto list = read(is_shared ? "" : kin);
-  if (list && is_shared && !kin.empty()
-      && std::ranges::none_of(list->backups(), fits))
-    list = read(kin);
-  if (!list)
-    return list.error();
-  auto chosen = choose_backup(*list, *wish, name_of_backup, &warning);
+  auto all = read(kin);
+  if (!all)
+    return all.error();
+  // Another app may back up a shared volume too, and in another form. So the
+  // backups under this id come first.
+  auto has_other_jobs
+    = wish->reservations.empty() && !kin.empty()
+      && !std::ranges::all_of(all->backups(), [&](const auto& one) {
+           return is_of_lineage(one, wish->lineage);
+         });
+  auto own = has_other_jobs ? read("") : all;
+  if (!own)
+    return own.error();
+  auto chosen
+    = choose_backup(std::ranges::any_of(own->backups(), fits) ? *own : *all,
+                    *wish, name_of_backup, &warning);
+  if (chosen && warning.empty())
+    for (const auto& one : all->backups())
+      if (fits(one) && one.seconds() > chosen->seconds())
+        warning = name_of_backup(one)
+                  + " of the same data is newer, under another app's id; "
+                    "--backup takes it";
   if (!chosen && code_of(chosen.error()) == errc::not_found)
     return fail(errc::not_found, flags.from + " " + text_of(chosen.error()));
   return chosen;
