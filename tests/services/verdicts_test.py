@@ -248,9 +248,15 @@ class Verdicts(ServicesTest):
         self.cluster.agora("backup", file)
 
     def test_a_stored_crash_keeps_its_restarts(self):
+        self.check_stored_crash(BACKUP)
+
+    def test_a_stored_crash_with_a_cause_opens(self):
+        self.check_stored_crash(BACKUP.with_name("crashing-2.backup"))
+
+    def check_stored_crash(self, backup):
         if os.geteuid() != 0:
             self.skipTest("the framework belongs to root")
-        self.start_from_backup(BACKUP)
+        self.start_from_backup(backup)
         self.assertEqual(self.health("/web"), {
             "state": "crashing", "restarts": 3, "code": "command_failed",
             "reason": "command exited with status 3"})
