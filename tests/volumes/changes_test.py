@@ -64,12 +64,13 @@ class GrowthTest(ChangeTest):
 
         self.start(agents=1)
         site(b=10)
+        starts = self.volumes("agent1")[0] / "starts"
+        eventually(starts.read_text)
         task = self.await_task("/db")
         site(b=20)
         self.assertEqual(self.sizes(), [20, 20])
         site(a=5, b=30)
         self.assertEqual(self.sizes(), [30, 5, 30])
-        starts = self.volumes("agent1")[0] / "starts"
         eventually(lambda: starts.read_text() == "xx")
         self.assertEqual(self.await_task("/db")["id"], task["id"])
 
@@ -147,6 +148,7 @@ class QuotaTest(TwoTenantsTest):
         deploy(4)
         starts = eventually(lambda: next(self.cluster.directory.glob(
             "agent1/volumes/*/*/starts"), None))
+        eventually(starts.read_text)
         deploy(8)
         starts.with_name("a").write_bytes(bytes(6 << 20))
         self.cluster.kill("agent1")

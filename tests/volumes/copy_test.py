@@ -62,6 +62,14 @@ class CopyTest(MoveTest):
         metrics = self.cluster.get("/metrics/snapshot", self.target)
         self.assertGreater(metrics["volumes/moved_bytes"], 0)
 
+    def test_a_target_that_missed_the_end_removes_its_staging_directory(self):
+        self.start(agents=1)
+        self.cluster.stop("agent1")
+        staging = self.cluster.directory / "agent1/volumes/.incoming.1"
+        (staging / "data").mkdir(parents=True)
+        self.cluster.start("agent1")
+        eventually(lambda: not staging.exists())
+
     def answer_to_a_wrong_ticket(self):
         (staging,) = self.cluster.directory.glob("agent*/volumes/.incoming.*")
         fields = staging.suffix[1:], "wrong", unquote(self.data.name)

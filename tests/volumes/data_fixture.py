@@ -11,6 +11,9 @@ from cluster import eventually
 from restic_fixture import PASSWORD, restic, unpack_repository
 from volume_fixture import VolumeTest
 
+SHARED = {"volumes": None, "container": {
+    "volumes": [{"shared": "/data", "containerPath": "data"}]}}
+
 
 class DataTest(VolumeTest):
     shape = {"agents": 1}
@@ -43,6 +46,9 @@ class DataTest(VolumeTest):
     def back_up(self, text, *flags, app="/db"):
         self.rows(app).write_text(text)
         self.agora("volume", "backup", app, *flags)
+        # The log learns an identity up to a second after the first launch.
+        eventually(lambda: all("data_id" in one for one in json.loads(
+            self.agora("volumes", "-o", "json"))["volumes"]))
 
     def stored(self, file="/data/rows", app="/db"):
         """What restic itself finds in each backup."""

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Schedulers and commands follow volumes that move, or are lost.
 
-`LostDataTest.write_fixture` wrote the cluster's backup that one test opens.
+`LostDataTest.write_fixture` wrote the cluster's backups that two tests open.
 """
 import json
 import pathlib
@@ -11,11 +11,11 @@ from urllib.parse import unquote
 
 import volume_work_test
 from client import Scheduler, scalars, task
-from cluster import eventually
+from cluster import eventually, request
 from move_fixture import APP, MoveTest
 from restic_fixture import PASSWORD, STORED, unpack_repository
 
-FIXTURE = STORED / "lost-data-1.backup"
+FIXTURE = STORED / "lost-data-2.backup"
 SMALL = {"volumes": {"data": 10}, "minReadySeconds": 0}
 
 
@@ -165,6 +165,7 @@ class LostDataTest(ListingTest):
         self.deploy_app(**SMALL, backup={"to": "offsite"})
         self.lose(self.source)
         self.deploy("/saved", **SMALL)
+        (self.volumes(self.target)[0] / "row").write_text("saved")
         scheduler = Scheduler(self.cluster.http["master1"], role="services")
         offer = scheduler.offer()
         info = task(offer, "work", volume_work_test.COMMAND,
@@ -183,6 +184,12 @@ class LostDataTest(ListingTest):
         self.agora("backup", FIXTURE)
 
     def test_stored_records_keep_the_wait_and_the_last_backup(self):
-        self.start_from_backup(FIXTURE)
+        self.start_from_backup(STORED / "lost-data-1.backup")
         self.assertIn("agora volume restore", self.explain(APP))
         self.assertEqual(self.cluster.metric("master/backed_up_volumes"), 1)
+
+    def test_stored_records_keep_the_lost_lineage(self):
+        self.start_from_backup(FIXTURE)
+        eventually(lambda: len(json.loads(
+            request(self.services, f"/agora/jobs{APP}/_backup").data
+        ).get("backup", {}).get("lineages", [])) == 2)

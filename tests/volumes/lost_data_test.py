@@ -2,9 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """A volume that has had data is never made anew by itself."""
 import json
+import time
 
 from backup_jobs_test import DUMP
-from data_fixture import DataTest
+from cluster import eventually
+from data_fixture import SHARED, DataTest
 
 
 class LostDiskTest(DataTest):
@@ -49,8 +51,7 @@ class LostMachineTest(DataTest):
         self.site = self.place / "site.json"
         self.site.write_text(json.dumps({"kind": "volume", "id": "/data"}))
         self.agora("apply", self.site)
-        self.install({"keep": 1}, volumes=None, container={
-            "volumes": [{"shared": "/data", "containerPath": "data"}]})
+        self.install({"keep": 1}, **SHARED)
         self.back_up("saved")
 
     def test_a_shared_volume_comes_back_with_a_new_lineage(self):
@@ -62,6 +63,16 @@ class LostMachineTest(DataTest):
         self.await_rows("saved")
         self.back_up("a copy")
         self.assertEqual(self.stored(), ["saved", "a copy"])
+
+    def test_a_newer_backup_under_another_id_is_named(self):
+        self.install_shared()
+        second = int(time.time())
+        self.install(app="/other", **SHARED)
+        # Backups are listed with whole seconds.
+        eventually(lambda: int(time.time()) > second)
+        self.back_up("newer", app="/other")
+        self.assertIn("under another app's id",
+                      self.said("volume", "restore", "/db", "--dry-run"))
 
     def test_a_shared_volume_that_is_applied_again_waits(self):
         self.install_shared()
@@ -81,6 +92,17 @@ class LostMachineTest(DataTest):
         self.await_loss()
         self.agora("volume", "restore", "--all")
         self.await_rows("saved")
+
+    def test_an_app_that_is_renamed_after_a_loss_finds_them_too(self):
+        self.install()
+        self.back_up("saved")
+        self.lose_machine()
+        self.await_loss()
+        self.agora("volume", "restore", "/db")
+        self.agora("app", "destroy", "/db", "--wait")
+        self.agora("app", "restore", "/db", "--as", "/new", "--wait")
+        self.assertIn("would restore",
+                      self.agora("volume", "restore", "/new", "--dry-run"))
 
     def test_a_scaled_down_instance_does_not_stand_in(self):
         self.install()

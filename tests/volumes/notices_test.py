@@ -100,6 +100,14 @@ class NoticesTest(TwoTenantsTest):
                       deploy("ofsite"))
         self.assertNotIn("repository", deploy("offsite"))
 
+    def test_a_backup_command_without_a_value(self):
+        def check(**backup):
+            return self.said("app", "deploy", "-", "--dry-run",
+                             stdin=json.dumps({**DB, "id": "/blank", "backup": {
+                                 "to": "offsite", **backup}}))
+        self.assertIn("has no value", check(command=None))
+        self.assertNotIn("has no value", check())
+
     def test_the_doctor_shows_a_full_volume_only_to_its_tenant(self):
         fills = "head -c 6M /dev/zero >data/rows; exec sleep 600"
         self.put("/theirs", cmd=fills)

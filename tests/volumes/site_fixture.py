@@ -14,6 +14,7 @@ import tempfile
 import unittest
 
 import setup_test
+from cluster import eventually
 from network import Network, run
 from restic_fixture import PASSWORD, unpack_repository
 
@@ -25,6 +26,8 @@ class Machine(setup_test.Machine):
             "--agent-setting=resources=cpus:8;mem:4096;disk:2048"]
         if command == "init":
             flags.append("--master-setting=restore-wait=100ms")
+            # Otherwise each stop of an instance waits 5 s for caches of DNS.
+            flags.append("--services-setting=drain-timeout=0s")
         return ["agorad", command, f"--prefix={self.root}", *flags, *words]
 
     def init(self, *flags):
@@ -35,6 +38,8 @@ class Machine(setup_test.Machine):
         self.agora("app", "deploy", "-", "--wait", *flags, text=json.dumps(app))
 
     def inside(self, app, command):
+        # `volume restore --all` does not wait for the apps to start.
+        eventually(lambda: self.run("agora", "exec", app, "--", "true")[0] == 0)
         return self.agora("exec", app, "--", "sh", "-c", command)
 
     @property

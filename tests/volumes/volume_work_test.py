@@ -109,5 +109,5 @@ class VolumeWorkTest(TenantFixture):
         self.expect("TASK_FINISHED", "", "alpha", "FEED", backup=last["id"],
                     command="cat > /data/fed", **dump)
         self.assertEqual((volume / "fed").read_text(), "web\nstart\n")
-        self.assertEqual(
-            os.listdir(self.cluster.directory / "agent1/volume-work"), [])
+        eventually(lambda: not os.listdir(
+            self.cluster.directory / "agent1/volume-work"))

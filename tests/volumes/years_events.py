@@ -20,6 +20,17 @@ def event(method):
     return method
 
 
+def restore_all(terminal):
+    """After a suspect backup, Agora asks whether the good one is meant."""
+    words = "volume", "restore", "--all", LIMIT
+    if terminal.attempt(*words):
+        return True
+    for app, good in re.findall(r"(/\w+) of role .* smaller than (\w{8}) of",
+                                terminal.said):
+        terminal.run("volume", "restore", app, "--backup", good, LIMIT)
+    return terminal.run(*words)
+
+
 class Years:
     """A site. An event gets a database that serves its rows, and its judge."""
 
@@ -67,10 +78,21 @@ class Years:
             judge.note_backup()
         return is_done
 
-    def restore_last(self, judge, *words):
+    def restore_last(self, db, judge, *words):
         """Among several lineages, Agora may ask which backup is meant."""
-        words = "volume", "restore", *words, LIMIT
-        return self.attempt(*words) or self.run(*words, "--at", judge.saved_at)
+        words = "volume", "restore", db.id, *words, LIMIT
+        if self.attempt(*words):
+            return True
+        choice = "--at", judge.saved_at
+        if named := re.search(r"smaller than (\w{8}) of|(\w{8}) of [^,]* is "
+                              "the last of the app's own", self.terminal.said):
+            choice = "--backup", named[1] or named[2]
+        if self.attempt(*words, *choice):
+            return True
+        if path := re.search(r"only (\w+); give the app's volumes those paths",
+                             self.terminal.said):
+            db.deploy(path=path[1])
+        return self.run(*words, *choice)
 
     def recover(self, judge, said=""):
         if (commands := advice_in(said) or judge.await_advice()) is not None:
@@ -136,7 +158,13 @@ class Years:
     @event
     def scale(self, db, judge):
         for count in "01" if db.shared else self.random.choice(["201", "21"]):
-            self.run("app", "scale", db.id, count, *WAIT)
+            words = "app", "scale", db.id, count, *WAIT
+            if self.attempt(*words):
+                continue
+            # The second instance has no rows, but may have lost its volume.
+            if count == "2" and "agora volume forget" in judge.explain():
+                self.run("volume", "forget", db.id)
+            self.run(*words)
 
     @event
     def delete_row(self, db, judge):
@@ -170,7 +198,7 @@ class Years:
 
     @event
     def restore(self, db, judge):
-        if is_done := self.restore_last(judge, db.id):
+        if is_done := self.restore_last(db, judge):
             judge.audit_restore(judge.saved)
         return is_done
 
@@ -202,7 +230,7 @@ class Years:
         copy = dataclasses.replace(db, id=self.name("/copy"),
                                    shared=db.shared and self.name("/files"))
         copy.deploy()
-        if self.restore_last(judge, copy.id, "--from", db.id):
+        if self.restore_last(copy, judge, "--from", db.id):
             Judge(copy, judge.saved).audit()
             self.spoil(copy)
         self.run("app", "destroy", copy.id, *WAIT)
@@ -275,7 +303,7 @@ class Years:
             return
         spare = Terminal(self.site.restore_site(self.terminal.server, *backup),
                          self.terminal.story)
-        spare.run("volume", "restore", "--all", LIMIT)
+        restore_all(spare)
         for one in self.judges:
             copy = dataclasses.replace(one.database, terminal=spare)
             Judge(copy, one.saved).audit()
@@ -292,6 +320,6 @@ class Years:
             self.destroy_disk(host)
         server = self.site.restore_site(self.terminal.server, *backup)
         self.terminal.server, self.machines = server, {server.address: server}
-        if not self.run("volume", "restore", "--all", LIMIT):
+        if not restore_all(self.terminal):
             for one in self.judges:
                 self.recover(one)

@@ -41,14 +41,6 @@ class YearsCase(SiteTest):
             setattr(cls, f"test_seed_{seed}",
                     lambda self, seed=int(seed): self.check(seed))
 
-    def machine(self):
-        new = super().machine()
-        plain = new.agorad
-        # By default, each stop of an instance waits 5 s for caches of DNS.
-        new.agorad = lambda *words: plain(*words) + (
-            ["--services-setting=drain-timeout=0s"] if "init" in words else [])
-        return new
-
     def check(self, seed):
         story = Story()
         try:

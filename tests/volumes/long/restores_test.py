@@ -9,6 +9,7 @@ import real_images
 from backup_jobs_long_test import RepositoryTest
 from backup_jobs_test import DATABASE, DUMP
 from cluster import eventually
+from data_fixture import SHARED, DataTest
 from images import write_layout
 
 
@@ -127,3 +128,20 @@ class RestoresTest(RepositoryTest):
         self.await_rows("later")
         self.assertIn(self.job("/db/_load").get("lastRun", {}).get("state"),
                       (None, "SKIPPED"))
+
+
+class RepeatedLossTest(DataTest):
+    shape = {"agents": 5}
+
+    def test_a_shared_volume_keeps_finding_its_only_backup(self):
+        site = self.place / "site.json"
+        site.write_text(json.dumps({"kind": "volume", "id": "/data"}))
+        self.agora("apply", site)
+        self.install(app="/old", **SHARED)
+        self.back_up("saved", app="/old")
+        self.agora("app", "destroy", "/old", "--wait")
+        self.install(**SHARED)
+        for _ in range(4):
+            self.lose_machine()
+            self.agora("volume", "restore", "/db")
+            self.await_rows("saved")
