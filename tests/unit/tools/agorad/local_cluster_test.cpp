@@ -67,15 +67,12 @@ TEST(local_cluster, leaves_ports_to_who_names_them) {
 }
 
 TEST(local_ports, AreDisjointAndNotEphemeralForTenAgents) {
-  scratch_directory scratch;
-  // The name is a stored format.
-  std::ofstream{scratch.file("avoids-ephemeral-ports")}.flush();
   for (uint32_t i = 0; i < local_agents_limit; ++i) {
-    auto own = local_agent_ports(scratch.path(), i);
+    auto own = local_agent_ports(AGORA_LOCAL_DIRECTORY, i);
     EXPECT_LE(own.last, 65535u);
     EXPECT_TRUE(i >= 10 || own.last < 32768 || own.first > 60999) << i;
     for (uint32_t j = 0; j < i; ++j) {
-      auto other = local_agent_ports(scratch.path(), j);
+      auto other = local_agent_ports(AGORA_LOCAL_DIRECTORY, j);
       EXPECT_TRUE(other.last < own.first || own.last < other.first) << i;
     }
   }
