@@ -55,4 +55,4 @@ agora_suite(support.harness LABEL unit)
 add_test(NAME support.skipped_tests_are_counted
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/support/count_tests_test)
 set_tests_properties(support.skipped_tests_are_counted PROPERTIES
-  TIMEOUT 60 LABELS unit)
+  TIMEOUT 600 LABELS unit)

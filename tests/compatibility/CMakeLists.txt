@@ -4,8 +4,7 @@
 agora_test(compatibility_test INTEGRATION
   SOURCES stored_data_test.cpp
   DEPENDS agora::runtime_messaging agora::storage_cluster agora::storage_log
-          agora::actors_agent_checkpoint
-  TIMEOUT 120)
+          agora::actors_agent_checkpoint)
 target_compile_definitions(compatibility_test PRIVATE
   AGORA_FIXTURES="${CMAKE_CURRENT_SOURCE_DIR}/data"
   AGORA_LASTING_FRAMEWORK="")

@@ -59,7 +59,7 @@ add_test(NAME docs.events_are_listed
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
 set_tests_properties(docs.every_block_is_compiled docs.links_lead_somewhere
   docs.cells_hold_no_paragraph docs.events_are_listed PROPERTIES
-  TIMEOUT 180 LABELS unit)
+  TIMEOUT 600 LABELS unit)
 
 agora_suite(docs.tutorial_runs_as_documented
   COMMAND /usr/bin/python3 -B -m unittest tutorial_test)

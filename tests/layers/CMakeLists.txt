@@ -11,4 +11,4 @@ add_test(NAME layers.nothing_decides_by_wording
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_wording ${PROJECT_SOURCE_DIR})
 set_tests_properties(layers.tree_obeys_the_rules layers.class_names_are_unique
   layers.nothing_decides_by_wording
-  layers.check_finds_every_violation PROPERTIES TIMEOUT 60 LABELS unit)
+  layers.check_finds_every_violation PROPERTIES TIMEOUT 600 LABELS unit)

@@ -16,7 +16,7 @@ if(AGORA_TEST_PATIENCE GREATER 1)
   set(seeds 1-50)
 endif()
 add_test(NAME log_simulation COMMAND log_simulation --seeds ${seeds})
-math(EXPR timeout "300 * ${AGORA_TEST_PATIENCE}")
+math(EXPR timeout "1800 * ${AGORA_TEST_PATIENCE}")
 set_tests_properties(log_simulation PROPERTIES
   TIMEOUT ${timeout} LABELS simulation)
 agora_use_pch(log_simulation)

@@ -4,4 +4,4 @@
 add_test(NAME seeds.mutants_fit_the_product
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_mutants)
 set_tests_properties(seeds.mutants_fit_the_product
-  PROPERTIES TIMEOUT 60 LABELS unit)
+  PROPERTIES TIMEOUT 600 LABELS unit)

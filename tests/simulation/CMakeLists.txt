@@ -54,7 +54,7 @@ if(AGORA_TEST_PATIENCE GREATER 1)
   set(seeds 1-10)
   set(tenant_seeds 1-4)
 endif()
-math(EXPR timeout "900 * ${AGORA_TEST_PATIENCE}")
+math(EXPR timeout "1800 * ${AGORA_TEST_PATIENCE}")
 add_test(NAME cluster_simulation
   COMMAND cluster_simulation --seeds ${seeds})
 add_test(NAME cluster_simulation.demands

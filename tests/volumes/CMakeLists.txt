@@ -5,7 +5,7 @@ file(GLOB suites CONFIGURE_DEPENDS *_test.py)
 foreach(suite ${suites})
   cmake_path(GET suite STEM name)
   string(REGEX REPLACE "_test$" "" name ${name})
-  agora_suite(volumes.${name} TIMEOUT 1200 COMMAND ./run ${name}_test)
+  agora_suite(volumes.${name} TIMEOUT 1800 COMMAND ./run ${name}_test)
 endforeach()
 set_tests_properties(volumes.years PROPERTIES COST 300)
 

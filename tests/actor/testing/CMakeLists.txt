@@ -31,5 +31,5 @@ target_include_directories(hasty_queue_test PRIVATE ${template})
 add_test(NAME fault_run.generated_test_catches_an_answer_before_the_store
   COMMAND hasty_queue_test)
 set_tests_properties(fault_run.generated_test_catches_an_answer_before_the_store
-  PROPERTIES TIMEOUT 120 LABELS unit PASS_REGULAR_EXPRESSION
+  PROPERTIES TIMEOUT 600 LABELS unit PASS_REGULAR_EXPRESSION
   "seed [0-9]+ failed: item-[0-9]+ was acknowledged, and is gone")

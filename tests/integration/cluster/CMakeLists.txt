@@ -8,7 +8,6 @@ agora_test_program(gated-executor
   DEPENDS agora::actors_executor)
 
 agora_test(cluster_integration_test INTEGRATION
-  TIMEOUT 300
   SOURCES ../faults/own_namespaces.cpp admin_tool_test.cpp bad_host_test.cpp
           bad_input_test.cpp custom_executor_test.cpp durable_batch_test.cpp
           failure_test.cpp fetcher_test.cpp framework_failover_test.cpp

@@ -1,7 +1,6 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 agora_test(discovery_integration_test INTEGRATION
-  TIMEOUT 300
   SOURCES etcd_test.cpp haproxy_test.cpp process_test.cpp proxies_test.cpp
           tenants_test.cpp
   DEPENDS agora::runtime_http_server agora::runtime_json

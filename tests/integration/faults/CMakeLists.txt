@@ -4,7 +4,6 @@
 # Several masters, and what networks, disks and clocks do to them. Each test has
 # machines of its own: namespaces, which needs root; without, it is skipped.
 agora_test(faults_integration_test INTEGRATION
-  TIMEOUT 300
   SOURCES clock_steps_test.cpp disk_faults_test.cpp disk_sync_test.cpp
           fault_cluster.cpp fault_network.cpp own_namespaces.cpp
           partitions_test.cpp

@@ -2,5 +2,4 @@
 # SPDX-License-Identifier: Apache-2.0
 agora_test(messaging_integration_test INTEGRATION
   SOURCES messaging_test.cpp peer_connection_test.cpp
-  DEPENDS agora::actors_gateway agora::runtime_node
-  TIMEOUT 120)
+  DEPENDS agora::actors_gateway agora::runtime_node)

@@ -1,7 +1,6 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 agora_test(services_integration_test INTEGRATION
-  TIMEOUT 300
   SOURCES app_commands_test.cpp balancer_clients_test.cpp clients_test.cpp
           failover_test.cpp health_checks_test.cpp resident_test.cpp
           sharing_test.cpp

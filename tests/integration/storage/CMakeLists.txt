@@ -9,8 +9,7 @@ target_link_libraries(store_process PRIVATE agora::storage_store
 agora_test(storage_integration_test INTEGRATION
   SOURCES store_damage_test.cpp store_limits_test.cpp store_migration_test.cpp
           incomplete_copy_test.cpp
-  DEPENDS agora::storage_store
-  TIMEOUT 120)
+  DEPENDS agora::storage_store)
 target_compile_definitions(storage_integration_test PRIVATE
   AGORA_OLD_FORMATS="${CMAKE_CURRENT_SOURCE_DIR}"
   AGORA_STORE_PROCESS="$<TARGET_FILE:store_process>")

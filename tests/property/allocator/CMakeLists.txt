@@ -3,5 +3,4 @@
 agora_test(allocator_property_test
   SOURCES allocation_property_test.cpp fairness_property_test.cpp
           demand_property_test.cpp
-  DEPENDS agora::actors_allocator
-  TIMEOUT 240)
+  DEPENDS agora::actors_allocator)

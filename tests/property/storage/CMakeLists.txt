@@ -3,5 +3,4 @@
 add_subdirectory(cluster)
 agora_test(storage_property_test
   SOURCES log_members_property_test.cpp log_property_test.cpp
-  DEPENDS agora::storage_log
-  TIMEOUT 120)
+  DEPENDS agora::storage_log)

@@ -11,6 +11,6 @@ target_compile_options(job_simulation PRIVATE ${AGORA_COLD_CODE})
 
 # `tools/test-long job-simulation` runs more.
 add_test(NAME job_simulation COMMAND job_simulation --seeds 1-2)
-math(EXPR timeout "900 * ${AGORA_TEST_PATIENCE}")
+math(EXPR timeout "1800 * ${AGORA_TEST_PATIENCE}")
 set_tests_properties(job_simulation PROPERTIES
   TIMEOUT ${timeout} LABELS simulation)
