@@ -7,7 +7,7 @@ import json
 import re
 import shutil
 
-from years_database import Database, Terminal
+from years_database import Database, Terminal, polls
 from years_judge import Judge, advice_in
 
 EVENTS = []
@@ -276,6 +276,12 @@ class Years:
             machine.start("init")
         else:
             machine.start("join", server.worker_token)
+        # A launch can fail some seconds before the leader knows of the loss.
+        for _ in polls():
+            if all(one.get("awaits_data") or "data_id" not in one
+                   for one in server.read("volumes")["volumes"]
+                   if one["hostname"] == db.host):
+                break
         for one in affected:
             self.recover(one)
 
