@@ -21,13 +21,16 @@ def event(method):
 
 
 def restore_all(terminal):
-    """After a suspect backup, Agora asks whether the good one is meant."""
+    """Agora asks about a suspect backup, and a destroyed copy's volumes."""
     words = "volume", "restore", "--all", LIMIT
     if terminal.attempt(*words):
         return True
+    said = terminal.said
     for app, good in re.findall(r"(/\w+) of role .* smaller than (\w{8}) of",
-                                terminal.said):
+                                said):
         terminal.run("volume", "restore", app, "--backup", good, LIMIT)
+    for name in re.findall(r"(?m)^agora: (\w+) of role .* no app backs", said):
+        terminal.run("volume", "forget", name)
     return terminal.run(*words)
 
 
