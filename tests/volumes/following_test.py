@@ -98,6 +98,32 @@ class FollowingTest(ListingTest):
         self.agora("job", "run", "/add", "--wait")
         self.assertEqual(len(self.places()), 2)
 
+    def test_a_volume_first_used_during_its_move_keeps_its_identity(self):
+        def identities():
+            return {one.get("data_id") for one in self.listed()} - {None, ""}
+        self.start(agents=1)
+        site = self.cluster.directory / "site.json"
+        site.write_text(json.dumps([
+            *({"kind": "volume", "id": f"/{name}/data", "size": 10}
+              for name in "ab"),
+            *({"kind": "job", "id": f"/use-{names}", "cmd": "true",
+               **mounting(*names)} for names in ("a", "ab"))]))
+        self.agora("apply", site)
+        eventually(lambda: len(self.listed()) == 2)
+        self.agora("job", "run", "/use-a", "--wait")
+        self.cluster.add_agent("agent2")
+        self.hold_copies()
+        move = self.spawn("volume", "move", "/a/data")
+        self.await_held_copy()
+        self.agora("job", "run", "/use-ab", "--wait")
+        eventually(lambda: len(identities()) == 2)
+        before = identities()
+        self.release_copies()
+        move.communicate(timeout=120)
+        self.assertEqual(self.places(), {self.agent_id("agent2")})
+        self.agora("job", "run", "/use-ab", "--wait")
+        self.assertEqual(identities(), before)
+
     def test_a_drain_moves_numbered_apps_and_shared_volumes(self):
         self.start(agents=1)
         site = self.cluster.directory / "site.json"

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/transfer/copy_pass.hpp"
 
+#include "actors/agent/sandbox/data_marks.hpp"
 #include "actors/agent/sandbox/disk_access.hpp"
 #include "actors/agent/sandbox/staged_volumes.hpp"
 #include "actors/agent/sandbox/volume_disks.hpp"
@@ -117,8 +118,10 @@ list_source(const volume::CopyRequest& request,
   }
   auto listing
     = list_tree(directory, request.keeps_owners(), !request.is_last());
-  if (listing)
+  if (listing) {
     listing->set_is_closed(is_closed_for_good(directory.parent_path()));
+    listing->set_data_id(data_id_of(directory));
+  }
   // A write to a mapped page that is dirty sets no ctime. With this order, each
   // write is either read by this pass or changes a stamp of its listing.
   if (auto err = request.is_last() ? status{} : sync_file_system(directory))

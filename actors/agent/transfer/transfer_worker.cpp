@@ -59,13 +59,16 @@ status undo_switch(const Transfer& transfer, const volume_switch& volume) {
 }
 
 /// Revived data has its mark. Restored data without an identity begins one.
-void mark_staged(const Transfer& transfer, const volume_switch& volume) {
+/// A move may have begun before the log had the identity. Without the source's
+/// mark, an empty volume would then pass for lost.
+void mark_staged(const Transfer& transfer, const volume_switch& volume,
+                 const std::string& source_id) {
   if (transfer.has_revives())
     return;
   if (transfer.data_ids().contains(volume.live.id))
     mark_data(volume.staged, transfer.data_ids().at(volume.live.id));
-  else if (transfer.restores())
-    mark_data(volume.staged);
+  else if (transfer.restores() || !source_id.empty())
+    mark_data(volume.staged, source_id);
 }
 
 result<raw_stream> dial_source(const volume::TransferOrder& order) {
@@ -153,7 +156,7 @@ status transfer_worker::work_on(transfer_job& job,
   // The app must not wait for the earlier passes to reach the disk.
   if (is_early)
     return sync_file_system(staging);
-  mark_staged(transfer, volume);
+  mark_staged(transfer, volume, known_[volume.live.id].data_id());
   return volume.seal();
 }
 
