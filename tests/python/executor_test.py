@@ -183,6 +183,16 @@ class ExecutorTest(PoolTest):
         self.client.remove_job(pool.job, force=True)
         self.assertEqual(pool.submit(abs, -2).result(120), 2)
 
+    def test_a_fallback_to_the_machines_libraries_is_reported(self):
+        with mock.patch.multiple(sys, executable="/none/python",
+                                 prefix="/none"):
+            for python, count in (None, 1), ("python3", 0):
+                with mock.patch("logging.Logger.warning") as warn, \
+                        self.pool(python=python) as pool:
+                    self.assertEqual(pool.submit(abs, -1).result(120), 1)
+                self.assertEqual(
+                    str(warn.mock_calls).count("versions may differ"), count)
+
     def test_the_scheduler_names_the_keys_that_workers_take(self):
         keys = dict.fromkeys(_handshake.FIRST_KEYS)
         with mock.patch.object(_handshake, "FIRST_KEYS", []):

@@ -25,6 +25,10 @@ def python_version() -> str:
     return "%s-%d.%d" % (sys.implementation.name, *sys.version_info[:2])
 
 
+def environment() -> str:
+    return digest(os.fsencode(sys.prefix))
+
+
 def read_exactly(peer: socket.socket, size: int) -> bytearray:
     data = bytearray(size)
     rest = memoryview(data)
@@ -70,8 +74,9 @@ def admit(server: socket.socket, expected: str) -> socket.socket:
 def main() -> None:
     secret = os.urandom(SECRET_BYTES)
     with listen() as server:
-        print("\n%s%d %s %s" % (ANNOUNCEMENT, server.getsockname()[1],
-                                python_version(), digest(secret)))
+        print("\n%s%d %s %s %s" % (
+            ANNOUNCEMENT, server.getsockname()[1], python_version(),
+            environment(), digest(secret)))
         peer = admit(server, os.environ["WORKER_CLIENT"])
     peer.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     peer.sendall(secret)

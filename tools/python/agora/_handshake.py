@@ -9,7 +9,7 @@ import socket
 import sys
 from contextlib import closing, suppress
 from pathlib import Path
-from typing import Any
+from typing import Any, Callable
 
 from ._bootstrap import (ANNOUNCEMENT, SECRET_BYTES, digest, python_version,
                          read_exactly)
@@ -50,10 +50,15 @@ def check_worker_keys(client: Client, keys: Json) -> None:
                             f"are {', '.join(taken)}")
 
 
+def has_image(keys: Json) -> bool:
+    return (keys.get("image") is not None
+            or "docker" in (keys.get("container") or {}))
+
+
 def worker_job(job: str, keys: Json, python: str | None) -> Json:
     keys = {key: value for key, value in keys.items() if value is not None}
     pythons = ["python%d.%d" % sys.version_info[:2], "python3"]
-    if "image" not in keys and "docker" not in keys.get("container", {}):
+    if not has_image(keys):
         # Agents that share the client's environment then have its packages.
         pythons.insert(0, sys.executable)
     definition = {
@@ -87,20 +92,21 @@ def ask(agent: Endpoint, path: str, body: Json | None = None) -> Any:
                               % (*agent.address, error)) from None
 
 
-def connect(agent: Endpoint, framework: str, task: str,
-            secret: bytes) -> Forward | None:
+def connect(agent: Endpoint, framework: str, task: str, secret: bytes,
+            on_environment: Callable[[str], None]) -> Forward | None:
     """Proves each side to the other. None if the task does not listen yet."""
     lines = ask(agent, "/agora/logs", {
         "tasks": [{"framework_id": framework, "task_id": task}],
         "grep": f"^{ANNOUNCEMENT}", "wait": 2})["tasks"][0].get("lines")
     if not lines:
         return None
-    port, version, proof = lines[0]["text"].split()[-3:]
+    port, version, environment, proof = lines[0]["text"].split()[-4:]
     if version != python_version():
         raise Refused(
             f"the worker's Python is {version}, but the client's is "
             f"{python_version()}, and pickled functions need the same "
             "version; choose another `python` or `image`")
+    on_environment(environment)
     containers = [one["container_id"] for one in ask(agent, "/containers")
                   if one["executor_id"] == task
                   and one["framework_id"] == framework]

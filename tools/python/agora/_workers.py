@@ -18,12 +18,12 @@ import uuid
 from contextlib import suppress
 from typing import Callable
 
-from ._bootstrap import SECRET_BYTES, digest
+from ._bootstrap import SECRET_BYTES, digest, environment
 from ._channel import Channel
 from ._client import Client
 from ._errors import Error, NotFound, Refused
 from ._forward import Forward
-from ._handshake import check_worker_keys, connect, worker_job
+from ._handshake import check_worker_keys, connect, has_image, worker_job
 from ._sources import find_source, preferred_names
 from ._transport import Json
 
@@ -98,7 +98,7 @@ class Worker:
             self.host = attempt["host"]
             if forward := connect(self._client._agent(attempt["agentId"]),
                                   run["frameworkId"], attempt["taskId"],
-                                  secret):
+                                  secret, self._owner._note_environment):
                 return forward
             if time.monotonic() > deadline:
                 raise Error(f"it has not started within {START_SECONDS} s")
@@ -168,6 +168,7 @@ class Workers:
         self._client, self._on_ready, self._on_end = client, on_ready, on_end
         check_worker_keys(client, definition)
         self._definition = worker_job(self.job, definition, python)
+        self._expects_own_environment = not (python or has_image(definition))
         self._preferred = preferred_names()
         # All workers get the same code, even if the user edits it meanwhile.
         self._sources: dict[str, object] = {}
@@ -242,6 +243,15 @@ class Workers:
             if not self.is_closed:
                 self._client.deploy_job(self._definition)
         return str(start()["id"])
+
+    def _note_environment(self, found: str) -> None:
+        """Other versions of libraries can give other results."""
+        if found != environment() and self._expects_own_environment:
+            self._expects_own_environment = False
+            logging.getLogger("agora").warning(
+                "a worker cannot read this Python environment, so it uses its "
+                "machine's libraries, whose versions may differ; choose the "
+                "workers' environment with `python` or `image`")
 
     def _note_start(self) -> None:
         with self._lock:
