@@ -91,8 +91,9 @@ struct site_planner {
       if (older_wording::means(codes::unknown_client, warning.text,
                                warning.code)
           && std::ranges::any_of(wanted_jobs[tenant], [&](const auto& job) {
-               return warning.text.find(" " + job.id + ",")
-                      != std::string::npos;
+               return std::ranges::count(split_words(warning.text, " ,;"),
+                                         job.id)
+                      > 0;
              }))
         std::erase(plan.warnings, warning.text);
     note_locks(tenant, present);
