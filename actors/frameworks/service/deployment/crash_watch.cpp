@@ -6,8 +6,29 @@
 #include "runtime/contract/older_wording.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace agora::service {
+
+namespace {
+
+constexpr uint32_t crash_streak = 3;
+constexpr timestamp slow_crash_run = 300'000;
+
+/// @returns whether the service crashes slowly. In a large app some instances
+///          fail for unrelated reasons, so it takes a streak for each.
+bool note_slow_failure(service_entry& service, timestamp worked_for) {
+  constexpr timestamp sound_run = 3'600'000;
+  if (worked_for < slow_crash_run || worked_for >= sound_run)
+    return false;
+  auto now = service.failure.at();
+  auto pause = now - worked_for - std::exchange(service.slow_failure_at, now);
+  service.slow_failures = pause < sound_run ? service.slow_failures + 1 : 1;
+  return service.slow_failures
+         >= crash_streak * std::max<size_t>(service.instances.size(), 1);
+}
+
+} // namespace
 
 v1::TaskCause cause_of(const FailureRecord& failure) {
   return failure.has_cause() && failure.cause_at() == failure.at()
@@ -15,15 +36,17 @@ v1::TaskCause cause_of(const FailureRecord& failure) {
            : older_wording::cause_in(failure.message());
 }
 
-void note_crash(FailureRecord& failure, const Spec& spec,
+void note_crash(service_entry& service, const Spec& spec,
                 timestamp worked_for) {
-  constexpr uint32_t crash_streak = 3;
-  constexpr timestamp longest_recovery_run = 300'000;
+  auto& failure = service.failure;
   failure.set_restarts(failure.restarts() + 1);
   if (failure.streak() >= crash_streak)
     failure.set_recovery_run(
       std::max({failure.recovery_run(), trial_of(spec),
-                std::min(2 * worked_for, longest_recovery_run)}));
+                std::min(2 * worked_for, slow_crash_run)}));
+  if (note_slow_failure(service, worked_for))
+    failure.set_recovery_run(
+      std::max({failure.recovery_run(), trial_of(spec), 2 * worked_for}));
 }
 
 std::optional<timestamp> review_crash(service_context& context,

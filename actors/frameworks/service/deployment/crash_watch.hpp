@@ -12,12 +12,14 @@ namespace agora::service {
 // is no crash: the database that it needs may be up a second later. A program
 // that exits after ten seconds runs most of the time, so a running instance
 // does not end the state: one must last twice as long as the failed ones did.
+// A program with a memory leak works for minutes, which ends its streak. So
+// such failures have a count of their own.
 //
 //     works --third failure in a row--> crashes --an instance lasts--> works
 
-/// Counts the failure that `failure` describes, with its new streak.
+/// Counts the failure that `service.failure` describes, with its new streak.
 /// @param worked_for How long the failed instance had worked; 0 if it had not.
-void note_crash(FailureRecord& failure, const Spec& spec, timestamp worked_for);
+void note_crash(service_entry& service, const Spec& spec, timestamp worked_for);
 
 /// The cause of the last failure, also if an older release has recorded it.
 v1::TaskCause cause_of(const FailureRecord& failure);

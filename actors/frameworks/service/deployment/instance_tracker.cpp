@@ -323,12 +323,13 @@ void instance_tracker::record_failure(service_entry& service,
     if (failure.config() != spec->config()) {
       failure.clear_restarts();
       failure.clear_recovery_run();
+      service.slow_failures = 0;
     }
     extend_delay(failure, *spec, record, context_.now);
     // A first deployment has no trial, so its instances "work" at once.
     if (worked_for(milliseconds_of(spec->app().min_ready_seconds())))
       failure.set_worked_config(record.config());
-    note_crash(failure, *spec,
+    note_crash(service, *spec,
                worked_for(0) ? context_.now - record.started_at() : 0);
   } else if (const auto* old = service.old_spec();
              old != nullptr && old->config() == record.config()

@@ -68,6 +68,10 @@ struct service_entry {
   FailureRecord old_failure = {};
   /// By configuration. Not stored: one more failure tells a new scheduler.
   std::map<timestamp, wrong_architectures> mismatches = {};
+  /// The failures of `failure.config` that each came after minutes of work, and
+  /// when the last one did. Not stored: a new scheduler counts again.
+  size_t slow_failures = 0;
+  timestamp slow_failure_at = 0;
   /// The versions whose features are noted, so that a launch does not search
   /// them again. Storing a version resets it.
   mutable std::array<const Spec*, 3> noted_specs = {};

@@ -118,6 +118,58 @@ TEST_F(AppHealthTest, RecoversWhenAnInstanceLastsTwiceAsLong) {
   EXPECT_EQ(health(), "fine 3");
 }
 
+TEST_F(AppHealthTest, ASlowCrashLoopCrashesAlsoBetweenItsFailures) {
+  put("/web", "'cmd':'v1'");
+  crash(3, 3, 330'000);
+  for (int restarts = 3; restarts < 6; ++restarts) {
+    auto task = launch();
+    pass(330'000);
+    EXPECT_EQ(health(), "crashing " + std::to_string(restarts));
+    exit_with(task, 3);
+  }
+  launch();
+  pass(660'000);
+  EXPECT_EQ(health(), "fine 6");
+}
+
+TEST_F(AppHealthTest, FailuresAfterAnHourOfWorkAreNotInARow) {
+  put("/web", "'cmd':'v1'");
+  crash(4, 3, 3'600'000);
+  EXPECT_EQ(health(), "waiting 4");
+}
+
+TEST_F(AppHealthTest, OneLateFailureAfterABadStartIsNoCrash) {
+  put("/web", "'cmd':'v1'");
+  crash(2);
+  crash(1, 3, 2'400'000);
+  EXPECT_EQ(health(), "waiting 3");
+}
+
+TEST_F(AppHealthTest, AnOldInstanceThatJoinsACrashDoesNotProlongIt) {
+  put("/web", "'cmd':'v1','instances':2");
+  converge();
+  pass(86'400'000);
+  auto old = tasks.begin()->first;
+  exit_with(std::string{tasks.rbegin()->first}, 3);
+  crash(6);
+  exit_with(old, 3);
+  pass(300'000);
+  converge();
+  pass(300'000);
+  EXPECT_EQ(health(), "fine 8");
+}
+
+TEST_F(AppHealthTest, ALargeAppCrashesSlowlyOnlyIfItsInstancesKeepFailing) {
+  put("/web", "'cmd':'v1','instances':3");
+  converge();
+  for (int failed = 1; failed <= 9; ++failed) {
+    pass(310'000);
+    exit_with(std::string{tasks.begin()->first}, 3);
+    EXPECT_EQ(health().starts_with("crashing"), failed == 9) << failed;
+    launch();
+  }
+}
+
 TEST_F(AppHealthTest, ARecoveredCrashDoesNotReturnWithAKill) {
   put("/web", "'cmd':'v1'");
   crash(3);
