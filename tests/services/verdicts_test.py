@@ -55,6 +55,20 @@ class Verdicts(ServicesTest):
     def await_state(self, app, state):
         eventually(lambda: self.health(app).get("state") == state)
 
+    def test_a_rollback_after_a_restart_withdraws_the_release(self):
+        def release_after(*commands):
+            for command in commands:
+                self.cluster.agora("app", command, "/web", "--wait")
+            [task] = self.tasks("/web")
+            return eventually((self.sandbox(task) / "stdout").read_text)
+
+        self.start()
+        for name, commands in (("good", ["restart", "rollback"]), ("bad", [])):
+            self.deploy("/web", cmd=f"echo {name}; {SLEEP}", minReadySeconds=0)
+            self.assertEqual(release_after(*commands), name + "\n")
+        self.assertEqual(release_after("restart", "restart", "rollback"),
+                         "good\n")
+
     def test_a_program_that_does_not_work_fails_the_command(self):
         self.start()
         missing = "crashes: no-such-program: not found"

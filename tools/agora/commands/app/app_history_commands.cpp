@@ -62,20 +62,27 @@ json_value stable_definition(const app_history& history,
   return {};
 }
 
-/// The latest earlier version that was not rejected.
+/// The latest earlier version that was not rejected. One that was merely
+/// restarted has the faults of the present one, so it is the last resort.
 /// @param rejected Versions.
 result<json_value> previous_definition(const json_array& all,
                                        const json_array& rejected,
                                        const app_settings& app) {
   std::string skipped;
+  const json_value* restarted = nullptr;
   for (size_t i = 1; i < all.size(); ++i) {
     const auto& version = all[i]["version"].text();
     if (std::ranges::count(rejected, version, &json_value::text) > 0) {
       skipped = skipped.empty() ? version : skipped;
       continue;
     }
-    if (changes_config(changes_between(all[i], all[0]))
-        || (app.version.empty() && skipped.empty()))
+    auto changes = changes_between(all[i], all[0]);
+    auto takes_any = app.version.empty() && skipped.empty();
+    if (takes_any && changes.empty()) {
+      restarted = restarted != nullptr ? restarted : &all[i];
+      continue;
+    }
+    if (takes_any || changes_config(changes))
       return all[i];
     // To go further back would undo what the user has not asked about.
     if (app.version.empty())
@@ -83,6 +90,8 @@ result<json_value> previous_definition(const json_array& all,
                   app.id + " was rolled back from version " + skipped
                     + " already; `--to VERSION` chooses a version");
   }
+  if (restarted != nullptr && skipped.empty())
+    return *restarted;
   return fail(errc::conflict,
               app.id + " has no earlier "
                 + (app.version.empty() ? "version" : "configuration")
