@@ -10,10 +10,10 @@ from receivers import CRASHES, SECRET, SMALL, MailServer, Webhook, channels
 
 
 class DeliveryTest(unittest.TestCase):
-    def deploy(self, kind, definition):
+    def deploy(self, kind, definition, *flags):
         file = self.cluster.directory / "definition.json"
         file.write_text(json.dumps(definition))
-        self.cluster.agora(kind, "deploy", file)
+        self.cluster.agora(kind, "deploy", file, *flags)
 
     def add(self, *arguments):
         self.cluster.agora("notify", "add", *arguments)
@@ -54,6 +54,27 @@ class DeliveryTest(unittest.TestCase):
         put("/web?rollbackAfter=1", **stuck)
         self.assertEqual(eventually(hook.told),
                          {("app /web", "rollback-failed")})
+
+    def test_the_rollback_of_a_finished_release_is_told(self):
+        cluster = self.cluster = self.enterContext(Cluster(secure=False))
+        cluster.start_services()
+        hook = Webhook()
+        self.add("hook", "--webhook", hook.url, "--on=rolled-back")
+        for text in "one", "two":
+            # Returning to the first definition by hand is no rollback.
+            for name, value in ("/web", text), ("/own", text), ("/own", "one"):
+                self.deploy("app", {**CRASHES, "id": name, "instances": 0,
+                                    "env": {"V": value}}, "--wait")
+            self.deploy("app", {
+                "id": "/pod", "scaling": {"instances": 0},
+                "containers": [{"name": "main", "resources": SMALL,
+                                "exec": {"command": {"shell": text}}}]},
+                "--wait")
+        for name in "/web", "/pod":
+            cluster.agora("app", "rollback", name, "--wait")
+        eventually(lambda: ("app /pod", "rolled-back") in hook.told())
+        self.assertEqual(hook.told(), {("app /web", "rolled-back"),
+                                       ("app /pod", "rolled-back")})
 
     def test_problems_and_recoveries_arrive_across_a_failover(self):
         cluster = self.cluster = self.enterContext(Cluster(

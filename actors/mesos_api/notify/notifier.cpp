@@ -289,6 +289,11 @@ struct notifier {
 
   /// Empty unless `event` tells of a rollback.
   static std::string rollback_kind(const history::Event& event) {
+    if (event.action() == events::rollout_started.action
+        && std::ranges::count(event.details(), "rollback",
+                              &history::Detail::key)
+             > 0)
+      return "rolled-back";
     if (event.action() != events::rollout_failed.action)
       return {};
     std::string outcome;

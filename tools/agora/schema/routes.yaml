@@ -72,6 +72,7 @@ parameters:
   force: {is: flag, means: Cancel the deployments or runs that are in the way}
   dryRun: {is: flag, means: "Check and plan, but change nothing"}
   rollbackAfter: {is: {type: number, minimum: 0.001, maximum: 1000000000}, means: Roll the deployment back if it still runs after this many seconds}
+  rollback: {is: flag, means: "The definition is an earlier version, so channels hear of a rollback"}
   embed: {is: [text], means: "What to add, such as apps.tasks, or agora for Agora's own keys"}
   revision: {is: text, means: Refuse the change if the definition no longer has this revision}
   partialUpdate: {is: flag, means: "With false, keys that are left out return to their defaults"}
@@ -145,7 +146,7 @@ routes:
     POST /v2/pods: {name: createPod, does: Creates a pod, takes: *change, body: Pod, 201: Pod, 200: Change}
     GET /v2/pods/::status: {name: listPodStatuses, does: Lists pods with their instances, 200: [PodStatus]}
     GET /v2/pods/{id}: {name: getPod, does: Shows a pod, 200: Pod}
-    PUT /v2/pods/{id}: {name: putPod, does: Creates or replaces a pod, takes: *change, body: Pod, 200: PodChange, 201: Pod}
+    PUT /v2/pods/{id}: {name: putPod, does: Creates or replaces a pod, takes: [rollback, force, dryRun, rollbackAfter, embed], body: Pod, 200: PodChange, 201: Pod}
     DELETE /v2/pods/{id}: {name: deletePod, does: Deletes a pod, takes: *change, 202: Change, 200: Change}
     GET /v2/pods/{id}::status: {name: getPodStatus, does: Shows a pod with its instances, 200: PodStatus}
     GET /v2/pods/{id}::versions: {name: listPodVersions, does: "Lists a pod's versions, newest first", 200: [time]}

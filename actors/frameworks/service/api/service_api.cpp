@@ -77,9 +77,9 @@ std::vector<kit::api_route> service_api::routes() {
 
 status service_api::prepare_target(http_target& target) const {
   split_pod_suffix(target.path);
-  return kit::check_flags(target.query,
-                          {"force", "dryRun", "partialUpdate", "scale", "wipe",
-                           "recursive", "full", "stopped", "unhealthy"});
+  return kit::check_flags(
+    target.query, {"force", "dryRun", "partialUpdate", "rollback", "scale",
+                   "wipe", "recursive", "full", "stopped", "unhealthy"});
 }
 
 kit::route_result service_api::list_hosts(const kit::api_call& /*call*/) const {

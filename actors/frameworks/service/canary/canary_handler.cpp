@@ -186,6 +186,7 @@ change_outcome canary_handler::roll_back(service_entry& service,
   } else {
     service_change change;
     change.services[service.id] = stable_spec(context_.table, service);
+    change.rolled_back.insert(service.id);
     outcome = deployments_.submit(std::move(change), found);
   }
   if (found.errors.empty())

@@ -194,11 +194,14 @@ void deployment_handler::apply(service_change change,
         table.deployments.at(before->record.deployment())
           .steps.at(before->record.step())
           .erase(one.service);
+      kit::event_details details{{"deployment", started.id},
+                                 {"version", format_time(outcome.version)}};
+      if (change.rolled_back.contains(one.service))
+        details["rollback"] = "true";
       context_.publish(events::rollout_started, {{"appId", one.service}},
                        change_summary(table.target_of(one.service),
                                       change.services.at(one.service)),
-                       {{"deployment", started.id},
-                        {"version", format_time(outcome.version)}});
+                       std::move(details));
       if (const auto& spec = change.services.at(one.service))
         note_added_volumes(table, *spec);
       table.retarget(one.service, std::move(change.services.at(one.service)),

@@ -41,6 +41,8 @@ struct service_change {
   std::set<std::string> scaled = {};
   /// They order its steps as dependencies do.
   awaited_apps awaited = {};
+  /// The services that a user returns to an earlier version.
+  std::set<std::string> rolled_back = {};
 };
 
 struct planned_action {

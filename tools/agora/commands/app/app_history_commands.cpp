@@ -220,7 +220,8 @@ tool_exit roll_back_app(const tool_settings& tool, const app_settings& app) {
   auto forced = app;
   forced.force = true;
   const json_value version = json_object{{"version", (*target)["version"]}};
-  return send_change(api, tool, forced, "PUT", history->path,
+  return send_change(api, tool, forced, "PUT",
+                     history->path + (history->of_pod ? "?rollback=true" : ""),
                      history->of_pod ? *target : version);
 }
 

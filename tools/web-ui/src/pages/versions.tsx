@@ -20,7 +20,8 @@ function Comparison({app, version}: {app: Service, version: string}) {
   return <Card title={`Changes since ${dateTime(version)}`} tools={
     operate && old && <Action label="Roll back to this version" danger
       title={`Roll ${app.id} back?`}
-      change={(force) => send("PUT", withQuery(serviceUrl(app), {force}),
+      change={(force) => send("PUT", withQuery(serviceUrl(app),
+        {force, rollback: app.kind === "pod" ? "true" : ""}),
         JSON.stringify(app.kind === "app" ? {version} : old))}>
       <p>Unless only their number changes, this replaces {
         counted(app.running, "running instance")}.</p>

@@ -77,6 +77,7 @@ std::optional<http_response> add_update(api_call& call, service_change& change,
     const auto* old = service->old_spec();
     change.services[id]
       = old != nullptr && old->version() == spec->version() ? *old : *spec;
+    change.rolled_back.insert(id);
     return std::nullopt;
   }
   if (!update["version"].is_null() && update["versionInfo"].is_null())

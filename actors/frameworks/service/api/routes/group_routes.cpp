@@ -184,6 +184,8 @@ http_response restore_group(api_call& call) {
     return no_such_version(call);
   service_change change;
   restore_services(call.id(), *version, call.table(), change);
+  for (const auto& entry : change.services)
+    change.rolled_back.insert(entry.first);
   return deploy_group(call, call.id(), std::move(change));
 }
 

@@ -26,6 +26,8 @@ http_response deploy_pod(api_call& call, Spec spec) {
   auto exists = find_pod(call, id) != nullptr;
   service_change change;
   change.services[id] = std::move(spec);
+  if (exists && call.flag("rollback"))
+    change.rolled_back.insert(id);
   return deploy_service(call, std::move(change), [&](const change_outcome&) {
     publish_pod_event(call, exists ? events::pod_updated : events::pod_created,
                       id);
