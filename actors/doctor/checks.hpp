@@ -30,5 +30,6 @@ Diagnosis diagnose(const Snapshot& seen);
 std::string subject_of(const session::MasterEntry& master);
 std::string subject_of(const session::AgentSummary& agent);
 std::string subject_of(const session::FrameworkSummary& framework);
+std::string subject_of(const session::VolumeList::Volume& volume);
 
 } // namespace agora::doctor

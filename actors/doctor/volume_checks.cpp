@@ -7,13 +7,18 @@
 
 namespace agora::doctor {
 
+std::string subject_of(const session::VolumeList::Volume& volume) {
+  const volume_facts facts{volume};
+  return fmt::format("volume {} of role {} on {}", facts.id, facts.role,
+                     volume.hostname());
+}
+
 void examine_volume(const session::VolumeList::Volume& one,
                     const session::FrameworkList& frameworks, Diagnosis& out) {
   const volume_facts facts{one};
   if (!one.awaits_data() && facts.fill < nearly_full)
     return;
-  auto subject = fmt::format("volume {} of role {} on {}", facts.id, facts.role,
-                             one.hostname());
+  auto subject = subject_of(one);
   if (one.awaits_data())
     return add_finding(
       out, Finding::CRITICAL, "volume-data", subject,

@@ -8,6 +8,11 @@ agora_library(actors/mesos_protocol ACTORS
   DEPENDS agora::operator_proto agora::runtime_http_server agora::runtime_json
           agora::runtime_metrics agora::storage_cluster)
 
+agora_library(actors/doctor_reading
+  SOURCES notify/doctor_reading.cpp
+  DEPENDS agora::actors_doctor agora::actors_notify)
+target_compile_options(agora_actors_doctor_reading PRIVATE ${AGORA_COLD_CODE})
+
 agora_library(actors/mesos_api ACTORS
   SOURCES agent/agent_api.cpp agent/agent_files.cpp agent/container_api.cpp
           agent/cache_probe.cpp agent/agent_logs.cpp
@@ -23,7 +28,7 @@ agora_library(actors/mesos_api ACTORS
           web/sso_api.cpp web/usage_history.cpp web/web_api.cpp
           web/history_route.cpp notify/notifier.cpp
   DEPENDS agora::actors_agent_sandbox agora::actors_mesos_protocol
-          agora::actors_doctor agora::actors_notify agora::runtime_pattern
+          agora::actors_doctor_reading agora::runtime_pattern
           agora::runtime_messaging agora::runtime_oidc agora::runtime_zookeeper
           agora::runtime_history_report agora::volume_proto
           agora::runtime_isolation agora::service_proto agora::storage_log)

@@ -42,6 +42,14 @@ size_t room_for(const Item& item) {
                                                            : open_per_source;
 }
 
+bool is_among(const Item& item, const std::set<std::string>& silent) {
+  const auto& text = item.subject();
+  auto check = text.rfind(" [");
+  return silent.contains(text)
+         || (check != std::string::npos
+             && silent.contains(text.substr(check + 1)));
+}
+
 bool is_news(const Item& event, const Progress& told) {
   return std::pair{event.since_ns(), event.index()}
          > std::pair{told.event_ns(), told.event_index()};
@@ -49,8 +57,21 @@ bool is_news(const Item& event, const Progress& told) {
 
 } // namespace
 
+Item make_item(const source_id& source, const std::string& subject,
+               const std::string& kind, const std::string& reason) {
+  constexpr size_t text_bytes = 300;
+  Item item;
+  item.set_tenant(source.first);
+  item.set_services(source.second);
+  item.set_subject(subject.substr(0, text_bytes));
+  item.set_kind(kind == "never fits" ? "never-fits" : kind);
+  item.set_reason(reason.substr(0, text_bytes));
+  return item;
+}
+
 void source_table::take(const reading& next) {
   read_ns = next.at_ns;
+  silent = next.silent;
   complete_ns = next.is_complete ? std::optional{complete_ns.value_or(read_ns)}
                                  : std::nullopt;
   auto before = std::exchange(problems, {});
@@ -67,6 +88,7 @@ void source_table::take(const reading& next) {
 
 bool source_table::has_resolved(const Item& told) const {
   return complete_ns && !seen_ns.contains(told.subject())
+         && !is_among(told, silent)
          && read_ns - std::max(*complete_ns, told.since_ns())
               >= resolved_after_ns;
 }

@@ -6,6 +6,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 
 namespace agora::notify {
 
@@ -24,12 +25,19 @@ inline constexpr size_t items_limit = 50;
 /// Item.tenant and Item.services.
 using source_id = std::pair<std::string, std::string>;
 
+/// It cuts long texts, and takes the name of a state of health as a `kind`.
+Item make_item(const source_id& source, const std::string& subject,
+               const std::string& kind, const std::string& reason);
+
 /// What a scheduler, or the doctor, does not call fine.
 struct reading {
   int64_t at_ns = 0;
   std::vector<Item> items = {};
   /// Only a complete reading shows that a problem has ended.
   bool is_complete = false;
+  /// The doctor could not examine these, so their problems may still hold. Each
+  /// is an item's "SUBJECT [CHECK]", or "[CHECK]" for all subjects.
+  std::set<std::string> silent = {};
 };
 
 /// What this leader knows of one source. The maps go by subject.
@@ -41,6 +49,8 @@ struct source_table {
 
   std::map<std::string, Item> problems;
   std::map<std::string, int64_t> seen_ns;
+  /// Of the last reading.
+  std::set<std::string> silent;
   /// The newest of each subject.
   std::map<std::string, Item> events;
   /// Of its scheduler; empty while that cannot be asked.

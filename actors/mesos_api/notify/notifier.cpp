@@ -2,9 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/mesos_api/notify/notifier.hpp"
 
-#include "actors/doctor/checks.hpp"
 #include "actors/doctor/survey.hpp"
-#include "actors/doctor/volume_facts.hpp"
+#include "actors/mesos_api/notify/doctor_reading.hpp"
 #include "actors/mesos_api/web/destinations.hpp"
 #include "actors/notify/message_planner.hpp"
 #include "actors/notify/requests.hpp"
@@ -60,18 +59,6 @@ source_id source_of(const FrameworkSummary& framework) {
   if (mesos::serves_apps(framework) && !framework.has_lineage())
     return {"", name};
   return {mesos::role_of(framework), name.substr(0, name.rfind("._jobs"))};
-}
-
-Item make_item(const source_id& source, const std::string& subject,
-               const std::string& kind, const std::string& reason) {
-  constexpr size_t text_bytes = 300;
-  Item item;
-  item.set_tenant(source.first);
-  item.set_services(source.second);
-  item.set_subject(subject.substr(0, text_bytes));
-  item.set_kind(kind == "never fits" ? "never-fits" : kind);
-  item.set_reason(reason.substr(0, text_bytes));
-  return item;
 }
 
 /// The run behind an event, and where to ask about it.
@@ -198,33 +185,7 @@ struct remote_calls {
     auto seen = doctor::survey{[&](ToolRequest request) {
                   return leader.ask(std::move(request));
                 }}.take(false);
-    reading out{wall_ns()};
-    if (!seen)
-      return out;
-    out.is_complete = std::ranges::count(seen->diagnosis().findings(),
-                                         doctor::Finding::UNCHECKED,
-                                         &doctor::Finding::severity)
-                      == 0;
-    auto add = [&](const std::string& tenant, const doctor::Diagnosis& found) {
-      for (const auto& one : found.findings())
-        if (one.severity() >= doctor::Finding::WARNING)
-          out.items.push_back(
-            make_item({tenant, ""}, one.subject() + " [" + one.check() + "]",
-                      "doctor", one.problem()));
-    };
-    // A tenant hears of its own volumes, and of no other finding.
-    auto volumes = std::exchange(*seen->mutable_volumes(), {});
-    add("", doctor::diagnose(*seen));
-    for (const auto& one : volumes.volumes()) {
-      doctor::Diagnosis found;
-      doctor::examine_volume(one, seen->frameworks(), found);
-      if (found.findings().empty())
-        continue;
-      const doctor::volume_facts facts{one};
-      const auto* owner = facts.owner_in(seen->frameworks());
-      add(owner != nullptr && owner->has_lineage() ? facts.role : "", found);
-    }
-    return out;
+    return seen ? reading_of(std::move(*seen), wall_ns()) : reading{wall_ns()};
   }
 
   status send(const Channel& to, const std::string& body) const {
