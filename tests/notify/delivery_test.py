@@ -3,9 +3,10 @@
 """Each format, failing receivers and a failover, without a cluster key."""
 import json
 import socket
+import subprocess
 import unittest
 
-from cluster import Cluster, eventually, request
+from cluster import BIN, Cluster, eventually, request
 from receivers import CRASHES, SECRET, SMALL, MailServer, Webhook, channels
 
 
@@ -65,16 +66,30 @@ class DeliveryTest(unittest.TestCase):
             for name, value in ("/web", text), ("/own", text), ("/own", "one"):
                 self.deploy("app", {**CRASHES, "id": name, "instances": 0,
                                     "env": {"V": value}}, "--wait")
-            self.deploy("app", {
-                "id": "/pod", "scaling": {"instances": 0},
-                "containers": [{"name": "main", "resources": SMALL,
-                                "exec": {"command": {"shell": text}}}]},
-                "--wait")
+            main = {"name": "main", "resources": SMALL,
+                    "exec": {"command": {"shell": text}}}
+            self.deploy("app", {"id": "/pod", "scaling": {"instances": 0},
+                                "containers": [main]}, "--wait")
         for name in "/web", "/pod":
             cluster.agora("app", "rollback", name, "--wait")
         eventually(lambda: ("app /pod", "rolled-back") in hook.told())
         self.assertEqual(hook.told(), {("app /web", "rolled-back"),
                                        ("app /pod", "rolled-back")})
+
+    def test_a_path_without_work_gets_a_warning(self):
+        cluster = self.cluster = self.enterContext(Cluster(secure=False))
+        cluster.start_services()
+        hook = Webhook()
+        self.deploy("app", {**CRASHES, "id": "/shop/web", "instances": 0})
+        self.deploy("job", {"id": "/etl/load", "cmd": "true", **SMALL})
+        warned = [
+            path for path in
+            ("/shop", "shop/web", "/etl", "/etl/load", "/shp", "/et", "/etl/l")
+            if "no app or job" in subprocess.run(
+                [BIN / "agora", "--master", cluster.master_list, "notify",
+                 "add", "hook", "--webhook", hook.url, "--app", path],
+                check=True, capture_output=True, text=True).stderr]
+        self.assertEqual(warned, ["/shp", "/et", "/etl/l"])
 
     def test_problems_and_recoveries_arrive_across_a_failover(self):
         cluster = self.cluster = self.enterContext(Cluster(

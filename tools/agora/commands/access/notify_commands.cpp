@@ -4,11 +4,17 @@
 
 #include "actors/notify/requests.hpp"
 #include "runtime/base/text_file.hpp"
+#include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/resources/role_name.hpp"
+#include "runtime/validation/framework_roles.hpp"
 #include "tools/agora/client/lookup.hpp"
+#include "tools/agora/client/services_client.hpp"
+#include "tools/agora/commands/doctor/scheduler_survey.hpp"
 #include "tools/agora/output/human.hpp"
 #include "tools/agora/output/table.hpp"
 
+#include <cstdio>
 #include <thread>
 
 namespace agora::notify {
@@ -85,6 +91,34 @@ status await_test(cluster_client& leader, const Channel& tested) {
   return fail(errc::timeout, "the leader has not sent the message yet");
 }
 
+/// A scheduler that does not answer may have one.
+bool may_have_work_at(services_client api, const std::string& path) {
+  auto apps = api.get("/agora/health" + percent_encode(path));
+  if (apps || code_of(apps.error()) != errc::not_found)
+    return true;
+  auto job = api.get("/agora/jobs" + percent_encode(path));
+  if (job || code_of(job.error()) != errc::not_found)
+    return true;
+  auto below
+    = api.get("/agora/jobs?limit=1&prefix=" + percent_encode(path + "/"));
+  return !below || !(*below)["jobs"].items().empty();
+}
+
+/// A channel with a mistyped --app would hear of nothing.
+void warn_of_unknown_path(tool_settings tool, cluster_client& leader,
+                          const Channel& channel) {
+  tool.timeout = std::min(tool.timeout, answer_from_memory);
+  auto all = living_frameworks(leader);
+  if (all && std::ranges::none_of(all->frameworks(), [&](const auto& one) {
+        return doctor::has_apps(one)
+               && is_within_role(scope_of(one.info()), channel.tenant())
+               && may_have_work_at({tool, one}, channel.app());
+      }))
+    std::fprintf(stderr,
+                 "agora: warning: no app or job is at or below %s yet\n",
+                 printable(channel.app()).c_str());
+}
+
 tool_exit run_notify(const tool_settings& tool, Request::Action action,
                      channel_flags& with, const char* done) {
   if (auto bad = complete_channel(with))
@@ -101,6 +135,8 @@ tool_exit run_notify(const tool_settings& tool, Request::Action action,
   auto list = ask(leader, action, with.channel);
   if (!list)
     return report(list.error());
+  if (action == Request::ADD && !with.channel.app().empty())
+    warn_of_unknown_path(tool, leader, with.channel);
   if (action == Request::TEST)
     if (auto bad = await_test(leader, with.channel))
       return report(bad);
