@@ -69,6 +69,14 @@ class Verdicts(ServicesTest):
         self.assertEqual(release_after("restart", "restart", "rollback"),
                          "good\n")
 
+    def test_show_names_the_image_and_the_domains(self):
+        self.start()
+        self.deploy("/web", instances=0, image="web:1.2", port=80,
+                    domains=["web.example", "www.web.example"])
+        self.assertRegex(
+            self.cluster.agora("app", "show", "/web"),
+            "image +web:1.2\ndomains +web.example, ?www.web.example\n")
+
     def test_a_program_that_does_not_work_fails_the_command(self):
         self.start()
         missing = "crashes: no-such-program: not found"

@@ -3,6 +3,7 @@
 #include "tools/agora/output/work/service_views.hpp"
 
 #include "runtime/base/utf8.hpp"
+#include "runtime/base/words.hpp"
 #include "tools/agora/output/human.hpp"
 #include "tools/agora/output/table.hpp"
 #include "tools/agora/output/work/health_views.hpp"
@@ -84,6 +85,16 @@ std::string place_text(const json_value& definition, const json_value& host,
   return host.text() + " (" + joined_items(addresses) + ")";
 }
 
+/// The host names that an app's or a pod's labels ask the balancers for.
+std::string domains_of(const json_value& definition) {
+  json_array hosts;
+  for (const auto& [key, value] : definition["labels"].members())
+    if (key.starts_with("HAPROXY_") && key.ends_with("_VHOST"))
+      for (auto& host : split_words(value.text(), ", "))
+        hosts.emplace_back(std::move(host));
+  return joined_items(hosts);
+}
+
 } // namespace
 
 std::string joined_items(const json_value& list, const char* separator) {
@@ -143,6 +154,8 @@ std::string app_view(const json_value& app, const view_style& style) {
   auto text
     = field_line("app", app["id"].text()) + status_lines(app)
       + field_line("version", app["version"].text())
+      + field_line("image", app["container"]["docker"]["image"].text())
+      + field_line("domains", domains_of(app))
       + field_line("command",
                    app["cmd"].text() + joined_items(app["args"], " "))
       + field_line("instances", to_json(app["tasksRunning"]) + " of "
@@ -169,8 +182,14 @@ std::string app_view(const json_value& app, const view_style& style) {
 }
 
 std::string pod_view(const json_value& pod, const view_style& style) {
+  json_array images;
+  for (const auto& container : pod["spec"]["containers"].items())
+    if (const auto& image = container["image"]["id"]; !image.is_null())
+      images.push_back(image);
   auto text = field_line("pod", pod["id"].text()) + status_lines(pod)
-              + field_line("version", pod["spec"]["version"].text());
+              + field_line("version", pod["spec"]["version"].text())
+              + field_line("images", joined_items(images))
+              + field_line("domains", domains_of(pod["spec"]));
   table rows{{{"TASK"}, {"STATE"}, {"HOST"}, {"ENDPOINTS"}}};
   for (const auto& one : pod["instances"].items()) {
     for (const auto& container : one["containers"].items()) {
