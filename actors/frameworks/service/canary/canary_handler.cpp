@@ -241,6 +241,10 @@ void canary_handler::store(service_entry& service, const CanaryRecord& canary) {
 void canary_handler::publish(const service_entry& service, const char* state,
                              const std::string& reason) {
   const auto& canary = service.record.canary();
+  auto progress = "step " + std::to_string(canary.step() + 1) + " is " + state
+                  + " at " + std::to_string(percent_in_force(canary)) + " %";
+  if (!canary.has_entered_at() && context_.table.lock_of(service) != nullptr)
+    progress = "it waits for its deployment's earlier steps and jobs";
   context_.publish(
     events::canary,
     {{"appId", service.id},
@@ -249,10 +253,7 @@ void canary_handler::publish(const service_entry& service, const char* state,
      {"step", canary.step() + 1},
      {"percent", percent_in_force(canary)},
      {"reason", reason}},
-    !reason.empty()
-      ? split_at_crash(service, "", reason).reason
-      : "step " + std::to_string(canary.step() + 1) + " is " + state + " at "
-          + std::to_string(percent_in_force(canary)) + " %",
+    reason.empty() ? progress : split_at_crash(service, "", reason).reason,
     {{"state", state}, {"version", format_time(canary.config())}});
 }
 

@@ -189,7 +189,12 @@ void explain_preparation(const api_call& call, const service_entry& service,
     lines.emplace_back("It is not backed up: " + why + ".");
   if (auto wait = call.view.preparations.explain(service); !wait.empty())
     lines.emplace_back("The new version does not start yet: " + wait + ".");
-  else if (service.record.has_failed_job())
+}
+
+void explain_withdrawal(const api_call& call, const service_entry& service,
+                        json_array& lines) {
+  if (service.record.has_failed_job()
+      && call.view.preparations.explain(service).empty())
     lines.emplace_back("A release was withdrawn: "
                        + outcome_message(service.record.failed_job()) + ".");
 }
@@ -428,6 +433,11 @@ http_response explain_service(api_call& call) {
   explain_autoscaling(call, *service, lines);
   explain_reservations(call, *service, lines);
   explain_child(call, service->id, lines);
+  // Clients print the suspect's output next, so its failure is the last line.
+  auto suspect = suspect_task(*service, plan);
+  auto is_withdrawal_suspect = suspect == service->record.failed_job().task();
+  if (!is_withdrawal_suspect)
+    explain_withdrawal(call, *service, lines);
   if (const auto& failure = service->failure; failure.has_task_id())
     lines.emplace_back("Last failure, at " + format_time(failure.at()) + " on "
                        + failure.host() + ": " + failure.message());
@@ -440,6 +450,8 @@ http_response explain_service(api_call& call) {
                        "run -p`, set the label AGORA_SHARED_PORTS=true.");
   for (auto& line : balancer_findings(call.table(), service->id))
     lines.push_back(std::move(line));
+  if (is_withdrawal_suspect)
+    explain_withdrawal(call, *service, lines);
   auto summary
     = std::to_string(plan.available) + " of "
       + counted(service->agents ? plan.wanted
@@ -469,7 +481,7 @@ http_response explain_service(api_call& call) {
     {"volumes", spec != nullptr ? to_json_array(shared_volumes_of(spec->app()))
                                 : json_array{}},
     {"resident", is_resident(service->last_spec().app())},
-    {"suspectTask", suspect_task(*service, plan)},
+    {"suspectTask", suspect},
     {"reasons", std::move(lines)},
     {"agents", std::move(agents)}});
 }

@@ -165,6 +165,28 @@ TEST_P(PreparationTest, AFailureKeepsTheOldVersionAndCanBeTriedAgain) {
   EXPECT_EQ(running(), "v2 v2");
 }
 
+TEST_P(PreparationTest, AWithdrawnReleaseIsExplainedNextToItsOutput) {
+  install();
+  release("v2");
+  run("to v2", v1::TASK_FAILED);
+  update(std::string{tasks.begin()->first}, v1::TASK_FAILED);
+  pass(10'000);
+  EXPECT_EQ(running(), "v1");
+  auto why = get("/agora/explain/web");
+  EXPECT_THAT(to_json(why), HasSubstr("Last failure"));
+  EXPECT_EQ(why["suspectTask"].text(), task);
+  EXPECT_THAT(why["reasons"].items().back().text(), HasSubstr("withdrawn"));
+}
+
+TEST_P(PreparationTest, ACanaryThatAwaitsItsMigrationIsNotRecordedAsHalted) {
+  install();
+  release("v2", ",'canary':{'steps':[{'percent':50}]}");
+  EXPECT_EQ(started(), "to v2");
+  EXPECT_THAT(recorded, testing::Contains(HasSubstr("it waits for")));
+  EXPECT_THAT(recorded,
+              testing::Not(testing::Contains(HasSubstr("is halted"))));
+}
+
 TEST_P(PreparationTest, AfterACancellationOnlyTheOldVersionHeals) {
   install();
   request("DELETE", "/v2/deployments/" + release("v2") + "?force=true");

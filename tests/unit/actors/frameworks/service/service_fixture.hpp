@@ -230,6 +230,8 @@ protected:
   std::map<std::string, v1::TaskInfo> tasks;
   std::set<std::string> killed;
   std::vector<std::string> events;
+  /// What goes to the history, serialized.
+  std::vector<std::string> recorded;
   std::vector<catalog::Change> catalog_changes;
   bool suppressed = false;
   /// Whether they confirm that the instances on trial run.
@@ -304,6 +306,8 @@ private:
       }
       for (const auto& call : next->calls)
         take_call(call);
+      for (const auto& note : next->notes)
+        recorded.push_back(note);
       for (const auto& event : next->events) {
         events.push_back(event.type);
         // A copy, so that the event itself is rendered as late as in a
