@@ -49,7 +49,8 @@ result<node_address> parse_address(std::string_view text) {
                    "Agora needs no ZooKeeper; name the masters themselves, "
                    "with commas between them");
   if (text.starts_with("https://"))
-    return invalid(text, "nodes do not speak TLS; leave out https://");
+    return invalid(text, "that is the address of a web UI; leave out https://, "
+                         "and name the node's own port, 7050 for a master");
   if (text.find("://") != std::string_view::npos)
     return invalid(text, "it is a URL; leave out the scheme");
   auto colon = text.rfind(':');

@@ -13,7 +13,7 @@ namespace {
 
 std::string command_that_creates(session::Principal::Level level) {
   if (level == session::Principal::INVITED)
-    return "`agora token create --invite --level admin`";
+    return "`agora token create --invite --level LEVEL`";
   return level == session::Principal::JOIN_MASTER
            ? "`agora token create --join server`"
            : "`agora token create --join worker`";

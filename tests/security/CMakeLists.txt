@@ -3,7 +3,8 @@
 foreach(suite advise autoscale balancers catalogs certificates confinement
               credentials daily_work definitions demands downloads fixture
               growth hidden_use https job_site job_tasks migration
-              missed_deletions obstacles outliving_files policies rotation
-              routes secrets separation site sso tenant_images tenants tokens)
+              missed_deletions mistakes obstacles outliving_files policies
+              rotation routes secrets separation site sso tenant_images tenants
+              tokens)
   agora_suite(security.${suite} IMPORTS containers)
 endforeach()

@@ -206,8 +206,9 @@ class Refusals(unittest.TestCase):
             codes = pool.map(lambda _: self.new.run(
                 "agora", "login", invitation)[0], range(4))
         self.assertEqual(list(codes).count(0), 1)
-        self.assertIn("has been used",
-                      self.new.run("agora", "login", invitation)[1])
+        refusal = self.new.run("agora", "login", invitation)[1]
+        self.assertIn("has been used", refusal)
+        self.assertNotIn("admin", refusal)
         who = self.new.read("whoami")
         self.assertEqual((who["name"], who["level"]), ("ann", "VIEWER"))
         self.assertIn("expires_ns", who)

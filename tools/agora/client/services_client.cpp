@@ -165,11 +165,17 @@ result<std::string> services_client::locate() {
   // A tenant's token shows no root, but its own scheduler.
   if (auto who = known.empty() && uses_tls() ? own_principal(cluster)
                                              : session::Principal{};
-      who && !who->role().empty())
+      who && !who->role().empty()) {
     for (const auto& framework : listed->frameworks())
       if (is_service_framework(framework)
           && framework.lineage().declaration().role() == who->role())
         return url_of(cluster, framework);
+    return fail(errc::unreachable,
+                "this token is limited to the role " + who->role()
+                  + ", which has no scheduler. A role belongs to a tenant, not "
+                    "to a group of apps; use a token without --role, or see "
+                    "`agora tenant create`");
+  }
   if (known.empty())
     return fail(errc::unreachable, "the cluster has no service framework; "
                                    "`agorad services` starts one");

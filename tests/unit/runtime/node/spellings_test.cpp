@@ -75,7 +75,8 @@ TEST_F(SpellingsTest, MastersMayBeUrlsOrInAFile) {
   }
   EXPECT_THAT(error_of({"--master", "zk://a:2181,b:2181/mesos"}),
               testing::HasSubstr("no ZooKeeper"));
-  EXPECT_THAT(error_of({"--master", "https://a:1"}), testing::HasSubstr("TLS"));
+  EXPECT_THAT(error_of({"--master", "https://a:1"}),
+              testing::HasSubstr("7050"));
 }
 
 TEST_F(SpellingsTest, FlagsMayHaveUnderscores) {
