@@ -5,6 +5,7 @@
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/resources_text.hpp"
 #include "tools/agora/drill/drill_report.hpp"
+#include "tools/agora/drill/server_losses.hpp"
 
 #include <gmock/gmock.h>
 
@@ -125,6 +126,51 @@ TEST_F(DrillTest, NamesSleepingApps) {
 TEST_F(DrillTest, SaysWhatAnOlderLeaderDoesNotTell) {
   agent(0).clear_holdings();
   EXPECT_THAT(drill().unjudged(), ElementsAre(HasSubstr("older release")));
+}
+
+class ServerDrillTest : public DrillTest {
+public:
+  Report judge(const server_hosts& servers) const {
+    const cluster_copy cluster{seen};
+    auto what = present(cluster);
+    EXPECT_FALSE(lose_agents(cluster, "zone", "0", what));
+    Report out;
+    judge_servers(cluster, what, servers, out);
+    return out;
+  }
+
+  /// One master, scheduler and balancer on each of the hosts.
+  static server_hosts servers_on(const std::vector<std::string>& hosts) {
+    return {hosts, hosts.size(), {{"root", hosts}}, {{"root", hosts}}};
+  }
+};
+
+TEST_F(ServerDrillTest, ThreeServersSurviveTheLossOfOne) {
+  EXPECT_EQ(judge(servers_on({"host0", "host1", "host2"})).ByteSizeLong(), 0U);
+}
+
+TEST_F(ServerDrillTest, TheOnlyServerTakesEverythingWithIt) {
+  EXPECT_THAT(judge(servers_on({"host0"})).problems(),
+              ElementsAre(HasSubstr("quorum"), HasSubstr("schedulers"),
+                          HasSubstr("balancers")));
+}
+
+TEST_F(ServerDrillTest, AMasterThatIsDownAlreadyDoesNotCount) {
+  auto servers = servers_on({"host0", "host1"});
+  servers.voters = 3;
+  EXPECT_THAT(judge(servers).problems(), ElementsAre(HasSubstr("1 of 3")));
+}
+
+TEST_F(ServerDrillTest, AMachineWithAnotherAttachedAgentIsNotLost) {
+  agent(1).mutable_info()->set_hostname("host0");
+  EXPECT_EQ(judge(servers_on({"host0"})).problems_size(), 0);
+  agent(1).set_state("unreachable");
+  EXPECT_EQ(judge(servers_on({"host0"})).problems_size(), 3);
+}
+
+TEST_F(ServerDrillTest, AHostWithoutAnAgentIsNamed) {
+  EXPECT_THAT(judge(servers_on({"other"})).unjudged(),
+              ElementsAre(HasSubstr("no agent has: other")));
 }
 
 } // namespace

@@ -10,6 +10,7 @@
 #include "tools/agora/client/lookup.hpp"
 #include "tools/agora/client/services_client.hpp"
 #include "tools/agora/commands/doctor/scheduler_survey.hpp"
+#include "tools/agora/commands/doctor/server_survey.hpp"
 #include "tools/agora/commands/replay_command.hpp"
 #include "tools/agora/commands/sharing/sharing_commands.hpp"
 #include "tools/agora/drill/drill_report.hpp"
@@ -163,6 +164,21 @@ status read_scenario(const drill::cluster_copy& cluster,
   return bad ? bad : change_quota(cluster, quota, what);
 }
 
+void add_server_losses(const tool_settings& tool, cluster_client& leader,
+                       const drill::cluster_copy& cluster,
+                       const drill::scenario& what, drill::Report& out) {
+  auto servers = find_servers(tool, leader, cluster.listed.frameworks);
+  if (servers)
+    return judge_servers(cluster, what, *servers, out);
+  auto text = "masters, schedulers and balancers could not be read: "
+              + text_of(servers.error());
+  // A token for one role can still drill that role's apps.
+  if (code_of(servers.error()) == errc::permission_denied)
+    out.add_unjudged(text);
+  else
+    out.add_problems(text);
+}
+
 /// What an app lacks already must not fail every drill.
 bool is_harmed(const Outcome& app) {
   return app.least() < std::min(app.before(), app.wanted());
@@ -237,15 +253,18 @@ tool_exit print_drill(const tool_settings& tool, const drill_settings& with) {
     return report(bad);
   auto found = run_drill(cluster, what);
   found.mutable_problems()->Add(unread.begin(), unread.end());
-  if (!with.lose.empty())
+  auto is_of_tenant
+    = !seen.frameworks.frameworks().empty()
+      && std::ranges::all_of(seen.frameworks.frameworks(),
+                             &session::FrameworkSummary::has_lineage);
+  if (!with.lose.empty() && is_of_tenant)
     found.add_unjudged("masters, balancers and schedulers that run on the lost "
                        "machines outside of tasks");
+  else if (!with.lose.empty())
+    add_server_losses(tool, leader, cluster, what, found);
   if (!with.role.empty())
     found.add_unjudged("what jobs and other frameworks start under this quota");
-  if (!seen.frameworks.frameworks().empty()
-      && std::ranges::all_of(seen.frameworks.frameworks(), [](const auto& one) {
-           return one.has_lineage();
-         }))
+  if (is_of_tenant)
     found.add_unjudged("this tenant's own scheduler and, with its token, the "
                        "quota of other roles");
   auto printed = tool.json()
