@@ -115,6 +115,24 @@ inBrowser(async ({page, role, see, follow, step}) => {
     await page.context().setOffline(false);
     await page.locator(".stale").waitFor({state: "detached"});
   });
+  await step("a silent scheduler is not shown as having nothing", async () => {
+    const unanswered = "**/agora/services/**";
+    await page.route(unanswered, () => {});
+    for (const name of ["Apps", "Endpoints", "Jobs"]) {
+      await follow(name);
+      await role("heading", name).waitFor();
+      await see("Unknown, because a scheduler is missing");
+    }
+    await follow("Overview");
+    await see(/^\?\s*Apps$/);
+    await page.unroute(unanswered);
+  });
+  await step("a long image name takes one line", async () => {
+    const image = `example/${"long-".repeat(30)}name:1`;
+    await api("POST", "apps", {id: "built", instances: 0, image});
+    await follow("Apps");
+    assert((await page.getByText(image).boundingBox()).height < 30);
+  });
   // Nomad 28453 and 8224.
   await step("more windows than a browser has connections", async () => {
     await follow("rich");

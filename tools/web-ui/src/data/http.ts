@@ -18,6 +18,10 @@ export class ApiError extends Error {
 }
 
 export function asApiError(thrown: unknown): ApiError {
+  // A timeout while the body is read comes in the browser's own words.
+  if (thrown instanceof DOMException && /^(Timeout|Abort)/.test(thrown.name)) {
+    return new ApiError(0, "The answer did not arrive in time");
+  }
   return thrown instanceof ApiError ? thrown
     : new ApiError(-1, thrown instanceof Error ? thrown.message : "Failed");
 }

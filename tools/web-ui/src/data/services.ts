@@ -237,6 +237,13 @@ export interface Gathered<T> {
   items: T[];
   /** Why the items of some frameworks are missing. */
   failures: string[];
+  /** Whether a scheduler that was asked has not answered. */
+  hasSilent: boolean;
+}
+
+/** For a list without rows, which a silent scheduler may well have. */
+export function emptyText({hasSilent}: {hasSilent: boolean}, text: string) {
+  return hasSilent ? "Unknown, because a scheduler is missing." : text;
 }
 
 /** Asks one service framework, or all if `only` is empty. */
@@ -249,10 +256,13 @@ export async function gather<T>(only: string,
   const failures = asked.splice(schedulersLimit).length
     ? [`Only the first ${schedulersLimit} tenants are listed.`] : [];
   const lists: T[][] = [];
-  const gathered = () => ({frameworks, items: lists.flat(), failures});
+  let hasSilent = false;
+  const gathered = () =>
+    ({frameworks, items: lists.flat(), failures, hasSilent});
   await twoAtATime(asked, async (one, index) => {
     lists[index] = await load(one.id).catch((thrown) => {
       failures.push(`${one.name} is missing: ${asApiError(thrown).message}`);
+      hasSilent = true;
       return [];
     });
     if (lists[index].length) {

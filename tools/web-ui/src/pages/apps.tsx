@@ -1,13 +1,13 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 import {type Framework, usePermissions} from "../data/cluster";
-import {type Gathered, needsAttention, type Service, useChangedSecrets,
-  useServices} from "../data/services";
+import {emptyText, type Gathered, needsAttention, type Service,
+  useChangedSecrets, useServices} from "../data/services";
 import {ago, amount, matches, number} from "../format";
 import {Health} from "../parts/health";
 import {Indented, Table} from "../parts/table";
-import {Badge, Bar, bySeverity, Card, Choice, Filter, Heading, Loaded, toneOf,
-  Urls, Warnings} from "../parts/widgets";
+import {Badge, Bar, bySeverity, Card, Choice, Filter, Heading, Loaded, OneLine,
+  toneOf, Urls, Warnings} from "../parts/widgets";
 import {link, parameter, serviceLink} from "../route";
 import {DeletedApps} from "./deleted";
 
@@ -71,9 +71,10 @@ export function AppTable({all, search, empty}: {
   const kindOf = (app: Service) => app.kind === "pod" ? "pod"
     : all.frameworks.some((one) => one.parent_id === app.framework
       && `/${one.name}`.endsWith(app.id)) && "scheduler";
+  const rows = treeOf(apps, all.frameworks);
   return <>
     <Warnings of={all.failures}/>
-    <Table rows={treeOf(apps, all.frameworks)} empty={empty} columns={[
+    <Table rows={rows} empty={emptyText(all, empty)} columns={[
       {name: "Name", width: 18, cell: (row) => <Indented depth={row.depth}>
         <a class={row.app ? "" : "group"} href={row.href}>{row.name}</a>
         <span class="muted"> {row.app && kindOf(row.app)}</span>
@@ -90,7 +91,7 @@ export function AppTable({all, search, empty}: {
         {number(row.running)} / {number(row.wanted)}
       </span>},
       {name: "URL and image", cell: ({app}) => app
-        && <><Urls of={app.urls.slice(0, 1)}/>{app.image || null}</>},
+        && <><Urls of={app.urls.slice(0, 1)}/><OneLine text={app.image}/></>},
       {name: "CPUs", width: 7, cell: (row) => number(row.cpus)},
       {name: "Memory", width: 9, cell: (row) => amount("mem", row.mem)},
       {name: "Changed", width: 11, cell: ({app}) => app && ago(app.version)},

@@ -3,8 +3,8 @@
 import {usePermissions} from "../data/cluster";
 import {encodePath, get, send, withQuery} from "../data/http";
 import {useLive} from "../data/live";
-import {schedulerTimeoutMs, type ServiceKey, servicesApi, useGathered}
-  from "../data/services";
+import {emptyText, schedulerTimeoutMs, type ServiceKey, servicesApi,
+  useGathered} from "../data/services";
 import {ago, amount, counted} from "../format";
 import {Action} from "../parts/action";
 import {Table} from "../parts/table";
@@ -43,11 +43,12 @@ export function DeletedApps() {
       `${servicesApi(framework)}/agora/deleted`, {}, schedulerTimeoutMs);
     return deleted.reverse().map((one) => ({...one, framework}));
   });
+  const none = "No deleted apps.";
   return <>
     <Heading title="Deleted apps"/>
     <Card><Loaded live={live}>{(all) => <>
       <Warnings of={all.failures}/>
-      <Table rows={all.items} empty="No deleted apps." columns={[
+      <Table rows={all.items} empty={emptyText(all, none)} columns={[
         {name: "Name", width: 30, cell: (row) => row.id},
         {name: "Tenant", cell: (row) =>
           all.frameworks.find((one) => one.id === row.framework)?.name},

@@ -1,10 +1,12 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 import {get} from "../data/http";
-import {schedulerTimeoutMs, servicesApi, useGathered} from "../data/services";
+import {emptyText, schedulerTimeoutMs, servicesApi, useGathered}
+  from "../data/services";
 import {matches} from "../format";
 import {Table} from "../parts/table";
-import {Card, Filter, Heading, Loaded, Warnings} from "../parts/widgets";
+import {Card, Filter, Heading, Loaded, OneLine, Warnings}
+  from "../parts/widgets";
 import {parameter} from "../route";
 import {TenantChoice} from "./apps";
 
@@ -32,7 +34,7 @@ async function loadEndpoints(framework: string) {
       servicePort: String(port.servicePort || "–"),
       ready: `${ready.length} of ${instances.length}`,
       addresses: ready.map((one) => `${one.host}:${one.ports[index]}`),
-      balancers: port.balancers.join(", "),
+      balancers: port.balancers,
       findings: findings.map((text) => `${id}: ${text}`),
     }));
   });
@@ -63,12 +65,13 @@ export function Endpoints() {
       <Filter label="Filter by id, host or address"/>
       <TenantChoice frameworks={live.data?.frameworks}/>
     </>}>
-      <Loaded live={live}>{({frameworks, items, failures}) => <>
+      <Loaded live={live}>{({frameworks, items, failures, hasSilent}) => <>
         <Warnings of={failures}/>
         <Warnings of={findingsOf(items.filter(isWanted))}/>
         <Table rows={items.filter(isWanted)}
-          empty={items.length ? "No endpoint matches the filter."
-            : "No endpoints. Each port of an app or a pod is one."}
+          empty={emptyText({hasSilent}, items.length
+            ? "No endpoint matches the filter."
+            : "No endpoints. Each port of an app or a pod is one.")}
           columns={[
             {name: "Service", width: 14, text: (one) => one.id},
             {name: "Host names", width: 17, text: (one) => one.hosts},
@@ -80,7 +83,9 @@ export function Endpoints() {
             {name: "Ready instances", text: ({addresses}) =>
               addresses.slice(0, 4).join(", ") + (addresses[4] ? ", …" : "")},
             {name: "Balancers", width: 13,
-              text: (one) => one.balancers || "none"},
+              text: (one) => one.balancers.join(", ") || "none",
+              cell: ({balancers}) => balancers.length
+                ? balancers.map((name) => <OneLine text={name}/>) : "none"},
           ]}/>
       </>}</Loaded>
     </Card>

@@ -3,7 +3,7 @@
 import {type Job, type JobList, jobState, runState, triggerOf, useJobs}
   from "../data/jobs";
 import {useSettled} from "../data/live";
-import type {Gathered} from "../data/services";
+import {emptyText, type Gathered} from "../data/services";
 import {ago, matches, number, until, zonedTime} from "../format";
 import {Health} from "../parts/health";
 import {Table} from "../parts/table";
@@ -26,7 +26,7 @@ export function JobTable({all, search, empty}: {
       + "To see others, type the beginning of their ids, with its “/”.");
   return <>
     <Warnings of={[...all.failures, ...cut]}/>
-    <Table rows={rows} empty={empty} columns={[
+    <Table rows={rows} empty={emptyText(all, empty)} columns={[
       {name: "Job", width: 19, text: (job) => job.id,
         cell: ({framework, id, owner}) => <>
           <a href={link("job", {framework, id})}>{id}</a>

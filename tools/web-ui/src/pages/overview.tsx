@@ -137,9 +137,10 @@ function ClusterUsage({status}: {status: Status}) {
 
 export function Overview({status: live}: {status: Live<Status>}) {
   const services = useServices();
-  const tile = (page: string, label: string, value?: number) =>
+  const tile = (page: string, label: string, value?: number, isKnown = true) =>
     <a class="card tile" href={link(page)}>
-      <strong>{value === undefined ? "…" : number(value)}</strong>{label}
+      <strong>{!isKnown ? "?" : value === undefined ? "…" : number(value)}
+      </strong>{label}
     </a>;
   return <>
     <Heading title="Overview"/>
@@ -152,7 +153,8 @@ export function Overview({status: live}: {status: Live<Status>}) {
       <div class="columns">
         {tile("agents", "Agents", status.agents_attached)}
         {tile("tasks", "Active tasks", status.tasks_active)}
-        {tile("apps", "Apps", services.data?.items.length)}
+        {tile("apps", "Apps", services.data?.items.length,
+          !services.data?.hasSilent)}
         {tile("frameworks", "Frameworks", services.data?.frameworks.length)}
       </div>
       <ClusterUsage status={status}/>

@@ -61,6 +61,11 @@ export function Urls({of}: {of: string[]}) {
     <><a href={url} target="_blank" rel="noreferrer">{url}</a> </>)}</>;
 }
 
+/** A long name in a table is shortened, and not broken within a word. */
+export function OneLine({text}: {text: string}) {
+  return text ? <span class="one-line" title={text}>{text} </span> : null;
+}
+
 export function Badge({state}: {state: string}) {
   return <span class={`badge ${toneOf(state)}`}>{state}</span>;
 }
