@@ -45,7 +45,8 @@ class SpaceTest(VolumeTest):
         def removals():
             return self.cluster.metric("gc/path_removals_succeeded", "agent1")
         before = removals()
-        self.agora("run", "--", "true")
+        # It fails if the sandbox is collected before its output was read.
+        self.agora("run", "--", "true", check=False)
         eventually(lambda: removals() > before)
 
     def test_an_app_stops_only_on_a_full_disk_and_before_data_is_evicted(self):
