@@ -41,6 +41,28 @@ inline constexpr const char* quota_limit = "quota_limit";
 inline constexpr const char* no_agent = "no_agent";
 inline constexpr const char* unmet_needs = "unmet_needs";
 
+// Verdicts, besides those above.
+inline constexpr const char* crashing = "crashing";
+inline constexpr const char* crashed_before = "crashed_before";
+inline constexpr const char* not_answering = "not_answering";
+inline constexpr const char* requests_fail = "requests_fail";
+inline constexpr const char* not_routed = "not_routed";
+inline constexpr const char* route_refused = "route_refused";
+inline constexpr const char* no_balancer = "no_balancer";
+inline constexpr const char* deployment_failed = "deployment_failed";
+
+// Obstacles and notes of a dry run, besides those above.
+inline constexpr const char* launch_refused = "launch_refused";
+inline constexpr const char* never_fits = "never_fits";
+inline constexpr const char* no_repository = "no_repository";
+inline constexpr const char* domain_taken = "domain_taken";
+inline constexpr const char* digest_kept = "digest_kept";
+
+// Findings of a balancer, besides `route_refused`.
+inline constexpr const char* port_refused = "port_refused";
+inline constexpr const char* next_refused = "next_refused";
+inline constexpr const char* has_certificate = "has_certificate";
+
 // Errors.
 inline constexpr const char* unknown_request = "unknown_request";
 inline constexpr const char* drill_running = "drill_running";
