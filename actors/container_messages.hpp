@@ -257,6 +257,8 @@ struct container_started {
   container_id container;
   bool reattached = false;
   network_list networks = {};
+  /// Set if the container was to resolve its image's tag.
+  std::string image_digest = {};
 };
 
 /// The command was not executed, and never will be.

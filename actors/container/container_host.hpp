@@ -112,6 +112,12 @@ public:
   /// As `isolate` has returned them.
   virtual network_list networks_of(const container_id& container) = 0;
 
+  /// What the pull of a container that resolves its tag has found; empty if
+  /// that is not known.
+  virtual std::string resolved_digest(const container_id&) {
+    return {};
+  }
+
   virtual void read_usage(const container_id& container,
                           v1::ResourceStatistics& out)
     = 0;

@@ -137,7 +137,7 @@ void command_task_machine::container_changed(const container_event& event,
       auto& which = tasks_.at(id);
       using what_type = std::decay_t<decltype(what)>;
       if constexpr (std::is_same_v<what_type, container_started>)
-        started(id, which, what.networks, now);
+        started(id, which, what, now);
       else if constexpr (std::is_same_v<what_type, container_failed>)
         failed(id, which, what);
       else
@@ -154,7 +154,7 @@ void command_task_machine::container_waits(const container_wait& wait) {
 }
 
 void command_task_machine::started(const task_id& id, task& which,
-                                   const network_list& networks,
+                                   const container_started& how,
                                    time_point now) {
   // The earlier agent process ended before it had stored this update.
   if (which.reported == v1::TASK_STAGING)
@@ -162,8 +162,10 @@ void command_task_machine::started(const task_id& id, task& which,
   if (which.reported == v1::TASK_STARTING) {
     report(id, v1::TASK_RUNNING, {});
     auto& news = std::get<v1::TaskStatus>(outputs_.back());
-    for (const auto& network : networks)
+    for (const auto& network : how.networks)
       *news.mutable_container_status()->add_network_infos() = network;
+    if (!how.image_digest.empty())
+      news.set_image_digest(how.image_digest);
   }
   if (!which.completion_time || which.kill_asked)
     return;

@@ -113,7 +113,7 @@ private:
   void set_deadline(const task_id& id, task& which,
                     std::optional<time_point> at);
   void report(const task_id& id, v1::TaskState state, std::string text);
-  void started(const task_id& id, task& which, const network_list& networks,
+  void started(const task_id& id, task& which, const container_started& how,
                time_point now);
   void failed(const task_id& id, task& which, const container_failed& how);
   void exited(const task_id& id, task& which, const container_exited& event);

@@ -112,6 +112,23 @@ std::string image_cache::digest_of(const std::string& name) const {
   return text == digest + "\n" + name + "\n" ? digest : "";
 }
 
+std::string image_cache::registry_digest_of(const std::string& name) const {
+  auto start = digest_of(name) + "\n" + name_of_digest("");
+  std::pair<fs::file_time_type, std::string> newest{fs::file_time_type::min(),
+                                                    ""};
+  std::error_code ignored;
+  for (const auto& file :
+       fs::directory_iterator{root_ / "references", ignored}) {
+    auto text = read_small_file(file.path());
+    if (!text.starts_with(start))
+      continue;
+    auto digest = text.substr(start.size(), text.size() - start.size() - 1);
+    if (reference_file(name_of_digest(digest)) == file.path())
+      newest = std::max(newest, {file.last_write_time(ignored), digest});
+  }
+  return newest.second;
+}
+
 unique_fd image_cache::open_lock(const char* file) const {
   make_directories(root_ / "locks", 0700);
   return unique_fd{::open((root_ / "locks" / file).c_str(),

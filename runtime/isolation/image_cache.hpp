@@ -39,6 +39,20 @@ public:
     return containers_ / key / "image";
   }
 
+  /// Has the registry's digest of a tag that was resolved for the container.
+  std::filesystem::path digest_note_of(const std::string& key) const {
+    return containers_ / key / "image-digest";
+  }
+
+  /// Names an image by its registry's digest. No reference has a space.
+  static std::string name_of_digest(const std::string& digest) {
+    return "digest " + digest;
+  }
+
+  /// The newest digest by which the role has pulled the image of that name;
+  /// empty for none. It reads all references.
+  std::string registry_digest_of(const std::string& name) const;
+
   /// Names what a reference means now: a local one changes with its files.
   static std::string name_of(const std::string& reference);
 

@@ -7,4 +7,5 @@ agora_library(runtime/process
           process_identity.cpp shim/shim_record.cpp shim/shim_spawn.cpp
           shim/shim_watcher.cpp shim/shim_watcher_outcome.cpp user_lookup.cpp
           tree_usage.cpp device_filter.cpp shim/idle_shims.cpp
+          listening_ports.cpp
   DEPENDS agora::runtime_base Threads::Threads)

@@ -96,11 +96,12 @@ std::vector<std::string> pull_plan_arguments(const pull_plan& plan) {
           std::to_string(plan.cache_bytes),
           std::to_string(plan.timeout_ms),
           plan.role,
-          plan.has_agent_login ? "agent-login" : "own-login"};
+          plan.has_agent_login ? "agent-login" : "own-login",
+          plan.resolves_tag ? "resolve" : "cached"};
 }
 
 pull_plan read_pull_plan(std::vector<std::string> arguments) {
-  arguments.resize(11);
+  arguments.resize(12);
   return {arguments[2],
           arguments[3],
           arguments[4],
@@ -109,7 +110,8 @@ pull_plan read_pull_plan(std::vector<std::string> arguments) {
           std::strtoull(arguments[7].c_str(), nullptr, 10),
           std::strtoull(arguments[8].c_str(), nullptr, 10),
           arguments[9],
-          arguments[10] != "own-login"};
+          arguments[10] != "own-login",
+          arguments[11] == "resolve"};
 }
 
 } // namespace agora

@@ -79,6 +79,9 @@ struct pull_plan {
   std::string role = {};
   /// Whether it pulls with the agent's --registry-auth-file, if there is one.
   bool has_agent_login = true;
+  /// Asks the registry for the tag, and leaves its digest with the container.
+  /// Unless `always_pulls`, the cache stands in if that fails.
+  bool resolves_tag = false;
 };
 
 /// Has the task's own login for `agora-fetch image`, in base64.

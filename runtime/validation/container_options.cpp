@@ -227,6 +227,19 @@ std::string capability_names(capability_set set) {
   return join_words(names, ", ");
 }
 
+bool is_image_digest(std::string_view text) {
+  constexpr std::string_view start = "sha256:";
+  constexpr size_t digits = 64;
+  return text.starts_with(start) && text.size() == start.size() + digits
+         && is_token(text.substr(start.size()), "", digits);
+}
+
+bool has_registry_tag(const std::string& reference) {
+  return !reference.empty() && reference.find('@') == std::string::npos
+         && (reference.starts_with("docker://")
+             || reference.find(":/") == std::string::npos);
+}
+
 status check_image_reference(const std::string& reference) {
   for (const std::string_view local :
        {"oci:/", "oci-archive:/", "docker-archive:/"})
@@ -320,6 +333,16 @@ result<container_options> read_container(const v1::ContainerInfo& info) {
   if (info.has_csi_driver() && !is_csi_driver_name(info.csi_driver()))
     return bad_container("the CSI driver " + quoted_excerpt(info.csi_driver())
                          + " must match [A-Za-z0-9][A-Za-z0-9_.-]{0,62}");
+  if (info.has_image_pin()) {
+    const auto& pin = info.image_pin();
+    if (pin.has_digest() && !is_image_digest(pin.digest()))
+      return bad_container("image_pin.digest must be a SHA-256 digest");
+    if (!has_registry_tag(options.image))
+      return bad_container("image_pin needs a tag in a registry");
+    options.image_digest = pin.digest();
+    options.resolves_tag = !pin.has_digest();
+    options.always_pulls = options.resolves_tag && pin.must_pull();
+  }
   options.csi_driver = info.csi_driver();
   options.privileged |= info.has_csi_driver();
   return options;

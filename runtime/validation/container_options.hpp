@@ -48,6 +48,10 @@ struct container_options {
   /// A serialized v1::Secret with the login for its registry, or empty.
   std::string pull_secret;
   bool always_pulls = false;
+  /// What the image's tag is pinned to; empty for nothing.
+  std::string image_digest;
+  /// The tag is looked up, and its digest reported. See v1::ImagePin.
+  bool resolves_tag = false;
   /// The command's value is an argument of the entrypoint, not its replacement.
   bool is_docker = false;
   std::optional<std::string> entrypoint;
@@ -134,6 +138,12 @@ bool needs_isolation(const v1::ContainerInfo& info);
 /// docker-archive:PATH.
 /// @returns errc::invalid_argument.
 status check_image_reference(const std::string& reference);
+
+/// Whether a valid reference is neither local nor has a digest.
+bool has_registry_tag(const std::string& reference);
+
+/// Whether it is "sha256:" and 64 digits.
+bool is_image_digest(std::string_view text);
 
 /// @returns errc::invalid_argument.
 status check_volume(const volume_option& volume);

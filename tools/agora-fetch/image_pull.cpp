@@ -2,13 +2,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora-fetch/image_pull.hpp"
 
-#include "runtime/base/architecture.hpp"
 #include "runtime/base/directories.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/isolation/cache_partitions.hpp"
 #include "runtime/isolation/disk_usage.hpp"
-#include "runtime/isolation/host_program.hpp"
 #include "runtime/isolation/image_cache.hpp"
 #include "runtime/isolation/registry_login.hpp"
 #include "runtime/json/json_value.hpp"
@@ -16,8 +14,7 @@
 #include "runtime/security/crypto.hpp"
 #include "tools/agora-fetch/layer_check.hpp"
 #include "tools/agora-fetch/manifest_head.hpp"
-
-#include <sys/statvfs.h>
+#include "tools/agora-fetch/pull_tools.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -30,7 +27,6 @@ namespace agora {
 namespace {
 
 namespace fs = std::filesystem;
-using pull_clock = std::chrono::steady_clock;
 
 /// A registry that does not name a digest within this time hangs.
 constexpr std::chrono::seconds inspect_timeout{60};
@@ -40,34 +36,12 @@ constexpr std::chrono::hours location_lifetime{1};
 /// so a slow registry holds up only those who use it.
 constexpr size_t parallel_pulls = 4;
 constexpr size_t parallel_family_pulls = 16;
-/// Of each step that asks a registry. The pause between them doubles.
-constexpr int registry_attempts = 6;
-constexpr std::chrono::milliseconds first_registry_pause{250};
 /// Relative, since the tools take a colon for the end of the path.
 constexpr auto staged_layout = "layout:image";
 constexpr auto rewritten_layout = "rewritten:image";
 
 std::string hex_of(const std::string& digest) {
   return digest.substr(digest.find(':') + 1);
-}
-
-/// The tools tell their errors apart only in words.
-bool mentions(const std::string& said,
-              std::initializer_list<const char*> signs) {
-  return std::ranges::any_of(signs,
-                             [text = ascii_lower(said)](const char* sign) {
-                               return text.find(sign) != std::string::npos;
-                             });
-}
-
-bool is_transient(const std::string& said) {
-  return mentions(said, {"http status: 5", "from registry 5", "statuscode: 5",
-                         "internal server error", "bad gateway",
-                         "service unavailable", "gateway timeout", ": eof",
-                         "unexpected eof", "connection reset",
-                         "connection refused", "broken pipe", "server closed",
-                         "stream error", "i/o timeout", "handshake timeout",
-                         "server misbehaving", "temporary failure"});
 }
 
 class image_pull {
@@ -78,9 +52,10 @@ public:
       partition_(partition_of(plan.role)),
       cache_(plan.work_dir, plan.role, plan.has_agent_login),
       staging_(cache_.staging(plan.key)),
-      name_(image_cache::name_of(plan.reference)),
-      deadline_(pull_clock::now()
-                + std::chrono::milliseconds{plan.timeout_ms}) {
+      name_((plan.resolves_tag ? "pinned " : "")
+            + image_cache::name_of(plan.reference)),
+      deadline_(pull_clock::now() + std::chrono::milliseconds{plan.timeout_ms}),
+      tools_{plan_, login_, staging_, deadline_} {
     // nop
   }
 
@@ -103,21 +78,28 @@ public:
       return turn.error();
     // Registries limit look-ups, so launches that wait together share one. An
     // earlier one could have missed the push that this launch is for.
-    if ((!plan_.always_pulls || cache_.is_confirmed_since(name_, launched))
+    if (((!plan_.always_pulls && !plan_.resolves_tag)
+         || cache_.is_confirmed_since(name_, launched))
         && cache_.lease(name_, plan_.key))
-      return {};
+      return note_digest({});
     auto asked = fs::file_time_type::clock::now();
-    if (lease_if_unchanged()) {
+    if (auto same = lease_if_unchanged(); !same.empty()) {
       cache_.confirm(name_, asked);
-      return {};
+      return note_digest(same);
     }
     std::string log;
     auto digest
       = is_local_image(plan_.reference) ? std::string{} : resolve_digest(log);
+    if (auto cached = stand_in();
+        !digest && !cached.empty() && cache_.lease(cached, plan_.key)) {
+      cache_.remember(name_, cache_.digest_of(cached));
+      cache_.confirm(name_, asked);
+      return note_digest({});
+    }
     if (!digest)
       return digest.error();
-    // The role may have it by another tag. No reference has a space.
-    auto alias = digest->empty() ? name_ : "digest " + *digest;
+    // The role may have it by another tag.
+    auto alias = digest->empty() ? name_ : image_cache::name_of_digest(*digest);
     auto err = !digest->empty() && cache_.lease(alias, plan_.key)
                  ? status{}
                  : download(*digest, alias);
@@ -126,6 +108,7 @@ public:
       cache_.confirm(name_, asked);
       if (auto location = manifest_location(log); !location.empty())
         cache_.remember_location(name_, location);
+      err = note_digest(*digest);
     }
     // On a full disk, the next attempt gets the room of all unused images.
     cache_.evict(code_of(err) == errc::store_full ? 0 : plan_.cache_bytes,
@@ -134,8 +117,34 @@ public:
   }
 
 private:
+  /// Tells the agent what a resolved tag means. Such a tag has a name of its
+  /// own in the cache, or a new app would change the image of the tasks that
+  /// are not pinned, or to which a release rolls back.
+  /// @param digest Empty if the registry has not just named it.
+  status note_digest(const std::string& digest) const {
+    if (!plan_.resolves_tag)
+      return {};
+    if (cache_.digest_of(plan_.reference).empty())
+      cache_.remember(plan_.reference, cache_.digest_of(name_));
+    return std::ofstream{cache_.digest_note_of(plan_.key)}
+               << (digest.empty() ? cache_.registry_digest_of(name_) : digest)
+               << std::flush
+             ? status{}
+             : fail(errc::store_full, "it cannot be stored; is the disk full?");
+  }
+
+  /// The cached image that will do if the registry fails; empty for none.
+  std::string stand_in() const {
+    for (const auto& name : {name_, plan_.reference})
+      if (plan_.resolves_tag && !plan_.always_pulls
+          && !cache_.digest_of(name).empty())
+        return name;
+    return {};
+  }
+
   /// Leases the cached image if a HEAD shows that its tag still means it.
-  bool lease_if_unchanged() const {
+  /// @returns its digest; otherwise nothing.
+  std::string lease_if_unchanged() const {
     auto location = cache_.location_of(name_, location_lifetime);
     // NOLINTNEXTLINE(concurrency-mt-unsafe): the process has one thread.
     const auto* file = std::getenv("REGISTRY_AUTH_FILE");
@@ -145,8 +154,11 @@ private:
                                   : login_.auth_file,
                                 plan_.is_insecure);
     return !digest.empty()
-           && cache_.digest_of("digest " + digest) == cache_.digest_of(name_)
-           && cache_.lease(name_, plan_.key);
+               && cache_.digest_of(image_cache::name_of_digest(digest))
+                    == cache_.digest_of(name_)
+               && cache_.lease(name_, plan_.key)
+             ? digest
+             : "";
   }
 
   /// Takes one of `count` locks.
@@ -157,124 +169,6 @@ private:
         if (auto held = cache_.try_lock(stem + " " + std::to_string(number)))
           return held;
     return fail(errc::timeout, "it has timed out behind other pulls");
-  }
-
-  status check_size(uint64_t bytes) const {
-    return bytes <= plan_.cache_bytes
-             ? status{}
-             : fail(errc::too_large,
-                    "it is larger than the agent's --image-cache-size");
-  }
-
-  status check_deadline() const {
-    return pull_clock::now() < deadline_
-             ? status{}
-             : fail(errc::timeout, "it has timed out");
-  }
-
-  /// The agent's own store is on this disk too.
-  status check_room() const {
-    constexpr uint64_t reserve_bytes = uint64_t{512} << 20;
-    struct statvfs disk {};
-    if (::statvfs(staging_.c_str(), &disk) == 0
-        && (disk.f_bavail
-              <= std::min(reserve_bytes / disk.f_frsize, disk.f_blocks / 20)
-            || disk.f_favail < disk.f_files / 100))
-      return fail(errc::store_full, "the disk is full");
-    return {};
-  }
-
-  /// @param log Gets its standard error.
-  result<std::string> run_tool(std::vector<std::string> arguments,
-                               pull_clock::time_point deadline,
-                               std::string* log = nullptr) const {
-    auto path = find_host_program(arguments[0]);
-    if (path.empty())
-      return fail(errc::not_found,
-                  arguments[0] + " is not installed on the agent");
-    arguments[0] = path;
-    auto check = [this] {
-      auto err = check_room();
-      return err ? err : check_size(disk_usage(staging_ / "layout"));
-    };
-    // Its input is a file in memory, which REGISTRY_AUTH_FILE names.
-    host_program tool{
-      std::move(arguments), {}, login_.auth_file, deadline, check};
-    for (auto* const* variable = environ; *variable != nullptr; ++variable)
-      tool.environment.emplace_back(*variable);
-    if (log != nullptr)
-      tool.on_ended = [log](const std::string&, const std::string& said) {
-        *log = said;
-      };
-    auto output = run_host_program(tool);
-    if (output)
-      return output;
-    if (auto full = check_room())
-      return full;
-    return output;
-  }
-
-  /// @param limit For each attempt.
-  result<std::string> run_skopeo(std::vector<std::string> arguments,
-                                 pull_clock::duration limit,
-                                 std::string* log = nullptr) const {
-    // Even "true" would override what registries.conf says, also of mirrors.
-    if (plan_.is_insecure)
-      arguments.emplace_back(arguments[0] == "copy" ? "--src-tls-verify=false"
-                                                    : "--tls-verify=false");
-    arguments.insert(arguments.begin(), {"skopeo", "--tmpdir", staging_});
-    auto pause = first_registry_pause;
-    for (int attempt = 1;; ++attempt, pause *= 2) {
-      auto output = run_tool(
-        arguments, std::min(deadline_, pull_clock::now() + limit), log);
-      if (output)
-        return output;
-      auto said = text_of(output.error());
-      // The debug lines before the cause may tell of harmless failures.
-      if (auto cause = said.rfind("level=fatal"); cause != std::string::npos)
-        said.erase(0, cause);
-      if (is_local_image(plan_.reference) || !is_transient(said)
-          || attempt == registry_attempts
-          || pull_clock::now() + 2 * pause > deadline_)
-        return fail(code_of(output.error()), cause_in(said));
-      std::this_thread::sleep_for(pause);
-    }
-  }
-
-  status run_umoci(std::vector<std::string> arguments) const {
-    arguments.insert(arguments.begin(), "umoci");
-    auto output = run_tool(std::move(arguments), deadline_);
-    return output ? status{} : output.error();
-  }
-
-  std::string login_used() const {
-    if (!login_.registries.empty())
-      return "its secret has logins for "
-             + quoted_excerpt(join_words(login_.registries, ", "));
-    return plan_.has_agent_login ? "it has no login of its own in pullConfig"
-                                 : "it has no login in pullConfig, and the "
-                                   "task policy does not allow the agent's";
-  }
-
-  /// What skopeo has said, for the task's status.
-  std::string cause_in(std::string text) const {
-    // skopeo's log line has the cause in msg="...".
-    if (auto at = text.rfind("msg=\""); at != std::string::npos)
-      text = text.substr(at + 5, text.rfind('"') - at - 5);
-    std::erase(text, '\\');
-    if (mentions(text, {"no image found in"}))
-      return architecture_mismatch("other platforms");
-    auto is_refusal
-      = mentions(text, {"unauthorized", "authentication required",
-                        "denied:", "invalid username", "forbidden"});
-    for (auto secret : login_.secrets) {
-      std::erase(secret, '\\');
-      if (text.find(secret) != std::string::npos)
-        text = "the answer is withheld, since it may repeat the login";
-    }
-    return is_refusal && !is_local_image(plan_.reference)
-             ? "the registry refuses access (" + login_used() + "): " + text
-             : text;
   }
 
   std::string source() const {
@@ -295,14 +189,19 @@ private:
   /// Takes one GET of a manifest.
   /// @param log Gets skopeo's, which tells the manifest's location.
   result<std::string> look_up_tag(std::string& log) const {
-    auto manifest = run_skopeo({"inspect", "--debug", "--raw", source()},
-                               inspect_timeout, &log);
+    // A start from the cache must not wait long for a registry that is down.
+    constexpr std::chrono::seconds brief_timeout{10};
+    auto is_brief = !stand_in().empty();
+    auto manifest
+      = tools_.run_skopeo({"inspect", "--debug", "--raw", source()},
+                          is_brief ? brief_timeout : inspect_timeout, &log,
+                          is_brief ? 1 : registry_attempts);
     if (!manifest)
       return manifest;
     // The digest of Docker's first schema leaves out its signatures.
     if (auto parsed = parse_json(*manifest);
         parsed && !(*parsed)["signatures"].is_null())
-      return run_skopeo(
+      return tools_.run_skopeo(
         {"inspect", "--no-tags", "--format", "{{.Digest}}", source()},
         inspect_timeout);
     return "sha256:" + encode_hex(sha256_of(*manifest));
@@ -346,8 +245,8 @@ private:
     uint64_t total = 0;
     auto count = [&](uint64_t bytes) {
       total += std::clamp<uint64_t>(bytes, block_bytes, INT64_MAX);
-      auto err = check_size(total);
-      return err ? err : check_deadline();
+      auto err = tools_.check_size(total);
+      return err ? err : tools_.check_deadline();
     };
     for (const auto& layer : manifest["layers"].items())
       if (auto err = check_layer(blob(layer), count))
@@ -367,8 +266,8 @@ private:
         || (mentions(config, {"created_by"})
             && !mentions(config, {"healthcheck"})))
       return hex_of(copied);
-    auto original = run_skopeo({"inspect", "--raw", "--config", pinned(digest)},
-                               inspect_timeout);
+    auto original = tools_.run_skopeo(
+      {"inspect", "--raw", "--config", pinned(digest)}, inspect_timeout);
     if (!original)
       return original;
     if (!mentions(*original, {"\"healthcheck\""}))
@@ -390,11 +289,11 @@ private:
       return family_slot.error();
     std::error_code ignored;
     fs::current_path(staging_, ignored);
-    auto copied
-      = run_skopeo({"copy", "--quiet", "--remove-signatures",
-                    "--dest-compress-format=gzip", "--dest-compress-level=1",
-                    pinned(digest), std::string{"oci:"} + staged_layout},
-                   deadline_ - pull_clock::now());
+    auto copied = tools_.run_skopeo({"copy", "--quiet", "--remove-signatures",
+                                     "--dest-compress-format=gzip",
+                                     "--dest-compress-level=1", pinned(digest),
+                                     std::string{"oci:"} + staged_layout},
+                                    deadline_ - pull_clock::now());
     auto manifest = copied
                       ? parse_json(read_small_file(blob(copied_manifest())))
                       : copied.error();
@@ -415,27 +314,27 @@ private:
   }
 
   status unpack_layout(const char* layout, const fs::path& root) const {
-    return run_umoci({"raw", "unpack", "--image", layout, root});
+    return tools_.run_umoci({"raw", "unpack", "--image", layout, root});
   }
 
   status unpack_rewritten(const json_value& manifest,
                           const fs::path& root) const {
     auto check = [this] {
-      auto full = check_room();
-      return full ? full : check_deadline();
+      auto full = tools_.check_room();
+      return full ? full : tools_.check_deadline();
     };
     std::error_code ignored;
     fs::remove_all(root, ignored);
-    if (auto err = run_umoci({"init", "--layout", "rewritten"}))
+    if (auto err = tools_.run_umoci({"init", "--layout", "rewritten"}))
       return err;
-    if (auto err = run_umoci({"new", "--image", rewritten_layout}))
+    if (auto err = tools_.run_umoci({"new", "--image", rewritten_layout}))
       return err;
     auto copy = staging_ / "layer.tar";
     for (const auto& layer : manifest["layers"].items()) {
       if (auto err = rewrite_layer(blob(layer), copy, check))
         return err;
-      if (auto err
-          = run_umoci({"raw", "add-layer", "--image", rewritten_layout, copy}))
+      if (auto err = tools_.run_umoci(
+            {"raw", "add-layer", "--image", rewritten_layout, copy}))
         return err;
     }
     return unpack_layout(rewritten_layout, root);
@@ -467,6 +366,7 @@ private:
   fs::path staging_;
   std::string name_;
   pull_clock::time_point deadline_;
+  pull_tools tools_;
 };
 
 } // namespace

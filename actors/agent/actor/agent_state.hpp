@@ -104,7 +104,8 @@ struct agent_state {
   sandbox_owners owners;
   port_blocker stale_ports;
   /// The tasks that wait for the next reading of usage; one runs at a time.
-  std::set<task_key> unmeasured;
+  /// True: with their listeners.
+  std::map<task_key, bool> unmeasured;
   bool is_measuring = false;
   /// Reports of use that wait for a leader.
   std::string unsent_use;

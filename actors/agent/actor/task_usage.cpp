@@ -28,6 +28,8 @@ void send_usage(agent_ptr self, const session::ContainerList& measured) {
     if (used.has_mem_rss_bytes())
       task.set_mem_bytes(used.mem_rss_bytes());
     *task.mutable_unkept_paths() = one.unkept_paths();
+    if (one.has_listeners())
+      *task.mutable_listeners() = one.listeners();
   }
   for (auto& [framework, message] : by_framework) {
     message.mutable_usage()->mutable_framework_id()->set_value(framework);
@@ -40,9 +42,12 @@ void measure_waiting_tasks(agent_ptr self) {
   auto& state = self->state;
   session::ContainerRequest request;
   request.set_list(true);
-  for (const auto& key : std::exchange(state.unmeasured, {}))
-    if (const auto* task = state.books().tasks.find(key))
+  for (const auto& [key, with_listeners] : std::exchange(state.unmeasured, {}))
+    if (const auto* task = state.books().tasks.find(key)) {
       request.add_only(task->container.text());
+      if (with_listeners)
+        request.add_with_listeners(task->container.text());
+    }
   state.is_measuring = !request.only().empty();
   if (!state.is_measuring)
     return;
@@ -66,7 +71,7 @@ void read_task_usage(agent_ptr self, const session::FrameworkUsage& request) {
       {id_of<framework_id>(request.framework_id()),
        id_of<task_id>(one.task_id())});
     if (task != nullptr)
-      self->state.unmeasured.insert(task->key);
+      self->state.unmeasured[task->key] |= one.has_listeners();
   }
   if (!self->state.is_measuring)
     measure_waiting_tasks(self);

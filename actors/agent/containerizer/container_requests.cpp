@@ -6,6 +6,7 @@
 #include "actors/agent/containerizer/process/process_spec.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/process/container_names.hpp"
+#include "runtime/process/listening_ports.hpp"
 #include "runtime/process/tree_usage.hpp"
 #include "runtime/security/authorization.hpp"
 
@@ -154,6 +155,23 @@ void add_tree_usage(const process_identity& shim, v1::ResourceStatistics& out) {
     out.set_mem_rss_bytes(used->anonymous_bytes);
 }
 
+void add_listeners(pid_t shim, session::ContainerSummary& out) {
+  constexpr int ports_limit = 100;
+  auto found = listeners_of(static_cast<pid_t>(out.pid()), shim);
+  if (!found)
+    return;
+  std::map<uint16_t, bool> is_open;
+  for (const auto& one : *found)
+    is_open[one.port] |= !one.is_loopback;
+  // A part of the list would make the other ports look closed.
+  if (is_open.size() > ports_limit)
+    return;
+  auto& listed = *out.mutable_listeners();
+  for (const auto& [port, open] : is_open)
+    (open ? listed.mutable_ports() : listed.mutable_loopback_ports())
+      ->Add(port);
+}
+
 void list_containers(containerizer_ptr self,
                      const session::ContainerRequest& request,
                      list_promise answer) {
@@ -174,14 +192,19 @@ void list_containers(containerizer_ptr self,
     answer.deliver(std::move(list));
     return;
   }
+  const std::set<std::string> listening{request.with_listeners().begin(),
+                                        request.with_listeners().end()};
   on_host(
     self, self->state.quick_jobs,
-    [list, shims](container_host& host) -> result<session::ContainerList> {
+    [list, shims,
+     listening](container_host& host) -> result<session::ContainerList> {
       auto measured = list;
       for (auto& one : *measured.mutable_containers())
         if (one.has_statistics()) {
           host.read_usage(container_id{one.id()}, *one.mutable_statistics());
           add_tree_usage(shims.at(one.id()), *one.mutable_statistics());
+          if (one.has_pid() && listening.contains(one.id()))
+            add_listeners(shims.at(one.id()).pid, one);
           if (!one.image().empty() && host.meter() != nullptr)
             for (auto& path :
                  host.meter()->unkept_paths(container_id{one.id()}))

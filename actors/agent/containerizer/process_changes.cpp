@@ -101,8 +101,13 @@ void process_runs(containerizer_ptr self, held_container& which,
   if (is_isolated(self, which) && !which.what.config->executor.empty()
       && !how.reattached)
     self->state.options.host->resize(id, *which.what.config);
+  auto digest = has_host_files(self, which.what)
+                    && which.what.config->options.resolves_tag
+                  ? self->state.options.host->resolved_digest(id)
+                  : "";
   advance(self, id,
-          which.machine.process_started({id, how.reattached, which.networks}));
+          which.machine.process_started(
+            {id, how.reattached, which.networks, std::move(digest)}));
   if (self->state.options.host && has_volume_work(which.what))
     tend_app_command(self, id);
 }

@@ -20,6 +20,7 @@
 #include "actors/agent/sandbox/volume_files.hpp"
 #include "actors/container/container_secrets.hpp"
 #include "runtime/base/directories.hpp"
+#include "runtime/base/text_file.hpp"
 #include "runtime/isolation/host_files.hpp"
 #include "runtime/isolation/image_cache.hpp"
 #include "runtime/isolation/image_check.hpp"
@@ -152,10 +153,14 @@ public:
     spec.shell = false;
     spec.command = fetcher_.program;
     spec.arguments = pull_plan_arguments(
-      {work_dir_, what.container.text(), options.image, options.always_pulls,
-       planner_.is_insecure(options.image), settings.image_cache_bytes,
+      {work_dir_, what.container.text(),
+       options.image + (options.image_digest.empty() ? "" : "@")
+         + options.image_digest,
+       options.always_pulls, planner_.is_insecure(options.image),
+       settings.image_cache_bytes,
        static_cast<uint64_t>(settings.pull_timeout.count()),
-       what.config->confinement.role(), has_agent_login(*what.config)});
+       what.config->confinement.role(), has_agent_login(*what.config),
+       options.resolves_tag});
     spec.environment = fetcher_.environment;
     // Without this, skopeo would use the logins of the agent's user.
     spec.environment.emplace_back("HOME", spec.sandbox);
@@ -236,9 +241,12 @@ public:
     const image_cache own_images{work_dir_, what.config->confinement.role(),
                                  has_agent_login(*what.config)};
     std::error_code ignored;
+    auto name = options.image_digest.empty()
+                  ? image_cache::name_of(options.image)
+                  : image_cache::name_of_digest(options.image_digest);
     if (!fs::exists(images_.lease_of(key), ignored)
-        && (options.always_pulls
-            || !own_images.lease(image_cache::name_of(options.image), key)))
+        && (options.always_pulls || options.resolves_tag
+            || !own_images.lease(name, key)))
       return provisioned_container{true};
     auto image = read_image_defaults(images_.lease_of(key));
     if (!image)
@@ -324,6 +332,10 @@ public:
     for (auto& one : groups_.attachments_of(container.text()))
       networks.push_back(std::move(one.info));
     return networks;
+  }
+
+  std::string resolved_digest(const container_id& container) override {
+    return read_small_file(images_.digest_note_of(container.text()));
   }
 
   void read_usage(const container_id& container,

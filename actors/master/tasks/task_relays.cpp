@@ -13,9 +13,12 @@ void relay_usage_request(master_context& context, const framework_id& framework,
       continue;
     if (auto session = context.agents.session_of(task->agent->id);
         session && context.open_sessions.contains(*session)
-        && !context.is_full(*session))
-      *by_session[*session].mutable_usage()->add_tasks()->mutable_task_id()
-        = id;
+        && !context.is_full(*session)) {
+      auto& asked = *by_session[*session].mutable_usage()->add_tasks();
+      *asked.mutable_task_id() = id;
+      if (request.with_listeners())
+        asked.mutable_listeners();
+    }
   }
   for (auto& [session, part] : by_session) {
     part.mutable_framework_id()->set_value(framework.text());
