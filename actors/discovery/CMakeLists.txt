@@ -25,7 +25,7 @@ agora_library(actors/discovery_decisions ACTORS
           pool.cpp routing/app_routes.cpp routing/claim_table.cpp
           routing/port_labels.cpp routing/route_table.cpp
           source/source_follower.cpp checks/check_table.cpp
-          checks/address_table.cpp
+          checks/address_table.cpp checks/reach_table.cpp
           catalog/unlisted_instances.cpp routing/app_claims.cpp
           routing/grant_table.cpp routing/owner_table.cpp
           routing/shared_name.cpp routing/nested_ports.cpp

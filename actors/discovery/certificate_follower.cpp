@@ -4,6 +4,7 @@
 
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/text_file.hpp"
+#include "runtime/contract/codes.hpp"
 #include "runtime/security/app_certificates.hpp"
 #include "runtime/security/crypto.hpp"
 #include "runtime/security/private_file.hpp"
@@ -37,6 +38,30 @@ bool is_covered_by(const std::set<std::string>& names,
 }
 
 } // namespace
+
+pool_findings secured_hosts(const pool_changes& pools,
+                            const certificate_names& files,
+                            std::set<std::string> automatic) {
+  for (const auto& entry : files)
+    for (const auto& name : entry.second)
+      automatic.insert(ascii_lower(name));
+  pool_findings found;
+  for (const auto& [name, one] : pools)
+    for (const auto& entry : one->backends)
+      for (const auto& match : entry.second.routing.matches)
+        // With a port, older schedulers do not take it for a warning.
+        if (auto host = certificate_host(match); is_covered_by(automatic, host))
+          found[name].push_back(
+            {catalog::Finding::NOTE, host, 0, codes::has_certificate});
+  return found;
+}
+
+std::set<std::string> certificate_follower::held_hosts() const {
+  std::set<std::string> hosts;
+  for (const auto& entry : held_)
+    hosts.insert(entry.first);
+  return hosts;
+}
 
 certificate_follower::certificate_follower(
   const std::filesystem::path& directory,

@@ -36,6 +36,9 @@ public:
   /// The account's thumbprint, then the hosts whose challenges to answer.
   std::vector<std::string> challenges() const;
 
+  /// The hosts that it has a certificate for.
+  std::set<std::string> held_hosts() const;
+
   /// Adds a note for each missing or stale certificate, and the metrics.
   void report(pool_findings& findings, output_report& to) const;
 
@@ -61,5 +64,11 @@ private:
   /// Unset until the leader has answered.
   std::optional<bool> is_enabled_;
 };
+
+/// The hosts of `pools` that one of the `files` or the `automatic` names
+/// covers.
+pool_findings secured_hosts(const pool_changes& pools,
+                            const certificate_names& files,
+                            std::set<std::string> automatic);
 
 } // namespace agora::discovery

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/discovery/discovery_machine.hpp"
 
+#include "runtime/contract/traffic_counts.hpp"
 #include "runtime/http/http_message.hpp"
 
 #include <algorithm>
@@ -245,10 +246,19 @@ void discovery_machine::take_master_update(const master_update& update,
     distribute(now);
 }
 
+std::vector<probe> discovery_machine::take_probes(steady_time now) {
+  auto probes = checks_.take_probes(now);
+  for (auto& one : reaches_.take_probes(now))
+    probes.push_back(std::move(one));
+  return probes;
+}
+
 void discovery_machine::take_probe_results(
   const std::vector<probe_result>& results, steady_time now) {
-  for (const auto& one : results)
+  for (const auto& one : results) {
     checks_.take_result(one);
+    reaches_.take_result(one, now);
+  }
   if (!results.empty())
     distribute(now);
 }
@@ -320,15 +330,20 @@ std::set<std::string> discovery_machine::take_checked_changes() {
 }
 
 void discovery_machine::distribute(std::optional<steady_time> received) {
-  for (const auto& name : take_checked_changes())
+  auto names = take_checked_changes();
+  for (const auto& name : names)
     routes_.put(name, catalog_.find(name));
   for (const auto& [name, changed] : routes_.take_changes()) {
+    names.merge(routes_.members_of(name));
     for (auto& output : outputs_) {
       output.pending[name] = changed;
       if (!output.pending_since)
         output.pending_since = received;
     }
   }
+  if (std::ranges::any_of(outputs_, is_proxy_kind, &output_state::kind))
+    for (const auto& name : names)
+      reaches_.put(name, catalog_.find(name), routes_.routed_ports(name));
 }
 
 } // namespace agora::discovery

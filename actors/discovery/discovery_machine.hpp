@@ -5,6 +5,7 @@
 #include "actors/discovery/catalog/service_catalog.hpp"
 #include "actors/discovery/checks/address_table.hpp"
 #include "actors/discovery/checks/check_table.hpp"
+#include "actors/discovery/checks/reach_table.hpp"
 #include "actors/discovery/routing/route_table.hpp"
 #include "actors/discovery/source_update.hpp"
 #include "actors/discovery/verification/catalog_verifier.hpp"
@@ -51,6 +52,7 @@ struct output_state {
   std::set<std::string> drained = {};
   output_report last = {};
   pool_findings findings = {};
+  pool_findings secured_hosts = {};
 
   uint64_t updates = 0;
   std::chrono::duration<double> delay_sum = {};
@@ -95,10 +97,8 @@ public:
   /// Nothing unless it differs from the last.
   std::optional<balancer_report> take_source_report(size_t source);
 
-  /// The probes that are due; see check_table.
-  std::vector<probe> take_probes(steady_time now) {
-    return checks_.take_probes(now);
-  }
+  /// The probes that are due; see check_table and reach_table.
+  std::vector<probe> take_probes(steady_time now);
 
   void take_probe_results(const std::vector<probe_result>& results,
                           steady_time now);
@@ -152,6 +152,7 @@ private:
   std::map<size_t, catalog_verifier> verifiers_;
   route_table routes_;
   check_table checks_;
+  reach_table reaches_;
   address_table addresses_;
   std::vector<source_state> sources_;
   size_t next_source_ = 0;

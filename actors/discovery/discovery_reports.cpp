@@ -53,6 +53,11 @@ void discovery_machine::take_report(size_t output, output_report report,
     state.findings = *std::exchange(report.findings, std::nullopt);
     findings_version_.reset();
   }
+  if (auto hosts = std::exchange(report.secured_hosts, std::nullopt);
+      hosts && *hosts != state.secured_hosts) {
+    state.secured_hosts = std::move(*hosts);
+    findings_version_.reset();
+  }
   // What is drained stays drained.
   std::erase_if(state.draining, [&](const std::string& name) {
     return !state.drained.contains(name)
@@ -93,6 +98,8 @@ void discovery_machine::collect_findings() {
       item.set_output(output);
       if (one.port >= 0)
         item.set_port(one.port);
+      if (!one.code.empty())
+        item.set_code(one.code);
     }
   };
   for (const auto& entry : listed_.oversized())
@@ -106,6 +113,10 @@ void discovery_machine::collect_findings() {
         add(name, output.kind, found);
   for (const auto& [name, found] : routes_.findings())
     add(name, {}, found);
+  for (const auto& output : outputs_)
+    for (const auto& [pool_name, found] : output.secured_hosts)
+      for (const auto& name : routes_.members_of(pool_name))
+        add(name, output.kind, found);
   for (auto& source : sources_) {
     const auto& found = by_framework[source.framework];
     if (source.findings
@@ -136,6 +147,10 @@ discovery_machine::take_source_report(size_t source) {
       listed.set_measures(true);
     if (is_proxy_kind(output.kind) && !output.last.cannot_hold)
       listed.set_holds(true);
+    if (output.last.http_port != 0)
+      listed.set_http_port(output.last.http_port);
+    if (output.last.https_port != 0)
+      listed.set_https_port(output.last.https_port);
     if (auto used = output.last.in_use.find(state.framework);
         used != output.last.in_use.end())
       summary.mutable_in_use()->Add(used->second.begin(), used->second.end());
@@ -155,6 +170,8 @@ discovery_machine::take_source_report(size_t source) {
               return output.drained.contains(server_name(id));
             }))
           summary.add_drained(id);
+  summary.set_probes(true);
+  reaches_.report(state.framework, summary);
   for (const auto& [name, ids] : held_)
     if (name.starts_with(state.framework + "/"))
       summary.mutable_held()->Add(ids.begin(), ids.end());
@@ -171,6 +188,8 @@ discovery_machine::take_source_report(size_t source) {
 
 std::optional<steady_time> discovery_machine::next_deadline() const {
   auto next = checks_.next_deadline();
+  if (auto reach = reaches_.next_deadline())
+    next = std::min(*reach, next.value_or(*reach));
   for (const auto& output : outputs_)
     if (has_catalog_ && !output.is_syncing)
       next = std::min(output.poll_at, next.value_or(steady_time::max()));

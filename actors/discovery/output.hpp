@@ -25,6 +25,7 @@ struct pool_finding {
   std::string reason;
   /// See catalog::Finding; -1 for all ports.
   int port = -1;
+  std::string code = {};
 
   friend bool operator==(const pool_finding&, const pool_finding&) = default;
 };
@@ -87,6 +88,11 @@ struct output_report {
   bool has_sleepers = false;
   /// It is a proxy whose loaded configuration may not hold requests.
   bool cannot_hold = false;
+  /// Where it routes by host name; 0 for nowhere.
+  uint16_t http_port = 0;
+  uint16_t https_port = 0;
+  /// One finding for each host with a certificate; unset if they are as before.
+  std::optional<pool_findings> secured_hosts = {};
 
   static output_report failure(const status& why) {
     return {false, text_of(why)};

@@ -7,6 +7,7 @@
 #include "runtime/base/replace_file.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
+#include "runtime/contract/codes.hpp"
 #include "runtime/messaging/tcp_socket.hpp"
 
 #include <algorithm>
@@ -95,7 +96,7 @@ config_file::select(const pool_changes& pools,
           {part.routing.matches.empty() && one->backends.size() == 1
              ? Finding::LEFT_OUT
              : Finding::NOTE,
-           why});
+           why, -1, codes::port_refused});
     }
   }
   return selected;

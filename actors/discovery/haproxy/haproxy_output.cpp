@@ -78,6 +78,14 @@ public:
     if (reported_findings_ != findings)
       report.findings = reported_findings_ = std::move(findings);
     report.reloads = reloads_;
+    const auto& layout = options_.layout;
+    report.http_port = layout.http ? layout.http->port : 0;
+    report.https_port = layout.https ? layout.https->port : 0;
+    if (std::exchange(has_installed_, false) && layout.https)
+      report.secured_hosts
+        = secured_hosts(pools_, file_.served_files(),
+                        options_.follower ? options_.follower->held_hosts()
+                                          : std::set<std::string>{});
     report.certificates = file_.take_certificates();
     return report;
   }
@@ -159,6 +167,7 @@ private:
     if (follower && options_.layout.https)
       follower->want(pools_, file_.served_files());
     is_loaded_ = false;
+    has_installed_ = true;
     config_error_ = marker ? "" : text_of(marker.error());
     return marker ? *marker : "";
   }
@@ -267,6 +276,8 @@ private:
   bool file_is_stale_ = false;
   /// Whether HAProxy runs with the file. Unset before the first install.
   std::optional<bool> is_loaded_;
+  /// Since the last report.
+  bool has_installed_ = false;
   steady_time recheck_at_;
   std::string config_error_;
   pool_findings reported_findings_;

@@ -5,6 +5,7 @@
 #include "actors/discovery/routing/server_weights.hpp"
 #include "actors/discovery/sleeper_table.hpp"
 #include "runtime/base/text_file.hpp"
+#include "runtime/contract/codes.hpp"
 #include "runtime/resources/role_name.hpp"
 
 #include <algorithm>
@@ -148,6 +149,8 @@ void route_table::put(const std::string& name, service_ptr service) {
       && instance_notes(*before) == instance_notes(*which.service))
     return;
   which.was_holder = !claims_.held_by(name).empty();
+  // Another app's upgrade may wait for a name that this one will give up.
+  has_released_ |= definition.has_next();
   read_definition(which);
   move_to_pool(name, which,
                pool_name_of(*which.service, which.wanted
@@ -198,12 +201,14 @@ void route_table::admit(const std::string& name, app& which) {
   if (!which.wanted)
     return set_findings(name, {{Finding::LEFT_OUT, which.label_error}});
   auto found = grant(name, which);
+  if (auto obstacle = next_obstacle(name, which))
+    found.push_back(std::move(*obstacle));
   if (!found.empty())
     waiting_.insert(name);
   if (!which.label_error.empty())
-    found.push_back(
-      {which.granted.empty() ? Finding::LEFT_OUT : Finding::NOTE,
-       which.label_error + "; its previous labels stay in force"});
+    found.push_back({which.granted.empty() ? Finding::LEFT_OUT : Finding::NOTE,
+                     which.label_error + "; its previous labels stay in force",
+                     -1, codes::route_refused});
   for (int i = 0; i < which.service->definition().ports_size(); ++i)
     if (!which.granted.empty()
         && !which.granted.contains(backend_name(which.pool_name, i)))
@@ -220,12 +225,13 @@ void route_table::admit(const std::string& name, app& which) {
            && !which.service->definition().ports().empty())
     found.push_back({Finding::LEFT_OUT, "none of its ports is balanced"});
   if (which.service->has_refused_host())
-    found.push_back(
-      {Finding::NOTE, "an instance on "
-                        + quoted_excerpt(which.service->refused_host())
-                        + " is not routed as listed, because the masters have "
-                          "reported no task of it with that host and port, or "
-                          "that address to itself"});
+    found.push_back({Finding::NOTE,
+                     "an instance on "
+                       + quoted_excerpt(which.service->refused_host())
+                       + " is not routed as listed, because the masters have "
+                         "reported no task of it with that host and port, or "
+                         "that address to itself",
+                     -1, codes::not_routed});
   set_findings(name, std::move(found));
 }
 
@@ -271,6 +277,57 @@ std::string route_table::find_obstacle(const std::string& name,
   return {};
 }
 
+/// Unset without an upgrade, or if that has a bad label.
+std::optional<wanted_claims> route_table::next_claims(const app& which) const {
+  if (!which.service || !which.service->definition().has_next())
+    return std::nullopt;
+  auto routes = read_routes(which.service->definition().next(), options_);
+  if (!routes)
+    return std::nullopt;
+  return claims_of(*which.service, *routes,
+                   pool_name_of(*which.service, routes->deployment_group));
+}
+
+/// Why the end of its upgrade would cost the app its routes; unset if not. The
+/// finding has a port, so it is not shown as a note about the present routes.
+std::optional<pool_finding> route_table::next_obstacle(const std::string& name,
+                                                       const app& which) const {
+  auto wanted = which.granted.empty() ? std::nullopt : next_claims(which);
+  if (!wanted)
+    return std::nullopt;
+  std::string delay;
+  std::erase_if(wanted->required, [&](const auto& claim) {
+    const auto* rival = claims_.rival(name, claim.first, claim.second);
+    auto other = rival != nullptr ? apps_.find(*rival) : apps_.end();
+    auto later
+      = other != apps_.end() ? next_claims(other->second) : std::nullopt;
+    if (!later
+        || (later->required.contains(claim.first)
+            && later->required.at(claim.first) != claim.second))
+      return false;
+    // Apps that swap their domains would otherwise wait for each other.
+    if (std::ranges::none_of(later->required, [&](const auto& next) {
+          return claims_.rival(*rival, next.first, next.second) != nullptr;
+        }))
+      delay = conflict(name, claim.first, claim.second);
+    return true;
+  });
+  std::string dispute;
+  if (auto why = find_obstacle(name, *wanted, dispute); !why.empty())
+    return pool_finding{Finding::NOTE, why, 0, codes::next_refused};
+  if (!delay.empty())
+    return pool_finding{Finding::NOTE, delay, 0, codes::domain_taken};
+  return std::nullopt;
+}
+
+std::set<int> route_table::routed_ports(const std::string& name) const {
+  std::set<int> ports;
+  if (auto found = apps_.find(name); found != apps_.end())
+    for (const auto& entry : found->second.granted)
+      ports.insert(entry.second.first);
+  return ports;
+}
+
 bool route_table::may_use_port(const std::string& name, uint16_t port) const {
   const auto& tenant = apps_.at(name).tenant;
   return claims_.held_by(name).contains(port_claim(port))
@@ -305,7 +362,7 @@ std::vector<pool_finding> route_table::grant(const std::string& name,
         claims_.take(name, key, backend);
       } else {
         kept.routing.ports.erase(number);
-        found.push_back({Finding::NOTE, why});
+        found.push_back({Finding::NOTE, why, -1, codes::port_refused});
       }
     }
     if (!kept.routing.ports.empty() || !kept.routing.matches.empty())

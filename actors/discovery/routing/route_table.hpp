@@ -57,6 +57,9 @@ public:
     return findings_version_;
   }
 
+  /// The indexes of the service's ports that have a route.
+  std::set<int> routed_ports(const std::string& name) const;
+
   /// The names of the services in a pool.
   std::set<std::string> members_of(const std::string& pool_name) const;
 
@@ -88,6 +91,9 @@ private:
   std::string find_obstacle(const std::string& name,
                             const wanted_claims& wanted,
                             std::string& dispute) const;
+  std::optional<wanted_claims> next_claims(const app& which) const;
+  std::optional<pool_finding> next_obstacle(const std::string& name,
+                                            const app& which) const;
   void add_owners_pool(pool_changes& changes);
   void admit_waiting();
   void admit(const std::string& name, app& which);

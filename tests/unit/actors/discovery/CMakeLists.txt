@@ -4,5 +4,5 @@ agora_test(actors_discovery_test
   SOURCES machine_test.cpp name_table_test.cpp planners_test.cpp
           routing_test.cpp source_follower_test.cpp checks_test.cpp
           tenants_property_test.cpp tenants_test.cpp verification_test.cpp
-          traffic_test.cpp
+          traffic_test.cpp reach_test.cpp
   DEPENDS agora::actors_discovery_outputs)

@@ -1,0 +1,77 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/discovery/checks/probe.hpp"
+#include "actors/discovery/pool.hpp"
+
+#include <optional>
+#include <tuple>
+
+namespace agora::discovery {
+
+/// Finds out whether this balancer reaches the ports that have a domain. The
+/// scheduler judges releases and health by that; no route depends on it. No
+/// clock, no I/O.
+///
+/// A new instance is probed often, since its release waits. Afterwards a probe
+/// every 15 s finds a site that has died without any traffic.
+class reach_table {
+public:
+  static constexpr std::chrono::seconds watch_interval{15};
+  /// An instance is down once three probes or more have failed over this time.
+  static constexpr std::chrono::seconds down_after{3};
+  /// Of the probes in flight, and of the entries in one report.
+  static constexpr size_t open_limit = 200;
+  static constexpr int report_limit = 2'000;
+
+  /// Adds or replaces the service `name`; null removes it.
+  /// @param routed The indexes of the ports that this balancer routes.
+  void put(const std::string& name, const service_ptr& service,
+           const std::set<int>& routed);
+
+  /// The probes that are due. Each must get a result. Their ids are none of
+  /// check_table's.
+  std::vector<probe> take_probes(steady_time now);
+  void take_result(const probe_result& ended, steady_time now);
+
+  std::optional<steady_time> next_deadline() const;
+
+  /// Adds catalog::Report::reaches.
+  void report(const std::string& framework, catalog::Report& to) const;
+
+private:
+  /// The service's name, the instance's id, and the port's index.
+  using key = std::tuple<std::string, std::string, int>;
+
+  struct target {
+    std::string address;
+    uint16_t port = 0;
+    bool is_routed = true;
+    bool is_awaited = false;
+    bool answers = false;
+    bool is_down = false;
+    /// In a row, and when the first of them began.
+    uint32_t failures = 0;
+    steady_time tried_since = {};
+    steady_time due = {};
+    /// The id of its open probe; 0 for none.
+    uint64_t open = 0;
+  };
+
+  void put(const key& which, target wanted);
+  void erase(const key& which);
+  void note_listing(const key& which, const target& one);
+
+  std::map<key, target> targets_;
+  std::set<std::pair<steady_time, key>> due_;
+  /// Those that reports name.
+  std::set<key> listed_;
+  std::map<uint64_t, key> open_;
+  uint64_t last_probe_ = uint64_t{1} << 62;
+  /// When the open probes are looked at next; sooner until `hurried_until_`.
+  steady_time poll_at_;
+  steady_time hurried_until_;
+};
+
+} // namespace agora::discovery

@@ -1,0 +1,130 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/discovery/checks/reach_table.hpp"
+#include "actors/discovery/routing/route_table.hpp"
+#include "runtime/contract/codes.hpp"
+#include "tests/unit/actors/discovery/sample_services.hpp"
+
+namespace agora::discovery {
+namespace {
+
+class ReachTest : public testing::Test {
+protected:
+  ReachTest() {
+    web.mutable_definition()->mutable_ports(0)->set_is_watched(true);
+  }
+
+  void put(const std::set<int>& routed = {0}) {
+    table.put("f/web", std::make_shared<catalog::Service>(web), routed);
+  }
+
+  /// @returns how many probes there were.
+  size_t play(std::chrono::milliseconds length, probe_outcome outcome) {
+    size_t probes = 0;
+    for (auto end = now + length; now < end;
+         now += std::chrono::milliseconds{10})
+      for (const auto& one : table.take_probes(now)) {
+        table.take_result({one.id, outcome}, now);
+        ++probes;
+      }
+    return probes;
+  }
+
+  std::string reported(const std::string& framework = "f") const {
+    catalog::Report report;
+    table.report(framework, report);
+    if (report.reaches().empty())
+      return "nothing";
+    const auto& one = report.reaches(0);
+    if (one.is_down())
+      return "down";
+    return one.answers() ? "answers" : "unknown";
+  }
+
+  catalog::Service web = sample("/web");
+  reach_table table;
+  steady_time now = steady_time{} + std::chrono::hours{1};
+};
+
+TEST_F(ReachTest, NamesAnAwaitedInstanceUntilItsWaitIsOver) {
+  web.mutable_instances(0)->set_state(catalog::Instance::STARTING);
+  put();
+  EXPECT_EQ(play(std::chrono::seconds{1}, probe_outcome::answered), 0U);
+  web.mutable_instances(0)->set_awaits_answer(true);
+  put();
+  play(std::chrono::seconds{1}, probe_outcome::refused);
+  EXPECT_EQ(reported(), "unknown");
+  EXPECT_EQ(reported("other"), "nothing");
+  play(std::chrono::milliseconds{100}, probe_outcome::answered);
+  EXPECT_EQ(reported(), "answers");
+  web.mutable_instances(0)->set_awaits_answer(false);
+  web.mutable_instances(0)->set_state(catalog::Instance::READY);
+  put();
+  EXPECT_EQ(reported(), "nothing");
+}
+
+TEST_F(ReachTest, FindsASiteThatHangsWithFourProbesAMinute) {
+  put();
+  EXPECT_EQ(play(std::chrono::seconds{60}, probe_outcome::answered), 4U);
+  play(std::chrono::seconds{2}, probe_outcome::hung);
+  EXPECT_EQ(reported(), "nothing");
+  play(std::chrono::seconds{3}, probe_outcome::hung);
+  EXPECT_EQ(reported(), "down");
+  play(std::chrono::seconds{3}, probe_outcome::answered);
+  EXPECT_EQ(reported(), "nothing");
+}
+
+TEST_F(ReachTest, ProbesOnlyThePortsThatItRoutesByADomain) {
+  web.mutable_instances(0)->set_awaits_answer(true);
+  put({});
+  EXPECT_EQ(reported(), "answers");
+  EXPECT_FALSE(table.next_deadline());
+  web.mutable_definition()->mutable_ports(0)->set_is_watched(false);
+  put();
+  EXPECT_EQ(reported(), "nothing");
+  EXPECT_FALSE(table.next_deadline());
+}
+
+TEST_F(ReachTest, LocalErrorsSettleOnlyAnInstanceThatNeverAnswered) {
+  put();
+  play(std::chrono::seconds{10}, probe_outcome::unknown);
+  EXPECT_EQ(reported(), "down");
+  play(std::chrono::seconds{3}, probe_outcome::answered);
+  play(std::chrono::seconds{60}, probe_outcome::unknown);
+  EXPECT_EQ(reported(), "nothing");
+}
+
+TEST_F(ReachTest, AnOutageDoesNotCrowdOutARelease) {
+  for (int i = 0; i < reach_table::report_limit; ++i)
+    table.put("f/a" + std::to_string(i),
+              std::make_shared<catalog::Service>(web), {0});
+  play(std::chrono::seconds{10}, probe_outcome::refused);
+  web.mutable_instances(0)->set_awaits_answer(true);
+  put({});
+  EXPECT_EQ(reported(), "answers");
+}
+
+TEST(NextRoutes, AreRefusedUntilTheRivalGivesUpItsDomain) {
+  route_table routes{{}};
+  auto put = [&](const std::string& id, const std::string& host,
+                 const std::string& next) {
+    auto service = sample(id, {{"0_VHOST", host}});
+    if (!next.empty())
+      *service.mutable_definition()->mutable_next()
+        = sample(id, {{"0_VHOST", next}}).definition();
+    routes.put("f" + id, std::make_shared<catalog::Service>(service));
+    routes.take_changes();
+  };
+  put("/a", "a", "");
+  put("/b", "b", "a");
+  ASSERT_TRUE(routes.findings().contains("f/b"));
+  EXPECT_EQ(routes.findings().at("f/b").at(0).code, codes::next_refused);
+  EXPECT_EQ(routes.routed_ports("f/b"), std::set{0});
+  put("/a", "a", "c");
+  EXPECT_EQ(routes.findings().at("f/b").at(0).code, codes::domain_taken);
+  put("/a", "a", "b");
+  EXPECT_TRUE(routes.findings().empty());
+}
+
+} // namespace
+} // namespace agora::discovery
