@@ -22,7 +22,7 @@ agora_program(agorad ACTORS
           services/services_node.cpp discovery/supervised_proxy.cpp
           check/machine_check.cpp services/host_directory.cpp
           agent/protected_ports.cpp master/scheduled_backups.cpp
-          services/acme_orders.cpp
+          services/acme_orders.cpp services/obstacle_finder.cpp
           master/master_reports.cpp master/backup_uploader.cpp
           repository_work.cpp setup/site_records.cpp setup/site_restore.cpp
           setup/cluster_access.cpp setup/enrollment.cpp setup/machine_files.cpp
@@ -31,7 +31,7 @@ agora_program(agorad ACTORS
           setup/prerequisites.cpp setup/setup_command.cpp
           setup/setup_request.cpp setup/network_setup.cpp
   DEPENDS agora::actors_agent agora::actors_agent_isolation agora::runtime_devices
-          agora::actors_agent_transfer
+          agora::actors_agent_transfer agora::actors_frameworks_definition_obstacles
           agora::actors_client agora::actors_discovery
           agora::actors_frameworks_job agora::actors_frameworks_service
           agora::actors_gateway agora::actors_master agora::actors_mesos_api

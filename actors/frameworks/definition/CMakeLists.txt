@@ -23,6 +23,11 @@ agora_library(actors/frameworks/definition_api ACTORS
   DEPENDS agora::actors_frameworks_definition agora::actors_frameworks_kit
           agora::runtime_yaml)
 
-foreach(part definition definition_api definition_ids)
+agora_library(actors/frameworks/definition_obstacles
+  SOURCES launch/launch_obstacles.cpp
+  DEPENDS agora::runtime_contract agora::runtime_json agora::runtime_resources
+          agora::runtime_validation)
+
+foreach(part definition definition_api definition_ids definition_obstacles)
   target_compile_options(agora_actors_frameworks_${part} PRIVATE ${AGORA_COLD_CODE})
 endforeach()

@@ -52,8 +52,8 @@ void normalize_cluster_keys(json_value& holder, const std::string& path,
       if (!holder.take(key).is_null()
           && found.require(!is_error, path + "/" + key,
                            "needs the key network: cluster"))
-        found.warn(path + "/" + key, "is ignored: it needs network: cluster",
-                   codes::ignored_key);
+        found.warn_of_ignored(key, path + "/" + key,
+                              "is ignored: it needs network: cluster");
     return;
   }
   if (const auto& rate = holder["bandwidth"];

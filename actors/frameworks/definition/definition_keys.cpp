@@ -152,6 +152,9 @@ void warn_of_unknown_key(const std::string& key,
   // Ignoring a mistyped `allow` would open the service to its whole tenant.
   if (is_strict || (takes_allow && meant == "allow"))
     found.require(false, path + "/" + key, "unknown key" + hint);
+  else if (holder.name() == "App" && meant == "domains")
+    found.warn_of_ignored(meant, path + "/" + key,
+                          "unknown key, ignored" + hint, codes::unknown_key);
   else
     found.warn(path + "/" + key, "unknown key, ignored" + hint,
                is_job_key ? codes::looks_like_job : codes::unknown_key);

@@ -29,6 +29,8 @@ struct findings {
   std::vector<std::string> warnings;
   /// By warning, for those that clients decide by.
   std::map<std::string, std::string> warning_codes;
+  /// By key: the first warning that it asks for something in vain.
+  std::map<std::string, std::string> ignored;
   /// The regular expressions that were compiled for the request.
   std::set<std::string> patterns;
   /// Marathon ignores unknown keys, so for apps they are only warnings.
@@ -64,6 +66,16 @@ struct findings {
     warnings.push_back(path + ": " + text);
     if (!code.empty())
       warning_codes[warnings.back()] = code;
+  }
+
+  /// Warns that the definition lacks what `key` was meant to give it.
+  void warn_of_ignored(const std::string& key, const std::string& path,
+                       const std::string& text,
+                       std::string_view code = codes::ignored_key) {
+    warn(path, text, code);
+    // Old definitions have Docker's BRIDGE there, and lack nothing.
+    if (key != "network")
+      ignored.try_emplace(key, path + ": " + text);
   }
 
   /// Empty if `warning` has none.

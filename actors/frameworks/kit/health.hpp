@@ -22,6 +22,8 @@ struct health {
     never_fits,
     halted,
     overdue,
+    failing,
+    unknown,
   };
 
   state is = state::fine;
@@ -37,8 +39,9 @@ struct health {
 
   /// As users read it, in JSON and in the labels of metrics too.
   [[nodiscard]] const char* name() const {
-    constexpr std::array names{"fine",       "deploying", "crashing", "waiting",
-                               "never fits", "halted",    "overdue"};
+    constexpr std::array names{"fine",    "deploying",  "crashing",
+                               "waiting", "never fits", "halted",
+                               "overdue", "failing",    "unknown"};
     return names.at(static_cast<size_t>(is));
   }
 

@@ -14,7 +14,7 @@ agora_library(actors/frameworks/service_model ACTORS
           model/instance_variables.cpp model/residency.cpp
           model/routing_view.cpp model/text_template.cpp
           codec/release_validator.cpp model/service_kind.cpp model/vip_labels.cpp
-          codec/backup_key.cpp
+          codec/backup_key.cpp model/pinned_images.cpp model/port_promises.cpp
   DEPENDS agora::actors_frameworks_definition agora::actors_frameworks_job_schedule
           agora::actors_frameworks_service_names)
 
@@ -61,6 +61,8 @@ agora_library(actors/frameworks/service_decisions ACTORS
           balancing/network_publisher.cpp preparation/backup_planner.cpp
           preparation/trial_task.cpp
           preparation/preparation_handler.cpp preparation/step_task.cpp
+          balancing/answer_judge.cpp balancing/listener_poller.cpp
+          balancing/route_judge.cpp deployment/image_pins.cpp
   DEPENDS agora::actors_frameworks_service_model agora::actors_frameworks_kit
           agora::actors_frameworks_kit_placement)
 
@@ -82,7 +84,8 @@ agora_library(actors/frameworks/service_api ACTORS
           api/change_demands.cpp api/routes/canary_routes.cpp
           api/routes/traffic_routes.cpp api/routes/usage_routes.cpp
           api/routes/doctor_routes.cpp api/routes/health_routes.cpp
-          api/health_judge.cpp api/change_checks.cpp
+          api/health_judge.cpp api/change_checks.cpp api/verdict_judge.cpp
+          api/failed_releases.cpp
   DEPENDS agora::actors_frameworks_service_decisions agora::runtime_http_server
           agora::runtime_metrics agora::actors_frameworks_definition_api
           agora::actors_doctor)

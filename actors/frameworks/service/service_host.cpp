@@ -11,7 +11,7 @@ namespace agora::service {
 kit::host_options service_host_options(kit::node_description node,
                                        service_scope scope,
                                        std::chrono::milliseconds drain_timeout,
-                                       std::function<std::string()> hosts) {
+                                       master_queries queries) {
   using capability = v1::FrameworkInfo::Capability;
   node.header_prefix = "X-Marathon-";
   scope.name = node.name;
@@ -35,11 +35,11 @@ kit::host_options service_host_options(kit::node_description node,
     return all;
   };
   auto make = [scope, drain_timeout, masters,
-               hosts = std::move(hosts)](uint64_t seed) {
+               queries = std::move(queries)](uint64_t seed) {
     auto machine
       = std::make_unique<service_machine>(seed, scope, drain_timeout, masters);
     auto api
-      = std::make_unique<service_api>(*machine, machine->new_epoch(), hosts);
+      = std::make_unique<service_api>(*machine, machine->new_epoch(), queries);
     return kit::hosted_scheduler{std::move(machine), std::move(api)};
   };
   return {std::move(node), std::move(driver), std::move(make)};

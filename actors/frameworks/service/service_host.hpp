@@ -3,16 +3,16 @@
 #pragma once
 
 #include "actors/frameworks/kit/host_actor.hpp"
+#include "actors/frameworks/service/api/master_queries.hpp"
 #include "actors/frameworks/service/state/service_scope.hpp"
 
 namespace agora::service {
 
 /// What the kit needs to run a scheduler of the service framework `node.name`.
-/// @param hosts See service_api.
 kit::host_options service_host_options(kit::node_description node,
                                        service_scope scope,
                                        std::chrono::milliseconds drain_timeout
                                        = default_drain_timeout,
-                                       std::function<std::string()> hosts = {});
+                                       master_queries queries = {});
 
 } // namespace agora::service

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/service_machine.hpp"
 
+#include "actors/frameworks/service/balancing/answer_judge.hpp"
 #include "actors/frameworks/service/canary/release_warnings.hpp"
 #include "actors/frameworks/service/deployment/crash_watch.hpp"
 #include "actors/frameworks/service/deployment/preemption_handler.hpp"
@@ -39,7 +40,7 @@ void service_machine::subscribed(const v1::scheduler::Event::Subscribed& what) {
   orphans.subscribed(what.generation());
   launches.subscribed(what);
   reservations.subscribed(what);
-  scaler.subscribed(what.reads_usage());
+  context.reads_usage = what.reads_usage();
   context.home_region = master.domain().fault_domain().region().name();
   // The masters that this process was told of may all have been replaced.
   auto leader = to_string(
@@ -103,8 +104,10 @@ void service_machine::handle(const v1::scheduler::Event& event) {
     take_report(event.frameworks());
   if (event.has_child_result())
     frameworks.take_result(event.child_result());
-  if (event.has_usage())
+  if (event.has_usage()) {
     scaler.take_usage(event.usage());
+    listeners.take(event.usage());
+  }
   if (event.has_agents())
     agents.take_page(event.agents());
   if (event.has_files_written()) {
@@ -167,6 +170,7 @@ void service_machine::settle() {
   balancers.expire();
   reservations.ask_if_due();
   scaler.run_if_due();
+  listeners.ask_if_due();
   do {
     // They stay out of `changed`, or two that list each other would loop.
     std::set<std::string> readers;
@@ -262,6 +266,8 @@ void service_machine::converge(service_entry& service) {
 std::optional<service_machine::clearance>
 service_machine::review_holds(service_entry& service) {
   scaler.review(service);
+  listeners.review(service);
+  wake(service, review_answers(context, balancers, service));
   // An agent shuts down whether the service is on hold or not.
   wake(service, drains.leave_before_shutdown(service));
   wake(service, moves.review(service));
@@ -342,6 +348,7 @@ std::optional<timestamp> service_machine::next_deadline() const {
      drains_repeated_by_, balancers.next_deadline(),
      reservations.next_deadline(), agents.next_deadline(),
      orphans.next_deadline(), scaler.next_deadline(), launches.next_deadline(),
+     listeners.next_deadline(),
      orphans.is_recovering() ? std::nullopt : preparations.next_deadline(),
      wakeups_.empty() ? std::nullopt : std::optional{wakeups_.begin()->first}});
 }

@@ -6,6 +6,7 @@
 #include "actors/frameworks/service/balancing/balancer_handler.hpp"
 #include "actors/frameworks/service/balancing/catalog_publisher.hpp"
 #include "actors/frameworks/service/balancing/claim_store.hpp"
+#include "actors/frameworks/service/balancing/listener_poller.hpp"
 #include "actors/frameworks/service/balancing/network_publisher.hpp"
 #include "actors/frameworks/service/canary/canary_handler.hpp"
 #include "actors/frameworks/service/configuration/file_handler.hpp"
@@ -59,6 +60,7 @@ struct service_parts {
   agent_directory agents{context};
   file_handler files{context};
   balancer_handler balancers{context};
+  listener_poller listeners{context};
   traffic_table traffic{context};
   growth_planner growth{context, launches.demands()};
   autoscale_handler scaler{context, traffic, growth};

@@ -17,6 +17,7 @@
 #include "tools/agorad/security/secure_start.hpp"
 #include "tools/agorad/services/acme_orders.hpp"
 #include "tools/agorad/services/host_directory.hpp"
+#include "tools/agorad/services/obstacle_finder.hpp"
 #include "tools/agorad/software.hpp"
 
 #include <caf/actor_system.hpp>
@@ -144,9 +145,11 @@ result<running_node> start_services(services_node_settings settings,
   node.role = managed ? managed->role : "";
   framework.masters = settings.masters;
   auto hosts = std::make_shared<host_directory>(system, settings.masters);
+  auto obstacles = std::make_shared<obstacle_finder>(system, settings.masters);
   auto host = service::service_host_options(
     node, *scope, settings.drain_timeout,
-    std::bind_front(&host_directory::read, hosts));
+    {std::bind_front(&host_directory::read, hosts),
+     std::bind_front(&obstacle_finder::find, obstacles)});
   host.companion = job_companion(system, settings.masters, node, *scope);
   // Without security, an agent may not enforce the limit.
   auto is_limited = framework.driver.managed && uses_tls();
@@ -162,13 +165,15 @@ result<running_node> start_services(services_node_settings settings,
   if (settings.is_root && *security)
     *orders = std::jthread{run_acme_orders, (*security)->masters()};
   running_node running;
-  running.shut_down = [hosts, orders, security = std::move(*security),
-                       stop = std::move(*started)]() mutable {
-    hosts->stop();
-    *orders = {};
-    security.reset();
-    stop();
-  };
+  running.shut_down
+    = [hosts, obstacles, orders, security = std::move(*security),
+       stop = std::move(*started)]() mutable {
+        hosts->stop();
+        obstacles->stop();
+        *orders = {};
+        security.reset();
+        stop();
+      };
   return running;
 }
 

@@ -5,8 +5,10 @@
 #include "actors/frameworks/definition/api/definition_api.hpp"
 #include "actors/frameworks/service/api/change_checks.hpp"
 #include "actors/frameworks/service/api/change_demands.hpp"
+#include "actors/frameworks/service/api/failed_releases.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
 #include "actors/frameworks/service/api/site_codec.hpp"
+#include "runtime/contract/codes.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -43,6 +45,12 @@ http_response api_call::deploy(service_change change,
     return *refusal;
   if (found.errors.empty())
     warn_of_missing_services(change, table(), found);
+  auto replaces
+    = found.errors.empty() && !change.force && replaces_failed(*this, change);
+  if (replaces) {
+    change.force = true;
+    take_over_cancelled(change, table());
+  }
   if (!change.dry_run || !embeds("agora"))
     return respond(commands.deploy(std::move(change), found), accepted);
   auto outcome = commands.deploy(change, found);
@@ -50,16 +58,35 @@ http_response api_call::deploy(service_change change,
     return invalid();
   findings repeated;
   prepare_change(change, table(), outcome.version, repeated);
+  warn_of_taken_domains(change, table(), found);
+  auto plan = dry_run_plan(*this, outcome);
+  json_array shortfalls;
+  for (const auto& [key, text] : found.ignored)
+    shortfalls.emplace_back(
+      json_object{{"code", codes::ignored_key}, {"message", text}});
+  for (const auto& [text, code] : found.warning_codes)
+    if (code == codes::domain_taken)
+      shortfalls.emplace_back(json_object{{"code", code}, {"message", text}});
+  if (!shortfalls.empty())
+    plan.set("shortfalls", std::move(shortfalls));
+  if (replaces)
+    plan.set("replacesFailed", true);
   return json_response(
-    dry_run_plan(*this, outcome)
-      .set("changes", describe_change(change, table()))
+    plan.set("changes", describe_change(change, table()))
       .set("frameworkId", view.context.framework_id)
       .set("samples", samples_of_change(change, view.context))
       .set("demands", demands_of_change(change, view.context)));
 }
 
-std::optional<http_response> api_call::read_options(service_change& change) {
+void api_call::read_flags(service_change& change) const {
   change.force = change.force || flag("force");
+  change.pulls = flag("pull");
+  change.is_strict = flag("strict");
+  change.ignored.insert(found.ignored.begin(), found.ignored.end());
+}
+
+std::optional<http_response> api_call::read_options(service_change& change) {
+  read_flags(change);
   change.dry_run = dry_run();
   if (auto text = parameter("rollbackAfter"); !text.empty()) {
     double seconds = 0;

@@ -54,7 +54,10 @@ struct api_call : kit::api_call {
   /// Submits a change: read_options, the command deploy, and respond.
   http_response deploy(service_change change, const acceptance& accepted = {});
 
-  /// Adds the request's `force`, `dryRun` and `rollbackAfter` to a change.
+  /// Adds the request's `force`, `pull` and `strict` to a change.
+  void read_flags(service_change& change) const;
+
+  /// Adds those, `dryRun` and `rollbackAfter`.
   /// @returns the 400, if one is not valid.
   std::optional<http_response> read_options(service_change& change);
 

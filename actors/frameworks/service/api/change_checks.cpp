@@ -6,6 +6,7 @@
 #include "actors/frameworks/kit/placement/demand_codec.hpp"
 #include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/codec/pod_codec.hpp"
+#include "actors/frameworks/service/model/port_promises.hpp"
 #include "actors/frameworks/service/placement/launch_request.hpp"
 
 namespace agora::service {
@@ -21,7 +22,55 @@ bool will_name_something(const service_change& change,
          || change.groups.contains(id) || below.begin() != below.end();
 }
 
+/// Each host, with what lets two apps share it: paths and balancers' groups.
+std::set<std::pair<std::string, std::string>> host_claims(const Spec* spec) {
+  std::set<std::pair<std::string, std::string>> claims;
+  if (spec == nullptr
+      || spec->app().labels().contains("HAPROXY_DEPLOYMENT_GROUP"))
+    return claims;
+  const auto& app = spec->app();
+  auto group = app.labels().find("HAPROXY_GROUP");
+  for (int i = 0; i < app.port_definitions_size(); ++i)
+    for (const auto& host : domains_of(app, i))
+      claims.emplace(
+        host, port_label(app, i, "PATH") + " " + port_label(app, i, "GROUP")
+                + " " + (group != app.labels().end() ? group->second : ""));
+  return claims;
+}
+
 } // namespace
+
+void warn_of_taken_domains(const service_change& change,
+                           const service_table& table, findings& found) {
+  std::map<std::pair<std::string, std::string>, std::string> wanted;
+  for (const auto& [id, spec] : change.services) {
+    auto held = host_claims(table.target_of(id));
+    for (const auto& claim : host_claims(spec ? &*spec : nullptr))
+      if (!held.contains(claim))
+        wanted[claim] = id;
+  }
+  if (wanted.empty())
+    return;
+  // Balancers grant the oldest claim.
+  std::map<std::pair<std::string, std::string>, const service_entry*> owners;
+  for (const auto& [id, service] : table.services) {
+    const auto* spec = service.target();
+    if (auto changed = change.services.find(id);
+        changed != change.services.end())
+      spec = changed->second ? &*changed->second : nullptr;
+    for (const auto& claim : host_claims(spec))
+      if (auto asker = wanted.find(claim);
+          asker != wanted.end() && asker->second != id)
+        if (auto*& owner = owners[claim];
+            owner == nullptr
+            || service.record.claimed_at() < owner->record.claimed_at())
+          owner = &service;
+  }
+  for (const auto& [claim, owner] : owners)
+    found.warn(wanted.at(claim),
+               "its domain " + claim.first + " belongs to " + owner->id,
+               codes::domain_taken);
+}
 
 void warn_of_missing_clients(const service_change& change,
                              const service_table& table, findings& found) {

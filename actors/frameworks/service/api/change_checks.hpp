@@ -24,4 +24,9 @@ void warn_of_missing_services(const service_change& change,
 json_array samples_of_change(const service_change& change,
                              const service_context& context);
 
+/// Warns of each new domain that another app of this scheduler has and keeps.
+/// The balancers decide, since only they know all frameworks.
+void warn_of_taken_domains(const service_change& change,
+                           const service_table& table, findings& found);
+
 } // namespace agora::service

@@ -3,6 +3,7 @@
 #include "actors/frameworks/service/api/health_judge.hpp"
 
 #include "actors/doctor/findings.hpp"
+#include "actors/frameworks/service/balancing/route_judge.hpp"
 #include "actors/frameworks/service/deployment/crash_watch.hpp"
 #include "actors/frameworks/service/model/capacity.hpp"
 #include "runtime/contract/codes.hpp"
@@ -84,6 +85,11 @@ std::string duration_text(timestamp length) {
 
 } // namespace
 
+bool awaits_checks(const instance& one) {
+  return one.is_running() && !one.is_available() && !one.is_unknown()
+         && !one.record.stopping() && one.healthy() != false;
+}
+
 std::string instance_counts::text() const {
   return fmt::format("{} of {} instances are available", available, wanted);
 }
@@ -137,6 +143,16 @@ kit::health health_judge::health_of(const service_entry& service) {
             + service.id + "`"
         : crash_reason(service),
       false, crash_code(table, service)};
+  auto answers = answers_of(service);
+  if (answers.outage)
+    return {failing, restarts, "it " + answers.outage->text, false,
+            answers.outage->code};
+  if (auto why = why_left_out(view_.context, view_.balancers, service);
+      !why.empty())
+    return {failing, restarts, "it is not routed: " + why, false,
+            codes::route_refused};
+  if (auto why = failed_requests(service); !why.empty())
+    return {failing, restarts, why, false, codes::requests_fail};
   if (is_upgrade_halted(table, service))
     return {halted, restarts,
             "its deployment was cancelled, and an older version runs; deploy "
@@ -154,19 +170,72 @@ kit::health health_judge::health_of(const service_entry& service) {
     return {overdue, restarts, late};
   if (!room.empty())
     return {waiting, restarts, room, false, view_.launches.obstacle_code(key)};
+  return health_of_instances(service, *spec, restarts, answers);
+}
+
+kit::health
+health_judge::health_of_instances(const service_entry& service,
+                                  const Spec& spec, uint64_t restarts,
+                                  const answer_survey& answers) const {
+  using enum kit::health::state;
   auto counts = counts_of(service);
   auto lack = counts.available < counts.wanted ? counts.text() : "";
-  if (auto why = unhealthy_reason(service, *spec); !why.empty())
+  if (auto why = unhealthy_reason(service, spec); !why.empty())
     lack += (lack.empty() ? "" : "; ") + why;
-  if (table.blocker_of(service) != nullptr)
-    return {deploying, restarts,
-            service.has_canary() ? "its canary has yet to pass" : lack};
+  const auto& worst = answers.worst;
+  if (worst && (lack.empty() || worst->how > answer_problem::degree::starting))
+    lack += (lack.empty() ? "an instance " : "; an instance ") + worst->text;
+  if (lack.empty()
+      && std::ranges::any_of(service.instances, [](const auto& entry) {
+           return awaits_checks(entry.second);
+         }))
+    lack = "an instance has yet to pass its checks";
+  if (view_.context.table.blocker_of(service) != nullptr)
+    return {
+      deploying, restarts,
+      service.has_canary() && !worst ? "its canary has yet to pass" : lack,
+      false,
+      worst && worst->how >= answer_problem::degree::stuck ? worst->code : ""};
   if (counts.available < counts.wanted)
     return {waiting, restarts, lack};
+  if (answers.doubt)
+    return {unknown, restarts, "it " + answers.doubt->text, false,
+            answers.doubt->code};
+  auto is_healing = service.failure.at() > spec.scaled_at();
+  if (worst && worst->how != answer_problem::degree::unknown)
+    return {is_healing || worst->how >= answer_problem::degree::lasting
+              ? waiting
+              : deploying,
+            restarts, lack, false, worst->code};
   if (counts.lasting < counts.wanted)
-    return {failure.at() > spec->scaled_at() ? waiting : deploying, restarts,
+    return {is_healing ? waiting : deploying, restarts,
             "an instance has yet to run for minReadySeconds"};
   return {fine, restarts, ""};
+}
+
+std::string health_judge::failed_requests(const service_entry& service) const {
+  for (const auto& entry : view_.traffic.versions(service.id)) {
+    auto config = entry.first;
+    auto seen = view_.traffic.failures(service.id, config);
+    // A canary has its own judge, and errors say nothing about later instances.
+    if (!seen || (service.has_canary() && config == service.target()->config())
+        || std::ranges::none_of(service.instances, [&](const auto& named) {
+             const auto& one = named.second;
+             return one.record.config() == config && one.is_available()
+                    && std::max(one.ready_at(), one.listening.serves_from)
+                         <= seen->at;
+           }))
+      continue;
+    return fmt::format(
+      "{} {} requests of {} failed",
+      seen->errors == seen->requests ? "all"
+                                     : std::to_string(seen->errors) + " of",
+      seen->requests,
+      view_.context.now - seen->at < traffic_table::failure_window
+        ? "the last minute"
+        : "its last minute with requests");
+  }
+  return {};
 }
 
 std::string health_judge::overdue_reason(const service_entry& service) {

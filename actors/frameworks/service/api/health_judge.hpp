@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/frameworks/kit/health.hpp"
+#include "actors/frameworks/service/balancing/answer_judge.hpp"
 #include "actors/frameworks/service/service_parts.hpp"
 
 namespace agora::service {
@@ -18,6 +19,9 @@ struct instance_counts {
   [[nodiscard]] std::string text() const;
 };
 
+/// It runs, and has neither passed nor failed its checks.
+bool awaits_checks(const instance& one);
+
 /// The one place that decides the health of apps and pods. It serves one
 /// request, and must not outlive a change of the state.
 class health_judge {
@@ -31,8 +35,8 @@ public:
     // nop
   }
 
-  /// The first state that holds of: crashing, halted, never fits, overdue,
-  /// waiting for room, deploying, waiting, fine.
+  /// The first state that holds of: crashing, failing, halted, never fits,
+  /// overdue, waiting for room, deploying, waiting, unknown, fine.
   kit::health health_of(const service_entry& service);
 
   [[nodiscard]] instance_counts counts_of(const service_entry& service) const;
@@ -46,7 +50,17 @@ public:
   /// dockerDefaults, failed pulls and an unhealthy instance count too.
   [[nodiscard]] bool needs_change(const service_entry& service) const;
 
+  [[nodiscard]] answer_survey answers_of(const service_entry& service) const {
+    return answer_judge{view_.context, view_.balancers, service}.survey();
+  }
+
+  /// "all 42 requests of the last minute failed"; empty unless most did.
+  [[nodiscard]] std::string failed_requests(const service_entry& service) const;
+
 private:
+  kit::health health_of_instances(const service_entry& service,
+                                  const Spec& spec, uint64_t restarts,
+                                  const answer_survey& answers) const;
   timestamp last_progress(const deployment& lock);
 
   const service_parts& view_;

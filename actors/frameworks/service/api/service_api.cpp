@@ -65,6 +65,8 @@ std::vector<kit::api_route> service_api::routes() {
       kind::direct}},
     {"GET", "agora/hosts", "read_catalog", permission::read_catalog,
      {own(&service_api::list_hosts), kind::local}},
+    {"POST", "agora/obstacles", "list_obstacles", permission::operate,
+     {own(&service_api::list_obstacles), kind::local}},
     {"GET", "agora/whoami", "whoami", permission::identify,
      {describe_caller, kind::local}},
     {"GET", "metrics", "read_metrics", permission::view_metrics,
@@ -77,17 +79,29 @@ std::vector<kit::api_route> service_api::routes() {
 
 status service_api::prepare_target(http_target& target) const {
   split_pod_suffix(target.path);
-  return kit::check_flags(
-    target.query, {"force", "dryRun", "partialUpdate", "rollback", "scale",
-                   "wipe", "recursive", "full", "stopped", "unhealthy"});
+  return kit::check_flags(target.query,
+                          {"force", "dryRun", "partialUpdate", "rollback",
+                           "scale", "wipe", "recursive", "full", "stopped",
+                           "unhealthy", "pull", "strict", "replaceFailed"});
 }
 
 kit::route_result service_api::list_hosts(const kit::api_call& /*call*/) const {
-  auto body = hosts_ ? hosts_() : "";
+  auto body = masters_.hosts ? masters_.hosts() : "";
   if (body.empty())
     return {kit::unavailable("The master has not listed the hosts yet")};
   return {http_response{
     200, {{"Content-Type", "application/json"}}, std::move(body)}};
+}
+
+kit::route_result service_api::list_obstacles(const kit::api_call& call) const {
+  auto plan = parse_json(call.request.body);
+  if (!plan || !(*plan)["samples"].is<json_array>())
+    return {message_response(
+      400, "Post the answer of a dry run with embed=agora; it has `samples`")};
+  if (!masters_.obstacles)
+    return {message_response(501, "This scheduler cannot ask the masters")};
+  masters_.obstacles(std::move(*plan), call.reply);
+  return {};
 }
 
 kit::route_result service_api::open_stream(const kit::api_call& call) {

@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/kit/event_hub.hpp"
 #include "actors/frameworks/service/api/callback_sender.hpp"
+#include "actors/frameworks/service/api/master_queries.hpp"
 #include "actors/frameworks/service/service_machine.hpp"
 
 namespace agora::service {
@@ -13,11 +14,11 @@ namespace agora::service {
 class service_api : public kit::scheduler_api {
 public:
   /// @param epoch Tells this scheduler's event ids from any other's.
-  /// @param hosts Gives the body of /agora/hosts, or nothing while it is
-  /// unknown.
   service_api(service_machine& machine, std::string epoch,
-              std::function<std::string()> hosts = {})
-    : machine_(machine), epoch_(std::move(epoch)), hosts_(std::move(hosts)) {
+              master_queries masters = {})
+    : machine_(machine),
+      epoch_(std::move(epoch)),
+      masters_(std::move(masters)) {
     // nop
   }
 
@@ -32,11 +33,12 @@ private:
   kit::route_result open_catalog_stream(const kit::api_call& call);
   kit::route_result metrics(const kit::api_call& call) const;
   kit::route_result list_hosts(const kit::api_call& call) const;
+  kit::route_result list_obstacles(const kit::api_call& call) const;
   void note_detached(const std::string& peer);
 
   service_machine& machine_;
   std::string epoch_;
-  std::function<std::string()> hosts_;
+  master_queries masters_;
   kit::event_hub events_{epoch_,
                          std::bind_front(&service_api::note_detached, this)};
   kit::event_hub catalog_events_{epoch_};

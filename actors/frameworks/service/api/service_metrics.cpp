@@ -17,6 +17,7 @@ void add_state_metrics(std::vector<metric>& all, const service_parts& view) {
   size_t queued = 0;
   size_t unknown = 0;
   size_t on_trial = 0;
+  size_t unanswered = 0;
   size_t outdated = 0;
   size_t canaries = 0;
   for (const auto& [id, service] : table.services) {
@@ -27,6 +28,7 @@ void add_state_metrics(std::vector<metric>& all, const service_parts& view) {
       running += which.is_running() ? 1 : 0;
       unknown += which.is_unknown() ? 1 : 0;
       on_trial += which.record.has_trial() ? 1 : 0;
+      unanswered += which.record.awaits_answer() ? 1 : 0;
       outdated += which.record.config() != service.last_spec().config() ? 1 : 0;
       unhealthy += which.healthy() == false ? 1 : 0;
     }
@@ -65,6 +67,9 @@ void add_state_metrics(std::vector<metric>& all, const service_parts& view) {
       unknown);
   add("instances_on_trial",
       "Instances that have yet to run for minReadySeconds.", on_trial);
+  add("instances_awaiting_answer",
+      "Instances that have yet to answer where their predecessors did.",
+      unanswered);
   add("instances_outdated", "Instances of an older configuration.", outdated);
   add("instances_queued", "Instances that wait for an offer.", queued);
   add("task_failures_total", "Tasks that have failed.",

@@ -141,6 +141,7 @@ site_change read_site_change(const json_value& body, const service_table& table,
     if (change.errors.size() == findings::limit)
       break;
   }
+  change.definitions.ignored = found.ignored;
   warn_of_missing_clients(change.definitions, table, found);
   for (const auto& warning : found.warnings)
     add_finding(change.warnings, warning, {}, {}, found.code_for(warning));
@@ -169,6 +170,7 @@ json_value plan_site_change(site_change change, const service_table& table,
     auto steps
       = plan_steps(prepared, table, change.ignores_cycles ? ignored : found);
     if (found.errors.empty()) {
+      warn_of_taken_domains(prepared, table, found);
       changes = describe_change(prepared, table);
       secrets = secrets_of(prepared);
       totals = totals_of(prepared, change, table);

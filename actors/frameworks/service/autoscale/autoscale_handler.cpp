@@ -81,7 +81,7 @@ void autoscale_handler::run_if_due() {
 
 void autoscale_handler::ask() {
   std::vector<const instance_map*> all;
-  if (reads_usage_)
+  if (context_.reads_usage)
     for (const auto& entry : services_)
       all.push_back(&context_.table.find(entry.first)->instances);
   usage_.ask(all, context_.commits);
@@ -133,7 +133,7 @@ void autoscale_handler::scale(service_entry& service, measured_service& state) {
   state.load
     = estimate_load(app, state.used, traffic_.requests_per_second(service.id),
                     traffic_.coverage(service.id));
-  if (!reads_usage_
+  if (!context_.reads_usage
       && (app.autoscale().has_cpu_percent()
           || app.autoscale().has_mem_percent()))
     state.load.missing = "the leading master is too old to pass usage on";

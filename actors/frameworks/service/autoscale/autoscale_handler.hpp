@@ -58,12 +58,10 @@ public:
     // nop
   }
 
-  /// An older master would refuse READ_USAGE.
-  void subscribed(bool reads_usage) {
-    reads_usage_ = reads_usage;
-  }
-
   void take_usage(const v1::Usage& answer) {
+    // Others ask too, and only a round forgets what ended tasks have said.
+    if (services_.empty())
+      return;
     usage_.take(answer, context_.now);
     unkept_.take(answer, context_.now);
   }
@@ -120,7 +118,6 @@ private:
   std::map<std::string, measured_service> services_;
   timestamp due_at_ = 0;
   bool has_asked_ = false;
-  bool reads_usage_ = false;
 };
 
 } // namespace agora::service

@@ -3,10 +3,23 @@
 #include "actors/frameworks/service/balancing/balancer_handler.hpp"
 
 #include "actors/frameworks/service/model/instance_id.hpp"
+#include "runtime/contract/traffic_counts.hpp"
 
 #include <algorithm>
 
 namespace agora::service {
+
+namespace {
+
+/// Reports come every 2 s.
+constexpr timestamp report_silence_limit = 6'000;
+
+} // namespace
+
+bool is_running_proxy(const catalog::Report::Output& output) {
+  return is_proxy_kind(output.kind())
+         && (output.error().empty() || output.has_epoch());
+}
 
 std::span<const catalog::Finding> findings_about(const balancer& from,
                                                  const std::string& id) {
@@ -73,12 +86,25 @@ status balancer_handler::take_report(const std::string& name,
     context_.changed.insert(parse_task_id(id).service);
   for (const auto& id : report.held())
     extend_drain(id);
+  take_reaches(from, report);
   if (report.has_findings()) {
     auto& by_service = from.findings.emplace();
     for (const auto& finding : report.findings().items())
       by_service[finding.id()].push_back(finding);
   }
   return {};
+}
+
+void balancer_handler::take_reaches(balancer& from,
+                                    const catalog::Report& report) {
+  from.probes = report.probes();
+  auto before = std::exchange(from.reaches, {});
+  for (const auto& one : report.reaches()) {
+    const std::pair key{one.instance(), static_cast<int>(one.port())};
+    from.reaches[key] = one;
+    if (one.answers() && !before[key].answers())
+      context_.changed.insert(parse_task_id(one.instance()).service);
+  }
 }
 
 void balancer_handler::extend_drain(const std::string& id) {
@@ -93,9 +119,39 @@ void balancer_handler::extend_drain(const std::string& id) {
 }
 
 bool balancer_handler::is_connected(const balancer& one) const {
-  // Reports come every 2 s.
-  constexpr timestamp silence_limit = 6'000;
-  return one.findings && context_.now < one.expires_at - lease + silence_limit;
+  return one.findings
+         && context_.now < one.expires_at - lease + report_silence_limit;
+}
+
+routers balancer_handler::routers_with(
+  const std::function<bool(const balancer&, const std::string&)>& is_routed)
+  const {
+  routers found;
+  std::string unheard;
+  auto has_proxy = false;
+  for (const auto* all :
+       {&context_.table.balancers, &context_.table.lost_balancers})
+    for (const auto& [name, one] : *all) {
+      if (!one.findings && one.record.measures()) {
+        unheard = name;
+        if (context_.now < one.expires_at - lease + report_silence_limit)
+          found.awaited = name;
+      }
+      for (const auto& output : one.outputs) {
+        auto is_live = is_connected(one) && is_running_proxy(output);
+        has_proxy = has_proxy || is_live;
+        if (!is_proxy_kind(output.kind()) || !is_routed(one, output.kind()))
+          continue;
+        if (is_live)
+          found.live[name] = &one;
+        else
+          found.silent = name;
+      }
+    }
+  // One that this scheduler has never heard is taken to be like the others.
+  if (found.silent.empty() && !has_proxy)
+    found.silent = unheard;
+  return found;
 }
 
 uint64_t balancer_handler::applied_sequence(const std::string& epoch) const {

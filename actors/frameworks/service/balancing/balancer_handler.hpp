@@ -17,6 +17,25 @@ std::span<const catalog::Finding> findings_about(const balancer& from,
 bool leaves_out(const balancer& one, const std::string& output,
                 const std::string& id, int port = -1);
 
+/// Whether it is a proxy that runs, if perhaps with an older configuration.
+bool is_running_proxy(const catalog::Report::Output& output);
+
+/// The balancers whose proxies route to a service.
+struct routers {
+  /// Those that report, by name.
+  std::map<std::string, const balancer*> live;
+  /// The name of one that may route to it, and does not report; or empty.
+  std::string silent;
+  /// The same for one that has had no time yet to find a new scheduler.
+  std::string awaited;
+};
+
+/// Continues the id of an app that only silent balancers may route.
+inline std::string silent_balancer_text(const std::string& name) {
+  return "may not be reachable: no balancer reports on it; start balancer "
+         + name + ", or remove it with DELETE /agora/balancers/" + name;
+}
+
 /// Keeps the list of discovery processes that drains wait for. Each holds a
 /// lease that its reports renew, so that a proxy whose discovery process
 /// restarts is still waited for.
@@ -52,6 +71,11 @@ public:
   /// Whether it has reported to this scheduler a moment ago.
   bool is_connected(const balancer& one) const;
 
+  /// @param is_routed Whether an output of a balancer is meant.
+  routers routers_with(
+    const std::function<bool(const balancer&, const std::string&)>& is_routed)
+    const;
+
   /// The last event of the catalog that all working outputs have applied.
   uint64_t applied_sequence(const std::string& epoch) const;
 
@@ -65,6 +89,7 @@ public:
   std::optional<timestamp> next_deadline() const;
 
 private:
+  void take_reaches(balancer& from, const catalog::Report& report);
   void unregister(const std::string& name);
   /// Restarts the drain timeout of an instance that a balancer still needs.
   void extend_drain(const std::string& id);

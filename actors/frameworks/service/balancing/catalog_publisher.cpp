@@ -5,6 +5,7 @@
 #include "actors/frameworks/service/balancing/traffic_split.hpp"
 #include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/model/instance_network.hpp"
+#include "actors/frameworks/service/model/port_promises.hpp"
 #include "actors/frameworks/service/model/routing_view.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
 #include "actors/frameworks/service/state/service_goal.hpp"
@@ -17,7 +18,8 @@ namespace {
 
 /// Nothing says yet that it listens, or that it will keep running.
 bool is_untested(const instance& which) {
-  return which.record.has_trial() && !which.healthy();
+  return which.record.awaits_answer()
+         || (which.record.has_trial() && !which.healthy());
 }
 
 /// @param others_serve Clients do not depend on an untested instance.
@@ -34,33 +36,18 @@ catalog::Instance::State catalog_state(const instance& which,
                                   : catalog::Instance::STARTING;
 }
 
-/// The index of an instance's own port for the port `index` of `routed`, or -1.
-/// An upgrade may reorder ports, so those of another version are found by name
-/// or by service port.
-int own_port_index(const Spec* launched, const Spec& routed, int index) {
-  const auto& present = routed.app();
-  auto find_like = [](const App& app, const PortDefinition& port) {
-    const auto& all = app.port_definitions();
-    auto same = port.has_name()
-                  ? std::ranges::find(all, port.name(), &PortDefinition::name)
-                  : all.end();
-    if (same == all.end() && port.port() != 0)
-      same = std::ranges::find(all, port.port(), &PortDefinition::port);
-    return same != all.end() ? static_cast<int>(same - all.begin()) : -1;
+/// Lets the balancers say in time whether the target's routes can be had.
+void describe_next(const Spec& target, catalog::Definition& into) {
+  catalog::Definition next;
+  next.set_id(into.id());
+  if (into.has_rule())
+    next.set_rule(into.rule());
+  describe_for_routing(target, next);
+  auto same_label = [](const auto& one, const auto& other) {
+    return one.key() == other.key() && one.value() == other.value();
   };
-  if (launched != nullptr) {
-    const auto& own = launched->app();
-    auto same = find_like(own, present.port_definitions(index));
-    same = same >= 0 ? same : index;
-    if (same >= own.port_definitions_size())
-      return -1;
-    // It may stand for another port of `present`.
-    if (auto back = find_like(present, own.port_definitions(same));
-        back >= 0 && back != index)
-      return -1;
-    index = same;
-  }
-  return index;
+  if (!std::ranges::equal(next.labels(), into.labels(), same_label))
+    *into.mutable_next() = std::move(next);
 }
 
 /// @param launched The spec that the instance runs, if it is not `routed`.
@@ -116,6 +103,8 @@ std::optional<catalog::Service> catalog_entry(const service_table& table,
       std::max(definition.claimed_at(), rule->second.changed_at()));
   }
   describe_for_routing(*spec, definition);
+  if (record.has_target() && record.target().config() != spec->config())
+    describe_next(record.target(), definition);
   if (record.has_asleep_since())
     definition.set_is_asleep(true);
   auto others_serve = any([](const instance& one) {
@@ -129,6 +118,8 @@ std::optional<catalog::Service> catalog_entry(const service_table& table,
     listed.set_config(which.record.config());
     if (which.is_unreachable() && which.may_serve() && !is_untested(which))
       listed.set_was_ready(true);
+    if (which.record.awaits_answer() && which.is_available())
+      listed.set_awaits_answer(true);
     listed.set_host(which.record.host());
     listed.set_agent_port(which.record.agent_port());
     if (which.record.has_number())

@@ -315,8 +315,8 @@ Spec read_short_app(const app_reader& reader, const json_value& given,
     if (bad && key == std::string_view{"volumes"})
       found.reject(reader.path + "/volumes", text_of(bad));
     else if (bad)
-      found.warn(reader.path + "/" + key, "is ignored: it " + text_of(bad),
-                 codes::ignored_key);
+      found.warn_of_ignored(key, reader.path + "/" + key,
+                            "is ignored: it " + text_of(bad));
     else
       definition = std::move(expanded);
   }

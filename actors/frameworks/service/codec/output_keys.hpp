@@ -11,6 +11,7 @@ inline constexpr std::array output_keys{
   "deployments",   "lastTaskFailure", "matchingAgents", "readinessCheckResults",
   "taskRateLimit", "taskStats",       "tasks",          "tasksHealthy",
   "tasksRunning",  "tasksStaged",     "tasksStats",     "tasksUnhealthy",
-  "tasksUnknown",  "version",         "versionInfo"};
+  "tasksUnknown",  "version",         "versionInfo",    "imageDigests",
+  "urls"};
 
 } // namespace agora::service

@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/service/deployment/restore_planner.hpp"
 #include "actors/frameworks/service/deployment/volume_changes.hpp"
+#include "runtime/base/utf8.hpp"
 
 #include <algorithm>
 
@@ -46,6 +47,19 @@ std::string change_summary(const Spec* from, const std::optional<Spec>& to) {
          + (scales ? ", " + scaling : "");
 }
 
+/// What its verdict needs of a request, before that is reduced to its changes.
+DeploymentRecord record_of_request(const service_change& change) {
+  DeploymentRecord record;
+  for (const auto& [id, spec] : change.services)
+    if (spec && record.named_services_size() < named_services_limit)
+      record.add_named_services(id);
+  constexpr size_t part_bytes = 300;
+  if (!change.ignored.empty())
+    record.set_ignored_part(
+      valid_utf8(change.ignored.begin()->second.substr(0, part_bytes)));
+  return record;
+}
+
 /// A rollback is sent as a forced change, but its user has forced nothing.
 rollout_end superseded_by(const service_table& table,
                           const service_change& change) {
@@ -85,6 +99,7 @@ change_outcome deployment_handler::deploy(service_change change,
   if (!found.errors.empty())
     return outcome;
   outcome.version = std::max(context_.now, table.newest_version + 1);
+  auto record = record_of_request(change);
   prepare_change(change, table, outcome.version, found);
   auto joined = !replaced.empty() ? "" : drop_repeated(change, found);
   outcome.steps = plan_steps(change, table, found);
@@ -125,7 +140,7 @@ change_outcome deployment_handler::deploy(service_change change,
   context_.commits.atomically([&] {
     for (const auto& id : outcome.locked_by)
       cancel(id, end.outcome.empty() ? superseded_by(table, change) : end);
-    apply(std::move(change), outcome, interrupted);
+    apply(std::move(change), std::move(record), outcome, interrupted);
   });
   outcome.locked_by.clear();
   return outcome;
@@ -174,13 +189,14 @@ void deployment_handler::set_deadline(deployment& which, timestamp after) {
   deadlines_.emplace(which.record.deadline(), which.id);
 }
 
-void deployment_handler::apply(service_change change,
+void deployment_handler::apply(service_change change, DeploymentRecord record,
                                const change_outcome& outcome,
                                const std::set<std::string>& interrupted) {
   auto& table = context_.table;
   table.newest_version = outcome.version;
   auto& started = table.deployments[outcome.deployment_id];
   started.id = outcome.deployment_id;
+  started.record = std::move(record);
   started.record.set_version(outcome.version);
   set_deadline(started, change.rollback_after);
   apply_groups(change, started.record);

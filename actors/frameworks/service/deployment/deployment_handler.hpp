@@ -8,6 +8,9 @@
 
 namespace agora::service {
 
+/// Of DeploymentRecord::named_services; 10,000 such records are kept.
+inline constexpr int named_services_limit = 16;
+
 struct change_outcome {
   /// The deployments that lock its services. If any, nothing was done.
   std::set<std::string> locked_by;
@@ -79,7 +82,8 @@ private:
   void set_deadline(deployment& which, timestamp after);
   std::vector<planned_action>
   actions_of(const std::set<std::string>& members) const;
-  void apply(service_change change, const change_outcome& outcome,
+  void apply(service_change change, DeploymentRecord record,
+             const change_outcome& outcome,
              const std::set<std::string>& interrupted);
   void apply_groups(const service_change& change, DeploymentRecord& record);
   void begin_step(deployment& which);

@@ -5,6 +5,7 @@
 #include "actors/frameworks/kit/task_end.hpp"
 #include "actors/frameworks/service/codec/app_codec.hpp"
 #include "actors/frameworks/service/deployment/crash_watch.hpp"
+#include "actors/frameworks/service/deployment/image_pins.hpp"
 #include "actors/frameworks/service/deployment/size_guard.hpp"
 #include "actors/frameworks/service/deployment/state_events.hpp"
 #include "actors/frameworks/service/model/instance_network.hpp"
@@ -215,6 +216,10 @@ void instance_tracker::apply(service_entry& service, const task_name& name,
     context_.table.save_instance(name.instance, which);
   if (resend_kill)
     kill_tasks(name.instance, record);
+  if (update.has_image_digest() && !record.stopping()
+      && !take_digest(context_.table, service, record, task.name(),
+                      update.image_digest()))
+    stop(service, name.instance);
 }
 
 void instance_tracker::publish_health(const service_entry& service,

@@ -8,6 +8,7 @@
 #include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/deployment/autoscaled_count.hpp"
 #include "actors/frameworks/service/deployment/change_limits.hpp"
+#include "actors/frameworks/service/deployment/image_pins.hpp"
 #include "actors/frameworks/service/deployment/port_assigner.hpp"
 #include "actors/frameworks/service/deployment/restore_planner.hpp"
 #include "actors/frameworks/service/deployment/rollout_planner.hpp"
@@ -15,6 +16,8 @@
 #include "actors/frameworks/service/deployment/size_guard.hpp"
 #include "actors/frameworks/service/deployment/volume_changes.hpp"
 #include "actors/frameworks/service/model/capacity.hpp"
+#include "actors/frameworks/service/model/pinned_images.hpp"
+#include "actors/frameworks/service/model/port_promises.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
@@ -180,6 +183,31 @@ void validate_change(const Spec* before, const Spec& after, findings& found) {
   validate_extension_change(&app, after.app(), found);
 }
 
+bool loses_domain(const App& before, const App& after) {
+  for (int i = 0; i < before.port_definitions_size(); ++i)
+    if (!domains_of(before, i).empty() && domains_of(after, i).empty())
+      return true;
+  return false;
+}
+
+/// A typo in `domains` must not take a site off the balancers.
+void check_ignored_parts(const service_change& change,
+                         const service_table& table, findings& found) {
+  for (const auto& [key, warning] : change.ignored) {
+    std::string loser;
+    for (const auto& [id, spec] : change.services)
+      if (const auto* before = table.target_of(id);
+          key == "domains" && spec && before != nullptr
+          && loses_domain(before->app(), spec->app()))
+        loser = id;
+    auto colon = warning.find(": ");
+    found.require(
+      !change.is_strict && loser.empty(), warning.substr(0, colon),
+      warning.substr(colon + 2)
+        + (loser.empty() ? "" : " (" + loser + " would lose its domains)"));
+  }
+}
+
 /// At 0 instances nothing is left to compare. A canary that stayed the target
 /// would get all requests untested with the next scale.
 void withdraw_suspended_canary(Spec& spec, const service_entry& service,
@@ -251,6 +279,7 @@ bool is_same_config(const Spec& left, const Spec& right) {
   for (const auto* field : keys_with<key::in_place, Pod>())
     fixed.IgnoreField(field);
   return trial_of(left) == trial_of(right)
+         && last_pull_of(left) == last_pull_of(right)
          && presence_of(left) == presence_of(right)
          && fixed.Compare(left.app(), scaled.app())
          && fixed.Compare(left.pod(), scaled.pod());
@@ -278,6 +307,7 @@ Spec stable_spec(const service_table& table, const service_entry& service) {
 
 void prepare_change(service_change& change, const service_table& table,
                     timestamp version, findings& found) {
+  check_ignored_parts(change, table, found);
   port_assigner ports{change, table};
   for (auto& [id, spec] : change.services) {
     if (!spec) {
@@ -285,6 +315,8 @@ void prepare_change(service_change& change, const service_table& table,
       continue;
     }
     const auto* service = table.find(id);
+    auto is_edit = !spec->has_config();
+    inherit_pins(*spec, service, change.pulls ? version : 0);
     if (service != nullptr && change.scaled.contains(id))
       withdraw_suspended_canary(*spec, *service, found);
     fit_into_scope(*spec, change, table, found);
@@ -325,6 +357,8 @@ void prepare_change(service_change& change, const service_table& table,
       inherit_former_mem(*spec, *service, found);
     mark_preparation(*spec, service, version);
     stamp(*spec, service, change.restart, version);
+    if (is_edit && present != nullptr)
+      warn_of_kept_digests(*present, *spec, found);
   }
   std::erase_if(change.services, [&](const auto& entry) {
     return changes_nothing(table, entry.first, entry.second, version);

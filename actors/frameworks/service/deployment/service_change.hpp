@@ -43,6 +43,11 @@ struct service_change {
   awaited_apps awaited = {};
   /// The services that a user returns to an earlier version.
   std::set<std::string> rolled_back = {};
+  /// Its new definitions take their images' tags anew.
+  bool pulls = false;
+  /// See findings::ignored. With `is_strict`, each is an error.
+  std::map<std::string, std::string> ignored = {};
+  bool is_strict = false;
 };
 
 struct planned_action {

@@ -15,11 +15,8 @@ namespace {
 constexpr timestamp trial_probe_pause = 1'000;
 
 /// A failed health check starts the trial anew.
-timestamp trial_end(const InstanceRecord& record) {
-  auto start = record.started_at();
-  for (const auto& task : record.tasks())
-    start = std::max(start, task.last_success());
-  return start + record.trial();
+timestamp trial_end(const instance& one) {
+  return one.ready_at() + one.record.trial();
 }
 
 void send_probe(service_context& context, const InstanceRecord& record,
@@ -43,7 +40,7 @@ std::optional<timestamp> review_trials(service_context& context,
                                   &InstanceRecord::Task::state);
     if (task == one.record.tasks().end())
       continue;
-    auto end = trial_end(one.record);
+    auto end = trial_end(one);
     one.probe_at = std::max(one.probe_at, end);
     if (one.probe_at <= context.now) {
       send_probe(context, one.record, task_id_of(id, *task), end);
@@ -68,7 +65,7 @@ void take_trial_answer(service_context& context,
     return;
   // An agent that was frozen may answer before it has noticed an exit, so it is
   // asked a second time.
-  auto first = static_cast<uint64_t>(trial_end(one.record));
+  auto first = static_cast<uint64_t>(trial_end(one));
   if (answer.request() == first)
     send_probe(context, one.record, answer.task_id().value(), ~first);
   if (answer.request() != ~first)

@@ -31,9 +31,16 @@ bool instance::is_available() const {
   return is_running() && may_serve();
 }
 
+timestamp instance::ready_at() const {
+  auto at = record.started_at();
+  for (const auto& task : record.tasks())
+    at = std::max(at, task.last_success());
+  return at;
+}
+
 bool instance::has_worked() const {
   return record.has_started_at() && !record.has_trial()
-         && record.ready_statuses().empty()
+         && !record.awaits_answer() && record.ready_statuses().empty()
          && std::ranges::all_of(record.tasks(), [](const auto& task) {
               return !task.has_health_check() || task.has_first_success();
             });

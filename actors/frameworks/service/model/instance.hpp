@@ -5,6 +5,7 @@
 #include "actors/frameworks/definition/service_id.hpp"
 
 #include "agora/service/state.pb.h"
+#include "agora/v1/usage.pb.h"
 
 #include <map>
 #include <optional>
@@ -25,6 +26,24 @@ struct file_delivery {
   std::string error = {};
 };
 
+/// What an instance listens on, as its agent says. See listener_poller.
+struct port_readings {
+  /// By the task's name.
+  std::map<std::string, v1::Listeners> by_task = {};
+  timestamp asked_at = 0;
+  /// When it is due, while it is in the poller's queue.
+  timestamp queued_at = 0;
+  /// Since `asked_at`: the answers with a list, and whether one had none.
+  int lists = 0;
+  bool lacks_list = false;
+  /// The requests in a row that were answered without a list.
+  int failures = 0;
+  /// It listens on all ports that anyone waits for.
+  bool is_settled = false;
+  /// Requests that failed before this time found a port still closed.
+  timestamp serves_from = 0;
+};
+
 /// One copy of an app, or of all containers of a pod.
 struct instance {
   InstanceRecord record;
@@ -37,6 +56,7 @@ struct instance {
   timestamp probe_at = 0;
   /// The master has said that the cluster network no longer needs it.
   bool has_left_network = false;
+  port_readings listening = {};
 
   bool is_unreachable() const {
     return record.has_unreachable_at();
@@ -52,10 +72,14 @@ struct instance {
   /// it is a scheduler.
   bool is_available() const;
 
-  /// Available, and not on trial: it may displace another instance.
+  /// Available, not on trial, and it answers where its predecessors did: it may
+  /// displace another instance.
   bool is_proven() const {
-    return is_available() && !record.has_trial();
+    return is_available() && !record.has_trial() && !record.awaits_answer();
   }
+
+  /// When it began to run, or last began to pass its health checks.
+  timestamp ready_at() const;
 
   /// It was available when it was last seen. Losing sight of its agent is no
   /// evidence that it has stopped serving.

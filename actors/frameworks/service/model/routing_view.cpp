@@ -3,11 +3,11 @@
 #include "actors/frameworks/service/model/routing_view.hpp"
 
 #include "actors/frameworks/definition/cluster_keys.hpp"
+#include "actors/frameworks/service/model/port_promises.hpp"
 #include "actors/frameworks/service/model/sleep_rule.hpp"
-#include "runtime/base/text_file.hpp"
 
 #include <algorithm>
-#include <array>
+#include <functional>
 #include <map>
 
 namespace agora::service {
@@ -43,7 +43,10 @@ void describe_for_routing(const Spec& spec, catalog::Definition& into) {
     if (is_private)
       ordered[prefix + "ENABLED"] = "false";
     const auto* check = http_check_of(app, into.ports_size());
+    auto is_watched = has_domain(app, into.ports_size(), into.has_rule());
     auto& port = *into.add_ports();
+    if (is_watched)
+      port.set_is_watched(true);
     port.set_name(defined.name());
     port.set_service_port(spec.has_pod() || is_private ? 0 : defined.port());
     port.set_protocol(defined.protocol());
@@ -65,16 +68,11 @@ void describe_for_routing(const Spec& spec, catalog::Definition& into) {
 }
 
 std::optional<int> main_balanced_port(const App& app) {
-  constexpr std::array<std::string_view, 5> off{"false", "f", "no", "n", "0"};
   std::optional<int> first;
   for (int i = 0; i < app.port_definitions_size(); ++i) {
     auto prefix = "HAPROXY_" + std::to_string(i) + "_";
-    auto label = [&](const char* name) {
-      auto found = app.labels().find(prefix + name);
-      return found != app.labels().end() ? ascii_lower(found->second) : "";
-    };
-    if (app.port_definitions(i).protocol() == "udp"
-        || std::ranges::count(off, label("ENABLED")) > 0)
+    auto label = std::bind_front(port_label, std::cref(app), i);
+    if (!may_be_balanced(app, i))
       continue;
     if (!label("VHOST").empty())
       return i;

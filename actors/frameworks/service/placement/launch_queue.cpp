@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/placement/launch_queue.hpp"
 
+#include "actors/frameworks/service/balancing/answer_judge.hpp"
 #include "actors/frameworks/service/model/capacity.hpp"
 #include "actors/frameworks/service/model/instance_id.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
@@ -190,8 +191,10 @@ launch_queue::make_contender(const demand_key& key,
   });
   who.addresses = list_addresses(context_.table, spec.app());
   who.is_old = key.is_old;
-  if (goal.old() != nullptr || displaces_others(service, spec))
+  if (goal.old() != nullptr || displaces_others(service, spec)) {
     who.trial = trial_of(spec);
+    who.awaits_answer = !key.is_old && must_answer_first(context_.table, spec);
+  }
   return who;
 }
 

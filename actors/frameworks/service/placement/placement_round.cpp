@@ -236,6 +236,8 @@ void placement_round::launch(contender& who, const kit::placement& placed) {
   record.set_staged_at(context_.now);
   if (who.trial > 0)
     record.set_trial(who.trial);
+  if (who.awaits_answer)
+    record.set_awaits_answer(true);
   if (is_framework(who.spec.app()))
     record.set_unsubscribed(true);
   *record.mutable_ports()

@@ -25,6 +25,8 @@ struct contender {
   bool is_old = false;
   /// See InstanceRecord.
   timestamp trial = 0;
+  /// See InstanceRecord.
+  bool awaits_answer = false;
   /// It has declined an offer that fits, and waits for a better one.
   bool is_deferred = false;
 };

@@ -11,6 +11,8 @@
 #include "actors/frameworks/kit/placement/task_template.hpp"
 #include "actors/frameworks/service/codec/app_validator.hpp"
 #include "actors/frameworks/service/codec/pod_codec.hpp"
+#include "actors/frameworks/service/model/pinned_images.hpp"
+#include "actors/frameworks/service/model/port_promises.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
 #include "actors/frameworks/service/model/routing_view.hpp"
 #include "actors/frameworks/service/model/sleep_rule.hpp"
@@ -178,13 +180,6 @@ void name_check_networks(v1::TaskInfo& task, const App& app,
           std::ranges::count(names, routed) > 0 ? routed : names[0]);
 }
 
-/// A command such as `docker run -p` has another process listen for it.
-bool wants_exclusive_ports(const Spec& spec, const App& app) {
-  auto shares = app.labels().find("AGORA_SHARED_PORTS");
-  return spec.exclusive_ports()
-         && (shares == app.labels().end() || shares->second != "true");
-}
-
 v1::TaskInfo build_task(const App& app, const std::string& instance_id,
                         const std::string& name, task_variables env,
                         InstanceRecord& record) {
@@ -246,6 +241,7 @@ v1::Offer::Operation build_pod_launch(const Spec& spec,
     add_ports(task, spec.app(), record.ports(), first_port,
               container.endpoints_size());
     task.set_exclusive_ports(wants_exclusive_ports(spec, app));
+    add_image_pin(spec, app, task);
     first_port += container.endpoints_size();
     for (const auto& mount : container.volume_mounts())
       mount_pod_volume(tasks.back(), spec.pod(), mount);
@@ -282,6 +278,7 @@ v1::Offer::Operation build_launch(const Spec& spec,
   name_check_networks(task, spec.app(), record);
   add_ports(task, spec.app(), record.ports(), 0, record.ports_size());
   task.set_exclusive_ports(wants_exclusive_ports(spec, spec.app()));
+  add_image_pin(spec, spec.app(), task);
   if (has_own_network(spec.app()))
     add_network(spec.app(), record.ports(), *task.mutable_container());
   tasks[0].mounts = shared_links_of(spec.app());

@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/definition/container_codec.hpp"
 #include "actors/frameworks/service/configuration/instance_files.hpp"
+#include "actors/frameworks/service/model/pinned_images.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -68,6 +69,7 @@ App without_instance(App task, const service_scope& scope, const Spec& spec,
   variables["MARATHON_APP_VERSION"] = format_time(spec.version());
   for (const auto& [name, value] : variables)
     task.mutable_env()->insert({name, value});
+  use_pinned_image(spec, task);
   task.clear_port_definitions();
   task.clear_require_ports();
   task.clear_labels();

@@ -277,6 +277,7 @@ void orphan_finder::rebuild(const task_name& name, RecoveryData data) {
   record.set_orphan(!is_scheduler);
   if (record.staged_at() + record.trial() <= context_.now)
     record.clear_trial();
+  record.clear_awaits_answer();
   // The containers of a pod that are never listed have finished.
   for (auto& task : *record.mutable_tasks())
     task.set_state(v1::TASK_FINISHED);

@@ -53,6 +53,9 @@ struct wrong_architectures {
   timestamp until = 0;
 };
 
+/// Where a port accepts connections, from worst to best.
+enum class listening : uint8_t { nowhere, on_loopback, openly };
+
 /// An app or a pod, with its instances.
 struct service_entry {
   std::string id;
@@ -72,6 +75,10 @@ struct service_entry {
   /// when the last one did. Not stored: a new scheduler counts again.
   size_t slow_failures = 0;
   timestamp slow_failure_at = 0;
+  /// By configuration and the port's index: how its instances have listened.
+  /// These two are not stored; see listener_poller.
+  std::map<timestamp, std::map<int, listening>> listened = {};
+  bool is_polled = false;
   /// The versions whose features are noted, so that a launch does not search
   /// them again. Storing a version resets it.
   mutable std::array<const Spec*, 3> noted_specs = {};
@@ -140,6 +147,9 @@ struct balancer {
   timestamp expires_at = 0;
   std::vector<catalog::Report::Output> outputs;
   std::set<std::string> drained;
+  /// As in catalog::Report; by the instance's id and the port's index.
+  bool probes = false;
+  std::map<std::pair<std::string, int>, catalog::Report::Reach> reaches;
   /// By service id. Unset until it has reported them.
   std::optional<std::map<std::string, std::vector<catalog::Finding>>> findings;
 };

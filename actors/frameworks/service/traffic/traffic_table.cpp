@@ -18,6 +18,26 @@ bool uses_config(const service_entry& service, timestamp config) {
             });
 }
 
+void tally_requests(version_traffic& version, const traffic_counts& counts,
+                    timestamp now) {
+  auto& spans = version.last_minute;
+  if (counts.requests == 0)
+    return;
+  std::erase_if(spans, [now](const request_tally& one) {
+    return std::abs(now - one.at) > traffic_table::failure_window;
+  });
+  constexpr auto span = traffic_table::history_interval;
+  if (spans.empty() || spans.back().at / span != now / span)
+    spans.emplace_back();
+  spans.back().at = now;
+  spans.back().requests += counts.requests;
+  spans.back().errors += counts.errors;
+  if (counts.errors > 0)
+    version.last_error_at = now;
+  version.successes
+    = counts.errors > 0 ? 0 : version.successes + counts.requests;
+}
+
 } // namespace
 
 bool traffic_table::is_recent(timestamp at) const {
@@ -64,6 +84,7 @@ void traffic_table::add(size_t number,
     .client_errors = std::min(item.client_errors(), item.requests())};
   auto& version = known[item.config()];
   version.total += counts;
+  tally_requests(version, counts, context_.now);
   version.last_request_at = context_.now;
   auto& recent = version.recent;
   if (recent.empty() || recent.back().at != context_.now
@@ -146,6 +167,22 @@ traffic_counts traffic_table::total(const std::string& id,
     if (covered_seconds(number) > 0
         && proxies_.at(number).samples.back().first == at)
       sum.unanswered += counts.unanswered;
+  return sum;
+}
+
+std::optional<request_tally> traffic_table::failures(const std::string& id,
+                                                     timestamp config) const {
+  // Fewer prove nothing, either way.
+  constexpr uint64_t least_requests = 5;
+  auto found = versions(id).find(config);
+  if (found == versions(id).end() || found->second.successes >= least_requests)
+    return std::nullopt;
+  request_tally sum;
+  for (const auto& one : found->second.last_minute)
+    sum = {found->second.last_error_at, sum.requests + one.requests,
+           sum.errors + one.errors};
+  if (sum.errors < least_requests || 2 * sum.errors <= sum.requests)
+    return std::nullopt;
   return sum;
 }
 

@@ -20,6 +20,13 @@ struct traffic_rates {
   std::optional<float> latency_ms = {};
 };
 
+/// The requests of a span of time that ends `at`.
+struct request_tally {
+  timestamp at = 0;
+  uint64_t requests = 0;
+  uint64_t errors = 0;
+};
+
 /// The traffic of one configuration of a service.
 struct version_traffic {
   struct sample {
@@ -34,6 +41,12 @@ struct version_traffic {
   std::vector<sample> recent;
   /// Oldest first. It has gaps where no proxy has reported.
   std::deque<traffic_rates> history;
+  /// The last minute that had requests, oldest first. It outlasts a silence,
+  /// which is no sign of a recovery.
+  std::vector<request_tally> last_minute;
+  timestamp last_error_at = 0;
+  /// Since then.
+  uint64_t successes = 0;
 };
 
 /// The balancers' figures for each version of each service. They are in memory
@@ -43,6 +56,8 @@ public:
   static constexpr timestamp rate_window = 10'000;
   static constexpr timestamp history_interval = 5'000;
   static constexpr timestamp history_length = 600'000;
+
+  static constexpr timestamp failure_window = 60'000;
 
   /// By Spec::config.
   using version_map = std::map<timestamp, version_traffic>;
@@ -64,6 +79,11 @@ public:
   /// @param since When the version got its present share of the requests.
   traffic_waits waits(const std::string& id, timestamp config,
                       timestamp since = 0) const;
+
+  /// The last minute with requests, if most of them failed and the latest have
+  /// not succeeded. It ends with the last error.
+  std::optional<request_tally> failures(const std::string& id,
+                                        timestamp config) const;
 
   /// Of all versions together. It is too low unless the coverage is complete.
   double requests_per_second(const std::string& id) const;

@@ -41,6 +41,8 @@ void app_owner::break_app(app_promise& promise) {
   bad.quality = bad.has_health_check() && random_.chance(0.5)
                   ? version_quality::sick
                   : version_quality::crashes;
+  if (bad.kind == app_kind::plain && random_.chance(0.5))
+    bad.quality = version_quality::deaf;
   if (bad.has_canary() && random_.chance(0.7))
     bad.quality = random_.chance(0.5) ? version_quality::flaky
                                       : version_quality::not_found;

@@ -81,6 +81,7 @@ void app_processes::check_exclusive(const app_process& added) {
 
 bool app_processes::listens(const app_process& process) const {
   return process.version.quality != version_quality::crashes
+         && process.version.quality != version_quality::deaf
          && sim_.now() >= process.launched_at + process.version.warm_up
          && process.runs();
 }

@@ -32,6 +32,8 @@ enum class version_quality : uint8_t {
   good,
   /// Exits before `minReadySeconds`, without ever listening.
   crashes,
+  /// Keeps running, and never listens. No health check shows that.
+  deaf,
   /// Answers every request with an error, and fails its health check.
   sick,
   /// Passes its health check, and fails 30 % of the requests.

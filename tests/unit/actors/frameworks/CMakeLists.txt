@@ -31,6 +31,7 @@ agora_test(actors_service_test
           service/autoscale_test.cpp service/scaling_planner_test.cpp
           service/sleep_test.cpp service/keys_test.cpp
           service/autoscale_room_test.cpp service/health_test.cpp
+          service/verdict_test.cpp
   DEPENDS agora::actors_discovery_decisions
           agora::tools_agora_site agora::tools_agora_views
           agora::actors_frameworks_service_api)

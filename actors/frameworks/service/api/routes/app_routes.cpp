@@ -20,8 +20,10 @@ namespace {
 json_value judged_app_view(const api_call& call, const service_entry& service,
                            const app_embeds& embeds, health_judge& judge) {
   auto view = app_view(call.table(), service, embeds, call.now());
-  if (embeds.extensions)
+  if (embeds.extensions) {
     view.set("health", judge.health_of(service).as_json());
+    add_release_keys(call, service, view);
+  }
   return view;
 }
 
@@ -174,8 +176,10 @@ http_response get_app_version(api_call& call) {
     return message_response(404, "App '" + call.id()
                                    + "' does not exist in version " + version);
   auto definition = write_app(*spec);
-  if (call.embeds("agora"))
+  if (call.embeds("agora")) {
     add_extension_keys(spec->app(), definition);
+    add_image_digests(*service, *spec, definition);
+  }
   return json_response(definition);
 }
 

@@ -4,6 +4,7 @@
 #include "actors/frameworks/service/api/app_views.hpp"
 #include "actors/frameworks/service/api/routes/canary_routes.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
+#include "actors/frameworks/service/api/verdict_judge.hpp"
 #include "actors/frameworks/service/codec/app_codec.hpp"
 #include "actors/frameworks/service/codec/pod_codec.hpp"
 
@@ -123,12 +124,14 @@ http_response get_deployment(api_call& call) {
   const auto& id = call.captures.at(0);
   const auto& table = call.table();
   auto sequence = call.view.publisher.sequence();
+  verdict_judge judge{call.view, call.epoch};
   if (auto ended = table.ended_deployments.find(id);
       ended != table.ended_deployments.end()) {
     json_value view = json_object{
       {"id", id},
       {"state", DeploymentRecord::Outcome_Name(ended->second.outcome())},
       {"reason", ended->second.reason()},
+      {"verdict", judge.of_ended(id, ended->second).as_json()},
       {"catalogSequence", sequence},
       {"appliedSequence",
        std::min(sequence, call.view.balancers.applied_sequence(call.epoch))}};
@@ -166,19 +169,24 @@ http_response get_deployment(api_call& call) {
         canaries.push_back(std::move(canary));
     }
   }
-  return json_response(json_object{{"id", id},
-                                   {"state", "RUNNING"},
-                                   {"currentStep", which.record.step() + 1},
-                                   {"totalSteps", which.steps.size()},
-                                   {"wanted", wanted},
-                                   {"available", available},
-                                   {"outdated", outdated},
-                                   {"failing", failing},
-                                   {"preparing", preparing},
-                                   {"canaries", std::move(canaries)},
-                                   {"waitingFor", which.pending.empty()
-                                                    ? json_value{}
-                                                    : *which.pending.begin()}});
+  auto began = start_of_wait(call, which.record.version());
+  if (!began)
+    return message_response(400, text_of(began.error()));
+  return json_response(json_object{
+    {"id", id},
+    {"state", "RUNNING"},
+    {"verdict", judge.of_running(which, *began).as_json()},
+    {"at", format_time(call.now() + 1)},
+    {"currentStep", which.record.step() + 1},
+    {"totalSteps", which.steps.size()},
+    {"wanted", wanted},
+    {"available", available},
+    {"outdated", outdated},
+    {"failing", failing},
+    {"preparing", preparing},
+    {"canaries", std::move(canaries)},
+    {"waitingFor",
+     which.pending.empty() ? json_value{} : *which.pending.begin()}});
 }
 
 http_response list_queue(api_call& call) {

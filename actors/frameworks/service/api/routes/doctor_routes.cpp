@@ -61,6 +61,12 @@ struct service_examiner {
             ? explanation()
             : fmt::format("{} Its output is in `agora logs {} --previous`.",
                           explanation(), service.id));
+    else if (health.is == failing)
+      add(true, "answers", "is failing: " + health.reason, explanation());
+    else if (health.is == waiting && health.code == codes::not_answering)
+      add(false, "answers", health.reason, explanation());
+    else if (health.code == codes::no_balancer)
+      add(false, "balancers", health.reason, "See `agora endpoints`.");
     else if (health.is == never_fits
              || (counts.available < counts.wanted && !is_expected))
       add(counts.available == 0, "instances",

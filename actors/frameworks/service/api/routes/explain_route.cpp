@@ -94,24 +94,12 @@ std::string pending_checks_reason(const App& app) {
   return text;
 }
 
-/// An app without checks counts as fine even if it listens on another port.
-void explain_unchecked_port(const api_call& call, const Spec& spec,
-                            json_array& lines) {
-  const auto& app = spec.app();
-  if (spec.has_pod() || !app.health_checks().empty()
-      || !app.readiness_checks().empty() || app.port_definitions().empty())
-    return;
-  const auto& port = app.port_definitions(0);
-  if (port.container_port() == 0 || port.protocol() == "udp")
-    return;
-  lines.emplace_back(
-    "No health check tests that it listens on port "
-    + std::to_string(port.container_port())
-    + "; add `health: /PATH`, or a TCP check in healthChecks.");
-  if (auto seen = call.view.traffic.total(app.id(), spec.config());
-      seen.errors > 0)
-    lines.emplace_back("The balancers report " + counted(seen.errors, "error")
-                       + " in " + counted(seen.requests, "request") + ".");
+void explain_images(const Spec& spec, json_array& lines) {
+  for (const auto& entry : spec.pinned_images())
+    if (entry.second.has_digest())
+      lines.emplace_back("It runs " + entry.first + " at "
+                         + entry.second.digest()
+                         + "; `--pull` takes the tag anew.");
 }
 
 /// Empty for an instance that is available.
@@ -156,7 +144,7 @@ std::string waiting_reason(const api_call& call, const service_entry& service,
       return "unhealthy (" + task.failure_cause() + ")";
   if (!which.record.ready_statuses().empty())
     return "not ready";
-  if (which.is_available() && !which.is_proven())
+  if (which.is_available() && which.record.has_trial())
     return "must run for " + amount_text(which.record.trial())
            + " s (minReadySeconds), as confirmed by its agent";
   if (which.is_available())
@@ -310,7 +298,8 @@ std::string suspect_task(const service_entry& service,
          }))
     return failure.task_id();
   for (const auto& [id, which] : service.instances)
-    if (which.is_running() && !which.record.stopping() && !which.is_available())
+    if (which.is_running() && !which.record.stopping()
+        && (!which.is_available() || which.record.awaits_answer()))
       return task_id_of(id, which.record.tasks(0));
   return failure.task_id();
 }
@@ -385,7 +374,10 @@ http_response explain_service(api_call& call) {
   std::map<std::string, size_t> waiting;
   // Those that go for another reason than an upgrade.
   size_t stopping = 0;
+  const answer_judge answers{call.view.context, call.view.balancers, *service};
   for (const auto& [id, which] : service->instances) {
+    if (auto problem = answers.problem_of(id, which))
+      ++waiting[problem->text];
     stopping += which.record.stopping() || which.leaving ? 1 : 0;
     if (auto reason = waiting_reason(call, *service, id, which);
         !reason.empty())
@@ -427,8 +419,8 @@ http_response explain_service(api_call& call) {
                     {"host", unused.host},
                     {"reasons", offer_reasons(*spec, unused)}});
   }
-  if (spec != nullptr && plan.available > 0)
-    explain_unchecked_port(call, *spec, lines);
+  if (spec != nullptr)
+    explain_images(*spec, lines);
   explain_old_version(call, *service, lines);
   explain_autoscaling(call, *service, lines);
   explain_reservations(call, *service, lines);

@@ -42,8 +42,10 @@ http_response deploy_pod(api_call& call, Spec spec) {
 json_value judged_pod_view(const api_call& call, const service_entry& service,
                            health_judge& judge) {
   auto view = pod_status_view(service, call.now());
-  if (call.embeds("agora"))
+  if (call.embeds("agora")) {
     view.set("health", judge.health_of(service).as_json());
+    add_release_keys(call, service, view);
+  }
   return view;
 }
 
@@ -87,8 +89,12 @@ http_response get_pod(api_call& call) {
   const auto* spec = service != nullptr ? service->target() : nullptr;
   if (spec != nullptr && call.captures.size() > 1)
     spec = service->find_version(parse_time(call.captures[1]).value_or(0));
-  return spec != nullptr ? json_response(write_pod(*spec))
-                         : not_found("Pod", call.id());
+  if (spec == nullptr)
+    return not_found("Pod", call.id());
+  auto definition = write_pod(*spec);
+  if (call.captures.size() > 1 && call.embeds("agora"))
+    add_image_digests(*service, *spec, definition);
+  return json_response(definition);
 }
 
 http_response create_pod(api_call& call) {
@@ -103,6 +109,8 @@ http_response create_pod(api_call& call) {
 http_response update_pod(api_call& call) {
   if (call.body["id"].is_null())
     call.body.set("id", call.id());
+  // A rollback sends a version back as it was shown.
+  call.body.take("imageDigests");
   auto spec = read_pod(std::move(call.body), "/", "", call.found);
   call.found.require(spec.app().id() == call.id(), "/id",
                      "must be the id in the URL");

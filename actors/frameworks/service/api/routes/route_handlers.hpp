@@ -139,6 +139,15 @@ http_response diagnose_services(api_call& call);
 http_response get_recent_log(api_call& call);
 
 // health_routes.cpp
+/// The parameter `since`, which a wait sends from its second request on.
+result<timestamp> start_of_wait(const api_call& call, timestamp otherwise);
+/// Versions with one definition may differ by `imageDigests`.
+void add_image_digests(const service_entry& service, const Spec& version,
+                       json_value& view);
+/// Adds `urls` and `imageDigests` to the view of an app or a pod that has any.
+void add_release_keys(const api_call& call, const service_entry& service,
+                      json_value& view);
+
 http_response list_health(api_call& call);
 
 // explain_route.cpp

@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/api/failed_releases.hpp"
 #include "actors/frameworks/service/api/routes/definition_routes.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
 #include "actors/frameworks/service/api/site_change.hpp"
@@ -42,33 +43,16 @@ http_response plan_site(const api_call& call) {
   }
   const auto& table = assumed ? *assumed : call.table();
   auto change = read_site_change(body, table, call.flag("stopped"));
-  change.definitions.force = call.flag("force");
+  call.read_flags(change.definitions);
+  auto replaces = !is_new && replaces_failed(call, change.definitions);
   if (!is_new)
     call.view.add_advice(change.definitions);
-  return json_response(plan_site_change(std::move(change), table,
-                                        table.newest_version + 1,
-                                        is_new ? nullptr : &call.view.context)
-                         .set("frameworkId", call.view.context.framework_id));
-}
-
-/// A forced change cancels whole deployments, so it takes over their other
-/// services. They would otherwise stay half upgraded.
-/// @returns their ids.
-json_array take_over_cancelled(service_change& change,
-                               const service_table& table) {
-  std::set<const deployment*> locks;
-  for (const auto& entry : change.services)
-    if (const auto* service = table.find(entry.first))
-      locks.insert(table.blocker_of(*service));
-  locks.erase(nullptr);
-  for (const auto* lock : locks)
-    for (const auto& step : lock->steps)
-      for (const auto& id : step)
-        if (const auto* target = table.target_of(id))
-          change.services.try_emplace(id, *target);
-  return to_json_array(locks, [](const deployment* lock) {
-    return lock->id;
-  });
+  auto plan
+    = plan_site_change(std::move(change), table, table.newest_version + 1,
+                       is_new ? nullptr : &call.view.context);
+  if (replaces)
+    plan.set("replacesFailed", true);
+  return json_response(plan.set("frameworkId", call.view.context.framework_id));
 }
 
 http_response deploy_site(api_call& call, service_change change) {
@@ -97,8 +81,9 @@ http_response deploy_site(api_call& call, service_change change) {
   if (!child.empty())
     if (auto refusal = refusal_of_children(call))
       return *refusal;
-  auto taken
-    = call.flag("force") ? take_over_cancelled(change, table) : json_array{};
+  call.read_flags(change);
+  change.force = change.force || replaces_failed(call, change);
+  auto taken = change.force ? take_over_cancelled(change, table) : json_array{};
   change.before_apply = [&] {
     for (const auto& id : removed_children)
       call.commands.set_recursive_removal(id, true);

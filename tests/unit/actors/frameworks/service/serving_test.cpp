@@ -79,7 +79,10 @@ TEST_F(ServingTest, AStuckUpgradeKeepsTheOldLabelsPortsAndClaim) {
                            "10001],'healthChecks':[{}]");
   run_next();
   fail_over();
-  EXPECT_EQ(listed().definition().DebugString(), before);
+  auto during = listed().definition();
+  EXPECT_EQ(during.next().labels(0).value(), "new");
+  during.clear_next();
+  EXPECT_EQ(during.DebugString(), before);
   EXPECT_EQ(routed(), ports);
   request("DELETE", "/v2/deployments/" + stuck);
   EXPECT_EQ(listed().definition().DebugString(), before);

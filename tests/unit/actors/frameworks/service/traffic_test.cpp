@@ -59,20 +59,6 @@ TEST_F(TrafficTest, SumsBalancersAndSkipsRepeatedSamplesWithoutAWrite) {
   EXPECT_EQ(request("GET", "/agora/traffic/unknown").status, 404);
 }
 
-TEST_F(TrafficTest, ExplainsThatNothingChecksAContainersPort) {
-  EXPECT_EQ(explanation_of("/web"), "[]");
-  put("/web", "'image': 'web', 'port': 8080");
-  converge();
-  config = machine->view().context.table.target_of("/web")->config();
-  report("a", 1'000);
-  EXPECT_THAT(explanation_of("/web"),
-              testing::ContainsRegex(
-                "listens on port 8080; add `health.*3 errors in 100 requests"));
-  put("/web", "'health': '/'");
-  converge();
-  EXPECT_THAT(explanation_of("/web"), testing::Not(testing::HasSubstr("8080")));
-}
-
 TEST_F(TrafficTest, LostReportsAndARebootDoNotLowerTheRate) {
   for (int i = 0; i < 5; ++i) {
     pass(4'000);
