@@ -26,9 +26,11 @@ agora_library(actors/mesos_api ACTORS
           web/forwarder.cpp web/summaries.cpp web/task_summaries.cpp web/demand_summaries.cpp
           web/drill_route.cpp web/secret_summaries.cpp
           web/sso_api.cpp web/usage_history.cpp web/web_api.cpp
-          web/history_route.cpp notify/notifier.cpp
+          web/history_route.cpp web/scheduler_access.cpp notify/notifier.cpp
+          notify/doctor_source.cpp
   DEPENDS agora::actors_agent_sandbox agora::actors_mesos_protocol
-          agora::actors_doctor_reading agora::runtime_pattern
+          agora::actors_doctor_reading agora::actors_scheduler_survey
+          agora::runtime_pattern
           agora::runtime_messaging agora::runtime_oidc agora::runtime_zookeeper
           agora::runtime_history_report agora::volume_proto
           agora::runtime_isolation agora::service_proto agora::storage_log)

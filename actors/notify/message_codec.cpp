@@ -58,7 +58,8 @@ std::string mail_body(const Channel& channel, std::string subject,
 } // namespace
 
 std::string encode_message(const Channel& channel,
-                           const std::vector<Item>& items, int64_t now_ns) {
+                           const std::vector<Item>& items, int64_t now_ns,
+                           const message_origin& origin) {
   std::string text;
   json_array shown;
   for (const auto& item :
@@ -75,18 +76,24 @@ std::string encode_message(const Channel& channel,
   auto omitted = items.size() - shown.size();
   if (omitted > 0)
     text += fmt::format("and {} more; see `agora doctor`\n", omitted);
+  auto signed_text = origin.cluster.empty()
+                       ? text
+                       : fmt::format("{}cluster {} {}\n", text, origin.cluster,
+                                     printable(origin.url));
   if (channel.format() == "slack")
-    return slack_body(text);
+    return slack_body(signed_text);
   if (channel.format() == "mail")
     return mail_body(channel,
                      headline_of(items.at(0))
                        + (items.size() > 1 ? ", and more" : ""),
-                     text, now_ns);
+                     signed_text, now_ns);
   return to_json(json_object{{"channel", channel.name()},
                              {"time", now_ns / second_ns},
                              {"text", text},
                              {"items", shown},
-                             {"omitted", omitted}});
+                             {"omitted", omitted},
+                             {"cluster", origin.cluster},
+                             {"url", origin.url}});
 }
 
 } // namespace agora::notify

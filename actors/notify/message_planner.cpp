@@ -47,7 +47,9 @@ bool is_among(const Item& item, const std::set<std::string>& silent) {
   auto check = text.rfind(" [");
   return silent.contains(text)
          || (check != std::string::npos
-             && silent.contains(text.substr(check + 1)));
+             && (silent.contains(text.substr(check + 1))
+                 || silent.contains(text.substr(check + 1) + " of "
+                                    + item.tenant())));
 }
 
 bool is_news(const Item& event, const Progress& told) {

@@ -15,9 +15,10 @@ inline constexpr int64_t second_ns = 1'000'000'000;
 /// With the seconds that a problem must last, so that deployments and failovers
 /// make no noise. A rollback or a failed run in the history is told at once.
 inline const std::map<std::string, int64_t> kinds{
-  {"crashing", 0},    {"rolled-back", 0}, {"rollback-failed", 0},
-  {"job-failed", 10}, {"never-fits", 30}, {"halted", 30},
-  {"overdue", 30},    {"doctor", 45},     {"waiting", 120}};
+  {"crashing", 0}, {"rolled-back", 0}, {"rollback-failed", 0},
+  {"failing", 10}, {"job-failed", 10}, {"never-fits", 30},
+  {"halted", 30},  {"overdue", 30},    {"doctor", 45},
+  {"waiting", 120}};
 
 /// A message only counts further items.
 inline constexpr size_t items_limit = 50;
@@ -36,7 +37,8 @@ struct reading {
   /// Only a complete reading shows that a problem has ended.
   bool is_complete = false;
   /// The doctor could not examine these, so their problems may still hold. Each
-  /// is an item's "SUBJECT [CHECK]", or "[CHECK]" for all subjects.
+  /// is an item's "SUBJECT [CHECK]", "[CHECK] of TENANT", or "[CHECK]" for all
+  /// subjects.
   std::set<std::string> silent = {};
 };
 
@@ -72,8 +74,16 @@ message_plan plan_message(const Channel& channel,
                           const std::map<source_id, source_table>& sources,
                           int64_t now_ns);
 
+/// Tells the reader of a channel that several clusters share which one speaks.
+struct message_origin {
+  std::string cluster = {};
+  /// Of its web UI.
+  std::string url = {};
+};
+
 /// The body of the request, or the mail with its headers.
 std::string encode_message(const Channel& channel,
-                           const std::vector<Item>& items, int64_t now_ns);
+                           const std::vector<Item>& items, int64_t now_ns,
+                           const message_origin& origin = {});
 
 } // namespace agora::notify

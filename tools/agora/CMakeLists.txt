@@ -37,10 +37,10 @@ agora_library(tools/agora_import
           agora::actors_discovery_decisions agora::runtime_http_client
           agora::tools_agora_site)
 
-# Where volumes may move, and which lack a backup: plain C++.
+# Where volumes may move: plain C++.
 agora_library(tools/agora_volume_users
-  SOURCES commands/doctor/backup_checks.cpp commands/volume/target_planner.cpp
-  DEPENDS agora::actors_doctor agora::tools_agora_site agora::volume_proto)
+  SOURCES commands/volume/target_planner.cpp
+  DEPENDS agora::actors_scheduler_survey agora::tools_agora_site agora::volume_proto)
 
 # The sizes that `agora advise` gives: plain C++.
 agora_library(tools/agora_advice
@@ -104,7 +104,7 @@ agora_library(tools/agora_commands
           commands/sharing/volume_commands.cpp
           commands/volume/volume_transfers.cpp
           commands/volume/data_notices.cpp
-          commands/doctor/scheduler_survey.cpp
+          commands/doctor/scheduler_access.cpp
           commands/schema/schema_command.cpp commands/app/deployment_watch.cpp
           commands/app/launch_checks.cpp commands/access/certificate_commands.cpp
           commands/access/notify_commands.cpp
@@ -118,6 +118,7 @@ agora_library(tools/agora_commands
           agora::runtime_json agora::runtime_yaml agora::runtime_history_report
           agora::runtime_node agora::storage_inspection agora::storage_log
           agora::tools_agora_load_replay
+          agora::actors_frameworks_definition_obstacles
           agora::tools_agora_compose_translation
           agora::tools_agora_import agora::tools_agora_schema agora::volume_proto
           agora::tools_agora_volume_users agora::tools_agora_drill

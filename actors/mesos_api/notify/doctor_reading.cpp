@@ -84,4 +84,20 @@ reading reading_of(doctor::Snapshot seen, int64_t at_ns) {
   return out;
 }
 
+void add_scheduler_findings(const std::string& tenant,
+                            const doctor::Diagnosis& found, reading& out) {
+  const std::set<std::string> checks{"balancers", "image-volume",
+                                     "volume-backup", "zone"};
+  for (const auto& one : found.findings())
+    if (one.severity() == doctor::Finding::UNCHECKED)
+      for (const auto& check : checks)
+        out.silent.insert("[" + check + "]"
+                          + (check == "zone" ? "" : " of " + tenant));
+    else if (one.severity() >= doctor::Finding::WARNING
+             && checks.contains(one.check()))
+      out.items.push_back(make_item({tenant, ""},
+                                    one.subject() + " [" + one.check() + "]",
+                                    "doctor", one.problem()));
+}
+
 } // namespace agora::notify

@@ -2,8 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/mesos_api/notify/notifier.hpp"
 
-#include "actors/doctor/survey.hpp"
-#include "actors/mesos_api/notify/doctor_reading.hpp"
+#include "actors/mesos_api/notify/doctor_source.hpp"
 #include "actors/mesos_api/web/destinations.hpp"
 #include "actors/notify/message_planner.hpp"
 #include "actors/notify/requests.hpp"
@@ -76,6 +75,7 @@ struct remote_calls {
   mesos::master_handles node;
   bool is_secure;
   std::stop_token stop;
+  std::shared_ptr<doctor_source> doctor = std::make_shared<doctor_source>();
 
   http_client_options limits() const {
     http_client_options options;
@@ -159,7 +159,10 @@ struct remote_calls {
         };
     auto apps = get("/agora/health?unhealthy=true", "services");
     for (const auto& app : apps["services"].items())
-      add("app ", app, app["health"]["state"].text());
+      if (const auto& state = app["health"]["state"].text(); state == "unknown")
+        out.silent.insert("app " + app["id"].text());
+      else
+        add("app ", app, state);
     std::string after;
     for (int i = 0; i == 0 || (i < pages_limit && !after.empty()); ++i) {
       auto page = get("/agora/jobs?unhealthy=true&limit=1000&after="
@@ -182,10 +185,7 @@ struct remote_calls {
 
   reading read_doctor() const {
     master_reader leader{node, make_viewer()};
-    auto seen = doctor::survey{[&](ToolRequest request) {
-                  return leader.ask(std::move(request));
-                }}.take(false);
-    return seen ? reading_of(std::move(*seen), wall_ns()) : reading{wall_ns()};
+    return doctor->read(leader, is_secure, stop);
   }
 
   status send(const Channel& to, const std::string& body) const {
@@ -208,11 +208,26 @@ struct remote_calls {
     return got ? status{} : got.error();
   }
 
+  message_origin origin_of(master_reader& leader) const {
+    message_origin origin;
+    auto all = leader.masters();
+    if (!all)
+      return origin;
+    origin.cluster = all->cluster_id();
+    for (const auto& one : all->masters())
+      if (one.number() == all->answered_by() && one.has_http_address())
+        origin.url
+          = (is_secure ? "https://" : "http://") + one.http_address() + "/";
+    return origin;
+  }
+
   /// Whether the message was both delivered and recorded.
   bool deliver(Channel channel, message_plan plan,
                const failed_runs& runs) const {
     add_reasons(plan.items, runs);
-    auto bad = send(channel, encode_message(channel, plan.items, wall_ns()));
+    master_reader leader{node, nullptr};
+    auto bad = send(channel, encode_message(channel, plan.items, wall_ns(),
+                                            origin_of(leader)));
     auto& progress = *channel.mutable_progress();
     if (!bad) {
       progress = plan.progress;
@@ -228,7 +243,6 @@ struct remote_calls {
                    channel.name(), channel.tenant(), progress.error());
     }
     progress.set_tests(channel.tests());
-    master_reader leader{node, nullptr};
     return ask(leader, Request::RECORD, channel) && !bad;
   }
 };

@@ -37,19 +37,6 @@ std::string scheme_for(const exchange& asked) {
   return is_authenticated(asked.who()) ? "https://" : "http://";
 }
 
-result<std::string> ticket_for(master_reader& reader,
-                               const session::FrameworkSummary& framework) {
-  auto role = role_of(framework);
-  session::ToolRequest request;
-  // No operator's token is limited to "*", so that stands for the cluster.
-  request.mutable_check_token()->set_ticket_role(
-    role == "*" && !framework.has_lineage() ? "" : role);
-  auto issued = reader.ask(std::move(request));
-  if (!issued)
-    return issued.error();
-  return issued->token().token();
-}
-
 /// Any framework can have the label, so it opens no other route.
 bool asks_durable_scheduler(const exchange& asked,
                             const session::FrameworkSummary& framework) {
@@ -84,6 +71,19 @@ void read_only_explanation(proxy_destination& to,
 std::string role_of(const session::FrameworkSummary& framework) {
   return framework.has_lineage() ? framework.lineage().declaration().role()
                                  : scope_of(framework.info());
+}
+
+result<std::string> ticket_for(master_reader& reader,
+                               const session::FrameworkSummary& framework) {
+  auto role = role_of(framework);
+  session::ToolRequest request;
+  // No operator's token is limited to "*", so that stands for the cluster.
+  request.mutable_check_token()->set_ticket_role(
+    role == "*" && !framework.has_lineage() ? "" : role);
+  auto issued = reader.ask(std::move(request));
+  if (!issued)
+    return issued.error();
+  return issued->token().token();
 }
 
 bool serves_apps(const session::FrameworkSummary& framework) {

@@ -40,4 +40,8 @@ result<proxy_destination> locate_agent(master_reader& reader,
 result<proxy_destination> leader_destination(const master_handles& node,
                                              const exchange& asked);
 
+/// Of the reader's principal, and good only within the framework's role.
+result<std::string> ticket_for(master_reader& reader,
+                               const session::FrameworkSummary& framework);
+
 } // namespace agora::mesos

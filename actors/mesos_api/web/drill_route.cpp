@@ -32,7 +32,8 @@ status check_drill_memory(pid_t drill) {
 
 } // namespace
 
-result<std::string> drill_zones(master_reader& reader, const exchange& asked) {
+result<std::string> drill_zones(master_reader& reader,
+                                const std::string& workloads) {
   static std::mutex one_at_a_time;
   const std::unique_lock turn{one_at_a_time, std::try_to_lock};
   if (!turn)
@@ -56,7 +57,7 @@ result<std::string> drill_zones(master_reader& reader, const exchange& asked) {
   auto own = std::filesystem::read_symlink("/proc/self/exe", ignored);
   host_program tool{{own.parent_path() / "agora", "drill",
                      "--for-master=" + std::to_string(bytes.size())}};
-  tool.input = std::move(bytes) + asked.request.body;
+  tool.input = std::move(bytes) + workloads;
   tool.deadline = std::chrono::steady_clock::now() + drill_timeout;
   pid_t child = 0;
   tool.on_started = [&](pid_t pid) {

@@ -10,6 +10,7 @@ namespace agora::mesos {
 /// The doctor's findings on zones, as JSON, for the workloads that the client
 /// has read from the schedulers. The admin tool plans in a process of its own,
 /// without credentials, so that no workload can stall or crash the master.
-result<std::string> drill_zones(master_reader& reader, const exchange& asked);
+result<std::string> drill_zones(master_reader& reader,
+                                const std::string& workloads);
 
 } // namespace agora::mesos

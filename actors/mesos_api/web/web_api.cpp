@@ -7,6 +7,7 @@
 #include "actors/mesos_api/web/destinations.hpp"
 #include "actors/mesos_api/web/drill_route.hpp"
 #include "actors/mesos_api/web/history_route.hpp"
+#include "actors/mesos_api/web/scheduler_access.hpp"
 #include "actors/mesos_api/web/sso_api.hpp"
 #include "actors/mesos_api/web/summaries.hpp"
 #include "actors/mesos_api/web/usage_history.hpp"
@@ -84,8 +85,24 @@ answer diagnose_cluster(master_reader& reader, const exchange& asked) {
   return uncached_json(to_json_answer(found));
 }
 
+answer diagnose_apps(master_reader& reader, const exchange& asked) {
+  session::GetFrameworks query;
+  query.set_without_usage(true);
+  auto all = reader.list(&session::ToolRequest::mutable_get_frameworks, query,
+                         &session::ToolResponse::mutable_frameworks);
+  if (!all)
+    return all.error();
+  doctor::Diagnosis found;
+  survey_schedulers(reader, *all, is_authenticated(asked.who()))
+    .examine(*all, [&](const auto& /*framework*/, const auto& its) {
+      found.MergeFrom(its);
+    });
+  doctor::rank_findings(found);
+  return uncached_json(to_json_answer(found));
+}
+
 answer diagnose_zones(master_reader& reader, const exchange& asked) {
-  auto found = drill_zones(reader, asked);
+  auto found = drill_zones(reader, asked.request.body);
   return found ? answer{uncached_json(std::move(*found))} : found.error();
 }
 
@@ -199,6 +216,8 @@ void add_web_api(router& routes, const master_handles& node,
              leader_routes::summary(summarize_credentials));
   leader.add("agora/doctor", "GET", permission::view, lane::bulk,
              diagnose_cluster);
+  leader.add("agora/app-doctor", "GET", permission::view, lane::bulk,
+             diagnose_apps);
   leader.add("agora/drill", "POST", permission::view, lane::bulk,
              diagnose_zones);
   leader.add("agora/network", "GET", permission::view, lane::bulk,

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/scheduler_survey/backup_checks.hpp"
 #include "runtime/resources/named_volumes.hpp"
-#include "tools/agora/commands/doctor/backup_checks.hpp"
 #include "tools/agora/commands/volume/target_planner.hpp"
 
 #include <gmock/gmock.h>

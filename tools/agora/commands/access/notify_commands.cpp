@@ -10,7 +10,7 @@
 #include "runtime/validation/framework_roles.hpp"
 #include "tools/agora/client/lookup.hpp"
 #include "tools/agora/client/services_client.hpp"
-#include "tools/agora/commands/doctor/scheduler_survey.hpp"
+#include "tools/agora/commands/doctor/scheduler_access.hpp"
 #include "tools/agora/output/human.hpp"
 #include "tools/agora/output/table.hpp"
 
@@ -176,7 +176,7 @@ void add_notify_commands(command& line, const tool_settings& tool) {
   add.option("--password-file", with->password_file, "has the user's password");
   add.repeated("--on", with->on, "KIND[,...]",
                "crashing, rolled-back, rollback-failed, job-failed, "
-               "never-fits, halted, "
+               "failing, never-fits, halted, "
                "overdue, waiting or doctor; by default all");
   add.option("--app", with->app, "only the apps and jobs at or below this id");
   declare(Request::LIST, "Lists channels, with their last delivery.", "");

@@ -6,7 +6,7 @@
 #include "actors/doctor/redaction.hpp"
 #include "runtime/security/private_file.hpp"
 #include "tools/agora/client/cluster_client.hpp"
-#include "tools/agora/commands/doctor/scheduler_survey.hpp"
+#include "tools/agora/commands/doctor/scheduler_access.hpp"
 
 #include <algorithm>
 #include <set>

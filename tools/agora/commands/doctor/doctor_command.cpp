@@ -12,7 +12,7 @@
 #include "tools/agora/client/lookup.hpp"
 #include "tools/agora/client/observer.hpp"
 #include "tools/agora/commands/doctor/bundle_writer.hpp"
-#include "tools/agora/commands/doctor/scheduler_survey.hpp"
+#include "tools/agora/commands/doctor/scheduler_access.hpp"
 #include "tools/agora/output/framework_views.hpp"
 #include "tools/agora/output/table.hpp"
 

@@ -9,7 +9,7 @@
 #include "runtime/json/json_codec.hpp"
 #include "tools/agora/client/lookup.hpp"
 #include "tools/agora/client/services_client.hpp"
-#include "tools/agora/commands/doctor/scheduler_survey.hpp"
+#include "tools/agora/commands/doctor/scheduler_access.hpp"
 #include "tools/agora/commands/doctor/server_survey.hpp"
 #include "tools/agora/commands/replay_command.hpp"
 #include "tools/agora/commands/sharing/sharing_commands.hpp"

@@ -5,7 +5,7 @@
 #include "runtime/contract/traffic_counts.hpp"
 #include "runtime/messaging/address.hpp"
 #include "tools/agora/client/services_client.hpp"
-#include "tools/agora/commands/doctor/scheduler_survey.hpp"
+#include "tools/agora/commands/doctor/scheduler_access.hpp"
 
 #include <algorithm>
 

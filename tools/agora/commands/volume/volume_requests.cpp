@@ -61,34 +61,6 @@ status change_named_volume(cluster_client& masters,
   }
 }
 
-std::vector<std::string> volume_obstacles(cluster_client& masters,
-                                          const std::string& role,
-                                          const json_value& ids) {
-  auto list
-    = ids.items().empty() ? session::VolumeList{} : list_volumes(masters);
-  if (!list)
-    return {};
-  auto present = named_volumes_in(*list, role);
-  std::vector<std::string> obstacles;
-  std::set<std::string> agents;
-  for (const auto& id : ids.items()) {
-    const auto& one = present[id.text()];
-    if (one.agent.empty())
-      obstacles.push_back(
-        "volume " + id.text()
-        + " does not exist; apply it with `kind: volume`, or if its agent is "
-          "gone, run `agora volume restore --all`");
-    else
-      agents.insert(one.agent);
-    if (!one.problem.empty())
-      obstacles.push_back("volume " + one.id + " is on " + one.host + ", and "
-                          + one.problem);
-  }
-  if (agents.size() > 1)
-    obstacles.emplace_back("its volumes are on different agents");
-  return obstacles;
-}
-
 std::vector<std::string> volume_states(cluster_client& masters,
                                        const json_value& explanation) {
   std::set<std::string> shared;

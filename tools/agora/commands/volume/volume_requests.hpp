@@ -19,11 +19,6 @@ inline status destroy_named_volume(cluster_client& masters,
   return change_named_volume(masters, volume_request(volume, {}));
 }
 
-/// Why no task can start with these volumes, as in "volume /a does not exist".
-std::vector<std::string> volume_obstacles(cluster_client& masters,
-                                          const std::string& role,
-                                          const json_value& ids);
-
 /// The moves, restores and backups that the volumes of an app or a job are in.
 std::vector<std::string> volume_states(cluster_client& masters,
                                        const json_value& explanation);

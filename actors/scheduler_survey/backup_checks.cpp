@@ -1,11 +1,11 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "tools/agora/commands/doctor/backup_checks.hpp"
+#include "actors/scheduler_survey/backup_checks.hpp"
 
 #include "actors/doctor/findings.hpp"
+#include "actors/doctor/volume_facts.hpp"
 #include "actors/frameworks/definition/service_id.hpp"
 #include "actors/frameworks/job/schedule/schedule.hpp"
-#include "tools/agora/commands/volume/target_planner.hpp"
 
 namespace agora::doctor {
 
@@ -38,10 +38,11 @@ void examine_backups(const session::VolumeList& list, const json_array& users,
       planned[{user["role"].text(), id.text()}] = &user;
   }
   for (const auto& one : list.volumes()) {
-    auto found = planned.find({role_of(one), volume_id(one)});
+    const volume_facts facts{one};
+    auto found = planned.find({facts.role, facts.id});
     if (found == planned.end())
       continue;
-    auto subject = "volume " + volume_id(one) + " of role " + role_of(one);
+    auto subject = "volume " + facts.id + " of role " + facts.role;
     auto last_ms = one.backed_up_ns() / 1'000'000;
     auto last
       = last_ms == 0

@@ -1,15 +1,14 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "tools/agora/commands/doctor/scheduler_survey.hpp"
+#include "actors/scheduler_survey/scheduler_survey.hpp"
 
 #include "actors/doctor/checks.hpp"
 #include "actors/doctor/volume_facts.hpp"
+#include "actors/scheduler_survey/backup_checks.hpp"
+#include "runtime/base/wall_clock.hpp"
 #include "runtime/contract/markers.hpp"
-#include "tools/agora/client/services_client.hpp"
-#include "tools/agora/commands/doctor/backup_checks.hpp"
-#include "tools/agora/commands/doctor/drill_command.hpp"
-#include "tools/agora/commands/volume/volume_requests.hpp"
-#include "tools/agora/output/framework_views.hpp"
+#include "runtime/http/http_message.hpp"
+#include "runtime/json/json_codec.hpp"
 
 #include <atomic>
 #include <thread>
@@ -49,109 +48,119 @@ void add_job_finding(const json_value& job,
               "`agora explain job " + job["id"].text() + flag + "` says why.");
 }
 
-void add_job_findings(const tool_settings& tool, const Snapshot& reachable,
-                      Diagnosis& out) {
+void examine_jobs(const scheduler_survey& from,
+                  const session::FrameworkList& reachable,
+                  const scheduler_survey::taker& take) {
+  constexpr int pages_limit = 100;
   const std::string path = "/agora/jobs?unhealthy=true&limit=1000";
-  for (auto& [framework, page] : ask_schedulers(tool, reachable, path)) {
-    if (page && !(*page)["next"].is_null())
-      page = services_client{tool, *framework}.get_pages(
-        "/agora/jobs?unhealthy=true&", "jobs");
-    if (page)
+  for (auto& [framework, page] : from.ask(reachable, path)) {
+    Diagnosis found;
+    for (int i = 0; page && i < pages_limit; ++i) {
       for (const auto& job : (*page)["jobs"].items())
-        add_job_finding(job, *framework, out);
+        add_job_finding(job, *framework, found);
+      auto next = (*page)["next"].text();
+      if (next.empty())
+        break;
+      page = from.get(*framework, path + "&after=" + percent_encode(next));
+    }
     // A release without jobs has none that fail.
-    else if (code_of(page.error()) != errc::not_found)
-      add_unchecked(out, "jobs of " + subject_of(*framework),
+    if (!page && code_of(page.error()) != errc::not_found)
+      add_unchecked(found, "jobs of " + subject_of(*framework),
                     text_of(page.error()));
+    take(*framework, found);
   }
 }
 
-void add_backup_findings(const tool_settings& tool, const Snapshot& reachable,
-                         Diagnosis& out) {
-  if (reachable.frameworks().frameworks().empty())
+void examine_planned_backups(const scheduler_survey& from,
+                             const session::FrameworkList& reachable,
+                             const scheduler_survey::taker& take) {
+  if (reachable.frameworks().empty())
     return;
-  cluster_client masters{tool.masters, tool.timeout};
-  auto list = list_volumes(masters);
-  if (!list)
-    return add_unchecked(out, "volumes", text_of(list.error()));
+  auto list = from.list_volumes();
+  if (!list) {
+    Diagnosis found;
+    add_unchecked(found, "volumes", text_of(list.error()));
+    return take(reachable.frameworks(0), found);
+  }
   if (list->volumes().empty())
     return;
+  auto now_ms = to_nanoseconds(std::chrono::system_clock::now()) / 1'000'000;
   for (const auto& [framework, body] :
-       ask_schedulers(tool, reachable, "/agora/volume-users")) {
+       from.ask(reachable, "/agora/volume-users")) {
     Diagnosis found;
     if (body)
-      examine_backups(*list, (*body)["users"].items(),
-                      style_of(tool).now_ns / 1'000'000, found);
+      examine_backups(*list, (*body)["users"].items(), now_ms, found);
     // An older release has no backups of volumes.
     else if (code_of(body.error()) != errc::not_found)
-      add_unchecked(out, "volumes of " + subject_of(*framework),
+      add_unchecked(found, "volumes of " + subject_of(*framework),
                     text_of(body.error()));
-    for (const auto& one : found.findings())
-      add_finding(out, one.severity(), one.check(), one.subject(),
-                  one.problem(),
-                  addressed_remedy(one.remedy(), flag_to_reach(framework)));
+    for (auto& one : *found.mutable_findings())
+      one.set_remedy(addressed_remedy(one.remedy(), flag_to_reach(framework)));
+    take(*framework, found);
   }
 }
 
 } // namespace
 
 bool has_apps(const session::FrameworkSummary& framework) {
-  return is_tenant(framework)
+  return framework.lineage().declaration().has_tenancy()
          || framework.key()
               == std::string{service_key_prefix} + framework.info().name();
 }
 
-std::vector<scheduler_answer> ask_schedulers(const tool_settings& tool,
-                                             const Snapshot& seen,
-                                             const std::string& path) {
+std::vector<scheduler_answer>
+scheduler_survey::ask(const session::FrameworkList& all,
+                      const std::string& path) const {
   constexpr size_t threads_limit = 8;
   std::vector<scheduler_answer> answers;
-  for (const auto& one : seen.frameworks().frameworks())
-    if (!seen.is_old() && has_apps(one))
+  for (const auto& one : all.frameworks())
+    if (has_apps(one))
       answers.push_back({&one, fail(errc::unreachable, "it has no scheduler")});
   std::atomic<size_t> next = 0;
   auto work = [&] {
     for (auto i = next++; i < answers.size(); i = next++)
       // Another process may have the last address of one that is gone.
       if (answers[i].framework->state() == "connected")
-        answers[i].body
-          = services_client{tool, *answers[i].framework}.get(path);
+        answers[i].body = get(*answers[i].framework, path);
   };
-  std::vector<std::thread> threads;
+  std::vector<std::jthread> threads;
   while (threads.size() < std::min(threads_limit, answers.size()))
     threads.emplace_back(work);
-  for (auto& thread : threads)
-    thread.join();
+  threads.clear();
   return answers;
 }
 
-void add_scheduler_findings(const tool_settings& tool, const Snapshot& seen,
-                            std::chrono::seconds stuck_after, Diagnosis& out) {
+session::FrameworkList
+scheduler_survey::examine(const session::FrameworkList& all,
+                          const taker& take) const {
   constexpr size_t diagnosis_bytes = size_t{1} << 20;
   auto path = "/agora/doctor?stuckAfter=" + std::to_string(stuck_after.count());
   // A scheduler that hangs costs one timeout and one finding, not two.
-  Snapshot reachable;
-  for (const auto& [framework, body] : ask_schedulers(tool, seen, path)) {
+  session::FrameworkList reachable;
+  for (const auto& [framework, body] : ask(all, path)) {
     Diagnosis theirs;
+    Diagnosis found;
     auto owner = " of " + subject_of(*framework);
     if (auto bad = body ? from_json(to_json(*body), theirs, {diagnosis_bytes})
                         : body.error()) {
-      add_unchecked(out, "apps" + owner,
+      theirs.Clear();
+      add_unchecked(found, "apps" + owner,
                     code_of(bad) == errc::not_found
                       ? "its scheduler is of an older release"
                       : text_of(bad));
-      continue;
+    } else {
+      *reachable.add_frameworks() = *framework;
     }
-    *reachable.mutable_frameworks()->add_frameworks() = *framework;
     auto flag = flag_to_reach(framework);
     for (const auto& one : theirs.findings())
-      add_finding(out, one.severity(), one.check(),
+      add_finding(found, one.severity(), one.check(),
                   one.subject() + (flag.empty() ? "" : owner), one.problem(),
                   addressed_remedy(one.remedy(), flag));
+    take(*framework, found);
   }
-  add_job_findings(tool, reachable, out);
-  add_backup_findings(tool, reachable, out);
-  add_zone_findings(tool, seen, reachable.frameworks(), out);
+  examine_jobs(*this, reachable, take);
+  examine_planned_backups(*this, reachable, take);
+  return reachable;
 }
 
 } // namespace agora::doctor

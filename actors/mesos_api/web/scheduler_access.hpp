@@ -1,0 +1,17 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/mesos_api/master/master_reader.hpp"
+#include "actors/scheduler_survey/scheduler_survey.hpp"
+
+namespace agora::mesos {
+
+/// Lets a master ask the schedulers of `all`, with tickets of the reader's
+/// principal. It stops asking after 20 s. `reader` must outlive the result.
+doctor::scheduler_survey survey_schedulers(master_reader& reader,
+                                           const session::FrameworkList& all,
+                                           bool is_secure,
+                                           const std::stop_token& stop = {});
+
+} // namespace agora::mesos
