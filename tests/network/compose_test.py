@@ -171,6 +171,16 @@ class ComposeTest(unittest.TestCase):
             "delete volume /mixed/data"})
         self.type("agora app show /mixed/other")
 
+    def test_down_with_volumes_spares_binds(self):
+        self.enter("dumps")
+        self.write({"db": {**IDLE, "volumes": ["bind-data:/a", "./old:/b"]}},
+                   volumes={"bind-data": {}})
+        self.type("agora up --wait; agora exec /dumps/db -- touch /a/x /b/y")
+        self.assertIn("/dumps/bind-old stays", self.type("agora down -v"))
+        self.type("agora up --wait; agora exec /dumps/db -- test ! -e /a/x")
+        self.type("agora down -p dumps --volumes; agora up --wait")
+        self.type("agora exec /dumps/db -- test -e /b/y")
+
     def test_build_changes_services_only_with_their_sources(self):
         self.enter("built")
         shutil.copy(images.BUSYBOX, self.directory)

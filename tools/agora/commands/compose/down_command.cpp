@@ -56,7 +56,21 @@ struct project_remover {
     return ids;
   }
 
-  void choose_volumes(bool deletes, const std::set<std::string>& own) {
+  /// Docker never deletes a bind, so people keep their dumps there. Without the
+  /// files, a named volume may pass for one.
+  std::set<std::string> binds(const std::optional<model>& source) const {
+    if (source)
+      return translate(*source, project.options).binds;
+    std::set<std::string> ids;
+    for (const auto& entry : volumes)
+      if (entry.first.starts_with(project.group + "/bind-"))
+        ids.insert(entry.first);
+    return ids;
+  }
+
+  void choose_volumes(bool deletes, const std::optional<model>& source) {
+    auto own = own_volumes(source);
+    auto spared = binds(source);
     std::map<std::string, std::string> other_users;
     for (const auto& one : project.present)
       if (!project.owns(one))
@@ -66,6 +80,8 @@ struct project_remover {
       if (!id.starts_with(project.group + "/"))
         continue;
       auto objection = other_users.contains(id) ? other_users[id] + " mounts it"
+                       : spared.contains(id)
+                         ? "it holds a bind; `agora volume destroy` deletes it"
                        : own.contains(id)
                          ? ""
                          : "it is not known to be the project's; give its file "
@@ -178,7 +194,7 @@ status take_down(const tool_settings& tool, const app_settings& app,
     return failed;
   project_remover remover{project};
   remover.choose_objects();
-  remover.choose_volumes(flags.volumes, remover.own_volumes(source));
+  remover.choose_volumes(flags.volumes, source);
   return remover.run();
 }
 

@@ -66,6 +66,8 @@ struct translation {
   std::string group;
   /// Volumes, apps, jobs and rules, valid unless a finding needs a decision.
   site_objects objects;
+  /// The ids of the volumes that stand for binds.
+  std::set<std::string> binds;
   std::vector<secret_value> secrets;
   /// In `objects`, a service without `image` has its request's `name`.
   std::vector<image_request> builds;

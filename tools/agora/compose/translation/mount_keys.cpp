@@ -222,6 +222,7 @@ struct mount_draft {
     if (!is_written)
       return mount("hostPath", sandbox_path());
     mount_volume(id, source, item["x-agora"]);
+    project.out.binds.insert(id);
     service.differs(path, "its data is kept in a volume, not in this directory",
                     "for an agent's directory, use x-agora.hostPath");
   }
