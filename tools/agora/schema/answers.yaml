@@ -19,6 +19,8 @@ Plan:
     demands: [object]
     samples: [object]
     lockedBy: [text]
+    replacesFailed: flag
+    shortfalls: [{keys: {code: text, message: text}}]
     frameworkId: text
     definition: object
 Change:
@@ -85,7 +87,7 @@ ReadinessResult: {keys: {name: text, taskId: text, ready: flag, lastResponse: ob
 Health:
   required: [state, restarts, reason]
   keys:
-    state: {words: [fine, deploying, crashing, waiting, never fits, halted, overdue]}
+    state: {words: [fine, deploying, crashing, waiting, never fits, halted, overdue, failing, unknown]}
     asleep: flag
     restarts: total
     reason: text
@@ -94,9 +96,16 @@ HealthList:
   required: [services, groups]
   keys:
     services:
-      - keys: {id: text, health: Health, wanted: count, available: count, needsChange: flag, configuredAt: time, warnings: [text]}
+      - keys: {id: text, health: Health, wanted: count, available: count, needsChange: flag, verdict: Verdict, urls: [text], configuredAt: time, warnings: [text]}
     groups: [text]
     warningsPending: [text]
+    at: time
+Verdict:
+  required: [state]
+  keys: {state: {words: [SUCCEEDED, PENDING, FAILED]}, code: text, message: text, stuck: flag, id: text, health: Health}
+Obstacles:
+  required: [obstacles]
+  keys: {obstacles: [{keys: {id: text, code: text, message: text}, required: [id, code, message]}]}
 TaskFailure:
   keys: {appId: text, host: text, message: text, slaveId: text, state: text, taskId: text, timestamp: time, version: time}
 
@@ -104,7 +113,7 @@ statusTimes: {keys: {statusSince: time, lastUpdated: time, lastChanged: time}}
 PodStatus:
   extends: [statusTimes]
   required: [id, spec, status, instances]
-  keys: {id: text, spec: Pod, status: text, instances: [PodInstance], health: Health}
+  keys: {id: text, spec: Pod, status: text, instances: [PodInstance], health: Health, urls: [text], imageDigests: {map: text}}
 PodInstance:
   extends: [statusTimes]
   required: [id]
@@ -146,6 +155,8 @@ DeploymentState:
     id: text
     state: {words: [RUNNING, SUCCEEDED, FAILED]}
     reason: text
+    verdict: Verdict
+    at: time
     currentStep: count
     totalSteps: count
     wanted: count

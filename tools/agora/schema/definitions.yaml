@@ -49,6 +49,8 @@ App:
     tasksUnhealthy: count
     tasksUnknown: count
     matchingAgents: count
+    urls: [text]
+    imageDigests: {map: text}
     health: Health
     lastTaskFailure: TaskFailure
     taskStats: object
@@ -105,7 +107,7 @@ Pod:
   omit: [secretEnv]
   keys: {environment: {map: variable}, allow: [text]}
   also: {kind: {words: [pod]}, tenant: text, version: ignored, canary: blank, autoscale: blank}
-  answers: {version: text}
+  answers: {version: text, imageDigests: {map: text}}
 PodScheduling: {keys: {unreachableStrategy: *unreachable}}
 PodScaling: {keys: {kind: {words: [fixed]}}}
 PodVolume: {also: {external: blank}}

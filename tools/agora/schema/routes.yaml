@@ -90,6 +90,10 @@ parameters:
   full: {is: flag, means: Skip all steps}
   deletedAt: {is: time, means: Which deletion; by default the latest}
   as: {is: text, means: A new id for the app or pod}
+  pull: {is: flag, means: Take the tags of the images anew}
+  replaceFailed: {is: flag, means: Cancel a deployment in the way if it has failed and this corrects it}
+  since: {is: time, means: "The `at` of the first answer of a wait; earlier crashes fail no verdict"}
+  strict: {is: flag, means: Refuse a definition of which a part would be ignored}
   stuckAfter: {is: count, means: Seconds without progress after which a deployment is stuck}
   recursive: {is: flag, means: End its children too}
   prefix: {is: text, means: Only the jobs whose id begins with this}
@@ -110,7 +114,7 @@ routes:
   apps:
     GET /v2/apps: {name: listApps, does: Lists apps, takes: [idFilter, cmd, label, embed], 200: AppList}
     POST /v2/apps: {name: createApp, does: Creates an app, takes: &change [force, dryRun, rollbackAfter, embed], body: App, 201: App, 200: Change}
-    PUT /v2/apps: {name: putApps, does: Creates or changes several apps, takes: &update [partialUpdate, force, dryRun, rollbackAfter, embed], body: [App], 200: Change}
+    PUT /v2/apps: {name: putApps, does: Creates or changes several apps, takes: &update [partialUpdate, pull, strict, replaceFailed, force, dryRun, rollbackAfter, embed], body: [App], 200: Change}
     PATCH /v2/apps: {name: patchApps, does: Changes keys of several apps, takes: *change, body: [App], 200: Change}
     GET /v2/apps/{id}: {name: getApp, does: "Shows an app; for GROUP/*, the apps of a group", takes: [embed], 200: {keys: {app: App, apps: [App]}}}
     PUT /v2/apps/{id}: {name: putApp, does: "Creates or changes an app; a body with only `version` rolls it back", takes: *update, body: App, 200: Change, 201: Change}
@@ -146,7 +150,7 @@ routes:
     POST /v2/pods: {name: createPod, does: Creates a pod, takes: *change, body: Pod, 201: Pod, 200: Change}
     GET /v2/pods/::status: {name: listPodStatuses, does: Lists pods with their instances, 200: [PodStatus]}
     GET /v2/pods/{id}: {name: getPod, does: Shows a pod, 200: Pod}
-    PUT /v2/pods/{id}: {name: putPod, does: Creates or replaces a pod, takes: [rollback, force, dryRun, rollbackAfter, embed], body: Pod, 200: PodChange, 201: Pod}
+    PUT /v2/pods/{id}: {name: putPod, does: Creates or replaces a pod, takes: [rollback, pull, strict, replaceFailed, force, dryRun, rollbackAfter, embed], body: Pod, 200: PodChange, 201: Pod}
     DELETE /v2/pods/{id}: {name: deletePod, does: Deletes a pod, takes: *change, 202: Change, 200: Change}
     GET /v2/pods/{id}::status: {name: getPodStatus, does: Shows a pod with its instances, 200: PodStatus}
     GET /v2/pods/{id}::versions: {name: listPodVersions, does: "Lists a pod's versions, newest first", 200: [time]}
@@ -155,13 +159,13 @@ routes:
     DELETE /v2/pods/{id}::instances/{instance}: {name: killPodInstance, does: Kills an instance, takes: [wipe, dryRun], 200: PodInstance}
 
   deployments:
-    PUT /agora/definitions: {name: putDefinitions, does: "Deploys apps, pods and groups as one deployment", takes: *change, body: &definitions [{anyOf: [App, Pod, Group]}], 200: Change}
+    PUT /agora/definitions: {name: putDefinitions, does: "Deploys apps, pods and groups as one deployment", takes: [pull, strict, replaceFailed, force, dryRun, rollbackAfter, embed], body: &definitions [{anyOf: [App, Pod, Group]}], 200: Change}
     GET /agora/definitions/{id}: {name: getDefinition, does: Shows an app or a pod as short YAML, 200: {keys: {yaml: text, revision: text}}}
-    PUT /agora/definitions/{id}: {name: editDefinition, does: Replaces an app or a pod that exists, takes: [revision, force, dryRun, rollbackAfter, embed], body: {anyOf: [App, Pod]}, 200: Change}
+    PUT /agora/definitions/{id}: {name: editDefinition, does: Replaces an app or a pod that exists, takes: [revision, pull, strict, replaceFailed, force, dryRun, rollbackAfter, embed], body: {anyOf: [App, Pod]}, 200: Change}
     POST /agora/definitions: {name: createDefinitions, does: "Creates apps, pods and groups as one deployment", takes: *change, body: *definitions, 200: Change}
     GET /v2/deployments: {name: listDeployments, does: Lists the running deployments, 200: [Deployment]}
     DELETE /v2/deployments/{deployment}: {name: cancelDeployment, does: "Rolls a deployment back; with `force`, only stops it", takes: [force], 200: Change, 202: }
-    GET /agora/deployments/{deployment}: {name: getDeployment, does: Shows a deployment's progress or outcome, 200: DeploymentState}
+    GET /agora/deployments/{deployment}: {name: getDeployment, does: Shows a deployment's progress or outcome, takes: [since], 200: DeploymentState}
     GET /v2/queue: {name: listQueue, does: Lists the services that wait for a launch, takes: [embed], 200: {keys: {queue: [QueueItem]}}}
     DELETE /v2/queue/{id}/delay: {name: resetDelay, does: Ends a service's launch delay, 204: }
     POST /agora/restart/{id}: {name: restartService, does: Replaces all instances of an app or a pod, takes: *change, 200: Change}
@@ -172,7 +176,7 @@ routes:
     POST /agora/rollback/{id}: {name: rollBackCanary, does: Rolls a canary back, takes: [step], 200: Change}
     GET /agora/keys: {name: listKeys, does: Lists the keys of apps and pods that the scheduler reads, 200: {keys: {app: [text], pod: [text]}}}
     GET /agora/site: {name: getSite, does: Lists all definitions in their short form, 200: SiteObjects}
-    POST /agora/site: {name: applySite, does: Applies objects as one deployment, takes: [stopped, force, dryRun, rollbackAfter], body: SiteChange, 200: SiteOutcome}
+    POST /agora/site: {name: applySite, does: Applies objects as one deployment, takes: [stopped, pull, strict, replaceFailed, force, dryRun, rollbackAfter], body: SiteChange, 200: SiteOutcome}
     GET /agora/volumes/{id}: {name: listVolumes, does: Lists a service's persistent volumes, 200: Volumes}
     GET /agora/volume-users: {name: listVolumeUsers, does: Lists the instances and apps that have local volumes, 200: {keys: {users: [VolumeUser]}}}
     GET /agora/workload: {name: listWorkload, does: Lists what each service needs and where it runs, takes: [after], 200: object}
@@ -239,11 +243,12 @@ routes:
     DELETE /api/services/{id}: {name: deleteRule, does: Deletes an app's balancer rule, 200: {type: object, nullable: true}, 400: *bambooError}
 
   inspection:
-    GET /agora/health: {name: listHealth, does: Shows the health of all apps and pods, takes: [unhealthy], 200: HealthList}
-    GET /agora/health/{id}: {name: getHealth, does: "Shows the health of an app, a pod, or those of a group", takes: [unhealthy], 200: HealthList}
+    GET /agora/health: {name: listHealth, does: Shows the health of all apps and pods, takes: [unhealthy, since], 200: HealthList}
+    GET /agora/health/{id}: {name: getHealth, does: "Shows the health of an app, a pod, or those of a group", takes: [unhealthy, since], 200: HealthList}
     GET /agora/explain/{id}: {name: explainService, does: Says why a service waits or fails, 200: Explanation}
     GET /agora/usage/{id}: {name: getUsage, does: Shows the cpus and memory that a service uses, 200: object}
     GET /agora/traffic/{id}: {name: getTraffic, does: "Shows the requests, errors and latency of each version", 200: {keys: {id: text, coverage: text, intervalSeconds: count, versions: [object]}}}
+    POST /agora/obstacles: {name: listObstacles, does: "Says what would keep the definitions of a dry run from working", body: Plan, 200: Obstacles}
     GET /agora/doctor: {name: diagnoseServices, does: Lists findings about the services, takes: [stuckAfter], 200: object}
     GET /agora/doctor/log: {name: getRecentLog, does: Shows the end of the scheduler's log, needs: operate, 200: {keys: {log: [text]}}}
     GET /agora/whoami: {name: whoami, does: Describes the request's token, needs: identify, 200: {keys: {secure: flag, name: text, role: text, level: text}}}

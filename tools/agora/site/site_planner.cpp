@@ -271,8 +271,12 @@ struct site_planner {
       if (one.fields.is_null())
         changes[one.kind + one.id]
           = service::object_change(one.kind, one.id, json_object{}, {});
-    for (const auto& change : (*answer)["changes"].items())
-      changes[key_of(change)] = change;
+    for (const auto& change : (*answer)["changes"].items()) {
+      auto& kept = changes[key_of(change)] = change;
+      if ((*answer)["replacesFailed"].is_true()
+          && !change["lockedBy"].is_null())
+        kept.set("replacesFailed", true);
+    }
     note_growth(*answer);
     return {};
   }

@@ -6,6 +6,7 @@ from __future__ import annotations
 import logging
 import os
 import threading
+import time
 import uuid
 from collections.abc import Callable, Iterator, Mapping
 from datetime import date, datetime
@@ -21,6 +22,9 @@ from ._transport import Json, Transport, as_text, target
 PAGE_ITEMS = 1000
 TASKS_LIMIT = 10_000
 LOG_WAIT_SECONDS = 10
+LONGEST_POLL_SECONDS = 0.2
+# After the end of a deployment, as the default of --wait-timeout.
+VERDICT_SECONDS = 600
 
 
 def _at(route: str, name: str) -> str:
@@ -83,12 +87,25 @@ class Client:
         return dict(self.request("GET", path, embed="agora")["app"])
 
     def deploy_app(self, definition: Mapping[str, Any], *,
-                   force: bool = False) -> Json:
+                   force: bool = False, pull: bool = False) -> Json:
         """Creates or replaces an app. Like all changes of apps, it returns
-        a `deploymentId`; `force` overrides a deployment that still runs.
+        a `deploymentId`; `force` overrides a deployment that still runs and
+        has not failed. `pull` takes the tags of its images anew.
         """
         return self.request("PUT", "/agora/definitions",
-                            _definitions(definition), force=force)
+                            _definitions(definition), force=force, pull=pull,
+                            replaceFailed=True)
+
+    def check_app(self, definition: Mapping[str, Any]) -> list[Json]:
+        """Changes nothing, and returns what would keep the app from working,
+        each with `id`, `code` and `message`.
+        """
+        plan = self.request("PUT", "/agora/definitions",
+                            _definitions(definition), dryRun=True,
+                            embed="agora")
+        found = self._send("POST", "/agora/obstacles", plan, is_idempotent=True)
+        return [*({"id": definition.get("id", ""), **one}
+                  for one in plan.get("shortfalls", ())), *found["obstacles"]]
 
     def scale_app(self, app: str, instances: int, *,
                   force: bool = False) -> Json:
@@ -106,11 +123,33 @@ class Client:
 
     def wait_for_deployment(self, deployment: str,
                             timeout: float | None = None) -> Json:
-        """Returns the deployment once it has succeeded or failed."""
-        return self._wait(
-            _at("/agora/deployments", deployment),
-            self.app_events("deployment_success", "deployment_failed"),
-            lambda event, _: event.get("id") == deployment, timeout)
+        """Returns the deployment once its `verdict` is known, as `--wait`
+        does. If that has failed, `state` is FAILED and `reason` says why.
+        """
+        path = _at("/agora/deployments", deployment)
+        began, pause = time.monotonic(), 0.01
+        ran_at = began
+        while True:
+            found = self.request("GET", path)
+            # A scheduler of an older release has no verdict.
+            verdict = found.get("verdict", found)
+            if verdict["state"] not in ("RUNNING", "PENDING"):
+                break
+            if timeout is not None and time.monotonic() - began >= timeout:
+                raise TimeoutError(f"{path} still runs after {timeout} s: "
+                                   + verdict.get("message", "no verdict"))
+            if found["state"] == "RUNNING":
+                ran_at = time.monotonic()
+            elif time.monotonic() - ran_at >= VERDICT_SECONDS:
+                verdict = {**verdict, "state": "FAILED"}
+                break
+            time.sleep(pause)
+            pause = min(pause * 1.2, LONGEST_POLL_SECONDS)
+        # A later deployment does not undo the success of this one.
+        if (verdict["state"] == "FAILED" != found["state"]
+                and verdict["code"] != "superseded"):
+            return {**found, "state": "FAILED", "reason": verdict["message"]}
+        return found
 
     # Jobs
 

@@ -48,6 +48,11 @@ tool_exit await_outcome(services_client& api, const tool_settings& tool,
   auto failed = follow_deployment(api, tool, deployment, deadline, last);
   if (!failed)
     failed = await_health(api, tool, ids, deadline);
+  // The one in `last` is from the moment in which the deployment ended.
+  if (auto now = tool.json() && !last["verdict"].is_null()
+                   ? api.get("/agora/deployments/" + deployment)
+                   : result<json_value>{last})
+    last = std::move(*now);
   if (tool.json() && !last.is_null())
     print_json(failed ? last.set("problem", text_of(failed)) : last);
   if (failed)
@@ -185,6 +190,8 @@ tool_exit send_change(services_client& api, const tool_settings& tool,
                       const std::string& done) {
   path += path.find('?') == std::string::npos ? "?" : "&";
   path += "force=" + to_json(app.force);
+  if (method == std::string_view{"PUT"})
+    path += app.release_query();
   auto may_delete
     = path.starts_with("/agora/definitions") || path.starts_with("/v2/groups")
       || (path.starts_with("/v2/") && method == std::string_view{"DELETE"});
@@ -194,7 +201,7 @@ tool_exit send_change(services_client& api, const tool_settings& tool,
                          && !path.starts_with("/agora/frameworks")
                          && !path.starts_with("/agora/tenants");
   auto warn_of = [&](const json_value& plan) {
-    warn_of_obstacles(tool, app.services, plan);
+    warn_of_obstacles(api, tool, app.services, plan);
     warn_of_missing_checks(api, plan);
   };
   if (!app.dry_run && (may_delete || (starts_services && !body.is_null()))) {
@@ -228,7 +235,8 @@ tool_exit send_change(services_client& api, const tool_settings& tool,
     return report(answer.error());
   // Marathon's dry run passes a lock, which the real change would not.
   if (const auto& locks = answer->body["lockedBy"].items();
-      app.dry_run && !app.force && !locks.empty())
+      app.dry_run && !app.force && !locks.empty()
+      && !answer->body["replacesFailed"].is_true())
     return report(fail(errc::conflict,
                        "deployment " + locks.front().text()
                          + " is still running; wait for it, or use --force"));

@@ -13,6 +13,13 @@ std::string app_settings::path() const {
   return percent_encode(id.starts_with('/') ? id : "/" + id);
 }
 
+std::string app_settings::release_query() const {
+  // --wait cannot succeed without a part that is ignored, so it changes
+  // nothing.
+  return "&replaceFailed=true&pull=" + to_json(pull)
+         + "&strict=" + to_json(wait);
+}
+
 tool_exit print_json(const json_value& answer) {
   return print_text(printable_json(to_json(answer, json_layout::indented))
                     + "\n");
@@ -62,10 +69,11 @@ void add_app_commands(command& line, command& explain,
               "name or URL of the service framework, if there are several");
   auto& apps
     = line.subcommand("app", "Deploys and inspects long-running services.");
-  changes(add(apps, "deploy", deploy_app,
-              "Creates or replaces an app, a pod or a group."))
-    .argument("FILE", app.file,
-              "its definition in JSON or YAML; - for standard input");
+  auto& deploy = changes(add(apps, "deploy", deploy_app,
+                             "Creates or replaces an app, a pod or a group."));
+  deploy.flag("--pull", app.pull, pull_help);
+  deploy.argument("FILE", app.file,
+                  "its definition in JSON or YAML; - for standard input");
   changes(of_app(add(apps, "edit", edit_app,
                      "Opens the definition in your editor, and deploys it.")));
   of_app(

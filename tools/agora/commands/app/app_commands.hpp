@@ -31,6 +31,7 @@ struct app_settings {
 
   bool force = false;
   bool dry_run = false;
+  bool pull = false;
   bool prune = false;
   bool stopped = false;
   bool wait = false;
@@ -43,7 +44,13 @@ struct app_settings {
 
   /// `id` as the end of a URL's path.
   std::string path() const;
+
+  /// The part of a query for a change that brings definitions; begins with "&".
+  std::string release_query() const;
 };
+
+inline constexpr const char* pull_help
+  = "take the images' tags anew, and replace the instances that run them";
 
 /// Declares `app`, `deployments`, `endpoints`, `events`, and `app` below
 /// `explain`.

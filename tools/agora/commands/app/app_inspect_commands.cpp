@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/definition/launch/launch_obstacles.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/older_wording.hpp"
@@ -306,8 +307,9 @@ result<json_value> explanation_of(services_client& api,
     cluster_client masters{tool.masters, tool.timeout};
     for (const auto& line : volume_states(masters, *explanation))
       add_reasons(*explanation, {line});
-    for (const auto& why : volume_obstacles(
-           masters, (*explanation)["role"].text(), (*explanation)["volumes"]))
+    for (const auto& why : service::volume_obstacles(
+           std::bind_front(&cluster_client::ask, &masters),
+           (*explanation)["role"].text(), (*explanation)["volumes"]))
       add_reasons(*explanation, {"No task can start: " + why + "."});
   }
   if (explanation && !api.framework_id().empty())

@@ -8,6 +8,7 @@
 #include "runtime/base/words.hpp"
 #include "runtime/contract/older_wording.hpp"
 #include "tools/agora/commands/app/app_commands.hpp"
+#include "tools/agora/commands/app/older_verdicts.hpp"
 #include "tools/agora/commands/inspect_commands.hpp"
 #include "tools/agora/output/progress_printer.hpp"
 #include "tools/agora/output/work/health_views.hpp"
@@ -48,12 +49,14 @@ json_value print_explanation(services_client& api, const tool_settings& tool,
   return std::move(*why);
 }
 
-/// Explains a service that is not fine, and says so in one sentence.
-std::string explain_health(services_client& api, const tool_settings& tool,
-                           const json_value& service) {
-  const auto& id = service["id"].text();
-  return health_sentence(id, service["health"],
-                         print_explanation(api, tool, id));
+/// The scheduler's sentence. Only the tool can add a crash's last output.
+std::string sentence_of(const json_value& verdict,
+                        const json_value& explanation = {}) {
+  return verdict["message"].is_null()
+             || verdict["code"].text() == codes::crashing
+           ? health_sentence(verdict["id"].text(), verdict["health"],
+                             explanation)
+           : verdict["message"].text();
 }
 
 /// The entry of /agora/health; null if the scheduler has none.
@@ -65,69 +68,64 @@ json_value health_entry(services_client& api, const std::string& id) {
            : json_value{};
 }
 
-/// Tells a crash from an earlier one, whose cause the user may have removed, as
-/// by setting a secret.
-class crash_confirmer {
-public:
-  explicit crash_confirmer(services_client& api) : api_(api) {
-    // nop
+/// Tells the user of the verdicts that one wait sees.
+struct verdict_printer {
+  services_client& api;
+  const tool_settings& tool;
+  progress_printer progress = {};
+  older_verdicts older = {};
+  /// What was done once already: an id, or an id and a code.
+  std::set<std::string> told = {};
+
+  /// Prints the explanation of its service, and returns its sentence.
+  std::string explain(const json_value& verdict) {
+    const auto& id = verdict["id"].text();
+    progress.clear();
+    told.insert(id);
+    return sentence_of(verdict, print_explanation(api, tool, id));
   }
 
-  /// Whether the service crashes, and has failed since it was first seen, or
-  /// needs a change for another reason.
-  bool confirms(const json_value& service) {
-    const auto& id = service["id"].text();
-    auto restarts = service["health"]["restarts"].number();
-    auto is_crashing = service["health"]["state"].text() == "crashing";
-    auto [first, is_new] = restarts_.try_emplace(id, restarts);
+  /// @returns errc::conflict if it has failed.
+  status take(const json_value& verdict) {
+    const auto& id = verdict["id"].text();
+    const auto& code = verdict["code"].text();
+    if (verdict["state"].text() == "FAILED")
+      return fail(errc::conflict, explain(verdict));
     // Its next attempt may be minutes away. If this fails, it still comes.
-    if (is_new && is_crashing)
-      static_cast<void>(api_.ask("DELETE", "/v2/queue" + id + "/delay"));
-    return is_crashing ? restarts > first->second
-                       : service["needsChange"].is_true();
+    if (code == codes::crashed_before && told.insert(id + " " + code).second)
+      static_cast<void>(api.ask("DELETE", "/v2/queue" + id + "/delay"));
+    if (verdict["stuck"].is_true() && told.insert(id + " " + code).second)
+      std::fprintf(stderr, "%s. Waiting in case that ends.\n",
+                   printable(explain(verdict)).c_str());
+    return {};
   }
-
-private:
-  services_client& api_;
-  std::map<std::string, double> restarts_;
 };
 
 /// Tells the user what a running deployment does, and what holds it up.
 struct deployment_reporter {
-  services_client& api;
-  const tool_settings& tool;
-  crash_confirmer crashes{api};
-  progress_printer progress = {};
-  std::set<std::string> told = {};
+  verdict_printer verdicts;
   std::string canaries = {};
   wait_deadline next_look = std::chrono::steady_clock::now() + 500ms;
 
+  json_value verdict_of(const json_value& deployment) {
+    if (!deployment["verdict"].is_null())
+      return deployment["verdict"];
+    const auto& failing = deployment["failing"].text();
+    auto id = failing.empty() ? deployment["waitingFor"].text() : failing;
+    return verdicts.older.of(health_entry(verdicts.api, id), false);
+  }
+
   /// A crash loop would otherwise look like a slow start until the timeout.
   status check_obstacle(const json_value& deployment) {
-    const auto& failing = deployment["failing"].text();
     if (!is_past(next_look))
       return {};
     next_look = std::chrono::steady_clock::now() + 500ms;
-    auto id = failing.empty() ? deployment["waitingFor"].text() : failing;
-    auto service = health_entry(api, id);
-    auto has_failed = crashes.confirms(service);
-    if (has_failed && service["needsChange"].is_true()) {
-      progress.clear();
-      return fail(errc::conflict, explain_health(api, tool, service));
-    }
-    const auto& state = service["health"]["state"].text();
-    auto is_stuck = has_failed || state == "never fits"
-                    || older_wording::means(codes::quota_limit,
-                                            service["health"]["reason"].text(),
-                                            service["health"]["code"].text());
-    if (is_stuck && told.insert(id + " " + state).second) {
-      progress.clear();
-      told.insert(id);
-      std::fprintf(stderr, "%s. Waiting in case that ends.\n",
-                   printable(explain_health(api, tool, service)).c_str());
-    } else if (!failing.empty() && told.insert(id).second) {
-      progress.clear();
-      print_explanation(api, tool, id);
+    if (auto failed = verdicts.take(verdict_of(deployment)))
+      return failed;
+    if (const auto& id = deployment["failing"].text();
+        !id.empty() && verdicts.told.insert(id).second) {
+      verdicts.progress.clear();
+      print_explanation(verdicts.api, verdicts.tool, id);
     }
     return {};
   }
@@ -135,34 +133,29 @@ struct deployment_reporter {
   void show(const json_value& deployment) {
     if (auto text = canaries_view(deployment); text != canaries) {
       canaries = std::move(text);
-      progress.clear();
+      verdicts.progress.clear();
       std::fputs(canaries.c_str(), stderr);
     }
-    progress.show(progress_view(deployment));
+    verdicts.progress.show(progress_view(deployment));
+  }
+
+  status timeout_of(const json_value& deployment) {
+    auto verdict = verdict_of(deployment);
+    return fail(errc::timeout, "deployment " + deployment["id"].text()
+                                 + " is still running after --wait-timeout"
+                                 + (verdict["id"].text().empty()
+                                      ? ""
+                                      : ": " + verdicts.explain(verdict)));
   }
 };
 
-status timeout_of(services_client& api, const tool_settings& tool,
-                  const json_value& deployment) {
-  auto text = "deployment " + deployment["id"].text()
-              + " is still running after --wait-timeout";
-  const auto& id = deployment["waitingFor"].text();
-  auto health = health_entry(api, id)["health"];
-  auto why = id.empty() ? json_value{} : print_explanation(api, tool, id);
-  if (!health.is_null())
-    text += ": " + health_sentence(id, health, why);
-  return fail(errc::timeout, text);
-}
-
-/// Judges the answers of /agora/health, one after the other.
+/// Reads the answers of /agora/health, one after the other.
 struct health_watcher {
-  services_client& api;
-  const tool_settings& tool;
+  verdict_printer verdicts;
   const std::set<std::string>& ids;
-  crash_confirmer crashes{api};
   /// The `configuredAt` of the watched services when they were first seen.
   std::map<std::string, std::string> first = {};
-  /// One of the last answer that is not fine; null if all are.
+  /// A verdict of the last answer that is pending; null if none is.
   json_value pending = {};
   json_array warnings = {};
   /// The scheduler may have more warnings in a moment.
@@ -180,11 +173,13 @@ struct health_watcher {
     if (first.try_emplace(id, version).first->second != version)
       return fail(errc::conflict,
                   id + " was replaced by another version meanwhile");
-    const auto& state = service["health"]["state"].text();
-    if (state == "halted" || crashes.confirms(service))
-      return fail(errc::conflict, explain_health(api, tool, service));
-    if (state != "fine")
-      pending = service;
+    auto verdict = service["verdict"].is_null()
+                     ? verdicts.older.of(service, true)
+                     : service["verdict"];
+    if (auto failed = verdicts.take(verdict))
+      return failed;
+    if (verdict["state"].text() == "PENDING")
+      pending = std::move(verdict);
     for (const auto& text : service["warnings"].items())
       warnings.emplace_back(id + ": " + text.text());
     return {};
@@ -235,27 +230,31 @@ void print_job_output(const tool_settings& tool, const json_value& outcome) {
 status follow_deployment(services_client& api, const tool_settings& tool,
                          const std::string& id, wait_deadline deadline,
                          json_value& last) {
-  deployment_reporter reporter{api, tool};
+  deployment_reporter reporter{{api, tool}};
+  auto route = "/agora/deployments/" + id;
+  std::string since;
   for (auto pause = 10ms;; pause = std::min(pause * 3 / 2, 200ms)) {
-    auto seen = api.get("/agora/deployments/" + id);
+    auto seen = api.get(route + since);
     if (!seen
         && (code_of(seen.error()) != errc::unreachable || is_past(deadline)))
       return seen.error();
     if (seen)
       last = std::move(*seen);
+    if (since.empty() && !last["at"].is_null())
+      since = "?since=" + percent_encode(last["at"].text());
     if (seen && (last["state"].text() != "RUNNING" || is_past(deadline)))
       break;
     if (!seen)
-      reporter.progress.show("waiting for the service framework");
+      reporter.verdicts.progress.show("waiting for the service framework");
     else if (auto failed = reporter.check_obstacle(last))
       return failed;
     else
       reporter.show(last);
     std::this_thread::sleep_for(pause);
   }
-  reporter.progress.clear();
+  reporter.verdicts.progress.clear();
   if (last["state"].text() == "RUNNING")
-    return timeout_of(api, tool, last);
+    return reporter.timeout_of(last);
   if (const auto& job = last["failedJob"]; !job.is_null()) {
     print_job_output(tool, job);
     std::fprintf(stderr, "%s\n", printable(job["message"].text()).c_str());
@@ -302,12 +301,13 @@ status await_health(services_client& api, const tool_settings& tool,
          }))
     top = service::parent_of(top);
   auto route = "/agora/health" + percent_encode(top);
-  health_watcher watcher{api, tool, ids};
-  progress_printer progress;
+  health_watcher watcher{{api, tool}, ids};
+  auto& progress = watcher.verdicts.progress;
+  std::string since;
   // A large answer keeps the scheduler busy, so it is asked for less often.
-  for (auto pause = 100ms;; std::this_thread::sleep_for(pause)) {
+  for (auto pause = 10ms;; std::this_thread::sleep_for(pause)) {
     progress.clear();
-    auto seen = api.get(route);
+    auto seen = api.get(route + since);
     // An older scheduler does not know health, so its deployment must do.
     if (!seen && older_wording::means(codes::unknown_request, seen.error()))
       return {};
@@ -316,10 +316,12 @@ status await_health(services_client& api, const tool_settings& tool,
     if (!seen
         && (code_of(seen.error()) != errc::unreachable || is_past(deadline)))
       return seen.error();
+    pause = std::min(pause * 3 / 2, 100ms);
     if (!seen)
       continue;
-    pause
-      = 100ms + 1ms * static_cast<int>((*seen)["services"].items().size() / 10);
+    pause += 1ms * static_cast<int>((*seen)["services"].items().size() / 10);
+    if (since.empty() && !(*seen)["at"].is_null())
+      since = "?since=" + percent_encode((*seen)["at"].text());
     if (auto failed = watcher.check_answer(*seen))
       return failed;
     if (watcher.pending.is_null() && watcher.awaits_warnings
@@ -328,11 +330,9 @@ status await_health(services_client& api, const tool_settings& tool,
     if (watcher.pending.is_null())
       break;
     if (is_past(deadline))
-      return fail(errc::timeout,
-                  "after --wait-timeout, "
-                    + explain_health(api, tool, watcher.pending));
-    progress.show(printable(health_sentence(watcher.pending["id"].text(),
-                                            watcher.pending["health"])));
+      return fail(errc::timeout, "after --wait-timeout, "
+                                   + watcher.verdicts.explain(watcher.pending));
+    progress.show(printable(sentence_of(watcher.pending)));
   }
   for (const auto& text : watcher.warnings)
     std::fprintf(stderr, "agora: warning: %s\n",

@@ -11,7 +11,7 @@ namespace agora {
 
 // What --wait does. A deployment ends as soon as its instances run, as
 // Marathon's clients expect. So the tool first follows the deployment, and then
-// watches the services until they are fine.
+// waits for the services' verdicts, which the scheduler makes.
 
 using wait_deadline = std::chrono::steady_clock::time_point;
 
@@ -28,8 +28,9 @@ status follow_deployment(services_client& api, const tool_settings& tool,
 status await_job(services_client& api, const tool_settings& tool,
                  const std::string& id, wait_deadline deadline);
 
-/// Waits until these apps and pods, and all below these groups, are fine.
-/// @returns errc::conflict if one crashes, is halted, or is changed or removed
+/// Waits until the verdicts of these apps and pods, and of all below these
+/// groups, have succeeded.
+/// @returns errc::conflict if one fails, or its service is changed or removed
 ///          meanwhile; or errc::timeout.
 status await_health(services_client& api, const tool_settings& tool,
                     const std::set<std::string>& ids, wait_deadline deadline);

@@ -2,15 +2,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/app/launch_checks.hpp"
 
+#include "actors/frameworks/definition/launch/launch_obstacles.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
-#include "runtime/contract/backup_jobs.hpp"
 #include "runtime/contract/older_wording.hpp"
 #include "runtime/json/json_codec.hpp"
-#include "runtime/validation/volume_work.hpp"
 #include "tools/agora/client/cluster_client.hpp"
 #include "tools/agora/commands/app/canary_room.hpp"
-#include "tools/agora/commands/volume/volume_requests.hpp"
 
 #include <cstdio>
 
@@ -24,59 +22,17 @@ void print_warning(const std::string& text) {
 
 } // namespace
 
-result<std::vector<std::string>> launch_obstacles(cluster_client& cluster,
-                                                  const std::string& framework,
-                                                  const json_value& sample,
-                                                  v1::DemandStatus* fit) {
-  session::ToolRequest request;
-  auto& query = *request.mutable_preview_demand();
-  if (auto bad = from_json(to_json(sample), query))
-    return bad;
-  query.mutable_framework_id()->set_value(framework);
-  auto answer = cluster.ask(request);
-  if (!answer)
-    return answer.error();
-  const auto& preview = answer->demand_preview();
-  if (fit != nullptr)
-    *fit = preview.status();
-  std::vector<std::string> obstacles;
-  for (const auto& refusal : preview.refusals())
-    obstacles.push_back("cannot start: " + refusal);
-  for (const auto& why :
-       volume_obstacles(cluster, query.demand().role(), sample["volumes"]))
-    obstacles.push_back("cannot start: " + why);
-  if (preview.status().state() == v1::DemandStatus::NEVER_FITS)
-    obstacles.push_back("never fits: " + preview.status().message());
-  return obstacles;
-}
-
-std::string backup_obstacle(cluster_client& cluster,
-                            const std::string& framework,
-                            const json_value& sample) {
-  const auto& name = sample["repository"].text();
-  session::ToolRequest request;
-  auto& query = *request.mutable_preview_demand();
-  if (name.empty() || from_json(to_json(sample), query)
-      || query.tasks().empty())
-    return {};
-  query.mutable_framework_id()->set_value(framework);
-  // The master knows whose repositories a role may use. It judges the task with
-  // and without the secret, so a single refusal is about the repository.
-  auto& task = *query.add_tasks();
-  task = query.tasks(0);
-  auto& variable
-    = *task.mutable_command()->mutable_environment()->add_variables();
-  variable.set_name(repository_variable);
-  variable.set_type(v1::Environment::Variable::SECRET);
-  variable.mutable_secret()->set_type(v1::Secret::REFERENCE);
-  variable.mutable_secret()->mutable_reference()->set_name(
-    backup_jobs::secret_prefix + name);
-  auto answer = cluster.ask(request);
-  if (!answer || answer->demand_preview().refusals_size() != 1)
-    return {};
-  return "cannot be backed up: no repository " + name + " was added for role "
-         + query.demand().role()
-         + "; see `agora repository list` and `agora repository add`";
+result<json_array> obstacles_of(services_client& api, const tool_settings& tool,
+                                const json_value& plan) {
+  if (plan["samples"].items().empty())
+    return json_array{};
+  const json_value asked = json_object{{"frameworkId", plan["frameworkId"]},
+                                       {"samples", plan["samples"]}};
+  if (auto answer = api.ask("POST", "/agora/obstacles", asked))
+    return answer->body["obstacles"].items();
+  cluster_client masters{tool.masters, tool.timeout};
+  return service::find_obstacles(
+    std::bind_front(&cluster_client::ask, &masters), asked);
 }
 
 status check_ignored_keys_confirmed(const tool_settings& tool,
@@ -108,35 +64,20 @@ void warn_of_missing_checks(services_client& api, const json_value& plan) {
   }
 }
 
-void warn_of_obstacles(const tool_settings& tool, const std::string& services,
-                       const json_value& plan) {
+void warn_of_obstacles(services_client& api, const tool_settings& tool,
+                       const std::string& services, const json_value& plan) {
   constexpr size_t warnings_limit = 100;
   if (plan["samples"].items().empty()
       || services.find("://") != std::string::npos)
     return;
-  cluster_client cluster{tool.masters, tool.timeout};
   warn_of_canary_room(tool, plan);
-  std::map<std::string, std::vector<std::string>> known;
+  auto found = obstacles_of(api, tool, plan);
+  if (!found)
+    return print_warning(text_of(found.error()));
   size_t count = 0;
-  for (auto sample : plan["samples"].items()) {
-    auto id = sample.take("id").text();
-    auto [entry, is_new] = known.try_emplace(to_json(sample));
-    if (is_new) {
-      auto found
-        = launch_obstacles(cluster, plan["frameworkId"].text(), sample);
-      if (!found)
-        return print_warning("the master has not checked " + id + ": "
-                             + text_of(found.error()));
-      entry->second = std::move(*found);
-      if (auto why
-          = backup_obstacle(cluster, plan["frameworkId"].text(), sample);
-          !why.empty())
-        entry->second.push_back(why);
-    }
-    for (const auto& obstacle : entry->second)
-      if (++count <= warnings_limit)
-        print_warning(join_words({id, obstacle}));
-  }
+  for (const auto& one : *found)
+    if (++count <= warnings_limit)
+      print_warning(join_words({one["id"].text(), one["message"].text()}));
   if (count > warnings_limit)
     print_warning("and " + std::to_string(count - warnings_limit) + " more");
 }

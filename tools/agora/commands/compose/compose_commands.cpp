@@ -27,6 +27,7 @@ void add_commands(command& line, const tool_settings& tool, app_settings& app) {
               "build images, and push them to this HOST[:PORT][/PATH]");
     up.flag("--wait", app.wait,
             "wait for the deployment; fail unless all services then work");
+    up.flag("--pull", app.pull, pull_help);
     up.flag("--remove-orphans", flags->remove_orphans,
             "remove the services that the files no longer have");
     up.flag(
@@ -38,7 +39,8 @@ void add_commands(command& line, const tool_settings& tool, app_settings& app) {
     auto& down = parent->subcommand(
       "down", "Removes a Compose project, and keeps its volumes.");
     add_shared(down, take_down);
-    down.flag("-v,--volumes", flags->volumes, "delete its volumes for good");
+    down.flag("-v,--volumes", flags->volumes,
+              "delete its volumes for good, except binds");
     down.flag("--remove-orphans", flags->remove_orphans, "always the case");
     down.flag("--force", app.force, "take over any deployment in the way");
   }

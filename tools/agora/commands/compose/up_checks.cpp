@@ -3,7 +3,6 @@
 #include "tools/agora/commands/compose/up_checks.hpp"
 
 #include "runtime/base/words.hpp"
-#include "runtime/contract/older_wording.hpp"
 #include "tools/agora/commands/app/launch_checks.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
 #include "tools/agora/output/work/network_views.hpp"
@@ -32,6 +31,35 @@ json_value without_planned_parts(json_value sample, const site_plan& plan) {
   }
   return sample.set("volumes", std::move(volumes))
     .set("tasks", std::move(tasks));
+}
+
+/// The agents of a cluster that has just started may lack the network briefly.
+result<json_array> obstacles_of_part(deployed_project& project, json_value part,
+                                     const std::set<std::string>& changed,
+                                     const site_plan& plan) {
+  json_array samples;
+  std::set<std::string> joining;
+  for (const auto& sample : part["samples"].items()) {
+    if (!changed.contains(sample["id"].text()))
+      continue;
+    samples.push_back(without_planned_parts(sample, plan));
+    if (std::ranges::count(sample["demand"]["needs"]["networks"].items(),
+                           "cluster", &json_value::text)
+        > 0)
+      joining.insert(sample["id"].text());
+  }
+  part.set("samples", std::move(samples));
+  auto lacks_network = [&](const json_value& one) {
+    return one["code"].text() == codes::unmet_needs
+           && joining.contains(one["id"].text());
+  };
+  auto api = project.cluster.scheduler(project.listing.tenant);
+  auto found = obstacles_of(api, project.cluster.tool, part);
+  while (found && !project.is_forced
+         && std::ranges::any_of(*found, lacks_network)
+         && project.cluster.pause_for_startup())
+    found = obstacles_of(api, project.cluster.tool, part);
+  return found;
 }
 
 bool is_network_off(cluster_client& masters) {
@@ -79,37 +107,28 @@ status add_launch_obstacles(deployed_project& project,
   for (const auto& change : plan.changes)
     changed.insert(change["id"].text());
   std::map<std::string, std::vector<std::string>> ids_by_obstacle;
-  for (const auto& part : plan.growth)
-    for (auto sample : part["samples"].items()) {
-      auto id = sample.take("id").text();
-      if (!changed.contains(id))
-        continue;
-      sample = without_planned_parts(std::move(sample), plan);
-      const auto& framework = part["frameworkId"].text();
-      v1::DemandStatus fit;
-      auto never_fits = [&](const char* code) {
-        return fit.state() == v1::DemandStatus::NEVER_FITS
-               && older_wording::means(code, fit.message(), fit.code());
-      };
-      auto needs_network
-        = std::ranges::count(sample["demand"]["needs"]["networks"].items(),
-                             "cluster", &json_value::text)
-          > 0;
-      auto found = launch_obstacles(masters, framework, sample, &fit);
-      while (found && !project.is_forced && needs_network
-             && never_fits(codes::unmet_needs)
-             && project.cluster.pause_for_startup())
-        found = launch_obstacles(masters, framework, sample, &fit);
-      if (!found)
-        return found.error();
-      if (never_fits(codes::no_agent) || never_fits(codes::unmet_needs))
-        found->back() += "; see `agora agents` and `agora doctor`, or use "
-                         "--force to wait for such an agent";
-      for (const auto& obstacle : *found)
-        ids_by_obstacle[obstacle].push_back(id);
-      if (auto why = backup_obstacle(masters, framework, sample); !why.empty())
-        plan.warnings.push_back(join_words({id, why}));
+  for (const auto& part : plan.growth) {
+    auto found = obstacles_of_part(project, part, changed, plan);
+    if (!found)
+      return found.error();
+    for (const auto& one : *found) {
+      const auto& code = one["code"].text();
+      auto text = one["message"].text();
+      if (code == codes::no_agent || code == codes::unmet_needs)
+        text += "; see `agora agents` and `agora doctor`, or use --force to "
+                "wait for such an agent";
+      if (code == codes::no_repository)
+        plan.warnings.push_back(join_words({one["id"].text(), text}));
+      else
+        ids_by_obstacle[text].push_back(one["id"].text());
     }
+  }
+  // A smoke test of this project would pass against the domain's owner.
+  for (const auto& warning : plan.api_warnings)
+    if (warning.code == codes::domain_taken && !project.is_forced
+        && std::erase(plan.warnings, warning.text) > 0)
+      plan.errors.push_back(
+        warning.text + "; choose another, or use --force to wait for it");
   for (const auto& [obstacle, ids] : ids_by_obstacle)
     messages.push_back(join_words(ids, ", ") + " " + obstacle);
   return {};
@@ -153,6 +172,12 @@ json_array published_ports(const deployed_project& project,
                          "--balancer` or `agorad discovery --haproxy`"});
     hosts.insert("BALANCER");
   }
+  auto health = project.cluster.scheduler(listing->tenant)
+                  .get("/agora/health" + percent_encode(project.group));
+  std::map<std::string, json_array> urls;
+  if (health)
+    for (const auto& one : (*health)["services"].items())
+      urls[one["id"].text()] = one["urls"].items();
   json_array published;
   for (const auto& one : listing->objects) {
     if (std::ranges::count(wanted, one.id, &site_object::id) == 0)
@@ -167,8 +192,11 @@ json_array published_ports(const deployed_project& project,
     size_t index = 0;
     for (const auto& port : one.fields["container"]["portMappings"].items()) {
       auto prefix = "HAPROXY_" + std::to_string(index++);
-      if (const auto& names = labels[prefix + "_VHOST"].text(); !names.empty())
+      if (const auto& names = labels[prefix + "_VHOST"].text();
+          !names.empty()) {
         add(split_words(names, ", "), project.options.http_port);
+        published.back().set("urls", urls[one.id]);
+      }
       if (labels[prefix + "_ENABLED"].text() == "true")
         add(hosts, port["servicePort"]);
     }

@@ -22,6 +22,14 @@ namespace {
 /// project's deployment nor replace a stuck one, as a changed label does.
 constexpr const char* renewals_label = "compose.secrets";
 
+/// Users must not be sent to plain HTTP if the host has a certificate.
+std::string address_of(const json_value& published, const std::string& host) {
+  for (const auto& url : published["urls"].items())
+    if ((url.text() + ":").starts_with("https://" + host + ":"))
+      return url.text();
+  return host + ":" + to_json(published["port"]);
+}
+
 /// One `agora up`.
 struct project_starter {
   const model& source;
@@ -264,7 +272,7 @@ struct project_starter {
     for (const auto& one : ports) {
       std::vector<std::string> addresses;
       for (const auto& host : one["hosts"].items())
-        addresses.push_back(host.text() + ":" + to_json(one["port"]));
+        addresses.push_back(address_of(one, host.text()));
       text += printable(one["id"].text()
                         + (app.wait ? " answers at " : " is published at ")
                         + join_words(addresses, ", "))

@@ -71,7 +71,7 @@ tool_exit deploy_jobs(job_invocation& call) {
   auto plan = call.api.ask("PUT", "/agora/jobs?dryRun=true", body);
   if (!plan)
     return report(plan.error());
-  warn_of_obstacles(owner, call.app.services,
+  warn_of_obstacles(call.api, owner, call.app.services,
                     json_object{{"frameworkId", framework_id_of(call.api)},
                                 {"samples", plan->body.take("samples")}});
   return show_answer(owner,

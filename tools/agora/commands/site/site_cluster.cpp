@@ -107,7 +107,8 @@ result<services_client::answer> site_cluster::post(const std::string& tenant,
   auto answer
     = api.ask("POST",
               route + "?dryRun=" + to_json(dry_run) + "&force="
-                + to_json(app.force) + "&stopped=" + to_json(app.stopped),
+                + to_json(app.force) + "&stopped=" + to_json(app.stopped)
+                + (route == "/agora/site" ? app.release_query() : ""),
               request);
   if (!answer)
     return scheduler_failure(tenant, answer.error());

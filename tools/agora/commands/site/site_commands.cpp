@@ -148,7 +148,8 @@ std::vector<std::string> obstacles_to(const site_plan& plan,
   std::vector<std::string> obstacles;
   for (const auto& change : plan.changes) {
     const auto& kind = change["kind"].text();
-    if (!change["lockedBy"].is_null() && !app.force)
+    if (!change["lockedBy"].is_null() && !app.force
+        && !change["replacesFailed"].is_true())
       obstacles.push_back(changed_object_name(change) + ": deployment "
                           + change["lockedBy"].text()
                           + " is still running; wait for it, or use --force");
@@ -195,8 +196,9 @@ status confirm_and_apply(site_plan& plan, site_cluster& cluster) {
                   + "; the site may be partly applied, and the same command "
                     "goes on from there");
   // The site's own policies and quota are in force only now.
+  auto api = cluster.scheduler(tool.tenant);
   for (const auto& part : plan.growth)
-    warn_of_obstacles(tool, cluster.app.services, part);
+    warn_of_obstacles(api, tool, cluster.app.services, part);
   return cluster.app.wait ? await_site(plan, cluster) : status{};
 }
 
@@ -204,12 +206,13 @@ tool_exit print_applied(const site_plan& plan, const tool_settings& tool,
                         const app_settings& app) {
   std::string victims;
   json_array previews;
+  services_client api{tool, app.services};
   // A scheduler that is named by its URL may be of another cluster.
   if (app.dry_run && app.services.find("://") == std::string::npos)
     for (auto part : plan.growth) {
       // The master would judge by the policies that the site replaces.
       if (plan.of_masters.empty())
-        warn_of_obstacles(tool, app.services, part);
+        warn_of_obstacles(api, tool, app.services, part);
       victims += add_previews(tool, part);
       std::ranges::copy(part["previews"].items(), std::back_inserter(previews));
     }
@@ -297,6 +300,7 @@ void add_site_commands(command& line, const tool_settings& tool,
              "wait for the deployments; fail unless all its apps then work");
   apply.option("--wait-timeout", app.wait_timeout,
                "stop waiting after this long; the deployments go on");
+  apply.flag("--pull", app.pull, pull_help);
   apply.flag("--prune", app.prune, "delete what the site does not have");
   apply.flag("--stopped", app.stopped,
              "create apps without instances and jobs suspended; scale or "

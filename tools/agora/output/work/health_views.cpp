@@ -27,8 +27,10 @@ table_cell health_cell(const json_value& health) {
   const auto& state = health["state"].text();
   if (state == "fine")
     return {state, tone::good};
-  return {state, state == "deploying" || state == "waiting" ? tone::warning
-                                                            : tone::bad};
+  return {state,
+          state == "deploying" || state == "waiting" || state == "unknown"
+            ? tone::warning
+            : tone::bad};
 }
 
 std::string restarts_text(const json_value& health) {

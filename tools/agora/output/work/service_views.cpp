@@ -36,6 +36,13 @@ table_cell service_status(const json_value& service) {
   return cell;
 }
 
+std::string digests_of(const json_value& service) {
+  json_array digests;
+  for (const auto& entry : service["imageDigests"].members())
+    digests.push_back(entry.second);
+  return joined_items(digests);
+}
+
 std::string status_lines(const json_value& service) {
   const auto& health = service["health"];
   const auto& reason = health["reason"].text();
@@ -121,6 +128,17 @@ std::string apps_view(const json_value& apps, const json_value& pods,
               {"CPUS", true},
               {"MEM", true},
               {"VERSION"}}};
+  std::string problems;
+  auto note_problem = [&](const json_value& service) {
+    const auto& health = service["health"];
+    if (const auto& state = health["state"].text();
+        state == "failing" || state == "unknown"
+        || (state == "deploying" && !health["code"].text().empty()))
+      problems
+        += printable(health_sentence(service["id"].text(), health)) + "\n";
+  };
+  std::ranges::for_each(apps.items(), note_problem);
+  std::ranges::for_each(pods.items(), note_problem);
   for (const auto& app : apps.items())
     rows.add(
       {app["id"].text(), service_status(app),
@@ -147,7 +165,9 @@ std::string apps_view(const json_value& apps, const json_value& pods,
        restarts_text(pod["health"]), "-", human_number(cpus), human_mib(mem),
        spec["version"].text()});
   }
-  return rows.empty() ? "no apps\n" : rows.render(style.colour);
+  return rows.empty() ? "no apps\n"
+                      : rows.render(style.colour)
+                          + (problems.empty() ? "" : "\n") + problems;
 }
 
 std::string app_view(const json_value& app, const view_style& style) {
@@ -155,6 +175,7 @@ std::string app_view(const json_value& app, const view_style& style) {
     = field_line("app", app["id"].text()) + status_lines(app)
       + field_line("version", app["version"].text())
       + field_line("image", app["container"]["docker"]["image"].text())
+      + field_line("digest", digests_of(app))
       + field_line("domains", domains_of(app))
       + field_line("command",
                    app["cmd"].text() + joined_items(app["args"], " "))
@@ -189,6 +210,7 @@ std::string pod_view(const json_value& pod, const view_style& style) {
   auto text = field_line("pod", pod["id"].text()) + status_lines(pod)
               + field_line("version", pod["spec"]["version"].text())
               + field_line("images", joined_items(images))
+              + field_line("digests", digests_of(pod))
               + field_line("domains", domains_of(pod["spec"]));
   table rows{{{"TASK"}, {"STATE"}, {"HOST"}, {"ENDPOINTS"}}};
   for (const auto& one : pod["instances"].items()) {

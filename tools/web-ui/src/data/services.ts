@@ -51,6 +51,7 @@ export type Definition = Record<string, unknown>;
 
 interface App {
   id: string;
+  urls?: string[];
   cmd?: string;
   args?: string[];
   container?: {docker?: {image: string}};
@@ -75,6 +76,7 @@ interface App {
 
 interface Pod {
   id: string;
+  urls?: string[];
   health?: HealthReport;
   spec: {
     version: string, labels?: Record<string, string>,
@@ -116,21 +118,28 @@ function ownAddresses(addresses: string[] = []): string {
 const unreported = {state: "unknown", restarts: 0,
   reason: "Its scheduler is of an older release."};
 
-/** Labels are users' text, so only plain host names become links. */
-function routedUrls(labels: Record<string, string> = {}): string[] {
+/**
+ * Labels are users' text, so only plain host names become links.
+ * @param served The scheduler's `urls`, which know ports and certificates.
+ */
+function routedUrls(labels: Record<string, string> = {},
+  served: string[] = []): string[] {
+  const originOf = (host: string) => served.find((url) =>
+    /^https?:\/\/([\w.-]+)(:\d+)?$/.exec(url)?.[1] === host.toLowerCase());
   return Object.entries(labels).flatMap(([key, hosts]) => {
     const port = /^(HAPROXY_\d+)_VHOST$/.exec(key)?.[1];
     const isTls = labels[`${port}_REDIRECT_TO_HTTPS`] === "true";
     const path = /\/\S*/.exec(labels[`${port}_PATH`] ?? "")?.[0] ?? "";
     return !port ? [] : hosts.split(/[, ]/)
       .filter((host) => /^[\w.-]+$/.test(host))
-      .map((host) => `${isTls ? "https" : "http"}://${host}${path}`);
+      .map((host) =>
+        (originOf(host) ?? `${isTls ? "https" : "http"}://${host}`) + path);
   });
 }
 
 /** Without a host name: one instance, if a check shows that it speaks HTTP. */
-function urlsOf({labels, healthChecks, tasks}: App): string[] {
-  const routed = routedUrls(labels);
+function urlsOf({labels, healthChecks, tasks, urls}: App): string[] {
+  const routed = routedUrls(labels, urls);
   const check = healthChecks?.find((one) => one.protocol.endsWith("HTTP"));
   const task = tasks?.find((one) => one.healthCheckResults[0]?.alive);
   const port = check && task?.ports[check.portIndex ?? 0];
@@ -170,7 +179,7 @@ function fromPod(framework: string, pod: Pod): Service {
     cpus: sum("cpus"), mem: sum("mem"), version, labels,
     command: containers.map((one) => one.name).join(", "),
     image: containers.flatMap((one) => one.image?.id ?? []).join(", "),
-    urls: routedUrls(labels),
+    urls: routedUrls(labels, pod.urls),
     instances: pod.instances.flatMap((one) => one.containers.map((part) => ({
       task: part.containerId, agent: one.agentId,
       address: one.agentHostname + ownAddresses(

@@ -71,6 +71,7 @@ interface Progress {
   wanted: number;
   available: number;
   outdated: number;
+  verdict?: {state: string, message: string, stuck: boolean};
   affected: string[];
 }
 
@@ -95,7 +96,7 @@ function Deployment({app}: {app: Service}) {
   if (progress?.state !== "RUNNING") {
     return null;
   }
-  const {id, available, wanted, outdated, affected} = progress;
+  const {id, available, wanted, outdated, affected, verdict} = progress;
   const url = `${servicesApi(app.framework)}/v2/deployments/${
     encodeURIComponent(id)}`;
   return <Card title="Deployment" tools={operate &&
@@ -105,6 +106,10 @@ function Deployment({app}: {app: Service}) {
         new instances end. An app that it created is deleted.</p>
       <Ending tasks={affected}/>
     </Action>}>
+    {verdict && (verdict.state === "FAILED" || verdict.stuck)
+      && <p class={`notice ${verdict.stuck ? "warn" : "bad"}`} role="alert">
+        {verdict.stuck ? "It is stuck" : "It has failed"}: {verdict.message}
+      </p>}
     <div class="padded">
       <Bar part={available / (wanted || Infinity)} tone="full"/>
       Step {progress.currentStep} of {progress.totalSteps}{affected.length > 1

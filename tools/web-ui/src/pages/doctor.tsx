@@ -2,8 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import {asApiError, get, send} from "../data/http";
 import {useLive} from "../data/live";
-import {gather, schedulerTimeoutMs, servicesApi, useGathered}
-  from "../data/services";
+import {gather, schedulerTimeoutMs, servicesApi} from "../data/services";
 import {Badge, Card, Empty, Heading, Loaded, Warnings} from "../parts/widgets";
 
 interface Finding {
@@ -20,6 +19,8 @@ interface Diagnosis {
 const severities = ["CRITICAL", "WARNING", "UNCHECKED", "NOTE"];
 /** Each diagnosis of the cluster asks all agents. */
 const diagnosisIntervalMs = 30000;
+const surveyIntervalMs = 5000;
+const surveyTimeoutMs = 30000;
 const workloadPagesLimit = 100;
 
 function Findings({of}: {of: Finding[]}) {
@@ -83,11 +84,8 @@ function Zones() {
 export function Doctor() {
   const cluster = useLive("doctor", () => get<Diagnosis>("/agora/doctor"),
     diagnosisIntervalMs);
-  const apps = useGathered("", async (framework) => {
-    const {findings} = await get<Diagnosis>(
-      `${servicesApi(framework)}/agora/doctor`, {}, schedulerTimeoutMs);
-    return findings.map((one) => ({...one, framework}));
-  });
+  const apps = useLive("app-doctor", () => get<Diagnosis>("/agora/app-doctor",
+    {}, surveyTimeoutMs), surveyIntervalMs);
   return <>
     <Heading title="Doctor"/>
     <Card title="Cluster">
@@ -96,16 +94,9 @@ export function Doctor() {
       </Loaded>
     </Card>
     <Card title="Apps">
-      <Loaded live={apps}>{({frameworks, items, failures}) => <>
-        <Warnings of={failures}/>
-        <Findings of={items.map((one) => {
-          const owner = frameworks.find(({id}) => id === one.framework);
-          return owner?.is_tenant
-            ? {...one, subject: `${one.subject} of tenant ${owner.name}`} : one;
-        })}/>
-        {items.length + failures.length === 0
-          && <Empty>No problems found.</Empty>}
-      </>}</Loaded>
+      <Loaded live={apps}>{({findings}) => findings.length
+        ? <Findings of={findings}/> : <Empty>No problems found.</Empty>}
+      </Loaded>
     </Card>
     <Zones/>
   </>;

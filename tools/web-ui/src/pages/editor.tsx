@@ -68,14 +68,30 @@ function submit(key: ServiceKey, text: string, flags: Query) {
   const url = flags.revision ? routeUrl(key, "definitions") : target
     ? serviceUrl(target) : `${servicesApi(key.framework)}/agora/definitions`;
   return send(key.id ? "PUT" : "POST",
-    withQuery(url, {...flags, partialUpdate: "false"}), text)
+    withQuery(url, {...flags, partialUpdate: "false", replaceFailed: "true"}),
+    text)
     .then((response) => ({response, target}));
+}
+
+/** An older scheduler names none, and none keeps a user from deploying. */
+async function obstaclesOf(key: ServiceKey, plan: unknown): Promise<string[]> {
+  try {
+    const response = await send("POST",
+      `${servicesApi(key.framework)}/agora/obstacles`, JSON.stringify(plan));
+    const {obstacles} = await response.json() as {
+      obstacles: {id: string, message: string}[],
+    };
+    return obstacles.map(({id, message}) => `${id} ${message}`);
+  } catch {
+    return [];
+  }
 }
 
 async function dryRun(key: ServiceKey, text: string, revision?: string) {
   const {response}
     = await submit(key, text, {revision, dryRun: "true", embed: "agora"});
-  const {steps, changes, definition: stored} = await response.json() as {
+  const plan: unknown = await response.json();
+  const {steps, changes, definition: stored} = plan as {
     changes?: Change[],
     definition?: Definition,
     steps: {actions: {action: string, app?: string, pod?: string}[]}[],
@@ -84,7 +100,8 @@ async function dryRun(key: ServiceKey, text: string, revision?: string) {
   const definition = stored ?? asPlainJson(text);
   const warnings = response.headers.get("Agora-Warning");
   return {
-    changes, definition, warnings: warnings ? [warnings] : [],
+    changes, definition,
+    warnings: [...warnings ? [warnings] : [], ...await obstaclesOf(key, plan)],
     steps: steps.flatMap((step) => step.actions).map((one) =>
       `${one.action.replace(/Application|Pod/, "")} ${one.app ?? one.pod}`),
   };

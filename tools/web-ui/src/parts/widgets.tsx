@@ -42,7 +42,7 @@ const tones: [string, RegExp][] = [
   ["warn", /^(waiting|degraded|detached|awaited|deactivated|drained)$/],
   ["warn", /^(unknown|warning|unchecked|old secret)$/],
   ["bad", /^(unhealthy|failed|error|lost|dropped|gone|unreachable|disconn)/],
-  ["bad", /^(diverged|never fits|critical|crashing|halted|overdue)$/],
+  ["bad", /^(diverged|never fits|critical|crashing|failing|halted|overdue)$/],
 ];
 
 export function toneOf(state: string): string {
