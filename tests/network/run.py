@@ -16,7 +16,8 @@ import unittest
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.path += [str(TESTS / name)
-             for name in ("machines", "containers", "docs", "support")]
+             for name in ("machines", "containers", "docker", "docs",
+                          "support")]
 import play  # noqa: E402
 
 SUITES = ("local", "traffic", "faults", "encryption", "problems", "traps",
@@ -36,7 +37,7 @@ def parse_options():
         help="the directory of the programs")
     add("--inside", type=pathlib.Path, help=argparse.SUPPRESS)
     options = parser.parse_intermixed_args()
-    if unknown := set(options.suites) - set(SUITES):
+    if unknown := set(options.suites) - {*SUITES, "docker"}:
         parser.error(f"no such suite: {', '.join(unknown)}")
     return options
 
