@@ -106,9 +106,11 @@ class Tenants(ToolTest):
         self.assertIn("search", self.assertFails("use --recursive", *remove))
         self.agora(*remove, "--recursive")
 
-        huge = {"id": "/a", **SLEEPER, "cpus": 99}
-        self.agora("apply", "-", stdin=json.dumps(huge))
-        site = json.dumps([{"kind": "site", "format": 1}, {**huge, "mem": 64}])
+        slow = {"id": "/a", **SLEEPER, "minReadySeconds": 300}
+        self.agora("apply", "-", "--wait",
+                   stdin=json.dumps({"id": "/a", **SLEEPER}))
+        self.agora("apply", "-", stdin=json.dumps({**slow, "cpus": 0.2}))
+        site = json.dumps([{"kind": "site", "format": 1}, {**slow, "mem": 64}])
         apply = "apply", "-", "--dry-run"
         self.assertIn("mem: 32 -> 64",
                       self.assertFails("is still running", *apply, stdin=site))

@@ -36,7 +36,7 @@ def await_message(*words):
 def deploy(cluster, version):
     peers.apply(cluster, peers.app(
         f"{TENANT}:/day/cache", instances=4, port=6379, env={"V": version},
-        cmd=f"redis-server --bind 127.0.0.1 --save '' >/dev/null & {COUNTER}"))
+        cmd=f"redis-server --save '' >/dev/null & {COUNTER}"))
 
 
 @contextlib.contextmanager
@@ -66,11 +66,11 @@ def answers_ping():
         return link.recv(16) == b"+PONG\r\n"
 
 
-def add_webhook(cluster):
+def add_webhook(cluster, kind="crashing"):
     server = http.server.HTTPServer((OPERATOR, 0), Receiver)
     threading.Thread(target=server.serve_forever, daemon=True).start()
     cluster.agora("policy", "set", TENANT, "--notify-hosts", OPERATOR)
-    cluster.agora("notify", "add", "ops", "--on=crashing", "--webhook",
+    cluster.agora("notify", "add", "ops", f"--on={kind}", "--webhook",
                   f"http://{OPERATOR}:{server.server_port}/", tenant=TENANT)
 
 

@@ -28,6 +28,7 @@ from network_case import cluster_network
 from pipeline_cases import backfill, python
 from production import Production
 from rebalance_case import rebalance
+from release_case import releases
 from sleep_case import sleep
 from soak import soak
 from story_case import start_with_domains, story, upgrade_story
@@ -45,7 +46,7 @@ STARTS = {upgrade: start_previous_release, https: start_with_acme,
           first_day: start_with_stopwatch, story: start_with_domains,
           upgrade_story: start_previous_release}
 for further in (cluster_network, compose, daily_work, replace_servers, volumes,
-                backfill, python, rebalance, sleep, *STARTS):
+                backfill, python, rebalance, releases, sleep, *STARTS):
     case(further)
 # The soak takes hours, so it runs only by name.
 DEFAULT_CASES = list(CASES)
@@ -66,7 +67,8 @@ def parse_options():
     add("--jobs", type=int, default=len(os.sched_getaffinity(0)),
         help="cases at a time (one for each core)")
     add("--minutes", type=float, default=20, help="of https, mix and soak (20)")
-    add("--seed", type=int, default=1, help="of mix, soak and jobs (1)")
+    add("--seed", type=int, default=1,
+        help="of mix, soak, jobs and releases (1)")
     add("--plot", type=pathlib.Path, default=BUILD / "soak.svg",
         help="for the soak's figures, with a CSV file beside it")
     add("--quick", action="store_true",

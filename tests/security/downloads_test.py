@@ -305,7 +305,9 @@ class DownloadsTest(TwoTenantsTest):
         self.assertEqual([mark.read_text() for mark in marks].count("one"), 1)
         self.push("moving", "two")
         self.expect("alpha", image(name, "login", forcePullImage=True), "<two>")
-        self.expect("bravo", image(name, "login"), "<one>")
+        # Without a login, its own cache stands in for the registry.
+        self.expect("bravo", image(name), "<one>")
+        self.expect("bravo", image(name, "login"), "<two>")
 
     def test_login_of_the_agent_needs_a_policy(self):
         app = image(self.push("site"))

@@ -82,7 +82,7 @@ TEST_F(HaproxyTest, TerminatesTlsAndLeavesOutBadAndMissingCertificates) {
   touch("certificates/README");
   start_discovery({"--haproxy", "--http-listen", http.text(), "--https-listen",
                    https.text(), "--certificates", file("certificates")});
-  ASSERT_TRUE(
+  ASSERT_FALSE(
     deploys(web("/own", "own", 1, "HAPROXY_0_SSL_CERT: /etc/ssl/own.pem",
                 port_of(service_port))));
   ASSERT_TRUE(deploys(web("/web", "v1", 1,
@@ -104,9 +104,9 @@ TEST_F(HaproxyTest, TakenPortIsReportedAndBoundOnceItIsFree) {
   auto other = tcp_listen("127.0.0.1", std::stoi(port_of(taken)));
   ASSERT_TRUE(other);
   start_discovery(haproxy_flags());
-  ASSERT_TRUE(deploys(web("/late", "late", 1, "X: y", port_of(taken))));
+  ASSERT_FALSE(deploys(web("/late", "late", 1, "X: y", port_of(taken))));
   ASSERT_TRUE(deploys(main_app("v1", 1)));
-  ASSERT_TRUE(deploys(web("/twin", "twin", 1, "X: y", port_of(service_port))));
+  ASSERT_FALSE(deploys(web("/twin", "twin", 1, "X: y", port_of(service_port))));
   EXPECT_TRUE(
     explains("/late", "leaves it out: port " + port_of(taken) + " is taken"));
   EXPECT_TRUE(explains("/twin", "belongs to services/web"));

@@ -152,8 +152,7 @@ TEST_P(ProxyTest, CanaryGetsItsShareByWeight) {
 }
 
 TEST_P(ProxyTest, DeployWaitsUntilTheProxyHasTheApp) {
-  ASSERT_TRUE(deploys(app("/web", "exec sleep 600")
-                      + "labels: {HAPROXY_0_VHOST: a, HAPROXY_0_PORT: '0'}\n"));
+  ASSERT_TRUE(deploys(web("/web", "v1", 1, "HAPROXY_0_VHOST: a")));
   EXPECT_EQ(
     to_json(get("/agora/endpoints")["services"].items().at(0)["balancers"]),
     "[\"one/" + GetParam() + "\"]");
@@ -210,9 +209,9 @@ TEST_P(ProxyTest, BadAppsAreLeftOutAndOthersKeepWorking) {
   ASSERT_TRUE(deploys(main_app("v1", 1)));
   ASSERT_TRUE(answers(http.text(), "v1"));
   http_load load{http.text()};
-  ASSERT_TRUE(
+  ASSERT_FALSE(
     deploys(web("/thief", "thief", 1, "HAPROXY_0_VHOST: WEB.example")));
-  ASSERT_TRUE(deploys(
+  ASSERT_FALSE(deploys(
     web("/bad", "bad", 1, R"(HAPROXY_0_VHOST: "bad.example\n  bind :1")")));
   EXPECT_TRUE(explains("/thief", "leaves it out: host web.example belongs to "
                                  "services/web"));
@@ -223,7 +222,7 @@ TEST_P(ProxyTest, BadAppsAreLeftOutAndOthersKeepWorking) {
     web("/bad", "good", 1, "HAPROXY_0_VHOST: bad.example, HAPROXY_0_ODD: x")));
   EXPECT_TRUE(answers(http.text(), "good", "/", "bad.example"));
   EXPECT_TRUE(explains("/bad", "'HAPROXY_0_ODD' is not supported"));
-  ASSERT_TRUE(deploys(web(
+  ASSERT_FALSE(deploys(web(
     "/web", "v2", 1, "HAPROXY_0_VHOST: web.example, HAPROXY_0_BALANCE: typo")));
   EXPECT_TRUE(explains("/web", "its previous labels stay in force"));
   EXPECT_TRUE(answers(http.text(), "v2"));
@@ -256,7 +255,8 @@ TEST_F(DiscoveryTest, ExistingNginxGetsItsRoutesAgainAfterARestart) {
        << "server { listen unix:" << file("nginx.sock") << "; include "
        << shipped << "agora_control.conf; } }" << std::endl;
   start_discovery({"--nginx-socket", file("nginx.sock")});
-  ASSERT_TRUE(deploys(main_app("v1", 2)));
+  ASSERT_EQ(deploy(main_app("v1", 2), {}).code, 0);
+  ASSERT_TRUE(explains("/web", "2 of 2 instances available"));
   for (int start = 0; start < 2; ++start) {
     std::filesystem::remove(file("nginx.sock"));
     const child_process nginx{

@@ -209,7 +209,7 @@ TEST_F(RootTest, TenantsKeepTheirHostNamesAndAreRemovedOnlyOnPurpose) {
   start_discovery(haproxy_flags());
   ASSERT_NO_FATAL_FAILURE(build_tree());
   ASSERT_TRUE(answers(http.text(), "ranking"));
-  ASSERT_TRUE(deploys_in("search", site("thief", "web")));
+  ASSERT_FALSE(deploys_in("search", site("thief", "web")));
   EXPECT_TRUE(eventually([&] {
     return agora({"endpoints"}).out.find("belongs to search.ranking/web")
            != std::string::npos;

@@ -1,0 +1,135 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+"""Releases of images: their ports, and what their tags mean.
+
+`python3 releases_test.py FILE` writes the backup of a pinned app whose upgrade
+has the wrong port; run it as root.
+"""
+import contextlib
+import json
+import os
+import pathlib
+import sys
+
+from cluster import eventually, request
+from fixture import ServicesTest
+from images import copy, entry, write_layout
+from node import ContainerTest
+from registries import registry
+
+TESTS = pathlib.Path(__file__).parents[1]
+BACKUP = TESTS / "compatibility/health/pinned-1.backup"
+
+
+class ReleasesTest(ContainerTest):
+    has_services = True
+
+    def setUp(self):
+        self.address = self.cluster.reserve()
+        self.registry = self.enterContext(registry(self.files, self.address))
+        self.addCleanup(self.agora, "app", "destroy", "/web", "--force",
+                        "--wait")
+        self.push("one")
+
+    def push(self, build, port=8080):
+        copy(write_layout(
+            self.files / f"{build}-{self.address[-5:]}",
+            [entry("www/index.html", build.encode())],
+            Cmd=["httpd", "-f", "-p", str(port), "-h", "/www"]),
+            f"docker://{self.address}/web")
+
+    def release(self, *flags, code=0, **fields):
+        """Returns all that the tool prints."""
+        tool = self.spawn("app", "deploy", "-", "--wait", *flags)
+        printed = tool.communicate(json.dumps({
+            "id": "/web", "image": f"{self.address}/web", "port": 8080,
+            "cpus": 0.1, "minReadySeconds": 0, **fields}), timeout=100)
+        self.assertEqual(tool.returncode, code, printed)
+        return "".join(printed)
+
+    def builds(self):
+        """What each instance answers at its host port."""
+        found = []
+        for task in self.marathon("GET", "/v2/apps/web")["app"]["tasks"]:
+            with contextlib.suppress(OSError):
+                found.append(request(f"{task['host']}:{task['ports'][0]}",
+                                     "/").data.decode())
+        return found
+
+    def test_a_wrong_port_fails_and_its_correction_needs_no_force(self):
+        self.release()
+        self.assertIn(
+            "agora: /web does not answer on port 80; it listens on 8080. The "
+            "old version still serves.\n", self.release(port=80, code=1))
+        self.assertEqual(self.builds(), ["one"])
+        self.release(env={"FIXED": "1"})
+        self.assertEqual(self.builds(), ["one"])
+
+    def test_one_version_is_one_image(self):
+        self.release()
+        self.push("two")
+        # This moves the tag in the agent's cache, as a new agent would see it.
+        self.deploy("apps", {
+            "id": "/mover", "cpus": 0.1, "container": {"docker": {
+                "image": f"{self.address}/web", "forcePullImage": True}}})
+        self.release(instances=2)
+        self.assertEqual(self.builds(), ["one", "one"])
+        self.assertIn("--pull takes the tag anew", self.release(env={"A": "1"}))
+        self.agora("app", "restart", "/web", "--wait")
+        self.assertEqual(self.builds(), ["one"])
+        self.release("--pull")
+        self.assertEqual(self.builds(), ["two"])
+        self.agora("app", "rollback", "/web", "--wait")
+        self.assertEqual(self.builds(), ["one"])
+
+    def test_a_pull_that_corrects_another_is_no_rollback(self):
+        self.release()
+        self.push("broken", port=9000)
+        self.release("--pull", "--wait-timeout=10s", code=1)
+        self.push("two")
+        self.release("--pull", "--force")
+        self.agora("app", "wait", "/web")
+        self.assertIn("imageDigests", self.agora("app", "versions", "/web"))
+        self.agora("app", "rollback", "/web", "--wait")
+        self.assertEqual(self.builds(), ["one"])
+
+    def test_a_new_app_asks_the_registry_and_does_without_it(self):
+        for build in "one", "two":
+            self.push(build)
+            self.release()
+            self.assertEqual(self.builds(), [build])
+            self.agora("app", "destroy", "/web", "--wait")
+        self.registry.kill()
+        self.release()
+        self.assertRegex(self.agora("app", "show", "/web"), "digest +sha256:")
+        self.release("--pull", "--wait-timeout=3s", code=1)
+        self.assertEqual(self.builds(), ["two"])
+
+    def write_backup(self, file):
+        self.release()
+        self.release(port=80, code=1)
+        self.cluster.agora("backup", file)
+
+
+class StoredReleaseTest(ServicesTest):
+    def test_digest_and_wait_open(self):
+        if os.geteuid() != 0:
+            self.skipTest("the framework belongs to root")
+        self.start_from_backup(BACKUP)
+        app = eventually(lambda: json.loads(request(
+            self.services, "/v2/apps/web?embed=agora").data).get("app"))
+        image = app["container"]["docker"]["image"]
+        self.assertRegex(app["imageDigests"][image], "^sha256:[0-9a-f]{64}$")
+        self.assertIn(b"\nagora_services_instances_awaiting_answer 1\n",
+                      request(self.services, "/metrics/prometheus").data)
+
+
+if __name__ == "__main__":
+    ReleasesTest.setUpClass()
+    test = ReleasesTest()
+    try:
+        test.setUp()
+        test.write_backup(sys.argv[1])
+    finally:
+        test.doCleanups()
+        ReleasesTest.doClassCleanups()
