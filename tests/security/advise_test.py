@@ -3,8 +3,10 @@
 """A tenant's real use becomes a size, and a real memory kill undoes it."""
 
 import json
+import unittest
 
 from cluster import eventually
+from secure import IS_ROOT
 from two_tenants import TwoTenantsTest
 
 # It needs 60 MiB at its start, and 200 MiB once its sandbox has a file `grow`.
@@ -20,6 +22,7 @@ WEB = {"id": "/shop/web", "cpus": 0.5, "mem": 512, "minReadySeconds": 0,
        "portDefinitions": [], "args": ["/usr/bin/python3", "-c", PROGRAM]}
 
 
+@unittest.skipUnless(IS_ROOT, "memory limits need root")
 class AdviseTest(TwoTenantsTest):
     shape = {"resources": "cpus:4;mem:4096;disk:1024",
              "agent_flags": ["--use-interval", "100ms"]}

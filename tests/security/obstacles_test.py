@@ -4,6 +4,7 @@
 
 import json
 
+from secure import IS_ROOT
 from two_tenants import TwoTenantsTest
 
 SECRET = {"secrets": {"db": {"source": "db-password"}},
@@ -78,7 +79,8 @@ class ObstaclesTest(TwoTenantsTest):
                              *command[1:], stdin="true",
                              token=self.tokens["alpha"])
             self.assertEqual(done.returncode != 0, bool(forbidden), done.stderr)
-            if forbidden:
+            # Without root, no agent could mount it, and that is said first.
+            if forbidden and (IS_ROOT or "--volume" not in command):
                 self.assertRegex(done.stderr, f"not allow {forbidden}")
 
     def test_task_ids_stay_within_the_named_tenant(self):
