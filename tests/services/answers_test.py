@@ -169,7 +169,8 @@ class AnswersTest(ServicesTest):
         self.assertEqual(self.answer(), "new")
         self.assertRegex(outcome(app("copy", f"{SERVER} x", "web"))["reason"],
                          "belongs to")
-        found = client.check_app(app("big", SLEEP, "web", cpus=99, domain="x"))
+        found = client.check_app(
+            {**app("big", SLEEP, "web", cpus=99), "domain": "x"})
         self.assertEqual([one["code"] for one in found],
                          ["ignored_key", "domain_taken", "no_agent"])
         self.assertIn("belongs to /web", found[1]["message"])

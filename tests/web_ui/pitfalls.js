@@ -105,6 +105,19 @@ inBrowser(async ({page, role, see, follow, step}) => {
     await role("link", "first").waitFor();
     await role("link", "second").waitFor();
   });
+  await step("a release that does not answer says so", async () => {
+    await deploy("site", {domains: ["site"], minReadySeconds: 0,
+      cmd: "exec python3 -m http.server --bind 127.0.0.1 $PORT0"});
+    await see("fine", page.locator(".heading .badge"));
+    await api("PATCH", "apps/site", {cmd: "exec sleep 600"});
+    await see("It is stuck: /site does not answer on $PORT0");
+    await follow("Edit");
+    await editor.fill("id: site\ncmd: date\ncpus: 99");
+    await see("/site never fits");
+    await editor.fill("id: site\ncmd: date\ninstances: 0");
+    await role("button", "Deploy").click();
+    await see("0 of 0");
+  });
   // Nomad 23228 and 28577.
   await step("a list outlasts a lost connection", async () => {
     await follow("Apps");
