@@ -16,7 +16,6 @@ from secure import IS_ROOT, TASK_USER, bearer, marathon
 from two_tenants import TwoTenantsTest
 
 needs_cgroups = unittest.skipUnless(IS_ROOT, "memory limits need root")
-needs_confinement = unittest.skipUnless(IS_ROOT, "a disk quota needs root")
 FIXTURES = os.path.dirname(__file__) + "/../compatibility/leftovers"
 SLEEP = "exec sleep 600"
 
@@ -69,6 +68,8 @@ class PoliciesTest(TwoTenantsTest):
 
     def set_policy(self, *flags):
         self.agora("policy", "set", "alpha", *flags)
+        # Without root, the removal also takes the tenant's agents away.
+        self.addCleanup(self.cluster.prepare_for, ("tenant", "create", "alpha"))
         self.addCleanup(self.tool, "policy", "remove", "alpha")
 
     @needs_cgroups
@@ -101,7 +102,6 @@ class PoliciesTest(TwoTenantsTest):
         self.deploy("alpha", app("/small", hold(20), mem=16), wait=False)
         self.assertIn("limit of 16 MiB", self.await_failure("alpha", "/small"))
 
-    @needs_confinement
     def test_a_task_without_memory_is_refused(self):
         self.deploy("alpha", app("/none", SLEEP, mem=0), wait=False)
         self.assertIn("without mem", self.await_failure("alpha", "/none"))
@@ -140,7 +140,6 @@ class PoliciesTest(TwoTenantsTest):
         scheduler.status("t", "TASK_FINISHED")
         eventually(lambda: self.shown("alpha")["consumed"]["mem"] == 128)
 
-    @needs_confinement
     def test_tasks_without_disk_share_the_quota_across_agents(self):
         self.deploy("bravo", app("/free", f"{write(30, 'free')}; {SLEEP}"))
         pair = app("/pair", f"{write(12, 'pair')}; {SLEEP}", instances=2)
@@ -167,7 +166,6 @@ class PoliciesTest(TwoTenantsTest):
             "volume v exceeded its size of 4 MiB, with [67]",
         )
 
-    @needs_confinement
     def test_a_retained_volume_stays_until_it_is_purged(self):
         volume = {"containerPath": "v", "mode": "RW"}
         volume["persistent"] = {"size": 16}
@@ -202,7 +200,6 @@ class PoliciesTest(TwoTenantsTest):
         self.await_audit(action="purge_retained", role="alpha")
         self.as_tenant("alpha", "app", "restart", "/next", "--force", "--wait")
 
-    @needs_confinement
     def test_small_sandboxes_count_together(self):
         self.deploy("alpha", app("/room", SLEEP, disk=20))
         # One of the two agents gets more than 16 MiB.
@@ -239,7 +236,6 @@ class PoliciesTest(TwoTenantsTest):
         self.cluster.start("agent1")
         eventually(lambda: self.shown("bravo")["unrequested_disk"] == 3)
 
-    @needs_confinement
     def test_the_sandbox_of_an_ended_task_counts_after_a_restart(self):
         self.shell("alpha", write(2, "left"))
         [path] = self.files("left")

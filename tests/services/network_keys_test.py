@@ -5,6 +5,7 @@
 No task is launched. `python3 network_keys_test.py FILE` writes the backup.
 """
 import json
+import os
 import pathlib
 import subprocess
 import sys
@@ -40,6 +41,8 @@ class NetworkKeysTest(ServicesTest):
         self.cluster.agora("backup", backup)
 
     def test_stored_keys_are_exported(self):
+        if os.geteuid() != 0:
+            self.skipTest("the framework belongs to root")
         self.start_from_backup(BACKUP)
         eventually(lambda: self.explain("/shop/db"))
         site = self.cluster.directory / "site"

@@ -194,6 +194,8 @@ class Restore(RestoreTest):
             self.await_orphans()
 
     def test_tenants_and_a_later_agent_of_a_secure_cluster(self):
+        if os.geteuid() != 0:
+            self.skipTest("it compares policies, which would need --any-agent")
         self.start_cluster(secure=True)
         self.start_services("--root")
         self.agora("tenant", "create", "team-old")
