@@ -81,6 +81,8 @@ class DailyTest(unittest.TestCase):
                 {"id": "/shop/web", "instances": 2, "cpus": 0.5, "mem": 64,
                  "domains": ["shop.example"], "env": {"NOTE": MARKUP},
                  "cmd": 'echo "$NOTE"; echo "Timeout (db)" >&2; '
+                        "python3 -m http.server -b 127.0.0.1 $PORT0 "
+                        ">/dev/null 2>&1 & "
                         "while sleep 1; do echo request $((i+=1)); done"},
                 {"id": "/shop/db", "cmd": "exec sleep 600", "cpus": 0.2,
                  "volumes": {"data": "64MiB"}},
