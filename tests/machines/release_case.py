@@ -217,7 +217,7 @@ def releases(cluster):
     assert not sites[0].wrong, sites[0].wrong
     add_webhook(cluster, "failing")
     time_dead_site(cluster, sites[1], False)
-    time_dead_site(cluster, sites[3], True)
+    time_dead_site(cluster, sites[1], True)
     cluster.notes.append(
         f"judged {sum(site.number for site in sites)} releases by "
         f"{sum(site.requests for site in sites)} requests")
