@@ -198,9 +198,10 @@ def time_dead_site(cluster, site, has_traffic):
         cluster.notes.append(
             f"a dead site {'with' if has_traffic else 'without'} traffic was "
             f"reported after {time.monotonic() - began:.0f} s")
-    for pid in servers:
-        os.kill(pid, signal.SIGCONT)
-    await_message(f"/{site.name}", "resolved")
+        for pid in servers:
+            os.kill(pid, signal.SIGCONT)
+        # Only requests that succeed make up for those that have failed.
+        await_message(f"/{site.name}", "resolved")
 
 
 def releases(cluster):
