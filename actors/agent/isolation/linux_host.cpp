@@ -20,7 +20,6 @@
 #include "actors/agent/sandbox/volume_files.hpp"
 #include "actors/container/container_secrets.hpp"
 #include "runtime/base/directories.hpp"
-#include "runtime/base/text_file.hpp"
 #include "runtime/isolation/host_files.hpp"
 #include "runtime/isolation/image_cache.hpp"
 #include "runtime/isolation/image_check.hpp"
@@ -29,6 +28,7 @@
 #include "runtime/isolation/thread_descriptors.hpp"
 #include "runtime/json/base64.hpp"
 #include "runtime/network/network_keys.hpp"
+#include "runtime/process/cgroup_files.hpp"
 #include "runtime/process/user_lookup.hpp"
 
 #include <sys/mount.h>
