@@ -12,7 +12,7 @@ namespace agora::service {
 namespace {
 
 /// A program may answer with errors while it warms up.
-constexpr timestamp failed_requests_patience = 10'000;
+constexpr timestamp failed_requests_timeout = 10'000;
 
 std::string sentence_of(const std::string& id, const kit::health& health) {
   using enum kit::health::state;
@@ -88,8 +88,8 @@ verdict verdict_judge::decide(const service_entry& service,
     return verdict_of_problem(service, *problem, may_fail);
   // The errors of the version that is being replaced are not this release's.
   if (health.code == codes::requests_fail && lock == nullptr)
-    return {view_.context.now - since < failed_requests_patience ? pending
-                                                                 : failed,
+    return {view_.context.now - since < failed_requests_timeout ? pending
+                                                                : failed,
             health.code, said};
   if (problem)
     return verdict_of_problem(service, *problem, may_fail);

@@ -159,7 +159,7 @@ answer_problem answer_judge::missing(const subject& what,
   auto how = listening_of(what.one, what.launched, what.port);
   auto open = open_ports_of(what.one);
   auto text = "does not answer on " + port_name(app, what.port);
-  auto patience = lasting_answer_after;
+  auto timeout = lasting_answer_after;
   if (how == listening::on_loopback) {
     text += "; it listens there only on loopback, and must listen on 0.0.0.0";
   } else if (how != listening::nowhere) {
@@ -167,13 +167,13 @@ answer_problem answer_judge::missing(const subject& what,
             + "; it may hang, or a firewall may be between them";
   } else if (open.empty()) {
     text += "; it listens on no port";
-    patience = closed_ports_limit;
+    timeout = closed_ports_limit;
   } else {
     text += "; it listens on " + ports_text(open);
   }
   // Its own health check says how long it may take.
   if (!what.one.is_available())
-    patience = INT64_MAX;
+    timeout = INT64_MAX;
   // The definition has moved the port, and the program has not.
   const auto* old = service_.old_spec();
   if (auto index = old != nullptr && how == listening::nowhere
@@ -181,9 +181,9 @@ answer_problem answer_judge::missing(const subject& what,
                      : -1;
       index >= 0
       && open.contains(old->app().port_definitions(index).container_port()))
-    patience = stuck_answer_after;
+    timeout = stuck_answer_after;
   auto age = context_.now - what.one.ready_at();
-  return {age >= patience               ? final
+  return {age >= timeout                ? final
           : age >= lasting_answer_after ? lasting
           : age >= stuck_answer_after   ? stuck
                                         : starting,
