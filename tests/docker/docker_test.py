@@ -1,45 +1,32 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
-"""The same projects on Docker and on Agora, as their processes see them.
+"""The same projects on Docker and on Agora, as processes and clients see them.
 
 Each difference must stand in the manual's list, and each entry there must
-still differ.
+still differ. A fact's name is WHAT:WHERE, and WHERE is a project or a step.
 """
-import concurrent.futures
+import collections
 import fnmatch
+import json
+import os
 import pathlib
 import re
-import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 import internet
+import probes
+import real_projects
 from engines import Agora, Docker, LocalAgora
 from fixture import Site
-from host import REGISTRY, until
-from images import entry
+from project import REBOOT, Project, Stuck
 
 HERE = pathlib.Path(__file__).resolve().parent
 MANUAL = HERE.parents[1] / "docs/reference/compose.md"
-# The keys of the service `probe`, by project.
-SETTINGS = {
-    "plain": {},
-    "user": {"user": "web"},
-    "number": {"user": "4321"},
-    "init": {"init": True},
-    "read-only": {"read_only": True, "tmpfs": ["/tmp"]},
-    "few-capabilities": {"cap_drop": ["ALL"],
-                         "cap_add": ["CHOWN", "SETUID", "SETGID"]},
-    "settings": {"working_dir": "/missing", "shm_size": "128m",
-                 "hostname": "chosen", "environment": {"PORT": "3000"}}}
-# Of all projects: they change with each start, and show whether one happened.
-IDENTITY = ("start", "hostname")
-PLACES = {"own-files": "/own", "image-volume": "/image-volume",
-          "named-volume": "/named", "anonymous-volume": "/anonymous",
-          "empty-bind": "/empty", "filled-bind": "/filled", "tmpfs": "/scratch"}
-MOUNTS = {"volumes": ["named:/named", "/anonymous", "./empty:/empty",
-                      "./filled:/filled"], "tmpfs": ["/scratch"]}
-# Longer than either engine waits before a first restart.
-RESTART_SECONDS = 15
+SCENARIOS = {**real_projects.SCENARIOS, **probes.SCENARIOS}
+ENGINES = os.environ.get("ENGINES", "local init").split()
+# For each engine. Projects spend most of their time waiting.
+PARALLEL_PROJECTS = 6
 
 
 def listed_differences():
@@ -48,116 +35,80 @@ def listed_differences():
     return re.findall("`([^`]+)`", " ".join(cells))
 
 
-class Project:
-    def __init__(self, engine, name, **keys):
-        self.engine, self.name = engine, name
-        self.keys = {"image": f"{REGISTRY}/probe", "restart": "always",
-                     "x-agora": {"minReadySeconds": 0}, **keys}
-
-    def up(self, files=(), **changes):
-        self.keys.update(changes)
-        self.engine.write(self.name, {"services": {"probe": self.keys},
-                                      "volumes": {"named": {}}}, dict(files))
-        return self.engine.up(self.name) is not None
-
-    def ask(self, script):
-        return self.engine.ask(self.name, script)
-
-    def facts(self, after=None):
-        """Those of a later start than that of `after`."""
-        def read():
-            lines = (self.ask("cat /dev/shm/facts") or "").splitlines()
-            found = dict(line.split("=", 1) for line in lines)
-            return found != after and found
-        return until(f"{self.name} starts on {self.engine.name}", read)
-
-    def end_program(self, status):
-        self.ask(f"echo {status} >/dev/shm/end")
+def play(project):
+    outcome = True
+    try:
+        yield from SCENARIOS[project.name](project)
+    except Stuck as reason:
+        outcome = str(reason)
+        print(f"{project.name} on {project.engine.name}: {reason}", flush=True)
+        project.run(f"logs {project.service} | tail -n 40 >&2")
+    yield f"finished:{project.name}", outcome
+    project.run("down")
 
 
-def see_process(engine):
-    for name, keys in SETTINGS.items():
-        project = Project(engine, name, **keys)
-        accepted = project.up()
-        yield f"accepted:{name}", accepted
-        for fact, value in project.facts().items() if accepted else ():
-            if fact not in IDENTITY:
-                yield f"{fact}:{name}", value
-        engine.down(name)
+def observe(engine, names):
+    facts = {}
+
+    def awaits_reboot(scenario):
+        for fact in scenario:
+            if fact is REBOOT:
+                return True
+            facts.update([fact])
+
+    scenarios = [play(Project(engine, name)) for name in names]
+    with ThreadPoolExecutor(PARALLEL_PROJECTS) as pool:
+        while any(list(pool.map(awaits_reboot, scenarios))):
+            engine.host.shell("sync -f /srv")
+            engine.reboot()
+    (engine.host.logs / "facts.json").write_text(
+        json.dumps(facts, indent=1, sort_keys=True))
+    return facts
 
 
-def see_data(engine):
-    """Marks each place before each step, and looks for the marks after it."""
-    project = Project(engine, "data", **MOUNTS)
-    assert project.up({"filled/settings": "1"}), engine.name
-    steps = {
-        "crash": lambda: project.end_program(1),
-        "restart": lambda: engine.restart("data"),
-        "edit": lambda: project.up(environment={"RELEASE": "2"}),
-        "reboot": lambda: (engine.host.shell("sync -f /srv"), engine.reboot()),
-        "down": lambda: (engine.down("data"), project.up()),
-        "down-volumes": lambda: (engine.down("data", "--volumes"),
-                                 project.up())}
-    before = project.facts()
-    for step, take in steps.items():
-        assert project.ask("mkdir -p /own; touch " + " ".join(
-            f"{path}/{step}" for path in PLACES.values())) is not None
-        take()
-        after = project.facts(before)
-        yield f"same-hostname:{step}", before["hostname"] == after["hostname"]
-        kept = project.ask(f"ls /*/{step} || :").split()
-        for place, path in PLACES.items():
-            yield f"{place}:{step}", f"{path}/{step}" in kept
-        before = after
-    project.up({"empty/added": "", "filled/added": ""})
-    for bind in "empty", "filled":
-        yield f"{bind}-bind:local-edit", project.ask(f"ls /{bind}/added")
-    engine.down("data")
+def start_engines(site):
+    """Docker comes first."""
+    engines = [Docker("Docker", site.add_host())]
+    if "local" in ENGINES:
+        engines.append(LocalAgora("agorad local", site.add_host()))
+    if "init" in ENGINES:
+        secure, = site.masters
+        secure.shell(site.setup_command(secure, "init"))
+        engines.append(Agora("agorad init", secure))
+    internet.start_registry(site)
+    for engine in engines:
+        engine.start()
+    return engines
 
 
-def see_restarts(engine):
-    """Only a wait can show that a program is not started again."""
-    projects = {
-        (policy, status): Project(engine, f"{policy}-{status}", restart=policy)
-        for policy in ("always", "on-failure", "unless-stopped")
-        for status in (0, 1)}
-    for project in projects.values():
-        assert project.up(), engine.name
-    before = {case: project.facts() for case, project in projects.items()}
-    for (_, status), project in projects.items():
-        project.end_program(status)
-    time.sleep(RESTART_SECONDS)
-    for case, project in projects.items():
-        facts = project.ask("cat /dev/shm/facts")
-        yield (f"restarted:{project.name}",
-               bool(facts) and before[case]["start"] not in facts)
-        engine.down(project.name)
-
-
-def observe(engine):
-    engine.start()
-    return {fact: value for see in (see_process, see_data, see_restarts)
-            for fact, value in see(engine)}
+def print_differences(differences):
+    """Facts that differ in the same way share a line."""
+    lines = collections.defaultdict(list)
+    for fact, values in sorted(differences.items()):
+        what, _, where = fact.partition(":")
+        lines[what, str(values)].append(where)
+    for (what, values), places in lines.items():
+        print(f"{what}:{','.join(places)} {values}", flush=True)
 
 
 class DockerTest(unittest.TestCase):
     maxDiff = None
+    names = list(SCENARIOS)
 
     def test_only_the_listed_facts_differ(self):
+        self.assertTrue(self.names, f"the projects: {', '.join(SCENARIOS)}")
         site = Site()
-        secure, = site.masters
-        secure.shell(site.setup_command(secure, "init"))
-        engines = [Docker("Docker", site.add_host()),
-                   LocalAgora("agorad local", site.add_host()),
-                   Agora("agorad init", secure)]
-        internet.start_registry(site)
-        internet.publish_image(
-            site, "probe", [entry("probe", (HERE / "probe").read_bytes())],
-            Entrypoint=["/probe"], Env=["HOST=0.0.0.0"],
-            Volumes={"/image-volume": {}})
-        with concurrent.futures.ThreadPoolExecutor() as pool:
-            right, *others = pool.map(observe, engines)
-        self.assertTrue(all(right[f"accepted:{name}"] for name in SETTINGS))
+        engines = start_engines(site)
+        real = [name for name in self.names if name in real_projects.PROJECTS]
+        probes.publish(site)
+        real_projects.publish(site, real)
+        expected = {f"finished:{name}": True for name in self.names}
+        for name in real:
+            real_projects.fill_in_docker(engines[0], name)
+            expected.update(real_projects.expected_of_docker(name))
+        with ThreadPoolExecutor() as pool:
+            right, *others = pool.map(lambda one: observe(one, self.names),
+                                      engines)
         differences = {}
         for engine, seen in zip(engines[1:], others):
             for fact in right.keys() & seen.keys():
@@ -165,13 +116,26 @@ class DockerTest(unittest.TestCase):
                     differences.setdefault(
                         fact, {"Docker": right[fact]})[engine.name] = seen[fact]
         print(f"\n{len(differences)} of {len(right)} facts differ")
-        for fact, values in sorted(differences.items()):
-            print(fact, values)
+        print_differences(differences)
         listed = listed_differences()
-        self.assertEqual(
-            {"unlisted": sorted(
+        is_whole = len(self.names) == len(SCENARIOS) and len(others) == 2
+        problems = {
+            "wrong on Docker": [
+                f"{fact}={right[fact]}" for fact, value in expected.items()
+                if right.get(fact, value) != value],
+            "unlisted": sorted(
                 fact for fact in differences
                 if not any(fnmatch.fnmatch(fact, one) for one in listed)),
-             "outdated": [one for one in listed
-                          if not fnmatch.filter(differences, one)]},
-            {"unlisted": [], "outdated": []})
+            "outdated": [one for one in listed
+                         if is_whole and not fnmatch.filter(differences, one)]}
+        if any(problems.values()):
+            self.fail("".join(f"\n{kind}: {' '.join(facts)}"
+                              for kind, facts in problems.items() if facts))
+
+
+def load_tests(loader, *_):
+    """-k chooses projects, which are one test because they share a reboot."""
+    test = DockerTest("test_only_the_listed_facts_differ")
+    test.names = [name for name in SCENARIOS if any(
+        fnmatch.fnmatch(name, one) for one in loader.testNamePatterns or ["*"])]
+    return unittest.TestSuite([test])
