@@ -12,6 +12,7 @@
 #include "runtime/json/json_value.hpp"
 #include "runtime/process/cgroup_files.hpp"
 #include "runtime/security/crypto.hpp"
+#include "runtime/validation/container_options.hpp"
 #include "tools/agora-fetch/layer_check.hpp"
 #include "tools/agora-fetch/manifest_head.hpp"
 #include "tools/agora-fetch/pull_tools.hpp"
@@ -217,8 +218,7 @@ private:
         return said;
       digest = trim_blanks(*said);
     }
-    if (!digest.starts_with("sha256:") || !is_token(digest.substr(7), "", 64)
-        || digest.size() != 71)
+    if (!is_image_digest(digest))
       return fail(errc::invalid_argument,
                   quoted_excerpt(digest) + " is no SHA-256 digest");
     return digest;

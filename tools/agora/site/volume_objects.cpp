@@ -81,8 +81,7 @@ named_volumes_in(const session::VolumeList& list, const std::string& role) {
                    tag->volume()->size,
                    one.agent_id().value(),
                    one.hostname(),
-                   std::vector(one.users().begin(), one.users().end()),
-                   one.problem()};
+                   std::vector(one.users().begin(), one.users().end())};
   }
   return found;
 }

@@ -21,8 +21,6 @@ struct named_volume {
   std::string host = {};
   /// The tasks that have it mounted.
   std::vector<std::string> users = {};
-  /// Why no task can start on it; empty if one can.
-  std::string problem = {};
 };
 
 /// Those of one role, by id.

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "runtime/contract/codes.hpp"
+#include "runtime/contract/older_wording.hpp"
 #include "runtime/json/json_value.hpp"
 
 #include <map>
@@ -23,13 +24,17 @@ public:
     auto is_stuck = !is_earlier && (state == "crashing" || state == "halted");
     auto has_failed = (is_stuck && is_deployed)
                       || (!is_earlier && service["needsChange"].is_true());
-    return json_object{{"state", has_failed        ? "FAILED"
-                                 : state == "fine" ? "SUCCEEDED"
-                                                   : "PENDING"},
-                       {"code", is_earlier ? codes::crashed_before : ""},
-                       {"stuck", is_stuck || state == "never fits"},
-                       {"id", service["id"]},
-                       {"health", health}};
+    return json_object{
+      {"state", has_failed        ? "FAILED"
+                : state == "fine" ? "SUCCEEDED"
+                                  : "PENDING"},
+      {"code", is_earlier ? codes::crashed_before : ""},
+      {"stuck",
+       is_stuck || state == "never fits"
+         || older_wording::means(codes::quota_limit, health["reason"].text(),
+                                 health["code"].text())},
+      {"id", service["id"]},
+      {"health", health}};
   }
 
 private:
