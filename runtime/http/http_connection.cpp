@@ -106,7 +106,9 @@ void http_connection::begin_body() {
     return on_body({});
   parser_->body_limit(UINT64_MAX);
   // Beast reads only what the buffer holds already, which is 512 bytes.
+  input_.max_size(std::max<size_t>(input_.max_size(), 64 << 10));
   input_.reserve(input_.max_size());
+  parser_->eager(true);
   watch_credential();
   dispatch();
 }
@@ -123,7 +125,13 @@ void http_connection::on_part(error_code error) {
   if (error || !wanted_part_)
     return close();
   auto& body = parser_->get().body();
-  if (!body.empty() || parser_->is_done()) {
+  // Each part costs two switches of threads, so it takes what has arrived. Less
+  // than two TLS records may hold no data, and must not delay a keystroke.
+  constexpr size_t part_bytes = 512 << 10;
+  constexpr size_t arrived_bytes = 40 << 10;
+  auto takes_more
+    = body.size() < part_bytes && socket_.available(error) >= arrived_bytes;
+  if ((!body.empty() && !takes_more) || parser_->is_done()) {
     // The handler may take long to pass it on. The timer keeps this alive.
     expire_after(std::chrono::hours{24});
     return std::exchange(wanted_part_, nullptr)
