@@ -100,6 +100,20 @@ public:
   virtual void complete_check(const container_id&, v1::HealthCheck&) const {
   }
 
+  /// As in v1::TaskUsage; nothing if it has no watched volume.
+  virtual std::optional<bool> is_unwritten(const container_start&) {
+    return std::nullopt;
+  }
+
+  /// Before `clean_up`: no successor gets its files; see v1::DockerRules.name.
+  virtual void discard_files(const container_id&) {
+  }
+
+  /// Deletes the files that no successor has come for. May take long.
+  virtual status expire_kept_files() {
+    return {};
+  }
+
   /// Leaves its group. The last one to do so takes the network down.
   virtual status clean_up(const container_id& container) = 0;
 

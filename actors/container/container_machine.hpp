@@ -102,6 +102,10 @@ public:
   outputs limit_exceeded(v1::TaskStatus::Reason reason, std::string text,
                          v1::TaskCause::Kind kind = v1::TaskCause::OTHER);
 
+  bool has_exceeded_disk() const {
+    return limit_ == v1::TaskStatus::REASON_CONTAINER_LIMITATION_DISK;
+  }
+
 private:
   bool is_needed(container_phase phase) const;
   outputs enter(container_phase phase);

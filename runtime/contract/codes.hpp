@@ -37,6 +37,9 @@ inline constexpr const char* unknown_client = "unknown_client";
 
 // Why an app is not fine, or a demand waits.
 inline constexpr const char* command_failed = "command_failed";
+inline constexpr const char* ended = "ended";
+inline constexpr const char* not_restarted = "not_restarted";
+inline constexpr const char* uses_copies = "uses_copies";
 inline constexpr const char* quota_limit = "quota_limit";
 inline constexpr const char* no_agent = "no_agent";
 inline constexpr const char* unmet_needs = "unmet_needs";
@@ -72,6 +75,7 @@ inline constexpr const char* lookup_failed = "lookup_failed";
 
 // These stay within a process.
 inline constexpr const char* data_lost = "data_lost";
+inline constexpr const char* unkept_volume = "unkept_volume";
 inline constexpr const char* unknown_field = "unknown_field";
 inline constexpr const char* framework_ended = "framework_ended";
 inline constexpr const char* login_ended = "login_ended";

@@ -172,6 +172,23 @@ std::vector<std::string> cgroups::names_of(const std::string& path) const {
   return names;
 }
 
+std::map<std::string, std::string> cgroups::inherited() const {
+  std::map<std::string, std::string> paths;
+  auto joins_cpuacct = !has("unified")
+                       || (has("cpu") && has("cpuacct")
+                           && roots_.at("cpu") == roots_.at("cpuacct"));
+  for (const auto& line :
+       split_words(read_small_file("/proc/self/cgroup"), "\n"))
+    if (auto fields = split_words(line, ":");
+        fields.size() == 3 && version() != "v2"
+        && (fields[1] == "cpuset"
+            || (fields[1] == "cpuacct" && !joins_cpuacct)))
+      if (auto path = "/sys/fs/cgroup/" + fields[1] + fields[2];
+          ::access(path.c_str(), F_OK) == 0)
+        paths[fields[1]] = path;
+  return paths;
+}
+
 void cgroups::update(const std::string& key,
                      const cgroup_limits& limits) const {
   // Twice, since v1 takes a higher memory limit only after the one with swap.

@@ -97,6 +97,10 @@ public:
   /// Removes the empty cgroups of containers that no agent has recovered.
   void remove_abandoned() const;
 
+  /// By controller: the agent's own cgroups of v1 in cpuset and cpuacct, if its
+  /// containers stay in those.
+  std::map<std::string, std::string> inherited() const;
+
 private:
   enum class device_filter : uint8_t { none, program, controller };
 

@@ -89,7 +89,7 @@ private:
   off_t room_ = seed_bytes_limit;
 };
 
-bool fill_volume(const unique_fd& source, const fs::path& volume) {
+bool fill_volume(const unique_fd& source, const fs::path& volume, bool copies) {
   const auto target = open_seed_entry(AT_FDCWD, volume.c_str(), O_DIRECTORY);
   if (!target)
     return false;
@@ -104,7 +104,7 @@ bool fill_volume(const unique_fd& source, const fs::path& volume) {
     return ::fstat(to, &info) == 0
            && ((info.st_mode & ALLPERMS) != 0750 || ::fchmod(to, 0755) == 0);
   const fs::path from = "/proc/self/fd/" + std::to_string(source.get());
-  if (fs::is_empty(from, code))
+  if (!copies || fs::is_empty(from, code))
     return is_marked || take_attributes(to, info);
   return (is_marked || ::mkdirat(to, seed_marker, 0700) == 0)
          && ::fsync(to) == 0 && seed_copier{}.copy_entries(from, to, 0)
@@ -115,11 +115,11 @@ bool fill_volume(const unique_fd& source, const fs::path& volume) {
 } // namespace
 
 status seed_volume(const fs::path& image, const std::string& directory,
-                   const fs::path& volume) {
+                   const fs::path& volume, bool copies) {
   // A container could hold a file lock on its volume for ever.
   static std::array<std::mutex, 256> locks;
   const std::lock_guard turn{locks.at(fs::hash_value(volume) % locks.size())};
-  if (fill_volume(open_in_image(image, directory.c_str()), volume))
+  if (fill_volume(open_in_image(image, directory.c_str()), volume, copies))
     return {};
   auto why = errno == EFBIG ? "it has more than 4 GiB or 100 levels"
                             : std::generic_category().message(errno);

@@ -12,9 +12,10 @@ namespace agora {
 /// as Docker does. A copy that was interrupted is repeated. Callers for the
 /// same volume wait for each other. Running containers may change it meanwhile.
 /// @param image A directory of the image cache.
+/// @param copies False for only the owner and the mode.
 /// @returns errc::io_failed.
 status seed_volume(const std::filesystem::path& image,
                    const std::string& directory,
-                   const std::filesystem::path& volume);
+                   const std::filesystem::path& volume, bool copies = true);
 
 } // namespace agora

@@ -35,6 +35,8 @@ void visit_fields(Archive& field, Record& x) {
     field(x.when, x.path, x.arguments, x.environment, x.timeout_seconds);
   else if constexpr (std::is_same_v<type, device_spec>)
     field(x.denied, x.groups, x.files, x.hooks, x.hook_state);
+  else if constexpr (std::is_same_v<type, docker_spec>)
+    field(x.is_on, x.is_process_one, x.keeps_files, x.allows_set_id);
   else
     field(x.cgroups, x.namespaces, x.shared_namespaces, x.hostname, x.overlay,
           x.read_only_root, x.mounts, x.working_directory, x.drops_privileges,
@@ -103,7 +105,8 @@ struct field_parser {
 std::string encode_isolation(const isolation_spec& spec) {
   field_writer writer;
   writer.put(spec);
-  auto has_fourth_part = !spec.devices.empty() || !spec.init_steps.empty();
+  auto has_fifth_part = spec.docker.is_on || !spec.init_steps.empty();
+  auto has_fourth_part = has_fifth_part || !spec.devices.empty();
   auto has_third_part
     = has_fourth_part || !spec.seccomp_profile.empty() || !spec.sysctls.empty();
   if (has_third_part || !spec.denied_ports.empty() || spec.root_id != 0
@@ -113,8 +116,10 @@ std::string encode_isolation(const isolation_spec& spec) {
     writer(spec.seccomp_profile, spec.sysctls);
   if (has_fourth_part)
     writer(spec.devices);
-  if (!spec.init_steps.empty())
+  if (has_fifth_part)
     writer(spec.init_steps);
+  if (spec.docker.is_on)
+    writer(spec.docker);
   return std::move(writer.text);
 }
 
@@ -129,6 +134,8 @@ bool decode_isolation(std::string_view text, isolation_spec& spec) {
     parser(spec.devices);
   if (!parser.rest.empty())
     parser(spec.init_steps);
+  if (!parser.rest.empty())
+    parser(spec.docker);
   return parser.is_sound && parser.rest.empty();
 }
 

@@ -162,6 +162,17 @@ struct device_spec {
   }
 };
 
+/// For a container with v1::DockerRules.
+struct docker_spec {
+  bool is_on = false;
+  /// The task gets a pid namespace without the shim's init.
+  bool is_process_one = false;
+  /// The overlay's upper directory may exist, and outlasts the container.
+  bool keeps_files = false;
+  /// no_new_privs is not set, so that sudo works.
+  bool allows_set_id = false;
+};
+
 struct isolation_spec {
   /// The first one is used to kill.
   std::vector<cgroup_spec> cgroups;
@@ -200,7 +211,7 @@ struct isolation_spec {
   uint64_t rows = 0;
   uint64_t columns = 0;
 
-  // These seven are encoded only if one is set, so that a shim without them
+  // These eight are encoded only if one is set, so that a shim without them
   // reads all other specifications, and refuses those that it cannot enforce.
 
   /// Ports that the processes of its v2 cgroup cannot bind.
@@ -215,6 +226,7 @@ struct isolation_spec {
   device_spec devices;
   /// Programs with their arguments, which must succeed before the task starts.
   std::vector<std::vector<std::string>> init_steps;
+  docker_spec docker;
 
   /// The task's own host ports, such as "31000/tcp". They are not encoded but
   /// passed as arguments, since shims of other versions read the encoding.

@@ -28,6 +28,8 @@ void agent_needs::add_container(const v1::ContainerInfo& container) {
     features.insert("bridge");
   for (auto& name : network_names(container))
     networks.insert(std::move(name));
+  if (container.has_docker_rules())
+    features.insert(docker_rules_feature);
   if (container.has_csi_driver())
     features.insert(volume_drivers_feature);
   for (const auto& mount : container.volumes())
@@ -61,6 +63,9 @@ agent_needs::unmet_by(const v1::AgentFeatures& agent) const {
   if (features.contains(compose_feature) && agent.has_cgroups()
       && !agent.compose())
     unmet.emplace_back("lacks compose: it or the master must be upgraded");
+  if (features.contains(docker_rules_feature) && agent.has_cgroups()
+      && !agent.docker_rules())
+    unmet.emplace_back("lacks docker-rules: it or the master must be upgraded");
   if (features.contains(backups_feature) && agent.has_cgroups()
       && !agent.backups())
     unmet.push_back(std::string{"lacks backups: "} + no_backups_advice);

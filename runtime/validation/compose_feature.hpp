@@ -8,4 +8,7 @@ namespace agora {
 /// checks' `from_image` and `unhealthy_after`. Older ones would ignore them.
 inline constexpr const char* compose_feature = "compose";
 
+/// Likewise for v1::DockerRules, and the shim's commands for files.
+inline constexpr const char* docker_rules_feature = "docker-rules";
+
 } // namespace agora

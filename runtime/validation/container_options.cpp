@@ -7,6 +7,8 @@
 #include "runtime/validation/framework_volume.hpp"
 #include "runtime/validation/network_options.hpp"
 
+#include <linux/capability.h>
+
 #include <algorithm>
 #include <cctype>
 #include <filesystem>
@@ -305,8 +307,20 @@ bool needs_isolation(const v1::ContainerInfo& info) {
          || info.has_linux_info() || info.has_csi_driver();
 }
 
+const capability_set default_capabilities
+  = 1U << CAP_AUDIT_WRITE | 1U << CAP_CHOWN | 1U << CAP_DAC_OVERRIDE
+    | 1U << CAP_FOWNER | 1U << CAP_FSETID | 1U << CAP_KILL
+    | 1U << CAP_NET_BIND_SERVICE | 1U << CAP_SETFCAP | 1U << CAP_SETGID
+    | 1U << CAP_SETPCAP | 1U << CAP_SETUID | 1U << CAP_SYS_CHROOT;
+
+const capability_set mapped_capabilities = 1U << CAP_MKNOD | 1U << CAP_NET_RAW;
+
 result<container_options> read_container(const v1::ContainerInfo& info) {
   container_options options;
+  if (info.has_docker_rules() && !(info.docker_defaults() && has_image(info)))
+    return bad_container("docker_rules need an image, and docker_defaults");
+  if (info.has_docker_rules())
+    options.docker_rules = info.docker_rules();
   options.rlimits = info.rlimit_info();
   if (info.has_tty_info())
     options.terminal = info.tty_info();

@@ -18,6 +18,14 @@ namespace agora {
 /// Bit N is the kernel's capability N.
 using capability_set = uint64_t;
 
+/// Docker's, without the next two.
+extern const capability_set default_capabilities;
+
+/// MKNOD and NET_RAW. No cgroup guards disks, and the network is the host's or
+/// shared with neighbours. In a user namespace they permit nothing, but
+/// programs that are marked with them, such as ping, need them to start.
+extern const capability_set mapped_capabilities;
+
 /// Takes "NET_ADMIN", "cap_net_admin" or "ALL".
 /// @returns errc::invalid_argument.
 result<capability_set> parse_capability(std::string_view name);
@@ -102,6 +110,11 @@ struct container_options {
   capability_set dropped = 0;
   /// The CSI driver that it is, which makes it privileged.
   std::string csi_driver;
+
+  std::optional<v1::DockerRules> docker_rules;
+  /// Without those rules, these two always hold.
+  bool wants_init = false;
+  bool no_new_privileges = false;
 };
 
 /// @returns errc::invalid_argument, naming the field or Docker parameter that

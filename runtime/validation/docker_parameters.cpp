@@ -174,6 +174,7 @@ bool read_log_option(parameter_text text, container_options& to) {
 bool read_security_option(parameter_text text, container_options& to) {
   auto lifts = text == "seccomp=unconfined" || text == "seccomp:unconfined";
   to.unconfined |= lifts;
+  to.no_new_privileges |= !lifts;
   return lifts || text == "no-new-privileges"
          || text == "no-new-privileges:true"
          || text == "no-new-privileges=true";
@@ -199,7 +200,7 @@ const std::map<std::string, docker_parameter>& docker_parameters() {
                                       return text.find('=') + 1 > 1)}},
     {"group-add", {"a group", AGORA_READ(to.groups.push_back(text); return is_token(text, "._-", 64))}},
     {"hostname", {"", AGORA_READ(to.hostname = text; return true)}},
-    {"init", {"true", is_always_on}},
+    {"init", {"true", AGORA_READ(return to.wants_init = is_always_on(text, to))}},
     {"ipc", {"host or private", AGORA_READ(to.shares_ipc = text == "host";
                                            return text == "host" || text == "private")}},
     // Labels are metadata, which stays readable in the task's definition.

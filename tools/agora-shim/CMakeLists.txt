@@ -9,6 +9,11 @@ agora_program(agora-shim
           task_streams.cpp task_watch.cpp user_files.cpp port_holder.cpp
           tenant_separation.cpp disk_covers.cpp container_hooks.cpp
           shim_reuse.cpp sandbox_directory.cpp task_process.cpp init_steps.cpp
+          file_server.cpp stop_tracer.cpp
+          ${PROJECT_SOURCE_DIR}/runtime/process/files/file_tree.cpp
+          ${PROJECT_SOURCE_DIR}/runtime/process/files/staged_tree.cpp
+          ${PROJECT_SOURCE_DIR}/runtime/process/files/tree_stream.cpp
+          ${PROJECT_SOURCE_DIR}/runtime/process/files/upload_mark.cpp
           ${PROJECT_SOURCE_DIR}/runtime/process/device_filter.cpp
           ${PROJECT_SOURCE_DIR}/runtime/process/cgroup_files.cpp
           ${PROJECT_SOURCE_DIR}/runtime/process/isolation_spec.cpp

@@ -11,6 +11,7 @@
 #include <sys/syscall.h>
 #include <sys/sysmacros.h>
 
+#include <algorithm>
 #include <fcntl.h>
 
 namespace agora::shim {
@@ -115,12 +116,16 @@ bool enter_overlay(const isolation_spec& spec, int users) {
   auto mount_with = [](const std::string& options) {
     return mount("overlay", "root", "overlay", MS_NODEV, options.c_str()) == 0;
   };
-  // Without `volatile`, the unmount would sync the whole disk.
-  return chdir(spec.overlay.c_str()) == 0 && make_upper_directory(spec.root_id)
+  // Without `volatile`, the unmount would sync the whole disk. With it, fsync
+  // does nothing, so a power loss would damage files that are kept.
+  return chdir(spec.overlay.c_str()) == 0
+         && (make_upper_directory(spec.root_id)
+             || (spec.docker.keeps_files && errno == EEXIST))
          && (spec.root_id == 0
              || mount_mapped("image/rootfs", "image/rootfs", users))
          && mkdir("work", 0700) == 0 && mkdir("root", 0700) == 0
-         && (mount_with(layers + ",volatile") || mount_with(layers))
+         && ((!spec.docker.keeps_files && mount_with(layers + ",volatile"))
+             || mount_with(layers))
          && chdir("root") == 0
          && (spec.devices.hooks.empty() ? pivot_here() : chroot(".") == 0);
 }
@@ -163,6 +168,13 @@ bool mount_devices() {
          && symlink("pts/ptmx", "/dev/ptmx") == 0;
 }
 
+/// Programs look for these, but an image may have its own.
+void add_docker_files() {
+  mknod("/.dockerenv", S_IFREG | 0755, 0);
+  mkdir("/etc", 0755);
+  [[maybe_unused]] auto linked = symlink("/proc/mounts", "/etc/mtab");
+}
+
 bool make_device_file(const launch_plan& plan, int root,
                       const device_file& file) {
   const auto* path = file.path.c_str();
@@ -194,6 +206,19 @@ bool mount_file_system(const mount_spec& wanted) {
          == 0;
 }
 
+/// An init step may have put something else in the place of /dev/null.
+bool cover_with_null(const char* target) {
+  const unique_fd null{
+    open_tree(AT_FDCWD, "/dev/null", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC)};
+  struct stat info {};
+  auto is_null = fstat(null.get(), &info) == 0 && info.st_rdev == makedev(1, 3);
+  errno = ENODEV;
+  return is_null
+         && move_mount(null.get(), "", AT_FDCWD, target,
+                       MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_SYMLINKS)
+              == 0;
+}
+
 bool attach(const isolation_spec& spec, const mount_spec& wanted, int tree) {
   const auto* target = wanted.target.c_str();
   switch (wanted.what) {
@@ -215,7 +240,9 @@ bool attach(const isolation_spec& spec, const mount_spec& wanted, int tree) {
                       == 0
                  && set_read_only(spec, AT_FDCWD, target, AT_RECURSIVE));
     case mount_kind::hide:
-      return mount("/dev/null", target, nullptr, MS_BIND, nullptr) == 0
+      return (spec.docker.is_process_one && !spec.init_steps.empty()
+                ? cover_with_null(target)
+                : mount("/dev/null", target, nullptr, MS_BIND, nullptr) == 0)
              || errno == ENOENT
              || mount("tmpfs", target, "tmpfs", MS_RDONLY, nullptr) == 0;
     case mount_kind::cover:
@@ -270,6 +297,8 @@ bool set_up_mounts(const launch_plan& plan, int users, start_failure& failure) {
   // Mount points and new file systems belong to the container's root.
   if (spec.root_id != 0)
     create_files_as(spec.root_id, spec.root_id);
+  if (spec.docker.is_on)
+    add_docker_files();
   const unique_fd root{open("/", O_PATH | O_CLOEXEC)};
   for (size_t i = 0; i < trees.size(); ++i) {
     const auto& wanted = spec.mounts[i];
@@ -289,6 +318,18 @@ bool set_up_mounts(const launch_plan& plan, int users, start_failure& failure) {
   return spec.devices.hooks.empty()
          || (fchdir(host_root.get()) == 0 && chroot(".") == 0)
          || failure.set(start_step::mount, "/");
+}
+
+bool mount_own_proc(const isolation_spec& spec) {
+  auto proc = std::find_if(spec.mounts.rbegin(), spec.mounts.rend(),
+                           [](const mount_spec& one) {
+                             return one.target == "/proc";
+                           });
+  return proc != spec.mounts.rend()
+         && std::all_of(
+           proc.base() - 1, spec.mounts.end(), [&](const auto& one) {
+             return !one.target.starts_with("/proc") || attach(spec, one, -1);
+           });
 }
 
 bool seal_root(const isolation_spec& spec, start_failure& failure) {

@@ -14,4 +14,8 @@ bool set_up_mounts(const launch_plan& plan, int users, start_failure& failure);
 /// leaves it, and makes any container's root read-only if that is wanted.
 bool seal_root(const isolation_spec& spec, start_failure& failure);
 
+/// Covers init's /proc with one of this process's pid namespace, which gets the
+/// same masks. False with errno.
+bool mount_own_proc(const isolation_spec& spec);
+
 } // namespace agora::shim

@@ -110,6 +110,18 @@ void kill_descendants(pid_t group) {
   });
 }
 
+bool has_live_child(pid_t parent) {
+  auto is_found = false;
+  for_each_child(parent, [&](pid_t child) {
+    record_text path;
+    path.add("/proc/").add(static_cast<uint64_t>(child)).add("/stat");
+    process_stat seen;
+    is_found |= load_process_stat(path.add(zero_byte).view().data(), seen)
+                && seen.state != 'Z';
+  });
+  return is_found;
+}
+
 void kill_children() {
   read_children("/proc/thread-self/children", [](pid_t child) {
     kill(child, SIGKILL);

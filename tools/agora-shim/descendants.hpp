@@ -21,4 +21,7 @@ void kill_descendants(pid_t group);
 /// when they die.
 void kill_children();
 
+/// Whether a child of `parent` has yet to exit.
+bool has_live_child(pid_t parent);
+
 } // namespace agora::shim

@@ -5,6 +5,7 @@
 #include "tools/agora-shim/task_start.hpp"
 #include "tools/agora-shim/task_watch.hpp"
 
+#include <csignal>
 #include <utility>
 
 namespace agora::shim {
@@ -44,7 +45,11 @@ bool run_init_steps(launch_plan& plan, container_cgroups& cgroups,
       return failure.step == start_step::execute
              && failure.set(start_step::init, text + "cannot be executed");
     }
-    auto end = watch_step(pid, plan.init_pid, cgroups.memory_alarm(), streams);
+    // Each step is process 1 too, so nothing of it is left to use the next
+    // /proc before that has its masks.
+    auto is_first = plan.isolation.docker.is_process_one;
+    auto end = watch_step(pid, plan.init_pid, cgroups.memory_alarm(), streams,
+                          {is_first ? SIGTERM : 0, false, is_first});
     if (end.has_succeeded())
       continue;
     text += end.code == CLD_EXITED ? "exited with status "

@@ -3,6 +3,7 @@
 #include "tools/agora-shim/launch_plan.hpp"
 
 #include "runtime/process/cgroup_files.hpp"
+#include "runtime/process/files/file_commands.hpp"
 #include "runtime/process/proc_stat.hpp"
 
 #include <sys/mman.h>
@@ -46,22 +47,28 @@ bool has_variable(const std::vector<char*>& environment,
   });
 }
 
-/// A shim's first child is its container's init.
-unique_fd open_init_of(const std::string& shim) {
-  auto first_child = [&] {
+/// A shim's first child is its container's init, and the second its task.
+unique_fd open_child_of(const std::string& shim, int position) {
+  auto find_child = [&] {
     const auto children
       = read_small_file("/proc/" + shim + "/task/" + shim + "/children");
     std::string_view rest = children;
     uint64_t pid = 0;
-    take_number(rest, pid);
+    for (int i = 0; i < position; ++i)
+      if (!take_number(rest, pid))
+        return uint64_t{0};
     return pid;
   };
-  auto pid = first_child();
-  unique_fd init{static_cast<int>(syscall(SYS_pidfd_open, pid, 0))};
-  return first_child() == pid ? std::move(init) : unique_fd{};
+  auto pid = find_child();
+  unique_fd child{static_cast<int>(syscall(SYS_pidfd_open, pid, 0))};
+  return find_child() == pid ? std::move(child) : unique_fd{};
 }
 
 } // namespace
+
+bool launch_plan::serves_files() const {
+  return std::string_view{spec.program} == files::command_program;
+}
 
 bool read_launch_plan(int fd, launch_plan& plan) {
   if (!map_spec(fd, plan.spec)
@@ -89,7 +96,9 @@ stop_request stop_request_of(const launch_plan& plan) {
   return {static_cast<int>(signal),
           program.ends_with("sh") && !program.ends_with(".sh")
             && plan.arguments.size() > 2
-            && std::string_view{plan.arguments[1]} == "-c"};
+            && std::string_view{plan.arguments[1]} == "-c",
+          plan.isolation.docker.is_process_one,
+          plan.is_nested() && plan.serves_files()};
 }
 
 bool inherit_from_parent(launch_plan& plan) {
@@ -104,8 +113,12 @@ bool inherit_from_parent(launch_plan& plan) {
     return false;
   }
   auto& theirs = parent.isolation;
-  if (theirs.namespaces != 0 && !(plan.init = open_init_of(shim)))
+  if (theirs.namespaces != 0 && !(plan.init = open_child_of(shim, 1)))
     return false;
+  if (theirs.docker.is_process_one
+      && !(plan.process_one = open_child_of(shim, 2)))
+    return false;
+  own.docker.allows_set_id = theirs.docker.allows_set_id;
   own.cgroups = std::move(theirs.cgroups);
   own.namespaces = theirs.namespaces;
   own.overlay = std::move(theirs.overlay);

@@ -36,6 +36,10 @@ struct stop_request {
   /// The first process is a shell, which would not pass the signal on. So its
   /// process group gets it.
   bool is_for_group = false;
+  /// See stop_tracer.hpp.
+  bool is_process_one = false;
+  /// It exits by itself at the end of its input, so a kill begins with that.
+  bool cleans_up = false;
 };
 
 /// What to start: the specification, with what it inherits from its parent.
@@ -50,7 +54,10 @@ struct launch_plan {
   std::vector<char*> environment;
   /// The init process of the namespaces to enter, if there are any.
   unique_fd init;
-  /// Its pid on the host, for hooks; 0 in a nested container.
+  /// In a nested container: its parent's task, if that has a pid namespace of
+  /// its own.
+  unique_fd process_one;
+  /// Init's pid on the host, for hooks; 0 in a nested container.
   pid_t init_pid = 0;
   /// The launcher has found that it needs no namespaces, filters or hooks.
   bool is_plain = false;
@@ -58,6 +65,9 @@ struct launch_plan {
   bool is_nested() const {
     return isolation.parent_shim != 0;
   }
+
+  /// Whether its program is the shim itself; see file_server.hpp.
+  bool serves_files() const;
 };
 
 /// Reads the specification in the file `fd`, which stays mapped.

@@ -6,12 +6,14 @@
 // with it. Started by the launcher only, as runtime/process/shim/shim_protocol.hpp
 // describes.
 
+#include "runtime/process/files/file_commands.hpp"
 #include "runtime/process/proc_stat.hpp"
 #include "runtime/process/shim/descriptor_message.hpp"
 #include "runtime/process/shim/shim_protocol.hpp"
 #include "tools/agora-shim/container_cgroups.hpp"
 #include "tools/agora-shim/container_hooks.hpp"
 #include "tools/agora-shim/container_init.hpp"
+#include "tools/agora-shim/file_server.hpp"
 #include "tools/agora-shim/init_steps.hpp"
 #include "tools/agora-shim/port_holder.hpp"
 #include "tools/agora-shim/sandbox_directory.hpp"
@@ -231,6 +233,9 @@ int run(char** arguments) {
           || (!plan.isolation.overlay.empty()
               && !run_from_sealed_copy(arguments))))
     failure.set(start_step::join_container);
+  if (!plan.isolation.overlay.empty() && plan.serves_files()
+      && !run_from_sealed_copy(arguments))
+    failure.set(start_step::create_process);
   prctl(PR_SET_CHILD_SUBREAPER, 1);
   shim_reuse reuse{arguments[1]};
   do {
@@ -248,5 +253,7 @@ int main(int count, char** arguments) {
   using message = agora::shim::descriptor_message;
   if (count > 1 && std::strcmp(arguments[1], "--pass-streams") == 0)
     _exit(message::send(3, 1) && message::send(3, 0) ? 0 : 1);
+  if (count > 1 && std::strcmp(arguments[1], agora::files::command_flag) == 0)
+    _exit(agora::shim::serve_files({arguments + 2, arguments + count}));
   _exit(agora::shim::run(arguments));
 }

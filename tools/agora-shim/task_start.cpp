@@ -3,6 +3,7 @@
 #include "tools/agora-shim/task_start.hpp"
 
 #include "tools/agora-shim/container_cgroups.hpp"
+#include "tools/agora-shim/container_mounts.hpp"
 #include "tools/agora-shim/tenant_separation.hpp"
 #include "tools/agora-shim/container_hooks.hpp"
 #include "tools/agora-shim/process_defaults.hpp"
@@ -167,14 +168,18 @@ bool take_rights(const launch_plan& plan, start_failure& failure) {
   // Only now, since Landlock bars the way into init's namespaces.
   if (!scope_abstract_sockets(spec))
     return failure.set(start_step::drop_privileges, "Landlock");
+  // Without no_new_privs, loading a filter takes CAP_SYS_ADMIN.
+  if (spec.docker.allows_set_id && !load_seccomp_filter(spec.seccomp))
+    return failure.set(start_step::drop_privileges);
   if (sets_capabilities && !limit_capabilities(spec))
     return failure.set(start_step::drop_privileges);
   if (spec.root_id != 0 ? !switch_mapped_user(plan) : !switch_user(plan))
     return failure.set(start_step::switch_user);
   return ((!sets_capabilities || set_capabilities(spec))
-          && (!spec.drops_privileges
-              || prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0)
-          && load_seccomp_filter(spec.seccomp))
+          && (spec.docker.allows_set_id
+              || ((!spec.drops_privileges
+                   || prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0)
+                  && load_seccomp_filter(spec.seccomp))))
          || failure.set(start_step::drop_privileges);
 }
 
@@ -200,6 +205,8 @@ bool become_task(const launch_plan& plan, const task_streams& streams, int shim,
   set_process_defaults(is_borrower(plan.isolation));
   if (!enter_container(plan))
     return failure.set(start_step::join_container);
+  if (plan.isolation.docker.is_process_one && !mount_own_proc(plan.isolation))
+    return failure.set(start_step::mount, "/proc");
   if (!take_rights(plan, failure))
     return false;
   // Only now: a change of user clears it. Had the shim died before, its
@@ -241,6 +248,15 @@ bool become_task(const launch_plan& plan, const task_streams& streams, int shim,
   return false;
 }
 
+/// This puts only later children into the namespace.
+bool choose_pid_namespace(const launch_plan& plan, int shim) {
+  if (plan.isolation.docker.is_process_one)
+    return setns(shim, CLONE_NEWPID) == 0 && unshare(CLONE_NEWPID) == 0;
+  return setns((plan.process_one ? plan.process_one : plan.init).get(),
+               CLONE_NEWPID)
+         == 0;
+}
+
 /// Sharing saves copying the page tables. But through a child that has become
 /// another user, that user could reach the memory of a shim that is root.
 bool may_share_memory(const launch_plan& plan) {
@@ -253,13 +269,12 @@ bool may_share_memory(const launch_plan& plan) {
 
 pid_t start_task(const launch_plan& plan, const task_streams& streams,
                  start_failure& failure) {
-  // This puts only later children into the pid namespace.
-  if (plan.init && setns(plan.init.get(), CLONE_NEWPID) != 0) {
+  static const unique_fd shim{
+    static_cast<int>(syscall(SYS_pidfd_open, getpid(), 0))};
+  if (plan.init && !choose_pid_namespace(plan, shim.get())) {
     failure.set(start_step::join_container);
     return 0;
   }
-  static const unique_fd shim{
-    static_cast<int>(syscall(SYS_pidfd_open, getpid(), 0))};
   // Until it executes, the child has the host's descriptors, and a running
   // container can see it.
   prctl(PR_SET_DUMPABLE, plan.init ? 0 : 1);

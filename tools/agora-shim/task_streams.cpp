@@ -126,6 +126,10 @@ bool task_streams::open_pipes() {
     if (!plan_.isolation.overlay.empty() && fchmod(ours.get(), 0666) != 0)
       return false;
   }
+  // Each full pipe costs a copy two context switches.
+  if (plan_.serves_files())
+    for (auto pipe : {input_.get(), task_input_.get(), session_.get()})
+      fcntl(pipe, F_SETPIPE_SZ, 1 << 20);
   return true;
 }
 
@@ -224,18 +228,34 @@ bool task_streams::copy_output(output& stream) {
   return true;
 }
 
-void task_streams::copy_input() {
-  auto kind = frame_kind::input;
-  if (unread_.empty() && input_ && read_frame(input_.get(), kind, unread_)) {
-    if (kind == frame_kind::window && unread_.size() == sizeof(winsize))
-      ioctl(task_input_.get(), TIOCSWINSZ, unread_.data());
-    if (kind != frame_kind::input)
-      unread_.clear();
-    else if (unread_.empty() && plan_.isolation.terminal)
-      unread_ = std::string(1, CEOF);
-    else if (unread_.empty())
-      task_input_.reset();
+/// Many at once, since system calls for each would slow a large copy down.
+void task_streams::take_frames() {
+  static std::array<char, size_t{256} << 10> bytes;
+  auto size = read(input_.get(), bytes.data(), bytes.size());
+  frames_.append(bytes.data(), std::max<ssize_t>(size, 0));
+  std::string_view rest = frames_;
+  for (frame_header header; rest.size() >= sizeof(header);) {
+    std::memcpy(&header, rest.data(), sizeof(header));
+    auto data = rest.substr(sizeof(header), header.bytes);
+    if (data.size() < header.bytes)
+      break;
+    rest.remove_prefix(sizeof(header) + data.size());
+    if (header.kind == frame_kind::window && data.size() == sizeof(winsize))
+      ioctl(task_input_.get(), TIOCSWINSZ, data.data());
+    if (header.kind != frame_kind::input || has_input_ended_)
+      continue;
+    unread_ += data;
+    if (data.empty() && plan_.isolation.terminal)
+      unread_ += CEOF;
+    else if (data.empty())
+      has_input_ended_ = true;
   }
+  frames_.erase(0, frames_.size() - rest.size());
+}
+
+void task_streams::copy_input() {
+  if (unread_.empty() && input_)
+    take_frames();
   if (unread_.empty())
     return;
   auto written = write(task_input_.get(), unread_.data(), unread_.size());
@@ -247,6 +267,8 @@ void task_streams::copy_input() {
 
 bool task_streams::copy() {
   copy_input();
+  if (has_input_ended_ && unread_.empty())
+    task_input_.reset();
   auto copied = false;
   for (auto& stream : outputs_) {
     copied = copy_output(stream) || copied;

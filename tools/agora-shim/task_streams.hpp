@@ -46,6 +46,10 @@ public:
   /// True once, when the reader of a session has left.
   bool notice_abandonment();
 
+  void end_input() {
+    task_input_.reset();
+  }
+
   /// The `output` line for the launcher; empty if the sizes are unknown.
   record_text describe_sizes() const;
 
@@ -62,6 +66,7 @@ private:
   bool give_to_user(const unique_fd& end) const;
   bool has_room(output& stream);
   bool copy_output(output& stream);
+  void take_frames();
   void copy_input();
 
   const launch_plan& plan_;
@@ -73,6 +78,9 @@ private:
   unique_fd input_;
   unique_fd task_input_;
   std::string unread_;
+  /// The beginning of the next frame of `input_`.
+  std::string frames_;
+  bool has_input_ended_ = false;
   bool waits_ = true;
 };
 

@@ -5,6 +5,7 @@
 #include "runtime/process/shim/shim_protocol.hpp"
 #include "tools/agora-shim/container_init.hpp"
 #include "tools/agora-shim/descendants.hpp"
+#include "tools/agora-shim/stop_tracer.hpp"
 
 #include <sys/resource.h>
 #include <sys/signalfd.h>
@@ -24,6 +25,9 @@ constexpr int retry_ms = 10;
 /// After the task's end. A process outside of it may still write to its pipe.
 constexpr int last_copies = 256;
 
+/// For an interrupted copy to remove what it has received.
+constexpr unsigned clean_up_seconds = 10;
+
 /// As waitpid. It adds what the child and its reaped descendants have used.
 pid_t reap_and_count(pid_t child, int options, use_reading& used) {
   rusage counted{};
@@ -37,7 +41,8 @@ pid_t reap_and_count(pid_t child, int options, use_reading& used) {
 
 /// Reaps all children that have ended by now. Returns true once the task is
 /// among them, with `end` set; its group is killed then, unless `in_grace`.
-bool reap_until_task(pid_t task, bool in_grace, task_end& end) {
+template <class Handler>
+bool reap_until_task(pid_t task, bool in_grace, task_end& end, Handler on_trap) {
   for (;;) {
     siginfo_t info;
     info.si_pid = 0;
@@ -45,6 +50,10 @@ bool reap_until_task(pid_t task, bool in_grace, task_end& end) {
         || info.si_pid == 0)
       return false;
     auto found = info.si_pid == task;
+    if (found && info.si_code == CLD_TRAPPED) {
+      on_trap();
+      return false;
+    }
     if (found) {
       end.code = info.si_code;
       end.status = info.si_status;
@@ -74,15 +83,24 @@ public:
     : task_(task), init_(init), alarm_(alarm), streams_(streams), stop_(stop) {
     sigset_t awaited;
     sigemptyset(&awaited);
-    for (auto signal : {SIGCHLD, terminate_signal, kill_signal})
+    for (auto signal : {SIGALRM, SIGCHLD, terminate_signal, kill_signal})
       sigaddset(&awaited, signal);
     signals_.reset(signalfd(-1, &awaited, SFD_CLOEXEC | SFD_NONBLOCK));
   }
 
   task_end run(bool is_step) {
     task_end end;
-    while (task_ != 0 && !reap_until_task(task_, in_grace_, end))
-      wait_for_change(false);
+    while (task_ != 0 && !reap_until_task(task_, in_grace_, end, [this] {
+      take_trap();
+    })) {
+      // The end of process 1 kills all others, so they get their time first. A
+      // second look finds the children of one that has just exited.
+      if (fatal_signal_ != 0 && !has_live_child(task_) && !has_live_child(task_))
+        kill(task_, SIGKILL);
+      wait_for_change(fatal_signal_ != 0);
+    }
+    if (fatal_signal_ != 0 && end.code == CLD_KILLED)
+      end.status = fatal_signal_;
     task_ = 0;
     end.stopped_by = stopped_by_;
     if (is_step && end.has_succeeded())
@@ -109,11 +127,22 @@ public:
   }
 
 private:
+  void take_trap() {
+    fatal_signal_ = take_fatal_signal(task_, stop_.signal);
+    if (fatal_signal_ != 0 && stop_.is_for_group && stop_.signal != SIGTERM)
+      kill(-task_, stop_.signal);
+    else if (fatal_signal_ != 0)
+      terminate_descendants(0);
+  }
+
   void ask_to_exit() const {
     if (stop_.signal == 0)
       return terminate_descendants(task_);
+    if (stop_.is_process_one)
+      trace_signals(task_);
     // To a server's workers, the same signal may mean something else.
-    kill(stop_.is_for_group ? -task_ : task_, stop_.signal);
+    kill(stop_.is_for_group && !stop_.is_process_one ? -task_ : task_,
+         stop_.signal);
     kill(-task_, SIGCONT);
   }
 
@@ -129,8 +158,12 @@ private:
     auto signal = has_signal ? static_cast<int>(info.ssi_signo) : 0;
     if (signal == kill_signal || signal == terminate_signal)
       stopped_by_ = static_cast<pid_t>(info.ssi_pid);
-    if (streams_.notice_abandonment() || signal == kill_signal
-        || interests_[1].revents != 0) {
+    auto must_end = streams_.notice_abandonment() || signal == kill_signal;
+    if (must_end && stop_.cleans_up) {
+      streams_.end_input();
+      alarm(clean_up_seconds);
+    } else if (must_end || (signal == SIGALRM && stop_.cleans_up)
+               || interests_[1].revents != 0) {
       in_grace_ = false;
       is_killed_ = true;
       kill_descendants(task_);
@@ -151,6 +184,8 @@ private:
   bool in_grace_ = false;
   bool is_killed_ = false;
   pid_t stopped_by_ = 0;
+  /// What would have ended the task, if it were not process 1.
+  int fatal_signal_ = 0;
 };
 
 } // namespace
@@ -160,8 +195,9 @@ task_end watch_task(pid_t task, pid_t init, int alarm, task_streams& streams,
   return task_watch{task, init, alarm, streams, stop}.run(false);
 }
 
-task_end watch_step(pid_t step, pid_t init, int alarm, task_streams& streams) {
-  return task_watch{step, init, alarm, streams, {}}.run(true);
+task_end watch_step(pid_t step, pid_t init, int alarm, task_streams& streams,
+                    stop_request stop) {
+  return task_watch{step, init, alarm, streams, stop}.run(true);
 }
 
 } // namespace agora::shim

@@ -40,6 +40,7 @@ task_end watch_task(pid_t task, pid_t init, int alarm, task_streams& streams,
 
 /// The same for an init step. After a success that no stop request has caused,
 /// only the step's process group is killed, and the container stays.
-task_end watch_step(pid_t step, pid_t init, int alarm, task_streams& streams);
+task_end watch_step(pid_t step, pid_t init, int alarm, task_streams& streams,
+                    stop_request stop);
 
 } // namespace agora::shim

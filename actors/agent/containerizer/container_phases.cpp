@@ -265,16 +265,7 @@ struct phase_performer {
 
   void clean_up() {
     release_csi(self, id);
-    auto lane = lane_for_files({});
-    on_host(
-      self, lane,
-      [key = id](container_host& host) {
-        return host.clean_up(key);
-      },
-      [actor = self, key = id, networks = lane.name](const status& err) {
-        finish_clean_up(actor, key, err, networks);
-        phase_done(actor, key);
-      });
+    clean_up_ended(self, which, lane_for_files({}));
   }
 };
 
@@ -317,6 +308,8 @@ void cannot_start(containerizer_ptr self, const container_id& id,
   phase_failed(self, id, "cannot start: " + text_of(why), false,
                make_cause(codes::of(why) == codes::data_lost
                             ? v1::TaskCause::DATA_LOST
+                          : codes::of(why) == codes::unkept_volume
+                            ? v1::TaskCause::UNKEPT_VOLUME
                             : v1::TaskCause::OTHER));
 }
 

@@ -178,6 +178,7 @@ void list_containers(containerizer_ptr self,
   auto with_usage = request.list();
   session::ContainerList list;
   std::map<std::string, process_identity> shims;
+  std::map<std::string, container_start> watched;
   const std::set<std::string> only{request.only().begin(),
                                    request.only().end()};
   for (const auto& [id, which] : self->state.containers)
@@ -187,6 +188,10 @@ void list_containers(containerizer_ptr self,
       *list.add_containers() = summary_of(self, which);
       // The shim of an ended container may run another one by now.
       shims[id.text()] = which.end ? process_identity{} : which.process.shim;
+      if (!only.empty() && !which.what.volumes.empty() && which.what.config) {
+        watched[id.text()].config = which.what.config;
+        watched[id.text()].volumes = which.what.volumes;
+      }
     }
   if (!with_usage || !self->state.options.host) {
     answer.deliver(std::move(list));
@@ -196,7 +201,7 @@ void list_containers(containerizer_ptr self,
                                         request.with_listeners().end()};
   on_host(
     self, self->state.quick_jobs,
-    [list, shims,
+    [list, shims, watched,
      listening](container_host& host) -> result<session::ContainerList> {
       auto measured = list;
       for (auto& one : *measured.mutable_containers())
@@ -205,6 +210,9 @@ void list_containers(containerizer_ptr self,
           add_tree_usage(shims.at(one.id()), *one.mutable_statistics());
           if (one.has_pid() && listening.contains(one.id()))
             add_listeners(shims.at(one.id()).pid, one);
+          if (watched.contains(one.id()))
+            if (auto is_unwritten = host.is_unwritten(watched.at(one.id())))
+              one.set_is_unwritten(*is_unwritten);
           if (!one.image().empty() && host.meter() != nullptr)
             for (auto& path :
                  host.meter()->unkept_paths(container_id{one.id()}))

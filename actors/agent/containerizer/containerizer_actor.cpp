@@ -200,6 +200,7 @@ return restore_retained_volume(self, what);
       self->state.volumes.expire(self->clock().now());
 self->state.is_recovered = true;
       look_for_garbage(self);
+      expire_kept_files(self);
     },
   };
 }

@@ -18,6 +18,36 @@ constexpr int clean_up_doublings = 8;
 
 } // namespace
 
+void clean_up_ended(containerizer_ptr self, const held_container& which,
+                    const job_lane& lane) {
+  const auto& id = which.what.container;
+  on_host(
+    self, lane,
+    [id, is_full = which.machine.has_exceeded_disk()](container_host& host) {
+      // With these files, each successor would exceed the limit too.
+      if (is_full)
+        host.discard_files(id);
+      return host.clean_up(id);
+    },
+    [self, id, networks = lane.name](const status& err) {
+      finish_clean_up(self, id, err, networks);
+      phase_done(self, id);
+    });
+}
+
+void expire_kept_files(containerizer_ptr self) {
+  if (self->state.options.host)
+    on_host(
+      self, self->state.slow_jobs,
+      [](container_host& host) {
+        return host.expire_kept_files();
+      },
+      [](const status& err) {
+        if (err)
+          logfmt::warn("kept files not removed reason={}", describe(err));
+      });
+}
+
 void clean_up_stray(containerizer_ptr self, const container_id& id,
                     const std::string& networks, int failures) {
   on_host(

@@ -19,4 +19,11 @@ void finish_clean_up(containerizer_ptr self, const container_id& id,
                      const status& cleaned, const std::string& networks,
                      int failures = 0);
 
+/// The phase `cleaning` of a container.
+void clean_up_ended(containerizer_ptr self, const held_container& which,
+                    const job_lane& lane);
+
+/// See container_host.
+void expire_kept_files(containerizer_ptr self);
+
 } // namespace agora

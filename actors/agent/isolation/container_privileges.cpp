@@ -5,8 +5,6 @@
 #include "runtime/network/network_keys.hpp"
 #include "runtime/validation/network_options.hpp"
 
-#include <linux/capability.h>
-
 #include <algorithm>
 
 namespace agora {
@@ -15,22 +13,24 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Docker's, without MKNOD and NET_RAW: no cgroup guards disks, and the
-/// network is the host's or shared with neighbours.
-constexpr capability_set default_capabilities = [] {
-  capability_set set = 0;
-  for (auto one : {CAP_AUDIT_WRITE, CAP_CHOWN, CAP_DAC_OVERRIDE, CAP_FOWNER,
-                   CAP_FSETID, CAP_KILL, CAP_NET_BIND_SERVICE, CAP_SETFCAP,
-                   CAP_SETGID, CAP_SETPCAP, CAP_SETUID, CAP_SYS_CHROOT})
-    set |= capability_set{1} << one;
-  return set;
-}();
-
 /// Added ones win, so that "drop ALL, add one" works; but "add ALL" does not.
 capability_set adjusted(capability_set set, const container_options& options) {
   return options.added == ~capability_set{0}
            ? ~options.dropped
            : (set & ~options.dropped) | options.added;
+}
+
+/// Those that it gets without anyone's consent, besides the default ones.
+capability_set idle_capabilities(const container_config& config) {
+  return config.options.docker_rules && root_id_of(config) != 0
+           ? mapped_capabilities
+           : 0;
+}
+
+/// Whether becoming root gives it nothing that its task could not ask for.
+bool may_become_root(const container_config& config) {
+  return root_id_of(config) != 0 || !config.confinement.has_role()
+         || (config.user == "root" && config.options.user.empty());
 }
 
 status check_sysctls(const container_config& config, bool allows_unsafe) {
@@ -103,7 +103,9 @@ isolation_planner::check_privileges(const container_config& config) const {
                 "a container that is privileged, has no seccomp filter, or "
                 "shares the host's pids or "
                 "IPC needs the agent's --allow-privileged");
-  if (auto refused = bounding_set(options) & ~allowed_; refused != 0)
+  if (auto refused
+      = bounding_set(options) & ~allowed_ & ~idle_capabilities(config);
+      refused != 0)
     return fail(errc::permission_denied,
                 "the agent's --allowed-capabilities lack "
                   + capability_names(refused));
@@ -125,7 +127,9 @@ status
 isolation_planner::check_user_namespace(const container_config& config) const {
   const auto& options = config.options;
   if (options.privileged || options.shares_pids || shares_host_ipc(config)
-      || (bounding_set(options) & ~default_capabilities) != 0)
+      || (bounding_set(options) & ~default_capabilities
+          & ~idle_capabilities(config))
+           != 0)
     return fail(
       errc::permission_denied,
       "a container with a user namespace cannot be privileged, share the "
@@ -153,10 +157,15 @@ void isolation_planner::plan_privileges(const container_config& config,
   const auto& options = config.options;
   spec.root_id = root_id_of(config);
   spec.drops_privileges = !options.privileged;
-  spec.bounding_capabilities = bounding_set(options);
+  spec.bounding_capabilities
+    = bounding_set(options) | (idle_capabilities(config) & ~options.dropped);
   spec.root_capabilities
     = adjusted(options.effective.value_or(spec.bounding_capabilities), options);
-  spec.user_capabilities = adjusted(options.effective.value_or(0), options);
+  if (options.docker_rules)
+    spec.docker.allows_set_id
+      = !options.no_new_privileges && may_become_root(config);
+  else
+    spec.user_capabilities = adjusted(options.effective.value_or(0), options);
   auto has_quota = config.confinement.has_disk_role();
   if (!options.image.empty() && !options.privileged && !options.unconfined)
     spec.seccomp

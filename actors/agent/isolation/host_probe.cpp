@@ -78,11 +78,13 @@ host_facts probe_host(const isolation_settings& settings,
   if (barred.empty())
     facts.cgroups
       = cgroups{read_small_file("/proc/self/mounts"), settings.cgroups_root};
+  facts.inherited_cgroups = facts.cgroups.inherited();
   support.set_mode(settings.mode);
   support.set_architecture(host_architecture());
   for (const auto& name : list_seccomp_profiles(settings.seccomp_profile_dir))
     support.add_seccomp_profiles(name);
   note(compose_feature, "");
+  note(docker_rules_feature, "");
   note("transfers", "");
   note(volume_data_feature, "");
   if (!find_host_program("rsync").empty())

@@ -5,8 +5,11 @@
 #include "actors/agent/isolation/host_view.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/codes.hpp"
 #include "runtime/isolation/image_config.hpp"
 #include "runtime/isolation/volume_seed.hpp"
+#include "runtime/json/json_value.hpp"
+#include "runtime/process/files/file_commands.hpp"
 #include "runtime/process/user_namespace.hpp"
 
 #include <algorithm>
@@ -46,6 +49,47 @@ bool starts_in_root(const container_start& what,
     });
 }
 
+status check_image_volumes(const container_options& options,
+                           const image_defaults& defaults) {
+  if (!options.docker_rules || !options.docker_rules->needs_volumes())
+    return {};
+  for (const auto& path : defaults.volumes)
+    if (std::ranges::none_of(options.volumes, [&](const volume_option& mount) {
+          return mount.to.starts_with('/') && path_within(path, mount.to);
+        }))
+      return codes::error(
+        errc::invalid_argument, codes::unkept_volume,
+        "a release would lose the data in its image's VOLUME " + path
+          + "; mount a volume there, as `agora up --pull` does, or set "
+            "dockerRules.discardVolumes");
+  return {};
+}
+
+void use_docker_variables(provisioned_container& made) {
+  std::erase_if(made.environment, [](const auto& variable) {
+    return variable.first != "HOME";
+  });
+  if (auto& home = made.environment.at(0).second; home == image_sandbox)
+    home = "/";
+  made.image.environment.push_back(
+    std::string{files::image_volumes_variable} + "="
+    + to_json(to_json_array(made.image.volumes)));
+}
+
+std::vector<std::filesystem::path>
+watched_volumes(const container_start& what,
+                const std::filesystem::path& work_dir) {
+  std::vector<std::filesystem::path> watched;
+  const auto& rules = what.config->options.docker_rules;
+  for (const auto& tag : what.volumes)
+    if (rules
+        && std::ranges::count(rules->watched_paths(),
+                              tag.volume()->container_path)
+             > 0)
+      watched.push_back(volume_directory(work_dir, tag));
+  return watched;
+}
+
 status adapt_volumes(const container_start& what,
                      const std::filesystem::path& image,
                      const std::filesystem::path& work_dir) {
@@ -57,7 +101,10 @@ status adapt_volumes(const container_start& what,
         continue;
       auto path = volume_directory(work_dir, tag);
       if (what.config->docker_defaults) {
-        if (auto err = seed_volume(image, mount.to, path))
+        const auto& rules = what.config->options.docker_rules;
+        auto copies
+          = !rules || std::ranges::count(rules->no_copy_paths(), mount.to) == 0;
+        if (auto err = seed_volume(image, mount.to, path, copies))
           return err;
         continue;
       }

@@ -30,4 +30,17 @@ status adapt_volumes(const container_start& what,
                      const std::filesystem::path& image,
                      const std::filesystem::path& work_dir);
 
+/// Refuses a container with DockerRules.needs_volumes whose data in a VOLUME
+/// would end with it.
+status check_image_volumes(const container_options& options,
+                           const image_defaults& defaults);
+
+/// Gives a container with DockerRules the variables that Docker sets.
+void use_docker_variables(provisioned_container& made);
+
+/// The directories of the volumes at DockerRules.watched_paths.
+std::vector<std::filesystem::path>
+watched_volumes(const container_start& what,
+                const std::filesystem::path& work_dir);
+
 } // namespace agora

@@ -7,6 +7,7 @@
 #include "actors/agent/isolation/device_planner.hpp"
 #include "actors/agent/isolation/external_mounts.hpp"
 #include "actors/agent/isolation/image_conventions.hpp"
+#include "actors/agent/isolation/kept_files.hpp"
 #include "actors/agent/isolation/name_files.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
@@ -16,6 +17,7 @@
 #include "runtime/validation/network_options.hpp"
 
 #include <algorithm>
+#include <csignal>
 #include <sched.h>
 
 namespace agora {
@@ -102,6 +104,25 @@ void hide_users_objects(const host_view& view, const container_config& config,
   add_masks(mount_kind::hide, {"/proc/keys"}, spec);
 }
 
+void add_docker_rules(const container_config& config, const host_facts& facts,
+                      isolation_spec& spec) {
+  const auto& options = config.options;
+  spec.docker.is_on = true;
+  spec.docker.is_process_one = !options.wants_init && !options.shares_pids;
+  spec.docker.keeps_files = !kept_name_of(config).empty();
+  if (spec.stop_signal == 0)
+    spec.stop_signal = SIGTERM;
+  if (!options.privileged)
+    spec.mounts.push_back(new_mount("mqueue", "/dev/mqueue", "noexec,"));
+  // Unless these are mounted, the JVM ignores its memory limit. They have the
+  // neighbours' figures too, so they are hidden again.
+  for (const auto& [controller, path] : facts.inherited_cgroups) {
+    auto target = "/sys/fs/cgroup/" + controller;
+    spec.mounts.push_back(bind_mount(path, target, true));
+    add_masks(mount_kind::hide, {target.c_str()}, spec);
+  }
+}
+
 } // namespace
 
 bool has_name_files(const container_options& options) {
@@ -119,8 +140,10 @@ std::string hostname_of(const container_config& config) {
       || config.options.network == network_mode::host)
     return config.options.hostname;
   constexpr size_t name_bytes = 12;
+  auto kept = kept_name_of(config);
   return "agora-"
-         + std::to_string(std::hash<std::string>{}(config.group))
+         + std::to_string(
+             std::hash<std::string>{}(kept.empty() ? config.group : kept))
              .substr(0, name_bytes);
 }
 
@@ -232,6 +255,7 @@ void isolation_planner::add_own_files(const container_start& what,
           "/etc/" + name));
         file.what = owner_keeping_bind(*what.config);
         file.creates_target = has_image;
+        file.read_only = options.docker_rules && options.read_only_root;
       }
   }
   // These hide the neighbours' files.
@@ -339,6 +363,8 @@ isolation_planner::plan(const container_start& what,
       if (!directory->empty())
         spec.working_directory = fs::path{"/"} / *directory;
     add_image_mounts(options, spec);
+    if (options.docker_rules)
+      add_docker_rules(config, facts_, spec);
   }
   // Before the volumes, so that no link of an image leads a target into them.
   add_gpu_edits(settings_.gpus, what, spec);

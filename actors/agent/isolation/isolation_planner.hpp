@@ -20,6 +20,8 @@ struct host_facts {
   /// The two filters for a container under a disk quota.
   std::vector<uint64_t> quota_seccomp_filter = {};
   std::vector<uint64_t> quota_keyring_filter = {};
+  /// See cgroups::inherited().
+  std::map<std::string, std::string> inherited_cgroups = {};
 };
 
 /// Decides how containers are confined on one host. It does no I/O. What a

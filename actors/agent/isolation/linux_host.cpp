@@ -14,6 +14,7 @@
 #include "actors/agent/isolation/host_probe.hpp"
 #include "actors/agent/isolation/image_conventions.hpp"
 #include "actors/agent/isolation/isolation_planner.hpp"
+#include "actors/agent/isolation/kept_files.hpp"
 #include "actors/agent/network/task_attachment.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/sandbox/tree_removal.hpp"
@@ -29,6 +30,7 @@
 #include "runtime/json/base64.hpp"
 #include "runtime/network/network_keys.hpp"
 #include "runtime/process/cgroup_files.hpp"
+#include "runtime/process/files/upload_mark.hpp"
 #include "runtime/process/user_lookup.hpp"
 
 #include <sys/mount.h>
@@ -251,6 +253,8 @@ public:
     auto image = read_image_defaults(images_.lease_of(key));
     if (!image)
       return image.error();
+    if (auto err = check_image_volumes(options, *image))
+      return err;
     if (starts_in_root(what, images_.lease_of(key), *image))
       image->working_directory = "/";
     image->environment.insert(image->environment.begin(),
@@ -263,9 +267,12 @@ public:
     auto user = root_id != 0 || is_images_choice ? "" : what.user;
     for (const auto& named : {image->user, what.command.user(), options.user})
       user = named.empty() ? user : named;
-    return with_user(what.container, user.empty() ? "0" : user,
-                     std::move(*image), root_id, options.groups,
-                     is_images_choice);
+    auto made
+      = with_user(what.container, user.empty() ? "0" : user, std::move(*image),
+                  root_id, options.groups, is_images_choice);
+    if (made && options.docker_rules)
+      use_docker_variables(*made);
+    return made;
   }
 
   result<network_list> isolate(const container_start& what) override {
@@ -280,6 +287,8 @@ public:
                                  work_dir_))
       return err;
     const auto& key = what.container.text();
+    if (auto err = kept_.take(what, images_.lease_of(key)))
+      return err;
     if (!config.options.csi_driver.empty())
       has_csi_root_ = true;
     if (auto err
@@ -303,7 +312,28 @@ public:
     complete_image_check(images_.lease_of(container.text()), check);
   }
 
+  std::optional<bool> is_unwritten(const container_start& what) override {
+    constexpr uint64_t entries_limit = 1000;
+    std::optional<bool> all;
+    for (const auto& volume : watched_volumes(what, work_dir_))
+      all = all != false && files::is_unwritten(volume, entries_limit);
+    return all;
+  }
+
+  void discard_files(const container_id& container) override {
+    kept_.disown(container);
+  }
+
+  status expire_kept_files() override {
+    status failed;
+    for (const auto& path : kept_.expire(std::chrono::system_clock::now()))
+      if (auto err = remove_whole(path))
+        failed = err;
+    return failed;
+  }
+
   status clean_up(const container_id& container) override {
+    kept_.put_back(container);
     if (auto err = remove_backup_files(work_dir_, container))
       return err;
     return groups_.leave(container.text());
@@ -422,6 +452,7 @@ private:
 
   isolation_planner planner_;
   fs::path work_dir_;
+  kept_files kept_{work_dir_};
   std::atomic<bool> has_csi_root_
     = ::access(csi_root(work_dir_).c_str(), F_OK) == 0;
   fetcher_settings fetcher_;

@@ -266,6 +266,12 @@ status launch_screen::check_container(const v1::ContainerInfo& container,
     return denied("group-add without a user namespace");
   auto wanted = options->added | options->effective.value_or(0)
                 | options->bounding.value_or(0);
+  // Otherwise a user other than root would get them, and become the host's
+  // root.
+  if (is_mapped || options->docker_rules)
+    wanted &= ~default_capabilities;
+  if (is_mapped && options->docker_rules)
+    wanted &= ~mapped_capabilities;
   for (const auto& name : policy_->capabilities())
     if (auto allowed = parse_capability(name))
       wanted &= ~*allowed;

@@ -114,6 +114,8 @@ feature_view::of(const session::IsolationSupport& support) const {
   if (std::ranges::count(support.features(), std::string_view{compose_feature})
       > 0)
     made.set_compose(true);
+  if (std::ranges::count(support.features(), docker_rules_feature) > 0)
+    made.set_docker_rules(true);
   if (std::ranges::count(support.features(), backups_feature) > 0)
     made.set_backups(true);
   *made.mutable_seccomp_profiles() = support.seccomp_profiles();

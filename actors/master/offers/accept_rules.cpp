@@ -170,6 +170,13 @@ status accept_rules::check_task(const v1::TaskInfo& task) const {
           || std::ranges::count(support->features(), compose_feature) == 0))
     return needs_upgrade(
       "run init steps, and use Docker's defaults and checks");
+  if (const auto& support = request_.abilities->isolation;
+      (task.container().has_docker_rules()
+       || task.executor().container().has_docker_rules())
+      && (!support
+          || std::ranges::count(support->features(), docker_rules_feature)
+               == 0))
+    return needs_upgrade("use Docker's rules");
   if (task.streams().open_input() && !request_.abilities->isolation)
     return needs_upgrade("take standard input");
   if (request_.is_mesos)

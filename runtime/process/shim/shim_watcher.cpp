@@ -241,8 +241,9 @@ void shim_watcher::start(entry& target, launch_spec& spec) {
   if (auto err = ensure_directory(spec.run_directory))
     return tell_failed(target, "make run directory", 0, text_of(err));
   // In front: the task's own variables win. One that joins a container gets
-  // these from there.
-  if (!spec.isolation || !spec.isolation->takes_parents_user)
+  // these from there. Docker sets only HOME, which the agent has added.
+  if (!spec.isolation
+      || (!spec.isolation->takes_parents_user && !spec.isolation->docker.is_on))
     spec.environment.insert(
       spec.environment.begin(),
       {{"HOME", user->home.empty() ? spec.sandbox.string() : user->home},

@@ -24,6 +24,7 @@ std::string purpose_of(const std::string& feature) {
     {"cpu", "CPU shares and limits"},
     {"devices", "keeping tasks to their own GPUs"},
     {"disk", "disk limits"},
+    {"docker-rules", "dockerRules, and `agora cp`"},
     {"images", "container images"},
     {"mem", "memory limits"},
     {"namespaces", "private processes and mounts, and mounted volumes"},

@@ -62,6 +62,13 @@ void set_command(const container_start& what, const image_defaults& image,
   spec.command = spec.arguments.empty() ? "" : spec.arguments.front();
 }
 
+bool is_fallback(const container_start& what, const std::string& variable) {
+  if (!what.config)
+    return false;
+  const auto& rules = what.config->options.docker_rules;
+  return rules && std::ranges::count(rules->fallback_variables(), variable) > 0;
+}
+
 /// The last of several values counts.
 void set_environment(const container_start& what, const launch_context& context,
                      launch_spec& spec) {
@@ -94,7 +101,11 @@ void set_environment(const container_start& what, const launch_context& context,
     add(what.config->options.environment);
   }
   for (const auto& variable : what.command.environment().variables())
-    variables.emplace_back(variable.name(), variable.value());
+    if (!is_fallback(what, variable.name())
+        || std::ranges::none_of(variables, [&](const auto& earlier) {
+             return earlier.first == variable.name();
+           }))
+      variables.emplace_back(variable.name(), variable.value());
 }
 
 output_spec rotated_output(const container_config& config,
