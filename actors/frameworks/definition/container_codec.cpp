@@ -6,6 +6,7 @@
 #include "actors/frameworks/definition/definition_codec.hpp"
 #include "actors/frameworks/definition/definition_keys.hpp"
 #include "actors/frameworks/definition/definition_values.hpp"
+#include "actors/frameworks/definition/docker_rules.hpp"
 #include "actors/frameworks/definition/external_volumes.hpp"
 #include "actors/frameworks/definition/network_codec.hpp"
 #include "actors/frameworks/definition/shared_volumes.hpp"
@@ -50,7 +51,8 @@ void add_volumes(const App& app, v1::ContainerInfo& info) {
     } else if (from.has_external()) {
       *volume.mutable_source() = external_source(from.external());
     } else {
-      volume.set_host_path(source);
+      volume.set_host_path(from.has_sub_path() ? source + "/" + from.sub_path()
+                                               : source);
     }
     volume.set_mode(from.mode() == "RO" ? v1::Volume::RO : v1::Volume::RW);
   }
@@ -88,6 +90,7 @@ void write_limits(json_value& holder) {
 
 void normalize_container(json_value& app, const std::string& path,
                          findings& found) {
+  normalize_docker_rules(app);
   auto container = app.take("container");
   auto place = path + "/container";
   if (container.is_null())
@@ -164,6 +167,8 @@ v1::ContainerInfo container_info(const App& app) {
     auto& docker = *info.mutable_docker();
     if (app.docker_defaults())
       info.set_docker_defaults(true);
+    if (app.has_docker_rules())
+      *info.mutable_docker_rules() = container_rules(app);
     docker.set_image(from.image());
     docker.set_privileged(from.privileged());
     docker.set_force_pull_image(from.force_pull_image());

@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/definition/constraint_codec.hpp"
 #include "actors/frameworks/definition/container_codec.hpp"
+#include "actors/frameworks/definition/docker_rules.hpp"
 #include "actors/frameworks/definition/task_network.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/resources/role_name.hpp"
@@ -126,6 +127,7 @@ void validate_command(const App& app, const std::string& path,
   found.require(app.has_cmd() == app.args().empty()
                   || ((has_image(app) || app.has_executor()) && !app.has_cmd()),
                 path, "must have either cmd or args");
+  validate_docker_rules(app, path, found);
   validate_app_container(app, path, found);
   validate_init(app, path + "/init", found);
   found.require(!app.docker_defaults() || has_image(app),

@@ -143,6 +143,8 @@ service::LinkAnswer service_link::answer() const {
       item.set_id(id);
       item.set_version(job.record.version());
       item.mutable_apps()->Assign(job.after_apps.begin(), job.after_apps.end());
+      item.mutable_started_apps()->Assign(job.started_apps.begin(),
+                                          job.started_apps.end());
     }
   return made;
 }

@@ -31,6 +31,7 @@ agora_library(actors/frameworks/service_decisions ACTORS
           deployment/step_planner.cpp deployment/state_events.cpp
           placement/agent_directory.cpp rebalance/move_handler.cpp
           placement/reservation_places.cpp state/lost_data.cpp
+          rebalance/copy_handler.cpp
           placement/launch_queue.cpp
           placement/reservation_growth.cpp deployment/volume_changes.cpp
           model/volume_matcher.cpp
@@ -38,6 +39,7 @@ agora_library(actors/frameworks/service_decisions ACTORS
           placement/reservation_handler.cpp placement/reservation_planner.cpp
           placement/spec_needs.cpp placement/task_builder.cpp
           deployment/trial_handler.cpp deployment/unreachable_planner.cpp
+          state/restart_rules.cpp
           state/service_goal.cpp deployment/size_guard.cpp
           recovery/adoption_handler.cpp recovery/orphan_finder.cpp
           recovery/inferred_instance.cpp state/missing_agents.cpp

@@ -12,6 +12,7 @@
 #include "actors/frameworks/service/model/capacity.hpp"
 #include "actors/frameworks/service/model/service_kind.hpp"
 #include "actors/frameworks/service/state/missing_agents.hpp"
+#include "actors/frameworks/service/state/restart_rules.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/markers.hpp"
 #include "runtime/messaging/address.hpp"
@@ -24,6 +25,7 @@ namespace agora::service {
 namespace {
 
 constexpr timestamp drain_repeat_timeout = 1'000;
+constexpr timestamp held_release_pause = 200;
 
 } // namespace
 
@@ -107,6 +109,7 @@ void service_machine::handle(const v1::scheduler::Event& event) {
   if (event.has_usage()) {
     scaler.take_usage(event.usage());
     listeners.take(event.usage());
+    copies.take(event.usage());
   }
   if (event.has_agents())
     agents.take_page(event.agents());
@@ -249,6 +252,12 @@ void service_machine::converge(service_entry& service) {
 
   auto plan = proceeds ? plan_service(goal, service, context.now)
                        : rollout_plan{.converged = allowed == clearance::ended};
+  if (service.copies.holds_release
+      || !awaited_start(context.table, service).empty()) {
+    plan.launch = 0;
+    plan.kill.clear();
+    wake(service, (context.now / held_release_pause + 1) * held_release_pause);
+  }
   auto wish = limit_launches(service, goal, plan);
 
   for (const auto& id : plan.kill)
@@ -281,6 +290,8 @@ service_machine::review_holds(service_entry& service) {
   wake(service, verdict.next);
   // The definition is settled now, and gives a daemon app its agents.
   agents.review(service, context.table.effective_spec(service));
+  forget_ends_at_zero(context.table, service);
+  wake(service, copies.review(service));
   wake(service, drains.leave_last(service));
   return verdict.what;
 }

@@ -18,6 +18,7 @@
 #include "actors/frameworks/service/placement/agent_directory.hpp"
 #include "actors/frameworks/service/placement/launch_queue.hpp"
 #include "actors/frameworks/service/preparation/preparation_handler.hpp"
+#include "actors/frameworks/service/rebalance/copy_handler.hpp"
 #include "actors/frameworks/service/rebalance/move_handler.hpp"
 #include "actors/frameworks/service/recovery/orphan_finder.hpp"
 #include "actors/frameworks/service/tenants/cluster_directory.hpp"
@@ -56,6 +57,7 @@ struct service_parts {
   drain_handler drains{context, instances};
   reservation_handler reservations{context};
   launch_queue launches{context, reservations};
+  copy_handler copies{context, drains, launches};
   move_handler moves{context, drains, launches};
   agent_directory agents{context};
   file_handler files{context};

@@ -106,6 +106,21 @@ struct migration_user {
   uint64_t releases = 0;
   /// By app: the last release that was acknowledged.
   std::map<std::string, std::string> accepted = {};
+  bool has_docker_rules = false;
+
+  /// No simulated agent finds the volume unwritten, so it must keep one writer.
+  static void add_docker_rules(const std::string& app, json_value& body) {
+    body.set("image", "oci:/image");
+    if (app != app_with_volume) {
+      body.set(
+        "dockerRules",
+        *parse_json(R"({"afterStart": ["/db"], "restart": "on-failure"})"));
+      return;
+    }
+    body.set("dockerRules", json_object{{"rollsUntilWritten", true}});
+    body.set("container", *parse_json(R"({"volumes": [
+      {"shared": "/data", "containerPath": "/data", "copy": "files"}]})"));
+  }
 
   void start_scheduler(tested_framework& machine) {
     auto host = jobs::job_host_options(
@@ -170,6 +185,8 @@ struct migration_user {
         "container",
         *parse_json(
           R"({"volumes": [{"shared": "/data", "containerPath": "data"}]})"));
+    if (has_docker_rules)
+      add_docker_rules(app, body);
     api.request(put(app, body), [this, app, number](const http_response& got) {
       sim.say("answer for " + app + ": " + got.body);
       if (got.status / 100 == 2)
@@ -219,6 +236,14 @@ seeds::seed_result run_before(const seeds::seed_order& order) {
   auto& cluster = *new tested_cluster{sim, how, order.work_dir};
   checker.cluster = &cluster;
   auto& user = *new migration_user{sim, cluster};
+  user.has_docker_rules = order.seed % 4 == 0;
+  for (auto& agent : cluster.agents())
+    if (user.has_docker_rules)
+      agent->configure = [](agent_options& options) {
+        options.isolation.set_mode("auto");
+        for (const auto* feature : {"compose", "docker-rules"})
+          options.isolation.add_features(feature);
+      };
   for (const auto* name : {"services-a", "services-b"})
     cluster.add_framework(name).start
       = std::bind_front(&migration_user::start_scheduler, &user);

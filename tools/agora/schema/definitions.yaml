@@ -35,6 +35,7 @@ App:
     autoscale: blank
     backup: blank
     canary: blank
+    dockerRules: flag
     executorResources: blank
     resourceLimits: blank
     tty: blank
@@ -58,6 +59,7 @@ App:
 AddressList: {manual: stateful-apps.md#Addresses}
 ConfigFile: {manual: stateful-apps.md#Files}
 Autoscale: {manual: autoscaling.md#Autoscaling}
+DockerRules: {manual: docker-rules.md#The key}
 Backup: {manual: backups.md#Keys}
 BackupTrial: {manual: backups.md#Trying backups}
 Canary: {manual: releases.md#The key}
@@ -133,7 +135,7 @@ Job:
   omit: [task]
   required: [id]
   keys: {kind: {words: [job]}, retries: {anyOf: [count, unlimited]}}
-  also: {image: text, schedule: text, after: text, array: count, tenant: text, volumes: [composeVolume]}
+  also: {dockerRules: flag, image: text, schedule: text, after: text, array: count, tenant: text, volumes: [composeVolume]}
 JobSchedule: {manual: job-definitions.md#Schedules}
 # A job refuses a null at any depth.
 WithoutNull: {type: [object, array, string, number, boolean], items: WithoutNull, additionalProperties: WithoutNull}

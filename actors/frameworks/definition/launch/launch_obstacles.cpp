@@ -121,7 +121,8 @@ std::vector<std::string> volume_obstacles(const master_query& ask,
     if (auto tag = tag_from_wire(one.resource()); tag && tag->role() == owner)
       present[volume_name_of(*tag)] = &one;
   std::vector<std::string> obstacles;
-  std::set<std::string> agents;
+  std::string first_agent;
+  std::string moves;
   for (const auto& id : ids.items()) {
     const auto* one = present[id.text()];
     if (one == nullptr) {
@@ -131,13 +132,17 @@ std::vector<std::string> volume_obstacles(const master_query& ask,
           "gone, run `agora volume restore --all`");
       continue;
     }
-    agents.insert(one->agent_id().value());
+    if (first_agent.empty())
+      first_agent = one->agent_id().value();
+    else if (first_agent != one->agent_id().value())
+      moves += "; run `agora volume move " + id.text() + " --to " + first_agent
+               + "`";
     if (!one->problem().empty())
       obstacles.push_back("volume " + id.text() + " is on " + one->hostname()
                           + ", and " + one->problem());
   }
-  if (agents.size() > 1)
-    obstacles.emplace_back("its volumes are on different agents");
+  if (!moves.empty())
+    obstacles.emplace_back("its volumes are on different agents" + moves);
   return obstacles;
 }
 

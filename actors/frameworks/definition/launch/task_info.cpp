@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/definition/app_parameters.hpp"
 #include "actors/frameworks/definition/container_codec.hpp"
+#include "actors/frameworks/definition/docker_rules.hpp"
 #include "actors/frameworks/definition/service_id.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 
@@ -121,6 +122,11 @@ void add_scalar(google::protobuf::RepeatedPtrField<v1::Resource>& list,
 
 v1::TaskInfo task_info(const App& app, task_variables env) {
   v1::TaskInfo task;
+  if (auto container = container_info(app); container.has_type())
+    *task.mutable_container() = std::move(container);
+  if (app.has_docker_rules())
+    keep_named_variables(app, env,
+                         *task.mutable_container()->mutable_docker_rules());
   *task.mutable_command() = task_command(app, std::move(env));
   add_scalar(*task.mutable_resources(), "cpus", app.cpus());
   add_scalar(*task.mutable_resources(), "mem", app.mem());
@@ -129,8 +135,6 @@ v1::TaskInfo task_info(const App& app, task_variables env) {
   add_limits(task, limits_of(app));
   if (app.preemptible())
     task.mutable_preemptible()->set_priority(app.priority());
-  if (auto container = container_info(app); container.has_type())
-    *task.mutable_container() = std::move(container);
   if (!app.labels().empty())
     *task.mutable_labels() = labels_of(app.labels());
   if (app.has_task_kill_grace_period_seconds())

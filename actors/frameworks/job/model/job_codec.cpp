@@ -7,6 +7,7 @@
 #include "actors/frameworks/definition/declared_keys.hpp"
 #include "actors/frameworks/definition/definition_codec.hpp"
 #include "actors/frameworks/definition/definition_defaults.hpp"
+#include "actors/frameworks/definition/docker_rules.hpp"
 #include "actors/frameworks/definition/network_codec.hpp"
 #include "actors/frameworks/definition/service_id.hpp"
 #include "actors/frameworks/definition/short/short_keys.hpp"
@@ -135,6 +136,7 @@ json_value write_task(const service::App& task) {
   json.set("constraints", service::write_constraints(task.constraints()));
   service::write_container(task, json);
   service::write_limits(json);
+  service::write_docker_rules(task, json);
   return json;
 }
 

@@ -21,6 +21,10 @@ namespace {
 void validate_job_task(const service::App& task, const std::string& path,
                        findings& found) {
   service::validate_command(task, path, found);
+  auto for_apps = task.docker_rules();
+  for_apps.clear_after_start();
+  found.require(for_apps.ByteSizeLong() == 0, path + "/dockerRules",
+                "a job has only afterStart; see retries");
   service::validate_static_files(task, path + "/files", found);
   service::validate_placement(task, path, found);
   service::validate_roles(task, path, found);

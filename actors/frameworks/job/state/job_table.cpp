@@ -149,6 +149,10 @@ void job_table::index(job_entry& job, const Job& definition) {
                         definition.after_jobs().end());
   job.after_apps.assign(definition.after_apps().begin(),
                         definition.after_apps().end());
+  job.started_apps.clear();
+  for (const auto& id : definition.task().docker_rules().after_start())
+    if (std::ranges::count(job.after_apps, id) == 0)
+      job.started_apps.push_back(job.after_apps.emplace_back(id));
   graph_.set_parents(job.id,
                      {definition.after().begin(), definition.after().end()});
   auto times

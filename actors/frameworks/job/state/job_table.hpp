@@ -71,6 +71,8 @@ struct job_entry {
   std::string timezone;
   std::vector<std::string> after_jobs;
   std::vector<std::string> after_apps;
+  /// Those of them that need not be healthy.
+  std::vector<std::string> started_apps;
   /// Set if it serves an app's `backup`. After a failover it is empty until the
   /// service scheduler has sent it again.
   std::shared_ptr<const service::BackupJob> backup;

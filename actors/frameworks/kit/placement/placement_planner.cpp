@@ -103,6 +103,14 @@ placement_planner::slack_of(size_t offer, const placement_plan& plan) const {
 }
 
 std::optional<size_t> placement_planner::choose(const placement_plan& plan) {
+  for (size_t i = 0; !request_.preferred_agents.empty() && i < offers_.size();
+       ++i)
+    if (const auto& offer = *offers_[i].offer;
+        wants(offer)
+        && request_.preferred_agents.erase(offer.agent_id().value()) > 0
+        && !request_.avoided_agents.contains(offer.agent_id().value())
+        && request_.constraints.first_violated(offer) < 0 && fits(i, plan))
+      return i;
   std::optional<size_t> best;
   crowding least;
   std::array<int64_t, 3> least_slack{};

@@ -39,6 +39,8 @@ struct placement_request {
   bool is_packed = false;
   /// The name of its demand. The offers for other demands are left to those.
   std::string demand;
+  /// Each gets a task before any other agent, if its offer is there and fits.
+  std::set<std::string> preferred_agents = {};
 };
 
 struct placement {

@@ -6,6 +6,7 @@
 #include "actors/frameworks/service/balancing/route_judge.hpp"
 #include "actors/frameworks/service/deployment/crash_watch.hpp"
 #include "actors/frameworks/service/model/capacity.hpp"
+#include "actors/frameworks/service/state/restart_rules.hpp"
 #include "runtime/contract/codes.hpp"
 
 #include <spdlog/fmt/fmt.h>
@@ -26,6 +27,10 @@ std::string crash_reason(const service_entry& service) {
   const auto& failure = service.failure;
   if (!describes_crash(service))
     return "its new version keeps failing, and the old one has failed too";
+  if (failure.state() == v1::TASK_FINISHED
+      && service.last_spec().app().has_docker_rules())
+    return "it ends with status 0, and is started again; if it is to run "
+           "once, give it restart: on-failure";
   if (failure.state() == v1::TASK_FINISHED)
     return "it ends with status 0, and is started again; if it is to run "
            "once, it may be a job (kind: job)";
@@ -47,6 +52,7 @@ bool cannot_start(const FailureRecord& failure) {
   return failure.state() == v1::TASK_ERROR || cause.exit_code() == 126
          || cause.exit_code() == 127
          || cause.kind() == v1::TaskCause::NOT_EXECUTABLE
+         || cause.kind() == v1::TaskCause::UNKEPT_VOLUME
          || cause.kind() == v1::TaskCause::IMAGE_MISSING;
 }
 
@@ -99,8 +105,8 @@ instance_counts health_judge::counts_of(const service_entry& service) const {
   instance_counts counts;
   if (spec == nullptr || service.record.has_asleep_since())
     return counts;
-  counts.wanted
-    = service.agents ? view_.plan_of(service).wanted : spec->app().instances();
+  counts.wanted = service.agents ? view_.plan_of(service).wanted
+                                 : lasting_instances(service, *spec);
   auto trial = trial_of(*spec);
   for (const auto& [id, one] : service.instances) {
     counts.available += one.is_available() && !one.is_unknown() ? 1 : 0;
@@ -134,6 +140,18 @@ kit::health health_judge::health_of(const service_entry& service) {
               + (is_crashing(service, *spec)
                    ? "; it also crashes: " + crash_reason(service)
                    : "")};
+  if (ended_of(service, *spec).failed() > 0
+      && counts_of(service).available < counts_of(service).wanted)
+    return {crashing, restarts,
+            failure.message()
+              + ", and its restart policy leaves it stopped; "
+                "`agora app restart` starts it",
+            false, codes::not_restarted};
+  if (ended_of(service, *spec).succeeded() > 0
+      && counts_of(service).wanted == 0)
+    return {fine, restarts, "it has ended with status 0", false, codes::ended};
+  if (auto peer = awaited_start(table, service); !peer.empty())
+    return {deploying, restarts, "it waits for " + peer + " to start"};
   if (is_crashing(service, *spec))
     return {
       crashing, restarts,
@@ -210,6 +228,13 @@ health_judge::health_of_instances(const service_entry& service,
   if (counts.lasting < counts.wanted)
     return {is_healing ? waiting : deploying, restarts,
             "an instance has yet to run for minReadySeconds"};
+  for (const auto& [id, one] : service.instances)
+    if (one.record.uses_copies())
+      return {
+        fine, restarts,
+        "its binds' volumes were out of reach, so it has read-only copies "
+        "until `agora app restart`",
+        false, codes::uses_copies};
   return {fine, restarts, ""};
 }
 
@@ -268,6 +293,8 @@ bool health_judge::needs_change(const service_entry& service) const {
     return false;
   if (const auto* growth = view_.reservations.growth_of(service.id))
     return growth->is_refused;
+  if (ended_of(service, *spec).failed() > 0 && lock != nullptr)
+    return true;
   auto like_docker = spec->app().docker_defaults();
   if (!is_crashing(service, *spec) || !describes_crash(service))
     return like_docker && !unhealthy_reason(service, *spec).empty();

@@ -70,7 +70,8 @@ verdict verdict_judge::decide(const service_entry& service,
   const auto* lock = view_.context.table.blocker_of(service);
   if (health.is == is::halted)
     return {failed, codes::cancelled, said};
-  if (health.is == is::crashing && service.failure.at() < since)
+  if (health.is == is::crashing && service.failure.at() < since
+      && health.code != codes::not_restarted)
     return {pending, codes::crashed_before, said};
   // Many programs exit until their database is up.
   if (health.is == is::crashing)

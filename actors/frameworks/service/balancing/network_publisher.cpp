@@ -78,6 +78,12 @@ network_records member_records(const service_entry& service,
     auto& staged_at = newest[one.record.number()];
     staged_at = std::max(staged_at, one.record.staged_at());
   }
+  // The members of a quorum become healthy only by reaching each other.
+  auto takes_unhealthy
+    = service.last_spec().app().has_docker_rules() && !service.has_canary()
+      && std::ranges::count(entry.instances(), network::InstanceRecord::READY,
+                            network_state)
+           == 0;
   network_records records;
   for (const auto& listed : entry.instances()) {
     const auto& which = service.instances.at(listed.id());
@@ -86,6 +92,8 @@ network_records member_records(const service_entry& service,
     network::InstanceRecord record;
     record.set_service(service.id);
     record.set_state(network_state(listed));
+    if (takes_unhealthy && which.is_running() && !which.record.stopping())
+      record.set_state(network::InstanceRecord::READY);
     if (listed.has_number()
         && newest[listed.number()] == which.record.staged_at())
       record.set_number(listed.number());

@@ -91,7 +91,11 @@ void validate_backup_form(const App& app, const std::string& path,
 std::map<std::string, std::string> written_shared_volumes(const App& app) {
   std::map<std::string, std::string> paths;
   for (const auto& mount : app.container().host_volumes())
-    if (mount.has_shared() && mount.mode() != "RO")
+    // The restore of a dump empties the volumes. The database needs its
+    // configuration to load it, and the rest of a volume is not the app's.
+    if (mount.has_shared() && mount.mode() != "RO"
+        && !(app.backup().has_command()
+             && (mount.has_copy() || mount.has_sub_path())))
       paths.emplace(mount.shared(), mount.container_path());
   return paths;
 }

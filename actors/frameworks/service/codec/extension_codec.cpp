@@ -6,6 +6,7 @@
 #include "actors/frameworks/definition/definition_codec.hpp"
 #include "actors/frameworks/definition/definition_values.hpp"
 #include "actors/frameworks/definition/docker_checks.hpp"
+#include "actors/frameworks/definition/docker_rules.hpp"
 #include "actors/frameworks/definition/service_id.hpp"
 #include "actors/frameworks/definition/task_files.hpp"
 #include "actors/frameworks/service/codec/app_validator.hpp"
@@ -151,6 +152,7 @@ void add_extension_keys(const App& app, json_value& definition) {
     if (const auto& key = field->json_name();
         definition[key].is_null() && !is_blank(all[key]))
       definition.set(key, all.take(key));
+  write_docker_rules(app, definition);
   // An empty list admits nobody, and a missing one the whole tenant.
   if (app.has_allow() && definition["allow"].is_null())
     definition.set("allow", json_array{});

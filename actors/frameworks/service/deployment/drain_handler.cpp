@@ -125,7 +125,8 @@ drain_handler::leave_before_shutdown(service_entry& service) {
 std::optional<timestamp> drain_handler::leave_last(service_entry& service) {
   constexpr timestamp check_interval = 500;
   // No successor can start on another agent, so the drain would never end.
-  if (!drains_.empty() && !shared_volumes_of(service.last_spec().app()).empty())
+  if (!drains_.empty() && !service.copies.are_mounted
+      && !shared_volumes_of(service.last_spec().app()).empty())
     for (const auto& [id, one] : service.instances)
       if (one.leaving && !one.record.stopping())
         instances_.stop(service, id);

@@ -10,6 +10,7 @@
 #include "actors/frameworks/service/deployment/state_events.hpp"
 #include "actors/frameworks/service/model/instance_network.hpp"
 #include "actors/frameworks/service/state/network_membership.hpp"
+#include "actors/frameworks/service/state/restart_rules.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/contract/older_wording.hpp"
 #include "runtime/validation/agent_needs.hpp"
@@ -209,6 +210,8 @@ void instance_tracker::apply(service_entry& service, const task_name& name,
     if (service.agents && !service.agents->matching.contains(record.agent_id())
         && !service.agents->excluded.contains(record.agent_id()))
       service.agents->is_outdated = true;
+    if (record.has_container() && record.has_started_at() && !record.stopping())
+      service.ended_on[record.container()] = record.agent_id();
     return context_.table.erase_instance(service, name.instance);
   }
 
@@ -280,6 +283,11 @@ void instance_tracker::note_failure(service_entry& service,
                       {"host", record.host()},
                       {"slaveId", record.agent_id()}});
   auto cause = older_wording::cause_of(update);
+  if (finished
+      || (!unhealthy && cause.step() == v1::TaskCause::COMMAND
+          && (cause.has_exit_code() || cause.has_signal())))
+    if (take_command_end(context_.table, service, record, finished))
+      return;
   if (cause.kind() == v1::TaskCause::OUT_OF_MEMORY)
     note_memory_kill(context_, service, record.config());
   service.avoided.note_failure(service.record.target().app(), update,
@@ -331,6 +339,9 @@ void instance_tracker::record_failure(service_entry& service,
       service.slow_failures = 0;
     }
     extend_delay(failure, *spec, record, context_.now);
+    if (has_unready_peer(context_.table, spec->app())
+        && record.has_started_at())
+      failure.set_streak(1);
     // A first deployment has no trial, so its instances "work" at once.
     if (worked_for(milliseconds_of(spec->app().min_ready_seconds())))
       failure.set_worked_config(record.config());

@@ -6,6 +6,7 @@
 #include "actors/frameworks/service/deployment/numbered_planner.hpp"
 #include "actors/frameworks/service/model/capacity.hpp"
 #include "actors/frameworks/service/model/service_kind.hpp"
+#include "actors/frameworks/service/state/restart_rules.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -248,7 +249,14 @@ rollout_plan plan_service(const service_goal& goal,
     return plan_numbered(goal, service.instances, now);
   if (kind.place == place_type::agent && app.instances() > 0)
     return plan_daemon(goal, service);
-  return plan_rollout(goal, app.instances(), service.instances, now);
+  auto plan = plan_rollout(goal, lasting_instances(service, *goal.target()),
+                           service.instances, now);
+  // An instance that is not restarted after its failure leaves a gap.
+  plan.launch = std::min(
+    plan.launch,
+    excess(plan.wanted,
+           plan.current + ended_of(service, *goal.target()).failed()));
+  return plan;
 }
 
 } // namespace agora::service

@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/deployment/service_change.hpp"
+#include "actors/frameworks/service/model/capacity.hpp"
 
 #include <algorithm>
 
@@ -61,8 +62,13 @@ private:
   size_t service_ready_after(const Spec& spec) {
     const auto& id = spec.app().id();
     auto more = change_.awaited.find(id);
+    // It shares the step of an app that only has to start before it.
+    size_t started = 0;
+    for (const auto& peer : spec.app().docker_rules().after_start())
+      started = std::max(
+        started, excess(ready_after(peer), change_.services.count(peer)));
     return std::max(
-             {all_ready_after(spec.app().dependencies()),
+             {started, all_ready_after(spec.app().dependencies()),
               more != change_.awaited.end() ? all_ready_after(more->second) : 0,
               inherited(parent_of(id))})
            + change_.services.count(id);

@@ -27,6 +27,11 @@ kit::placement_request request_for(const Spec& spec,
     request.features.wrong_architectures = wrong->second.names;
   request.constraints = constraints_of(spec, context, service);
   request.avoided_agents = service.avoided.at(context.now);
+  for (const auto& entry : service.ended_on)
+    request.preferred_agents.insert(entry.second);
+  // If that agent is offered, the volumes are the better choice.
+  if (service.copies.are_mounted && &spec == service.copies.relaxed.get())
+    request.ignored_agents.insert(service.record.unwritten_on());
   const auto& kind = kind_of(spec.app());
   if (kind.place == place_type::agent)
     request.only_agents = service.vacant_agents();

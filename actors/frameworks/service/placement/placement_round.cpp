@@ -14,6 +14,7 @@
 #include "actors/frameworks/service/placement/task_builder.hpp"
 #include "actors/frameworks/service/state/lost_data.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
+#include "actors/frameworks/service/state/restart_rules.hpp"
 #include "actors/scheduler/managed_scheduler.hpp"
 #include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
@@ -234,6 +235,11 @@ void placement_round::launch(contender& who, const kit::placement& placed) {
   record.set_version(who.spec.version());
   record.set_config(who.spec.config());
   record.set_staged_at(context_.now);
+  if (who.spec.app().has_docker_rules())
+    record.set_container(choose_container(who.service, record));
+  if (who.service.copies.are_mounted
+      && &who.spec == who.service.copies.relaxed.get())
+    record.set_uses_copies(true);
   if (who.trial > 0)
     record.set_trial(who.trial);
   if (who.awaits_answer)
@@ -268,7 +274,12 @@ placement_round::make_launch(contender& who, const kit::placement& placed,
   if (who.spec.app().preemptible()
       && (!record.ports().empty() || is_on_cluster_network(who.spec.app())))
     ask_for_drain(operation, context_.drain_timeout);
-  add_recovery_data(operation, table, who.spec, record);
+  // A restore must recover the definition as it is stored.
+  add_recovery_data(operation, table,
+                    &who.spec == who.service.copies.relaxed.get()
+                      ? *table.effective_spec(who.service)
+                      : who.spec,
+                    record);
   add_files(operation, table.scope, who.spec, record, who.addresses);
   return operation;
 }

@@ -279,6 +279,12 @@ v1::Offer::Operation build_launch(const Spec& spec,
   add_ports(task, spec.app(), record.ports(), 0, record.ports_size());
   task.set_exclusive_ports(wants_exclusive_ports(spec, spec.app()));
   add_image_pin(spec, spec.app(), task);
+  if (spec.app().has_docker_rules()) {
+    auto& rules = *task.mutable_container()->mutable_docker_rules();
+    rules.set_name(spec.app().id() + " " + std::to_string(spec.config()) + " "
+                   + std::to_string(record.container()));
+    rules.set_needs_volumes(!spec.app().docker_rules().discard_volumes());
+  }
   if (has_own_network(spec.app()))
     add_network(spec.app(), record.ports(), *task.mutable_container());
   tasks[0].mounts = shared_links_of(spec.app());

@@ -5,6 +5,7 @@
 #include "actors/frameworks/service/deployment/rollout_planner.hpp"
 #include "actors/frameworks/service/preparation/backup_planner.hpp"
 #include "actors/frameworks/service/preparation/step_task.hpp"
+#include "actors/frameworks/service/state/restart_rules.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 
@@ -59,6 +60,9 @@ std::string run_wait(const service_context& context,
   for (const auto& id : run.apps()) {
     if (context.table.find(id) == nullptr && !context.table.groups.contains(id))
       return "waits for app " + id + ", which does not exist";
+    if (std::ranges::count(run.started_apps(), id) > 0
+        && has_started(context.table, id))
+      continue;
     if (auto wait = app_wait(context, id); !wait.empty())
       return wait;
   }

@@ -73,6 +73,8 @@ App without_instance(App task, const service_scope& scope, const Spec& spec,
   task.clear_port_definitions();
   task.clear_require_ports();
   task.clear_labels();
+  if (task.has_docker_rules())
+    task.mutable_docker_rules()->Clear();
   // A preemption would fail the release.
   task.clear_preemptible();
   task.clear_priority();

@@ -44,7 +44,12 @@ void keep_own_mounts(const App& app, AppContainer& container) {
     if (written.contains(one.shared())) {
       one.set_host_path(shared_link_of(app, one.shared()).path);
       one.clear_shared();
+    } else if (one.has_copy()) {
+      one.set_host_path(one.copy());
+      one.clear_shared();
+      one.clear_sub_path();
     }
+    one.clear_copy();
     if (!one.has_external() && !one.has_shared()
         && !one.host_path().starts_with('/')
         && one.host_path() != one.container_path())

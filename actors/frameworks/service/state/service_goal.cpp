@@ -5,6 +5,7 @@
 #include "actors/frameworks/service/model/capacity.hpp"
 #include "actors/frameworks/service/model/service_kind.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
+#include "actors/frameworks/service/state/restart_rules.hpp"
 
 #include <algorithm>
 
@@ -27,7 +28,7 @@ version_goal whole_version(const service_entry& service, const Spec& spec,
   return {&spec,
           service.agents && kind_of(spec.app()).place == place_type::agent
             ? service.agents->matching.size()
-            : spec.app().instances(),
+            : lasting_instances(service, spec),
           failure.config() == spec.config() ? failure.delayed_until() : 0};
 }
 
@@ -65,7 +66,8 @@ void add_old_version(service_goal& goal, const service_entry& service,
   auto has_failed = service.failure.config() == target.config();
   goal.target_is_suspect = has_failed;
   size_t proven = 0;
-  size_t present = 0;
+  // What its restart policy has left stopped does not heal.
+  size_t present = ended_of(service, old).failed();
   for (const auto& [id, one] : service.instances) {
     if (!one.is_active(target.app().unreachable_strategy(), now)
         || (service.agents
@@ -173,6 +175,9 @@ service_goal goal_of(const service_table& table, const service_entry& service,
   const auto* target = table.effective_spec(service);
   if (target == nullptr)
     return goal;
+  if (const auto& relaxed = service.copies.relaxed;
+      relaxed && relaxed->version() == target->version())
+    target = relaxed.get();
   goal.versions.push_back(whole_version(service, *target, service.failure));
   const auto* old = service.old_spec();
   if (!old_heals(table, service))

@@ -15,6 +15,7 @@
 
 #include <array>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <unordered_map>
@@ -56,6 +57,24 @@ struct wrong_architectures {
 /// Where a port accepts connections, from worst to best.
 enum class listening : uint8_t { nowhere, on_loopback, openly };
 
+/// For an app whose volumes have a `copy`; see copy_handler. Not stored.
+struct copy_watch {
+  timestamp asked_at = 0;
+  timestamp answered_at = 0;
+  /// Since when a release lacks a recent answer; 0 if none does.
+  timestamp silent_since = 0;
+  /// When its launches began to wait in their present form; 0 if none waits.
+  timestamp waits_since = 0;
+  /// The configuration that has found no room to start first.
+  timestamp cramped_config = 0;
+  /// New instances mount the copies, and not the volumes.
+  bool are_mounted = false;
+  /// Its release waits to hear whether it may start first.
+  bool holds_release = false;
+  /// The definition in force, without what only written volumes need.
+  std::shared_ptr<const Spec> relaxed = {};
+};
+
 /// An app or a pod, with its instances.
 struct service_entry {
   std::string id;
@@ -79,6 +98,10 @@ struct service_entry {
   /// These two are not stored; see listener_poller.
   std::map<timestamp, std::map<int, listening>> listened = {};
   bool is_polled = false;
+  /// By InstanceRecord.container: the agents on which the target's containers
+  /// have ended, and have left their files. Not stored.
+  std::map<uint32_t, std::string> ended_on = {};
+  copy_watch copies = {};
   /// The versions whose features are noted, so that a launch does not search
   /// them again. Storing a version resets it.
   mutable std::array<const Spec*, 3> noted_specs = {};

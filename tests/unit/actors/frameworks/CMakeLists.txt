@@ -28,6 +28,7 @@ agora_test(actors_service_test
           service/serving_test.cpp service/tenants_test.cpp
           service/requirements_test.cpp service/traffic_test.cpp
           service/preemption_test.cpp service/size_guard_test.cpp
+          service/docker_rules_test.cpp
           service/autoscale_test.cpp service/scaling_planner_test.cpp
           service/sleep_test.cpp service/keys_test.cpp
           service/autoscale_room_test.cpp service/health_test.cpp

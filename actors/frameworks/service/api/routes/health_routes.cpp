@@ -3,6 +3,7 @@
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
 #include "actors/frameworks/service/api/verdict_judge.hpp"
 #include "actors/frameworks/service/deployment/image_pins.hpp"
+#include "runtime/contract/codes.hpp"
 
 namespace agora::service {
 
@@ -58,12 +59,15 @@ http_response list_health(api_call& call) {
       warnings.emplace_back(problem + ". " + unkept_table::remedy);
     else if (unkept.is_pending(service, call.now()))
       pending.emplace_back(service.id);
+    auto health = judge.health_of(service);
+    if (health.code == codes::uses_copies)
+      warnings.emplace_back(health.reason);
     if (verdicts.routes().lacks_balancer(service))
       warnings.emplace_back("No balancer serves its domains; use `agorad local "
                             "--balancer` or `agorad discovery --haproxy`.");
     list.add(json_object{
       {"id", service.id},
-      {"health", judge.health_of(service).as_json()},
+      {"health", health.as_json()},
       {"wanted", counts.wanted},
       {"available", counts.available},
       {"needsChange", judge.needs_change(service)},

@@ -25,6 +25,7 @@ protected:
     double cpus = 8;
     std::string attributes = {};
     v1::AgentFeatures features = {};
+    google::protobuf::RepeatedPtrField<v1::Resource> more = {};
   };
 
   struct answer {
@@ -289,6 +290,7 @@ private:
     ports.set_type(v1::Value::RANGES);
     ports.mutable_ranges()->add_range()->set_begin(31'000);
     ports.mutable_ranges()->mutable_range(0)->set_end(31'999);
+    made.mutable_resources()->MergeFrom(one.more);
     return made;
   }
 
