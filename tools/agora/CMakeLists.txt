@@ -88,7 +88,10 @@ agora_library(tools/agora_commands
           commands/volume/volume_requests.cpp commands/compose/compose_commands.cpp
           commands/compose/deployed_project.cpp commands/compose/down_command.cpp
           commands/compose/image_builder.cpp commands/compose/up_checks.cpp
-          commands/compose/up_command.cpp
+          commands/compose/up_command.cpp commands/compose/bind_sender.cpp
+          commands/compose/upload_planner.cpp commands/compose/shim_job.cpp
+          commands/compose/project_rules.cpp commands/container/copy_command.cpp
+          commands/container/container_files.cpp
           commands/site/site_cluster.cpp commands/site/site_commands.cpp
           output/console.cpp commands/app/event_commands.cpp
           commands/job/job_backfill_commands.cpp

@@ -32,10 +32,12 @@ constexpr int after_signal = 128;
 /// Makes the records of ATTACH_CONTAINER_INPUT.
 class input_records {
 public:
-  input_records(v1::ContainerID container, bool has_terminal, bool reads)
+  input_records(v1::ContainerID container, bool has_terminal, bool reads,
+                int input = STDIN_FILENO)
     : container_(std::move(container)),
       has_terminal_(has_terminal),
-      reads_(reads) {
+      reads_(reads),
+      input_(input) {
     // nop
   }
 
@@ -70,7 +72,7 @@ private:
         *io.mutable_control()->mutable_tty_info() = terminal;
         return;
       }
-      if (pollfd input{STDIN_FILENO, POLLIN, 0};
+      if (pollfd input{input_, POLLIN, 0};
           !reads_ || ::poll(&input, 1, look_ms) > 0)
         return read_data(io);
     }
@@ -83,13 +85,14 @@ private:
     auto& data = *io.mutable_data()->mutable_data();
     data.resize(reads_ ? size_t{60} << 10 : 0);
     data.resize(static_cast<size_t>(std::max<ssize_t>(
-      reads_ ? ::read(STDIN_FILENO, data.data(), data.size()) : 0, 0)));
+      reads_ ? ::read(input_, data.data(), data.size()) : 0, 0)));
     has_ended_ = data.empty();
   }
 
   v1::ContainerID container_;
   bool has_terminal_;
   bool reads_;
+  int input_;
   bool has_begun_ = false;
   bool has_ended_ = false;
   std::string size_;
@@ -107,8 +110,9 @@ status send_records(const node_address& agent, input_records records) {
 /// Without its input, the command might wait for ever, so it is killed then.
 void feed_session(const session_request& request, const v1::ContainerID& id,
                   const std::shared_ptr<std::promise<status>>& error) {
-  auto err = send_records(request.agent,
-                          {id, request.has_terminal, request.sends_input});
+  auto err = send_records(
+    request.agent, {id, request.has_terminal, request.sends_input,
+                    request.socket ? request.socket->get() : STDIN_FILENO});
   if (!err)
     return;
   error->set_value(err);
@@ -130,16 +134,20 @@ bool write_whole(int fd, std::string_view data) {
 }
 
 /// False if the stream is malformed, or the output closed.
-bool print_records(record_reader& records) {
+bool print_records(record_reader& records, const session_request& request) {
+  constexpr size_t errors_bytes = 8192;
+  auto output = request.socket ? request.socket->get() : STDOUT_FILENO;
   for (process_io io;;) {
     auto next = records.next();
     if (!next || !*next)
       return static_cast<bool>(next);
-    if (!io.ParseFromString(**next)
-        || !write_whole(io.data().type() == process_io::Data::STDERR
-                          ? STDERR_FILENO
-                          : STDOUT_FILENO,
-                        io.data().data()))
+    if (!io.ParseFromString(**next))
+      return false;
+    auto is_error = io.data().type() == process_io::Data::STDERR;
+    if (is_error && request.errors != nullptr)
+      request.errors->append(io.data().data(), 0,
+                             errors_bytes - request.errors->size());
+    else if (!write_whole(is_error ? STDERR_FILENO : output, io.data().data()))
       return false;
   }
 }
@@ -218,7 +226,8 @@ raw_terminal::~raw_terminal() {
 }
 
 result<node_address> agent_http_address(cluster_client& cluster,
-                                        const v1::AgentID& agent) {
+                                        const v1::AgentID& agent,
+                                        const char* feature) {
   session::ToolRequest request;
   *request.mutable_get_agents()->add_only() = agent;
   request.mutable_get_agents()->set_detailed(true);
@@ -227,7 +236,9 @@ result<node_address> agent_http_address(cluster_client& cluster,
   if (!answer)
     return answer.error();
   for (const auto& found : answer->agents().agents())
-    if (found.http_port() != 0 && found.has_isolation())
+    if (found.http_port() != 0 && found.has_isolation()
+        && (feature == nullptr
+            || std::ranges::count(found.isolation().features(), feature) > 0))
       return node_address{found.info().hostname(),
                           static_cast<uint16_t>(found.http_port())};
   return fail(errc::unreachable,
@@ -270,7 +281,7 @@ result<int> run_session(const session_request& request) {
       std::thread{feed_session, request, id, input_error}.detach();
     }
     records.add(bytes);
-    return is_whole = print_records(records);
+    return is_whole = print_records(records, request);
   };
   if (auto done = call_agent(request.agent, call.SerializeAsString(), options);
       !done)

@@ -5,12 +5,14 @@
 #include "runtime/base/result.hpp"
 #include "runtime/http/http_client.hpp"
 #include "runtime/messaging/address.hpp"
+#include "runtime/process/unique_fd.hpp"
 #include "tools/agora/client/cluster_client.hpp"
 
 #include "agora/v1/commands.pb.h"
 #include "agora/v1/containers.pb.h"
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <termios.h>
 
@@ -33,9 +35,11 @@ private:
 };
 
 /// Where an agent has its HTTP API.
-/// @returns errc::unreachable if it is not attached, or has none.
+/// @returns errc::unreachable if it is not attached, has none, or lacks
+/// `feature`.
 result<node_address> agent_http_address(cluster_client& cluster,
-                                        const v1::AgentID& agent);
+                                        const v1::AgentID& agent,
+                                        const char* feature = nullptr);
 
 /// Posts to an agent with its ticket. Any status but 200 is an error.
 result<std::string> call_agent(const node_address& agent, std::string body,
@@ -55,6 +59,10 @@ struct session_request {
   v1::CommandInfo command;
   bool sends_input = false;
   bool has_terminal = false;
+  /// If set, these take the place of standard input and output, and of standard
+  /// error. The thread that reads the input may outlive the session.
+  std::shared_ptr<unique_fd> socket = {};
+  std::string* errors = nullptr;
 };
 
 /// Runs a command in a container, with the standard streams of this process.

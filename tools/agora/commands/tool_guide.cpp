@@ -55,6 +55,7 @@ tasks --app /shop --all
 logs /shop -f --since 10m --grep timeout
 logs /shop/web --previous --tail 50
 exec -it /shop/web -- sh
+cp /shop/web:/var/www/uploads .
 forward /shop/db 5432
 run --image alpine -- uname -a
 explain app /shop/web

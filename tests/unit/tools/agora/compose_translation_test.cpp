@@ -107,7 +107,7 @@ TEST_F(TranslationTest, APlainServiceHasDockersDefaultsAndNoFinding) {
 
 TEST_F(TranslationTest, EqualDifferencesTakeOneLine) {
   ASSERT_TRUE(translates({{"a", ""}, {"b", ""}, {"c", "restart: on-failure"}}));
-  EXPECT_TRUE(says("compose.yaml:2: services.a.restart and 2 more: "));
+  EXPECT_TRUE(says("compose.yaml:4: services.c.restart and 2 more: "));
   EXPECT_FALSE(says("services.b"));
 }
 
@@ -328,6 +328,40 @@ TEST_F(TranslationTest, ABuildIsRequested) {
   ASSERT_TRUE(translates({{"web", "build: ."}}));
   EXPECT_EQ(site.builds.at(0).name, "my-shop/web");
   EXPECT_EQ(web("image"), "i");
+}
+
+TEST_F(TranslationTest, ADatabaseWithinABindOfSourcesGetsItsOwnVolume) {
+  options.docker_rules = true;
+  write("app/index.js", "code");
+  write("app/db/rows", "data");
+  const std::map<std::string, std::string> services{
+    {"web", "volumes: ['./app/:/srv']"}, {"db", "volumes: ['./app/db:/db']"}};
+  ASSERT_TRUE(translates(services));
+  EXPECT_TRUE(site.uploads.at("/my-shop/bind-app").excluded.contains("./db"));
+  EXPECT_EQ(site.uploads.at("/my-shop/bind-app-db").users.size(), 2U);
+  options.volumes = {"/my-shop/bind-app"};
+  ASSERT_TRUE(translates(services));
+  EXPECT_EQ(site.binds, options.volumes);
+}
+
+TEST_F(TranslationTest, NoHomeDirectoryIsSentAndNoSecretIsCopied) {
+  options.docker_rules = true;
+  write("../.ssh/id", "key");
+  write(".env", "A=secret");
+  EXPECT_FALSE(translates({{"web", "volumes: ['..:/home']"}}));
+  EXPECT_FALSE(translates({{"web", "volumes: ['../.ssh:/ssh']"}}));
+  ASSERT_TRUE(translates({{"web", "volumes: ['.:/app']"}}));
+  EXPECT_EQ(web("files"), "null");
+}
+
+TEST_F(TranslationTest, LostDataIsTheFirstFinding) {
+  options.docker_rules = true;
+  options.image_volumes["/my-shop/web"] = {"/cache", "/tmp/inner"};
+  ASSERT_TRUE(
+    translates({{"web", "scale: 2, ports: ['8080:80'], tmpfs: /tmp"}}));
+  auto text = findings_text(site.findings);
+  EXPECT_LT(text.find("VOLUME /cache"), text.find('\n')) << text;
+  EXPECT_FALSE(says("/tmp/inner"));
 }
 
 } // namespace

@@ -28,6 +28,12 @@ void add_commands(command& line, const tool_settings& tool, app_settings& app) {
     up.flag("--wait", app.wait,
             "wait for the deployment; fail unless all services then work");
     up.flag("--pull", app.pull, pull_help);
+    up.flag("--sync", flags->sync,
+            "send local edits also to binds that a service has written to");
+    up.repeated("--sync-only", flags->sync_only, "PATH",
+                "the same for this bind");
+    up.flag("--docker-rules", flags->docker_rules,
+            "run containers as Docker does; a new project's default");
     up.flag("--remove-orphans", flags->remove_orphans,
             "remove the services that the files no longer have");
     up.flag(

@@ -15,6 +15,9 @@ struct project_flags {
   bool detach = false;
   bool remove_orphans = false;
   bool volumes = false;
+  std::optional<bool> docker_rules;
+  bool sync = false;
+  std::vector<std::string> sync_only;
 };
 
 /// Declares `up`, `down` and `compose`.

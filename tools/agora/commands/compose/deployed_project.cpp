@@ -51,6 +51,9 @@ status deployed_project::load() {
   facts = std::move(*known);
   present = std::move(*its_jobs);
   present.insert(present.end(), listing.objects.begin(), listing.objects.end());
+  index.clear();
+  for (const auto& one : present)
+    index.emplace(std::pair{one.kind, one.id}, &one);
   options.tenant = listing.tenant;
   for (const auto& one : facts.roles.roles())
     options.has_memory_quota |= !facts.scope.empty()
@@ -67,10 +70,8 @@ status deployed_project::load() {
 
 const site_object* deployed_project::find(const std::string& kind,
                                           const std::string& id) const {
-  auto found = std::ranges::find_if(present, [&](const site_object& one) {
-    return one.id == id && one.kind == kind;
-  });
-  return found == present.end() ? nullptr : &*found;
+  auto found = index.find({kind, id});
+  return found == index.end() ? nullptr : found->second;
 }
 
 bool deployed_project::owns(const site_object& object) const {

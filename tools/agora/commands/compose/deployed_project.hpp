@@ -59,6 +59,8 @@ struct deployed_project {
   scheduler_listing listing;
   /// All objects of the tenant's schedulers, jobs included.
   site_objects present;
+  /// Into `present`, by kind and id.
+  std::map<std::pair<std::string, std::string>, const site_object*> index;
   master_facts facts;
   translation_options options;
 };

@@ -45,9 +45,16 @@ struct project_remover {
   std::set<std::string> own_volumes(const std::optional<model>& source) const {
     std::set<std::string> ids;
     if (source)
-      for (const auto& one : translate(*source, project.options).objects)
+      for (const auto& one : translate(*source, project.options).objects) {
         if (one.kind == "volume")
           ids.insert(one.id);
+        // Those of an image's VOLUMEs, which the files do not name.
+        for (auto at = volumes.lower_bound(one.id + ".");
+             one.kind == "app" && at != volumes.end()
+             && at->first.starts_with(one.id + ".");
+             ++at)
+          ids.insert(at->first);
+      }
     for (const auto& one : project.present)
       if (!source && project.owns(one))
         for (const auto& id :
@@ -63,7 +70,7 @@ struct project_remover {
       return translate(*source, project.options).binds;
     std::set<std::string> ids;
     for (const auto& entry : volumes)
-      if (entry.first.starts_with(project.group + "/bind-"))
+      if ((entry.first + "-").starts_with(project.group + "/bind-"))
         ids.insert(entry.first);
     return ids;
   }
@@ -192,6 +199,8 @@ status take_down(const tool_settings& tool, const app_settings& app,
   deployed_project project{tool, app, name};
   if (auto failed = project.load())
     return failed;
+  // These rules make the most binds volumes, so that all are known and spared.
+  project.options.docker_rules = true;
   project_remover remover{project};
   remover.choose_objects();
   remover.choose_volumes(flags.volumes, source);

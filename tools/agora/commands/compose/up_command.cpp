@@ -4,11 +4,15 @@
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/task_names.hpp"
+#include "tools/agora/commands/compose/bind_sender.hpp"
 #include "tools/agora/commands/compose/compose_commands.hpp"
 #include "tools/agora/commands/compose/config_command.hpp"
 #include "tools/agora/commands/compose/image_builder.hpp"
+#include "tools/agora/commands/compose/project_rules.hpp"
+#include "tools/agora/commands/compose/shim_job.hpp"
 #include "tools/agora/commands/compose/up_checks.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
+#include "tools/agora/commands/volume/volume_requests.hpp"
 #include "tools/agora/compose/translation/drafts.hpp"
 
 #include <algorithm>
@@ -18,9 +22,14 @@ namespace agora::compose {
 
 namespace {
 
-/// Counts the changes of an app's secrets. A restart could neither join the
-/// project's deployment nor replace a stuck one, as a changed label does.
+/// Counts the changes of an app's secrets, and its starts after a failure. A
+/// restart could neither join the project's deployment nor replace a stuck one,
+/// as a changed label does.
 constexpr const char* renewals_label = "compose.secrets";
+
+/// Followed by a volume's id: the time of its last upload. It comes from the
+/// volume, so the next `up` restarts a service if this one is interrupted.
+constexpr const char* upload_label = "compose.sent";
 
 /// Users must not be sent to plain HTTP if the host has a certificate.
 std::string address_of(const json_value& published, const std::string& host) {
@@ -35,16 +44,49 @@ struct project_starter {
   const model& source;
   const project_flags& flags;
   deployed_project& project;
-  translation site = translate(source, project.options);
+  translation site = {};
+  /// The kinds and ids of its objects.
+  std::set<std::pair<std::string, std::string>> defined = {};
+  /// The keys and reasons of the findings that have been printed.
+  std::set<std::string> reported = {};
+  /// The apps whose images' VOLUMEs are not known.
+  std::set<std::string> uninspected = {};
+  upload_times uploaded = {};
   /// By the id of an app or a job: what replaces its `image`.
   std::map<std::string, std::string> images = {};
-  /// The apps that run with an earlier value of a secret.
+  /// The services that must start anew, although their definitions are the
+  /// same.
   std::set<std::string> outdated = {};
 
   bool defines(const std::string& kind, const std::string& id) const {
-    return std::ranges::any_of(site.objects, [&](const site_object& one) {
-      return one.id == id && one.kind == kind;
+    return defined.contains({kind, id});
+  }
+
+  /// Puts the built images into the definitions.
+  void name_images() {
+    for (auto& one : site.objects)
+      if ((one.kind == "app" || one.kind == "job") && images.contains(one.id))
+        one.fields.set("image", images.at(one.id));
+  }
+
+  /// Fills in `site`, and prints its new findings.
+  status read_site() {
+    site = translate(source, project.options);
+    defined.clear();
+    for (const auto& one : site.objects)
+      defined.emplace(one.kind, one.id);
+    if (auto bad = images.empty() ? assume_images() : status{})
+      return bad;
+    auto shown = site.findings;
+    std::erase_if(shown, [&](const finding& one) {
+      return (one.rank == severity::harmless && !project.settings.dry_run)
+             || !reported.insert(one.key + one.reason).second;
     });
+    std::fputs(findings_text(std::move(shown)).c_str(), stderr);
+    if (site.needs_decision())
+      return fail(errc::invalid_argument, "nothing was changed");
+    auto bad = check_sync_flags(site, flags);
+    return bad ? bad : size_new_binds(site, project.options);
   }
 
   /// A service without `build` may name the image that another one builds.
@@ -100,7 +142,18 @@ struct project_starter {
         volumes.push_back(id);
     if (!volumes.empty())
       labels.set(volumes_label, join_words(volumes));
-    if (const auto* old = project.find(service.kind, service.id))
+    const auto* old = project.find(service.kind, service.id);
+    for (const auto& id : volumes)
+      if (auto key = upload_label + id; uploaded.contains(id))
+        labels.set(key, uploaded.at(id));
+      else if (old != nullptr && !old->fields["labels"][key].is_null())
+        labels.set(key, old->fields["labels"][key]);
+    const auto& known = project.options.image_volumes;
+    if (project.options.docker_rules && known.contains(service.id)
+        && !uninspected.contains(service.id))
+      labels.set(image_volumes_label,
+                 to_json(to_json_array(known.at(service.id))));
+    if (old != nullptr)
       if (auto count = leading_number<uint32_t>(
                          old->fields["labels"][renewals_label].text())
                        + outdated.count(service.id);
@@ -133,7 +186,7 @@ struct project_starter {
       inactive.insert(names.id_of_service(name));
     for (const auto& one : project.present) {
       if (!project.owns(one) || defines(one.kind, one.id)
-          || inactive.contains(one.id))
+          || inactive.contains(one.id) || shim_job::is_leftover(project, one))
         continue;
       if (flags.remove_orphans || defines("app", one.id)
           || defines("job", one.id))
@@ -154,9 +207,10 @@ struct project_starter {
     for (auto& one : wanted) {
       if (one.kind == "app" || one.kind == "job")
         mark(one);
-      for (const auto& old : project.present)
-        if (old.id == one.id && !project.owns(old)
-            && one.kind == (old.kind == "pod" ? "app" : old.kind))
+      for (const auto* old :
+           {project.find(one.kind, one.id),
+            one.kind == "app" ? project.find("pod", one.id) : nullptr})
+        if (old != nullptr && !project.owns(*old))
           errors.push_back(
             one.message("it exists, and is not of the project " + project.name
                         + "; remove it, or choose another name with -p"));
@@ -165,6 +219,8 @@ struct project_starter {
       errors.emplace_back("secrets need a secure cluster, or `agorad local`");
     std::vector<std::string> warnings;
     add_removals(wanted, errors, warnings);
+    if (!project.is_forced)
+      add_bind_changes(project, site, errors);
     add_port_conflicts(project, wanted, errors);
     if (auto bad = check_no_errors(errors))
       return bad;
@@ -240,8 +296,41 @@ struct project_starter {
           origin.of == task_origin::kind::app && !task.changed_secrets().empty()
           && !superseded->contains(task.task_id().value()))
         outdated.insert(origin.path);
-    if (outdated.empty() && site.builds.empty())
+    auto known = project.options.image_volumes;
+    if (project.options.docker_rules)
+      outdated.merge(stopped_apps(project));
+    if (project.options.docker_rules && !project.settings.dry_run) {
+      name_images();
+      uninspected = inspect_images(project, site.objects);
+    }
+    if (known == project.options.image_volumes)
+      return outdated.empty() && site.builds.empty() && uninspected.empty()
+               ? status{}
+               : renew(plan);
+    auto failed = read_site();
+    return failed ? failed : renew(plan);
+  }
+
+  /// The volumes get their files before any service starts on them.
+  status fill_volumes(site_plan& plan) {
+    if (site.uploads.empty() || project.settings.dry_run)
       return {};
+    for (const auto& edit : plan.of_masters)
+      if (auto failed
+          = change_named_volume(project.cluster.masters, edit.requests[0]))
+        return fail(code_of(failed), edit.object.message(text_of(failed)));
+    name_images();
+    auto sent_to = send_binds(project, site, flags);
+    if (!sent_to)
+      return fail(code_of(sent_to.error()),
+                  text_of(sent_to.error()) + "; no service was restarted");
+    uploaded = std::move(*sent_to);
+    auto failed = uploaded.empty() ? status{} : renew(plan);
+    plan.of_masters.clear();
+    return failed;
+  }
+
+  status renew(site_plan& plan) const {
     auto renewed = make_plan();
     if (!renewed)
       return renewed.error();
@@ -261,10 +350,14 @@ struct project_starter {
                                     {"findings", findings_json(site.findings)},
                                     {"ports", ports}});
     if (app.dry_run)
-      return write_output(site.builds.empty() && site.secrets.empty()
-                            ? ""
-                            : "a dry run sees no change in a secret or in the "
-                              "sources of an image\n");
+      return write_output(
+        std::string{site.builds.empty() && site.secrets.empty()
+                      ? ""
+                      : "a dry run sees no change in a secret or in the "
+                        "sources of an image\n"}
+        + (site.uploads.empty()
+             ? ""
+             : "a dry run does not compare binds with their volumes\n"));
     auto text
       = site.group
         + (app.wait ? " is up\n"
@@ -281,27 +374,11 @@ struct project_starter {
     return write_output(text);
   }
 
-  /// Docker keeps a container's files, and its image's VOLUMEs, through a
-  /// restart. A database without a volume would lose its data here unannounced.
-  void warn_of_lost_files() const {
-    std::vector<std::string> ids;
-    for (const auto& one : site.objects)
-      if (one.kind == "app" && project.find("app", one.id) == nullptr
-          && mounted_volumes(one).empty())
-        ids.push_back(one.id);
-    if (!ids.empty())
-      print_site_messages("note: ",
-                          {"unlike in Docker, a service without a volume "
-                           "loses its files at each restart: "
-                           + join_words(ids, ", ")});
-  }
-
   status run() {
-    if (auto bad = assume_images())
-      return bad;
-    std::fputs(findings_text(site.findings).c_str(), stderr);
-    if (site.needs_decision())
-      return fail(errc::invalid_argument, "nothing was changed");
+    if (auto failed = choose_rules(project, flags.docker_rules))
+      return failed;
+    if (auto failed = read_site())
+      return failed;
     auto plan = make_plan();
     if (auto failed = plan ? add_launch_obstacles(project, site.objects, *plan)
                            : plan.error())
@@ -309,8 +386,11 @@ struct project_starter {
     print_site_messages("warning: ", plan->warnings);
     if (auto bad = check_no_errors(plan->errors))
       return bad;
-    warn_of_lost_files();
+    if (!project.options.docker_rules)
+      print_site_messages("note: ", risks_without_rules(project));
     if (auto failed = prepare(*plan))
+      return failed;
+    if (auto failed = fill_volumes(*plan))
       return failed;
     auto failed = project.show(*plan);
     if (!failed && !project.settings.dry_run)

@@ -7,6 +7,7 @@
 #include "tools/agora/client/lookup.hpp"
 #include "tools/agora/client/services_client.hpp"
 #include "tools/agora/client/task_lookup.hpp"
+#include "tools/agora/commands/container/container_files.hpp"
 #include "tools/agora/commands/inspect_commands.hpp"
 #include "tools/agora/output/container_views.hpp"
 
@@ -255,6 +256,20 @@ void add_container_commands(command& line, const tool_settings& settings,
     auto failure = static_cast<int>(report(code.error()));
     return code_of(code.error()) == errc::launch_failed ? exit_not_run
                                                         : failure;
+  });
+
+  auto& copy
+    = line.subcommand("cp", "Copies files into or out of a running task.");
+  copy.flags_only();
+  copy.option("-u,--user", with.user,
+              "read or write as this user, not the task's");
+  copy.argument("SOURCE", with.source,
+                "a local path or TASK:PATH; DIR/. means what is in DIR");
+  copy.argument("DESTINATION", with.destination, "the other of the two");
+  copy.on_run([&] {
+    auto failed
+      = copy_files(settings, with.source, with.destination, with.user);
+    return static_cast<int>(failed ? report(failed) : tool_exit::ok);
   });
 
   auto& forward

@@ -19,6 +19,8 @@ struct container_settings {
   std::string user;
   bool interactive = false;
   bool terminal = false;
+  std::string source;
+  std::string destination;
 
   std::string agent;
   std::string framework;

@@ -21,6 +21,11 @@ void add_agora_keys(translator::service_draft& draft) {
       || !own["tenant"].is_null())
     return draft.refuse("x-agora", "must be a map without id and tenant",
                         "use the service's name and --tenant");
+  for (const auto& [key, value] : own.members())
+    if (key == "dockerRules" && !value.is<json_object>())
+      return draft.refuse("x-agora.dockerRules",
+                          "the rules hold for a whole project",
+                          "use `up --docker-rules`, or --docker-rules=false");
   if (own["kind"].text() == (draft.is_job ? "job" : "app"))
     own.take("kind");
   // Each first key replaces the second, where other lists grow.
@@ -32,6 +37,14 @@ void add_agora_keys(translator::service_draft& draft) {
     if (!own[given].is_null())
       draft.fields.take(replaced);
   translator::merge_into(draft.fields, own);
+}
+
+void let_configuration_roll(translator::service_draft& draft) {
+  if (!draft.is_job && draft.fields["upgradeStrategy"].is_null())
+    for (const auto& mount :
+         json_array(draft.fields["container"]["volumes"].items()))
+      if (!mount["copy"].is_null())
+        return draft.put("dockerRules.rollsUntilWritten", true);
 }
 
 void validate_draft(translator::service_draft& draft) {
@@ -65,6 +78,8 @@ translation translate(const model& project,
                       const translation_options& options) {
   translator::project_draft all{project, options};
   all.out.group = group_of(all["name"].text());
+  if (options.docker_rules)
+    plan_binds(all);
   for (const auto& [name, source] : all["services"].members()) {
     translator::service_draft draft{all, name, source};
     all.claim("id " + draft.id, name, draft.path_of(""));
@@ -73,6 +88,10 @@ translation translate(const model& project,
     add_network(draft);
     add_mounts(draft);
     add_agora_keys(draft);
+    if (options.docker_rules) {
+      add_image_volumes(draft);
+      let_configuration_roll(draft);
+    }
     validate_draft(draft);
     all.out.objects.push_back({draft.is_job ? "job" : "app", draft.id,
                                std::move(draft.fields), options.tenant,
@@ -82,7 +101,8 @@ translation translate(const model& project,
   return std::move(all.out);
 }
 
-std::string findings_text(const std::vector<finding>& findings) {
+std::string findings_text(std::vector<finding> findings) {
+  std::ranges::stable_sort(findings, {}, &finding::rank);
   std::map<std::string, size_t> counts;
   for (const auto& one : findings)
     ++counts[one.reason];
@@ -104,11 +124,14 @@ std::string findings_text(const std::vector<finding>& findings) {
 
 json_value findings_json(const std::vector<finding>& findings) {
   return to_json_array(findings, [](const finding& one) {
-    return json_object{{"place", one.place},
-                       {"key", one.key},
-                       {"reason", one.reason},
-                       {"alternative", one.alternative},
-                       {"needsDecision", one.needs_decision}};
+    return json_object{
+      {"place", one.place},
+      {"key", one.key},
+      {"reason", one.reason},
+      {"alternative", one.alternative},
+      {"needsDecision", one.needs_decision},
+      {"severity", std::array{"data", "behaviour", "harmless"}.at(
+                     static_cast<size_t>(one.rank))}};
   });
 }
 

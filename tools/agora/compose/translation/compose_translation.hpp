@@ -27,7 +27,14 @@ struct translation_options {
   /// The ids of the volumes that exist. A bind that has become a volume stays
   /// one, even if its directory has files by now.
   std::set<std::string> volumes;
+  /// Whether the services get `dockerRules`.
+  bool docker_rules = false;
+  /// With those rules, by the id of an app: its image's VOLUMEs, where known.
+  std::map<std::string, std::set<std::string>> image_volumes = {};
 };
+
+/// In the order in which findings are shown.
+enum class severity : uint8_t { data, behaviour, harmless };
 
 /// A key that does not mean what it means in Docker.
 struct finding {
@@ -39,6 +46,7 @@ struct finding {
   std::string alternative;
   /// Whether the project must not be applied as it is.
   bool needs_decision = false;
+  severity rank = severity::behaviour;
 };
 
 /// Definitions name a secret, and have no trace of its value. The masters know
@@ -61,6 +69,21 @@ struct image_request {
   json_value build;
 };
 
+/// What a single file is called in its volume.
+inline constexpr const char* uploaded_file_name = "file";
+
+/// A local file or directory that a volume starts with.
+struct bind_upload {
+  std::string source;
+  bool is_file = false;
+  /// Definitions have a copy of it, so its edits change them.
+  bool is_configuration = false;
+  /// As "./data": the parts that have volumes of their own.
+  std::set<std::string> excluded = {};
+  /// The ids of the apps and jobs that mount it.
+  std::set<std::string> users = {};
+};
+
 struct translation {
   /// "/shop". All objects but external volumes lie in it.
   std::string group;
@@ -68,6 +91,8 @@ struct translation {
   site_objects objects;
   /// The ids of the volumes that stand for binds.
   std::set<std::string> binds;
+  /// By the id of such a volume.
+  std::map<std::string, bind_upload> uploads;
   std::vector<secret_value> secrets;
   /// In `objects`, a service without `image` has its request's `name`.
   std::vector<image_request> builds;
@@ -85,8 +110,8 @@ std::string group_of(const std::string& project_name);
 /// input gives the same result.
 translation translate(const model& project, const translation_options& options);
 
-/// For a terminal: decisions last, and equal findings as one.
-std::string findings_text(const std::vector<finding>& findings);
+/// For a terminal: by severity, decisions last, and equal findings as one.
+std::string findings_text(std::vector<finding> findings);
 
 json_value findings_json(const std::vector<finding>& findings);
 

@@ -36,11 +36,46 @@ void merge_into(json_value& base, const json_value& patch) {
     }
 }
 
+project_index::project_index(const json_value& project) {
+  for (const auto& [name, one] : project["services"].members()) {
+    services[name] = &one;
+    for (const auto& [other, how] : one["depends_on"].members())
+      conditions[other].insert(how["condition"].text());
+    for (const auto& link : one["links"].items())
+      if (auto cut = link.text().find(':'); cut != std::string::npos)
+        link_names[link.text().substr(0, cut)].insert(
+          link.text().substr(cut + 1));
+    for (const auto& network : one["networks"].members())
+      members[network.first].push_back(name);
+    for (const auto& item : one["volumes"].items()) {
+      if (item["type"].text() != "bind"
+          || !item["x-agora"]["hostPath"].is_null())
+        continue;
+      auto& use = binds[source_of(item)];
+      if (use.item["x-agora"].is_null())
+        use.item = item;
+      use.is_writable |= !item["read_only"].is_true();
+      use.services.insert(name);
+    }
+  }
+}
+
+std::string source_of(const json_value& mount) {
+  const auto& path = mount["source"].text();
+  return path.substr(0, std::max<size_t>(path.find_last_not_of('/') + 1, 1));
+}
+
+const json_value& project_draft::service(const std::string& name) const {
+  static const json_value none;
+  return index.services.contains(name) ? *index.services.at(name) : none;
+}
+
 void project_draft::report(const model_path& path, std::string reason,
-                           std::string alternative, bool needs_decision) {
+                           std::string alternative, bool needs_decision,
+                           severity rank) {
   out.findings.push_back({source.place_of(path), join_words(path, "."),
                           std::move(reason), std::move(alternative),
-                          needs_decision});
+                          needs_decision, rank});
 }
 
 bool project_draft::claim(const std::string& what, const std::string& owner,
@@ -59,21 +94,19 @@ std::string project_draft::id_of_service(const std::string& name) const {
 }
 
 bool project_draft::is_job(const std::string& name) const {
-  const auto& all = source.project["services"];
-  const auto& own = all[name]["x-agora"];
-  // As an app, a migration that nothing awaits would run again and again.
-  auto ends = all[name]["restart"].text() == "no" && own.is_null();
+  const auto& one = service(name);
+  const auto& own = one["x-agora"];
+  auto is_awaited = index.conditions.contains(name);
+  // A migration that nothing awaits must still hold up `--wait`.
+  auto ends = one["restart"].text() == "no" && own.is_null() && !is_awaited;
   for (const auto* key : {"ports", "expose", "healthcheck"})
-    ends = ends && all[name][key].is_null();
-  for (const auto& other : all.members())
-    ends = ends && other.second["depends_on"][name].is_null();
+    ends = ends && one[key].is_null();
   return ends || service::flag_in(own["once"]) == true
          || !own["schedule"].is_null() || own["kind"].text() == "job"
-         || all[name]["deploy"]["mode"].text() == "replicated-job"
-         || std::ranges::any_of(all.members(), [&](const auto& other) {
-              return other.second["depends_on"][name]["condition"].text()
-                     == "service_completed_successfully";
-            });
+         || one["deploy"]["mode"].text() == "replicated-job"
+         || (is_awaited
+             && index.conditions.at(name).contains(
+               "service_completed_successfully"));
 }
 
 const json_value& service_draft::operator[](std::string_view path) const {
@@ -94,6 +127,14 @@ double service_draft::replicas() const {
     if (auto count = service::number_in((*this)[key]))
       return *count;
   return 1;
+}
+
+bool service_draft::may_have_volumes() const {
+  for (const auto* key : {"canary", "daemon", "gang", "preemptible", "volumes"})
+    if (const auto& value = source["x-agora"][key];
+        !value.is_null() && service::flag_in(value) != false)
+      return false;
+  return (*this)["deploy.mode"].text() != "global";
 }
 
 void service_draft::put(std::string_view path, json_value value) {
@@ -122,8 +163,9 @@ void service_draft::stop_first(double kept_share) {
 }
 
 void service_draft::differs(std::string_view path, std::string reason,
-                            std::string remedy) {
-  project.report(path_of(path), std::move(reason), std::move(remedy), false);
+                            std::string remedy, severity rank) {
+  project.report(path_of(path), std::move(reason), std::move(remedy), false,
+                 rank);
 }
 
 void service_draft::refuse(std::string_view path, std::string reason,

@@ -18,7 +18,10 @@ struct verdict {
   const char* reason = nullptr;
   const char* alternative = nullptr;
   bool needs_decision = false;
+  severity rank = severity::behaviour;
 };
+
+constexpr auto harmless = severity::harmless;
 
 // clang-format off
 constexpr auto verdicts = std::to_array<verdict>({
@@ -55,7 +58,7 @@ constexpr auto verdicts = std::to_array<verdict>({
 
   {"cap_add devices.source ipc=host pid privileged",
    "privileges need the agents' and the task policy's consent",
-   "`agora explain` names the setting"},
+   "`agora explain` names the setting", false, harmless},
   {"/networks.*.external", "its services admit the whole tenant",
    "declare it external in each project, and connect to SERVICE.PROJECT"},
   {"/networks.*.internal", "its services still reach the outside",
@@ -63,34 +66,34 @@ constexpr auto verdicts = std::to_array<verdict>({
   {"/networks.*.ipam,driver_opts,enable_ipv4,enable_ipv6 mac_address domainname "
    "networks.*.interface_name,mac_address,driver_opts,priority,gw_priority "
    "deploy.endpoint_mode",
-   "has no effect on the cluster network", "connect by the services' names"},
+   "has no effect on the cluster network", "connect by the services' names", false, harmless},
   {"network_mode=host", "it cannot reach services on the cluster network",
    "publish their ports"},
   {"dns dns_opt dns_search", "the agent's resolver answers instead",
    "set up the machines' resolvers, or use extra_hosts"},
   {"depends_on.*.restart", "a change of a dependency restarts nothing else",
-   "use `agora app restart`"},
+   "use `agora app restart`", false, harmless},
   {"depends_on.*.required", "an active dependency is always awaited",
-   "remove it to start without it"},
-  {"healthcheck.start_interval", "a check has one interval", "lower interval"},
+   "remove it to start without it", false, harmless},
+  {"healthcheck.start_interval", "a check has one interval", "lower interval", false, harmless},
   {"blkio_config cgroup cgroup_parent cpu_count cpu_percent cpu_rt_period "
    "cpu_rt_runtime cpu_shares cpuset device_cgroup_rules mem_swappiness "
    "memswap_limit oom_kill_disable oom_score_adj storage_opt",
-   "has no effect, since the agent sets up cgroups", "use deploy.resources"},
+   "has no effect, since the agent sets up cgroups", "use deploy.resources", false, harmless},
   {"userns_mode uts isolation volumes.bind.propagation,recursive",
    "has no effect, since the agent sets up namespaces", "see the task policy"},
   {"devices.permissions=r gpus.options "
    "deploy.resources.reservations.devices.options",
    "a device is passed as it is", "set it up on the agent"},
-  {"logging", "output goes to the sandbox", "read it with `agora logs`"},
-  {"stdin_open", "a service has no input", "use `agora exec -it`"},
-  {"develop", "no file is watched", "run `agora up` after an edit"},
+  {"logging", "output goes to the sandbox", "read it with `agora logs`", false, harmless},
+  {"stdin_open", "a service has no input", "use `agora exec -it`", false, harmless},
+  {"develop", "no file is watched", "run `agora up` after an edit", false, harmless},
   {"pull_policy pull_refresh_after", "each agent pulls an image that it lacks",
-   "push it to a registry, and use a new tag or pull_policy: always"},
+   "push it to a registry, and use a new tag or pull_policy: always", false, harmless},
   {"deploy.update_config,rollback_config deploy.restart_policy.window",
-   "has no effect on a deployment", "use upgradeStrategy or canary in x-agora"},
+   "has no effect on a deployment", "use upgradeStrategy or canary in x-agora", false, harmless},
   {"deploy.placement.preferences", "agents are not ranked",
-   "use GROUP_BY in x-agora.constraints"},
+   "use GROUP_BY in x-agora.constraints", false, harmless},
   {"secrets.uid,gid,mode configs.uid,gid,mode",
    "every user in the container can read the file", "copy it at the start"},
   {"volumes.volume.nocopy", "an empty volume gets the image's files",
@@ -155,13 +158,15 @@ bool has_verdicts_below(const std::string& key) {
 void report_below(project_draft& project, const json_value& value,
                   const std::string& key, const model_path& path,
                   const verdict* found) {
+  if (project.options.docker_rules && key == ".services.*.volumes.volume")
+    return;
   for (const auto& entry : {key, key + "=" + scalar_text(value)})
     if (indexed_verdicts().contains(entry))
       found = indexed_verdicts().at(entry);
   if (!has_verdicts_below(key)) {
     if (found->reason != nullptr && !value.is_null() && to_json(value) != "{}")
       project.report(path, found->reason, found->alternative,
-                     found->needs_decision);
+                     found->needs_decision, found->rank);
     return;
   }
   auto visit = [&](const std::string& name, const json_value& part,

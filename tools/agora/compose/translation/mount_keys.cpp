@@ -1,13 +1,12 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/json/base64.hpp"
 #include "tools/agora/compose/translation/drafts.hpp"
+#include "tools/agora/compose/translation/local_files.hpp"
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <sstream>
 
 namespace agora::compose::translator {
@@ -16,62 +15,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Files are part of a definition, which may have 100 KiB.
-constexpr size_t shipped_bytes_limit = 90 << 10;
-constexpr size_t shipped_files_limit = 99;
 constexpr size_t secret_bytes_limit = 64 << 10;
-
-bool lies_in(const std::string& path, const std::string& directory) {
-  return (path + "/").starts_with(directory + "/");
-}
-
-fs::file_status status_of(const fs::path& path) {
-  std::error_code in_the_type;
-  return fs::status(path, in_the_type);
-}
-
-/// Reads one byte more than fits. A pipe would block, and is not opened.
-std::optional<std::string> bytes_of(const fs::path& path) {
-  if (!fs::is_regular_file(status_of(path)))
-    return std::nullopt;
-  std::string bytes(shipped_bytes_limit + 1, '\0');
-  std::ifstream file{path, std::ios::binary};
-  bytes.resize(file.read(bytes.data(), std::ssize(bytes)).gcount());
-  return file.is_open() && !file.bad() ? std::optional{bytes} : std::nullopt;
-}
-
-/// The files at or below `root`, up to one more than fit, without Git's. If it
-/// cannot list them all, `root` is among them, so that it never seems empty.
-std::set<std::string> files_at(const std::string& root) {
-  std::set<std::string> files;
-  std::error_code bad;
-  for (fs::recursive_directory_iterator at{root, bad}, end;
-       !bad && at != end && files.size() <= shipped_files_limit;
-       at.increment(bad))
-    if (auto name = at->path().filename().string();
-        name.starts_with(".git") || name == ".keep")
-      at.disable_recursion_pending();
-    else if (!fs::is_directory(at->symlink_status(bad)))
-      files.insert(at->path());
-  if (bad && bad != std::errc::no_such_file_or_directory)
-    files.insert(root);
-  return files;
-}
-
-/// Whether a path means the machine that runs the container, and not data.
-bool is_system_path(const std::string& path) {
-  for (const auto& top : split_words("/boot /dev /etc /lib /proc /run /sys "
-                                     "/usr /var/lib/docker /var/log /var/run"))
-    if (lies_in(path, top))
-      return true;
-  return path == "/";
-}
-
-/// Whether a file is there to be written: a database, or an empty file that is
-/// mounted by itself.
-bool is_data_file(const std::string& bytes, bool is_alone) {
-  return bytes.starts_with("SQLite format 3") || (is_alone && bytes.empty());
-}
 
 /// Translates one item of a service's volumes, secrets or configs.
 struct mount_draft {
@@ -80,19 +24,26 @@ struct mount_draft {
   std::string path;
   std::string target = item["target"].text();
   bool read_only = item["read_only"].is_true();
-  const std::string& source = item["source"].text();
   project_draft& project = service.project;
+  std::string source
+    = project.options.docker_rules ? source_of(item) : item["source"].text();
 
-  void mount(const char* key, const json_value& from) {
-    service.append("container.volumes",
-                   json_object{{"containerPath", target},
-                               {key, from},
-                               {"mode", read_only ? "RO" : "RW"}});
+  void mount(const char* key, const json_value& from,
+             const json_value& more = json_object{}) {
+    json_value made = json_object{{"containerPath", target},
+                                  {key, from},
+                                  {"mode", read_only ? "RO" : "RW"}};
+    if (project.options.docker_rules)
+      merge_into(made, json_object{{"subPath", item["volume"]["subpath"]},
+                                   {"noCopy", item["volume"]["nocopy"]}});
+    merge_into(made, more);
+    service.append("container.volumes", made);
   }
 
   void mount_volume(const std::string& id, const std::string& owner,
-                    const json_value& own) {
-    mount("shared", id);
+                    const json_value& own,
+                    const json_value& more = json_object{}) {
+    mount("shared", id, more);
     if (!project.claim("volume " + id, owner, service.path_of(path)))
       return;
     project.out.objects.push_back(
@@ -138,7 +89,8 @@ struct mount_draft {
   void add_anonymous_volume(const std::string& owner) {
     if (owner == service.name && service.replicas() > 1)
       return service.differs(path, "a replica's own data ends with it",
-                             "name the volume to keep and share it");
+                             "name the volume to keep and share it",
+                             severity::data);
     mount_volume(project.id_of_service(owner) + "." + id_segment(target),
                  target, item["x-agora"]);
   }
@@ -148,7 +100,7 @@ struct mount_draft {
   }
 
   bool ship(const std::string& below, const std::string& bytes, bool runs) {
-    auto is_text = is_utf8(bytes) && bytes.find('\0') == std::string::npos;
+    auto is_text = is_plain_text(bytes);
     auto files = service.fields["files"].items();
     files.emplace_back(json_object{
       {"path", sandbox_path() + below},
@@ -167,23 +119,11 @@ struct mount_draft {
     return false;
   }
 
-  /// Everyone who may read a definition sees its files.
-  bool is_secret_file(const std::string& file) const {
-    std::error_code missing;
-    for (const auto& secret : project["secrets"].members())
-      if (fs::equivalent(file, secret.second["file"].text(), missing))
-        return true;
-    return file != source && file == project.source.directory + "/.env";
-  }
-
-  void ship_all(const std::string& root, const std::set<std::string>& files) {
+  void ship_files(const std::string& root, const std::set<std::string>& files) {
     for (const auto& file : files) {
-      std::error_code bad;
-      auto leaves
-        = !lies_in(fs::canonical(file, bad), fs::canonical(root, bad));
-      auto bytes = leaves ? std::nullopt : bytes_of(file);
+      auto bytes = bytes_within(root, file);
       auto mode = status_of(file).permissions() & fs::perms::owner_exec;
-      if (is_secret_file(file))
+      if (is_secret_file(project.source, source, file))
         project.report(service.path_of(path), file + " is not shipped",
                        "mount it as a secret", file == root);
       else if (!bytes)
@@ -195,28 +135,26 @@ struct mount_draft {
       else if (!ship(file.substr(root.size()), *bytes, mode != fs::perms::none))
         return;
     }
+  }
+
+  void ship_all(const std::string& root, const std::set<std::string>& files) {
+    ship_files(root, files);
     mount("hostPath", sandbox_path());
   }
 
   /// For a bind without files, whose directory Docker would create.
   void add_data(const std::string& id) {
-    auto is_written = project.options.volumes.contains(id);
-    for (const auto& other : project["services"].members())
-      for (const auto& bind : other.second["volumes"].items()) {
-        const auto& from = bind["source"].text();
-        is_written |= from == source && !bind["read_only"].is_true();
-        if (from != source && lies_in(from, source)
-            && other.first != service.name)
-          return service.refuse(path, other.first + " mounts a part of it",
+    auto is_written = project.options.volumes.contains(id)
+                      || project.index.binds[source_of(item)].is_writable;
+    for (const auto& [inner, use] : paths_below(project.index.binds, source))
+      for (const auto& other : use.services)
+        if (other != service.name && !project.options.docker_rules)
+          return service.refuse(path, other + " mounts a part of it",
                                 "give that part a named volume in both");
-      }
-    static const std::set<std::string> file_types{
-      ".cfg", ".conf", ".crt", ".db",  ".env",  ".ini",
-      ".js",  ".json", ".key", ".pem", ".sh",   ".sock",
-      ".sql", ".toml", ".txt", ".xml", ".yaml", ".yml"};
-    if (!fs::exists(status_of(source))
-        && (!is_written || file_types.contains(fs::path{source}.extension())
-            || item["bind"]["create_host_path"].is<bool>()))
+    if (is_missing_file(item)
+        || (!is_written && !fs::exists(status_of(source))
+            && !(project.options.docker_rules
+                 && is_near(project.source, source))))
       return service.refuse(path, source + " does not exist",
                             "create it, or give the mount x-agora.hostPath");
     if (!is_written)
@@ -227,13 +165,21 @@ struct mount_draft {
                     "for an agent's directory, use x-agora.hostPath");
   }
 
-  /// Whether the source is in the project or beside it. The rest of the user's
-  /// machine, such as ~/.ssh, must not end up in a definition.
-  bool is_near() const {
-    const auto& model = project.source;
-    auto above = fs::path{model.directory}.parent_path().string();
-    return lies_in(source, model.directory)
-           || (lies_in(source, above) && !source.starts_with(above + "/."));
+  void add_uploaded_bind(const bind_plan& plan) {
+    json_value more = json_object{{"noCopy", true}};
+    if (!plan.sub_path.empty())
+      more.set("subPath", plan.sub_path);
+    if (plan.is_configuration) {
+      ship_files(source, files_at(source));
+      more.set("copy", sandbox_path());
+    }
+    mount_volume(plan.volume, plan.root, item["x-agora"], more);
+    project.out.binds.insert(plan.volume);
+    if (project.out.uploads.contains(plan.volume))
+      project.out.uploads.at(plan.volume).users.insert(service.id);
+    service.differs(path,
+                    "its files are sent to a volume, and its writes stay there",
+                    "`agora cp` fetches them", severity::harmless);
   }
 
   void add_bind() {
@@ -242,30 +188,38 @@ struct mount_draft {
                             "remove it; x-agora.domains replaces a proxy");
     if (source == "/etc/localtime" || source == "/etc/timezone")
       return service.differs(path, "the machine's time zone is not mounted",
-                             "set the variable TZ");
+                             "set the variable TZ", severity::harmless);
     const auto& on_agent = item["x-agora"]["hostPath"].text();
-    if (!on_agent.empty() || (!is_near() && is_system_path(source))) {
+    if (!on_agent.empty()
+        || (!is_near(project.source, source) && is_system_path(source))) {
       if (!read_only)
         service.stop_first();
       service.differs(path, "this is a path of whichever agent runs it",
                       "see --allowed-host-paths and x-agora.constraints");
       return mount("hostPath", on_agent.empty() ? source : on_agent);
     }
-    // The id must not depend on where the project is checked out.
-    auto name = fs::path{source}.lexically_relative(
-      is_near() ? project.source.directory : "/");
-    auto id = project.out.group + group_of("bind/" + name.string());
+    if (project.binds.contains(source))
+      return add_uploaded_bind(project.binds.at(source));
+    auto id = volume_of_bind(project, source);
     auto files = files_at(source);
     if (files.empty() || project.options.volumes.contains(id))
       return add_data(id);
-    if (!is_near())
+    if (!is_near(project.source, source))
       return service.refuse(path, source + " is outside of the project",
                             "move it, or give the mount x-agora.hostPath");
+    if (project.options.docker_rules && is_private(project.source, source))
+      return service.refuse(path, source + " is a home directory",
+                            "mount only the part that it needs");
+    if (project.options.docker_rules && !std::exchange(read_only, true))
+      service.differs(
+        path,
+        "it is read-only, since a volume would hold the service to one agent",
+        "add :ro, or for a volume give the mount x-agora.size");
     ship_all(source, files);
     if (!read_only)
-      service.differs(path,
-                      "each instance gets a copy, and its writes are lost",
-                      "add :ro, or use a named volume for data");
+      service.differs(
+        path, "each instance gets a copy, and its writes are lost",
+        "add :ro, or use a named volume for data", severity::data);
   }
 
   void add_volume(const std::string& owner) {
@@ -329,7 +283,7 @@ struct mount_draft {
 /// @param seen Targets and services, since the first mount of a target wins.
 void add_volumes_of(service_draft& service, const std::string& owner,
                     bool read_only, std::set<std::string>& seen) {
-  const auto& from = service.project["services"][owner];
+  const auto& from = service.project.service(owner);
   if (from.is_null())
     return service.refuse("volumes_from", "it names no service of the project",
                           "use an external volume");
@@ -343,6 +297,21 @@ void add_volumes_of(service_draft& service, const std::string& owner,
     if (seen.insert(one.target).second)
       one.add_volume(owner);
   }
+  // A bind within another has a volume of its own, which the outer one shows
+  // too.
+  for (const auto& item : from["volumes"].items()) {
+    auto outer = source_of(item);
+    if (!service.project.binds.contains(outer))
+      continue;
+    for (const auto& [inner, plan] : paths_below(service.project.binds, outer))
+      if (auto target = (fs::path{"/"} / item["target"].text()
+                         / inner.substr(outer.size() + 1))
+                          .lexically_normal();
+          plan.root == inner && seen.insert(target).second)
+        mount_draft{service, json_object{{"source", inner}}, "volumes", target,
+                    read_only || item["read_only"].is_true()}
+          .add_uploaded_bind(plan);
+  }
   for (const auto& other : from["volumes_from"].items())
     if (auto name = other.text().substr(0, other.text().find(':'));
         seen.insert(name).second)
@@ -350,7 +319,61 @@ void add_volumes_of(service_draft& service, const std::string& owner,
                      seen);
 }
 
+/// Whether something is mounted at or above `path`.
+bool is_covered(const service_draft& service, const std::string& path) {
+  const auto& container = service.fields["container"];
+  std::vector<fs::path> targets;
+  for (const auto& one : container["volumes"].items())
+    targets.emplace_back(one["containerPath"].text());
+  for (const auto& one : service.fields["volumes"].members())
+    targets.emplace_back(one.first);
+  for (const auto& one : container["docker"]["parameters"].items())
+    if (const auto& value = one["value"].text(); one["key"].text() == "tmpfs")
+      targets.emplace_back(value.substr(0, value.find(':')));
+  return std::ranges::any_of(targets, [&](const fs::path& target) {
+    return target.is_absolute() && lies_in(path, (target / "").parent_path());
+  });
+}
+
+/// Whether the VOLUMEs of its image become volumes, which make it stop first.
+bool keeps_image_volumes(const service_draft& service) {
+  return !service.is_job && service.replicas() <= 1
+         && service.may_have_volumes()
+         && service["deploy.update_config.order"].text() != "start-first"
+         && (service["x-agora.upgradeStrategy"].is_null()
+             || to_json(service["x-agora.upgradeStrategy.maximumOverCapacity"])
+                  == "0")
+         && service["x-agora.autoscale.max"].number() <= 1
+         && !service["x-agora.dockerRules.discardVolumes"].is_true();
+}
+
 } // namespace
+
+void add_image_volumes(service_draft& service) {
+  auto& project = service.project;
+  if (!service.is_job && !keeps_image_volumes(service))
+    service.put("dockerRules.discardVolumes", true);
+  auto owners = service["volumes_from"].items();
+  owners.emplace_back(service.name);
+  for (const auto& entry : owners) {
+    auto name = entry.text().substr(0, entry.text().find(':'));
+    const service_draft owner{project, name, project.service(name)};
+    auto known = project.options.image_volumes.find(owner.id);
+    if (known == project.options.image_volumes.end())
+      continue;
+    for (const auto& path : known->second) {
+      if (is_covered(service, path))
+        continue;
+      if (keeps_image_volumes(owner))
+        mount_draft{service, {}, "image", path, entry.text().ends_with(":ro")}
+          .add_anonymous_volume(name);
+      else if (!service["x-agora.dockerRules.discardVolumes"].is_true())
+        service.differs(
+          "image", "each release or move loses the data in its VOLUME " + path,
+          "mount a named volume there to keep it", severity::data);
+    }
+  }
+}
 
 void add_mounts(service_draft& service) {
   std::set<std::string> seen;

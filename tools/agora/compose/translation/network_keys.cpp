@@ -19,10 +19,8 @@ std::set<std::string> names_of(const service_draft& service) {
   for (const auto& network : service["networks"].members())
     for (const auto& alias : network.second["aliases"].items())
       names.insert(alias.text());
-  for (const auto& other : service.project["services"].members())
-    for (const auto& link : other.second["links"].items())
-      if (link.text().starts_with(service.name + ":"))
-        names.insert(link.text().substr(service.name.size() + 1));
+  const auto& linked = service.project.index.link_names[service.name];
+  names.insert(linked.begin(), linked.end());
   names.erase("");
   return names;
 }
@@ -49,13 +47,15 @@ void add_own_names(service_draft& service, std::string hostname) {
 json_array admitted_by(const service_draft& service) {
   const auto& project = service.project;
   std::set<std::string> peers;
-  for (const auto& network : service["networks"].members()) {
+  for (const auto& network : service["networks"].members())
     if (project["networks"][network.first]["external"].is_true())
       return json_array(1, "/");
-    for (const auto& [name, other] : project["services"].members())
-      for (const auto& joined : other["networks"].members())
-        if (joined.first == network.first)
-          peers.insert(project.id_of_service(name));
+  for (const auto& network : service["networks"].members()) {
+    const auto& members = project.index.members.at(network.first);
+    if (members.size() == project.index.services.size())
+      return json_array(1, project.out.group);
+    for (const auto& name : members)
+      peers.insert(project.id_of_service(name));
   }
   return peers.size() == project["services"].members().size()
            ? json_array(1, project.out.group)

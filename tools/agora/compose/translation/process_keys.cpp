@@ -16,6 +16,10 @@ void add_image(service_draft& service) {
       {service.name, service.id.substr(1), image, service["build"]});
   service.put("image", image.empty() ? service.id.substr(1) : image);
   service.put("dockerDefaults", true);
+  if (project.options.docker_rules)
+    service.put("dockerRules", json_object{});
+  if (project.options.docker_rules && service["init"].is_true())
+    service.pass("init", "init", "true");
   if (service["pull_policy"].text() == "always")
     service.put("container.docker.forcePullImage", true);
 }
@@ -167,7 +171,8 @@ void add_process(service_draft& service) {
   if (!service.is_job)
     add_health_check(service);
   else if (!service["healthcheck.test"].is_null())
-    service.differs("healthcheck", "a job has none", "its exit code counts");
+    service.differs("healthcheck", "a job has none", "its exit code counts",
+                    severity::harmless);
 }
 
 } // namespace agora::compose::translator

@@ -113,11 +113,16 @@ bool runs_once(const json_value& source) {
 void add_dependencies(service_draft& service) {
   const auto& project = service.project;
   for (const auto& [name, how] : service["depends_on"].members()) {
-    const auto& other = project["services"][name];
+    const auto& other = project.service(name);
     auto id = project.id_of_service(name);
     if (other.is_null())
       continue;
-    if (!project.is_job(name))
+    // A step before the release has only one try, so it waits for health.
+    if (!project.is_job(name) && project.options.docker_rules
+        && how["condition"].text() == "service_started"
+        && service["pre_start"].is_null())
+      service.append("dockerRules.afterStart", id);
+    else if (!project.is_job(name))
       service.append(service.is_job ? "afterApps" : "dependencies", id);
     else if (runs_once(other) || how["condition"].text() != "service_started")
       service.append("afterJobs", id);
@@ -139,13 +144,27 @@ void add_restarts(service_draft& service) {
     service.put("retries", words.size() > 1 ? words[1] : "unlimited");
   // Checks begin sooner than in Docker, and can pass on the temporary server of
   // a database's first start.
-  else if (mode.is_null() && !service.fields["afterApps"].is_null())
+  else if (mode.is_null() && service.is_job
+           && !(service.fields["afterApps"].is_null()
+                && service.fields["dockerRules"]["afterStart"].is_null()))
     service.put("retries", 2);
-  if (!service.is_job
-      && (never || words[0] == "on-failure" || words.size() > 1))
-    service.differs(
+  if (service.is_job
+      || (!never && words[0] != "on-failure" && words.size() == 1))
+    return;
+  auto is_written = !policy.is_null() || !mode.is_null();
+  auto is_honoured = is_written && service.project.options.docker_rules
+                     && service["deploy.mode"].text() != "global";
+  for (const auto* key : {"autoscale", "daemon", "numbered", "volumes"})
+    is_honoured = is_honoured && service["x-agora"][key].is_null();
+  if (!is_honoured)
+    return service.differs(
       "restart", "it is restarted whenever it ends",
-      "set restart: always, or x-agora: {once: true} to run once");
+      "set restart: always, or x-agora: {once: true} to run once",
+      is_written ? severity::behaviour : severity::harmless);
+  if (never || words[0] == "on-failure")
+    service.put("dockerRules.restart", never ? "no" : "on-failure");
+  if (words.size() > 1 && words[1] != "0")
+    service.put("dockerRules.maxRestarts", words[1]);
 }
 
 void add_instances(service_draft& service) {

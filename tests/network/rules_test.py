@@ -1,0 +1,197 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+"""Docker's rules on a secure cluster of two machines.
+
+tests/docker compares them with Docker. These are the cases that it lacks.
+"""
+import json
+import logging
+import shlex
+
+import internet
+from fixture import TwoMachinesTest
+from host import REGISTRY
+from peers import wait
+
+IDLE = {"image": f"{REGISTRY}/idle", "x-agora": {"minReadySeconds": 0}}
+LOOP = "until rm /dev/shm/end 2>/dev/null; do sleep 0.1; done; exit 1"
+
+
+class RulesTest(TwoMachinesTest):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        internet.start_registry(cls.site)
+        internet.publish_image(cls.site, "idle", [], Cmd=["sh", "-c", LOOP])
+        internet.publish_image(cls.site, "store", [], Cmd=["sh", "-c", LOOP],
+                               Volumes={"/store": {}}, Env=["HOST=image"])
+
+    def enter(self, project, **services):
+        self.project = project
+        (self.one.disk / project).mkdir(exist_ok=True)
+        (self.one.disk / project / "compose.yaml").write_text(
+            json.dumps({"services": {
+                name: {**IDLE, **keys} for name, keys in services.items()}}))
+
+    def type(self, commands, status=0):
+        output, _, ended = self.one.shell(
+            f"cd /srv/{self.project}; set +e\n"
+            f"sh -ec {shlex.quote(commands)} 2>&1; echo @$?").rpartition("@")
+        logging.info("%s\n%s", commands, output)
+        if status is not None:
+            self.assertEqual(int(ended), status, f"{commands}\n{output}")
+        return output
+
+    def up(self, flags="", status=0):
+        return self.type(f"agora up --wait --wait-timeout 90s {flags}", status)
+
+    def inside(self, script, service="app", status=0):
+        return self.type(f"agora exec /{self.project}/{service} -- "
+                         f"sh -c {shlex.quote(script)}", status).strip()
+
+    def await_inside(self, script, wanted):
+        wait(f"`{script}` prints {wanted}",
+             lambda: self.inside(script, status=None) == wanted)
+
+    def tearDown(self):
+        self.type("agora down --volumes")
+        super().tearDown()
+
+    def test_a_bind_follows_local_edits_until_it_is_written(self):
+        self.enter("bind", app={"volumes": ["./data:/data"]},
+                   reader={"volumes": ["./data/part:/part:ro"]})
+        self.type("""mkdir -p data/part; cd data; echo old | tee a b part/c
+                     head -c 300000 /dev/zero >big; chown 70:71 big""")
+        self.up()
+        self.assertEqual(self.inside("stat -c %u:%g:%s /data/big"),
+                         "70:71:300000")
+        self.assertIn("nothing to change", self.up())
+        self.type("echo edit >data/a; rm data/b")
+        self.up()
+        self.assertEqual(self.inside("cat /data/?"), "edit")
+        self.inside("echo row >/data/part/c; rm /data/big")
+        self.assertEqual(self.inside("cat /part/c", "reader"), "row")
+        self.type("rm data/a; echo new >data/n")
+        self.assertIn("1 change not sent", self.up())
+        self.assertEqual(self.inside("echo /data/*"), "/data/a /data/part")
+        self.up("--sync")
+        self.type("agora down --volumes")
+        self.assertNotIn("not sent", self.up())
+        self.assertEqual(self.inside("cd /data; echo * $(cat part/c)"),
+                         "a n part row")
+        self.inside("echo row >/data/n")
+        self.type("cp -r data copy; rm -r data; mv copy data")
+        self.assertIn("--sync-only", self.up("--sync", 1))
+        self.enter("bind", app={"volumes": ["./data/part:/data/part"]})
+        self.assertIn("former bind", self.up(status=1))
+        self.assertEqual(self.inside("cat /data/part/c"), "row")
+
+    def test_configuration_rolls_and_leaves_a_drained_agent(self):
+        self.enter("conf", app={
+            "volumes": ["./app.conf:/app.conf"],
+            "healthcheck": {"test": "grep -v bad /app.conf || ls /passed",
+                            "interval": "100ms"}})
+        self.type("echo one >app.conf")
+        self.up()
+        task = self.inside("touch /passed; echo $AGORA_TASK_ID")
+        self.type("echo bad >app.conf")
+        self.up(status=1)
+        self.type(f"agora exec {task} -- ls /passed")
+        self.type("echo two >app.conf")
+        self.up()
+        agent = self.inside("echo $MESOS_SLAVE_ID")
+        self.type(f"agora drain {agent} --wait")
+        try:
+            self.await_inside("cat /app.conf", "two")
+            self.assertIn("Read-only", self.inside(">/app.conf", status=1))
+        finally:
+            self.type(f"agora reactivate {agent}")
+        self.type("agora app restart /conf/app --wait")
+        self.inside("echo written >/app.conf")
+        self.type("agora app restart /conf/app --wait")
+        self.assertEqual(self.inside("cat /app.conf"), "written")
+
+    def test_volumes_move_and_stay_unwritten(self):
+        self.enter("move", app={"image": f"{REGISTRY}/store",
+                                "volumes": ["./conf:/conf"]})
+        self.type("mkdir conf; echo one >conf/a; ln -s a conf/link")
+        self.up()
+        agent = self.inside("echo row >/store/rows; echo $MESOS_SLAVE_ID")
+        self.type("agora volume move /move/app; echo two >conf/a")
+        self.up()
+        self.assertNotEqual(self.inside("echo $MESOS_SLAVE_ID"), agent)
+        self.assertEqual(self.inside("cat /store/rows /conf/a"), "row\ntwo")
+
+    def test_replicas_are_warned_and_other_apps_must_mount_the_volume(self):
+        self.enter("many", app={"image": f"{REGISTRY}/store", "scale": 2})
+        self.assertIn("loses the data in its VOLUME /store", self.up())
+        self.assertIn("VOLUME /store; mount", self.type(f"""
+            echo '{{id: /own, image: {REGISTRY}/store, dockerRules: true,
+                   backoffSeconds: 0.01}}' >own.yml
+            agora app deploy own.yml --wait""", 1))
+        self.destroy("/own")
+
+    def test_a_container_outlasts_crashes_and_the_restart_of_its_agent(self):
+        self.enter("kept", app={
+            "command": ["sh", "-c", f"echo $$$$ $(hostname) >>/starts; {LOOP}"],
+            "restart": "on-failure:3",
+            "pre_start": [{"command": ["ls"], "per_replica": True}],
+            "x-agora": {"minReadySeconds": 0, "backoffSeconds": 0.01}})
+        self.up()
+        first = "1 " + self.inside("hostname")
+        for starts in (2, 3, 4):
+            self.inside("touch /dev/shm/end", status=None)
+            self.await_inside("uniq -c /starts", f"{starts} {first}")
+        for host in self.one, self.two:
+            host.stop("agent", "KILL")
+            host.start("agent")
+        self.await_inside("uniq -c /starts", f"4 {first}")
+        self.inside("touch /dev/shm/end", status=None)
+        wait("it stays stopped", lambda: "status 1, and its restart policy" in
+             self.type("agora -o json explain app /kept/app"))
+        self.up()
+        self.await_inside("wc -l </starts", "1")
+
+    def test_a_shell_without_a_handler_lets_its_server_stop(self):
+        server = ("trap 'sleep 0.2; echo saved >/store/end; exit' TERM; "
+                  f"touch /ready; {LOOP}")
+        self.enter("stop", app={
+            "image": f"{REGISTRY}/store", "stop_grace_period": "1h",
+            "command": ["sh", "-c", f'sh -c "{server}"; rm /store/end $$HOST']})
+        self.up()
+        self.await_inside("ls /ready", "/ready")
+        self.type("agora app restart /stop/app --wait --wait-timeout 90s")
+        self.assertEqual(self.inside("echo $HOST $(cat /store/end)"),
+                         "image saved")
+
+    def test_an_interrupted_copy_changes_nothing(self):
+        self.enter("cut", app={"volumes": ["./data:/data"]})
+        self.type("mkdir data; echo old >data/a; truncate -s 1M data/z")
+        self.up()
+        self.type("echo new >data/a; truncate -s 20G data/z")
+        for command in "up", "cp data/. /cut/app:/data":
+            self.type(f"""agora {command} &
+                agora exec /cut/app -- timeout 60 sh -c \\
+                  'until [ -s /data/.agora*/*/z ]; do sleep 0.01; done'
+                kill -9 $!""")
+            self.await_inside("echo $(ls -A /data; cat /data/a)", "a z old")
+
+    def test_a_tenant_without_root_gets_its_bind_and_no_more_rights(self):
+        self.enter("team", app={
+            "user": "nobody", "cap_add": ["SETUID"], "volumes": ["./d:/d"]})
+        self.type("""mkdir d; echo one >d/a; agora tenant create team
+                     agora policy set team --users nobody""")
+        self.up("--tenant team")
+        self.assertRegex(
+            self.type("""agora --tenant team cp /team/app:/d/a out; cat out
+                agora --tenant team exec /team/app -- cat /proc/1/status"""),
+            r"(?s)one\n.*CapEff:\t0+\n.*NoNewPrivs:\t1")
+
+    def test_an_older_project_is_told_and_takes_the_rules(self):
+        self.enter("older", app={"volumes": ["./data:/data"]})
+        self.up("--docker-rules=false")
+        self.inside("echo row >/data/rows")
+        self.type("mkdir data; echo stale >data/rows")
+        self.assertRegex(self.up(), "(?s)--docker-rules.*nothing to change")
+        self.assertIn("not sent", self.up("--docker-rules"))
+        self.assertEqual(self.inside("cat /proc/1/comm /data/rows"), "sh\nrow")

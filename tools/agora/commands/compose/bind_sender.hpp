@@ -1,0 +1,33 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "tools/agora/commands/compose/compose_commands.hpp"
+#include "tools/agora/commands/compose/deployed_project.hpp"
+
+namespace agora::compose {
+
+/// Gives each new volume of a large bind twice the size of its files.
+/// @returns errc::io_failed if such a bind cannot be read.
+status size_new_binds(translation& site, const translation_options& options);
+
+/// @returns errc::invalid_config if --sync-only names no bind.
+status check_sync_flags(const translation& site, const project_flags& flags);
+
+/// A bind whose path has changed gets a new volume. That must not replace live
+/// data by an old local copy unnoticed.
+void add_bind_changes(const deployed_project& project, const translation& site,
+                      std::vector<std::string>& errors);
+
+/// By volume: when it last got files.
+using upload_times = std::map<std::string, std::string>;
+
+/// Sends the local files of the binds to their volumes, which must exist. Once
+/// a service has written to one, it gets only edits, and only by `flags`.
+/// @param site With the images that the services will have.
+/// @returns those of the binds whose changes need a restart.
+result<upload_times> send_binds(deployed_project& project,
+                                const translation& site,
+                                const project_flags& flags);
+
+} // namespace agora::compose

@@ -1,0 +1,146 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agora/commands/compose/project_rules.hpp"
+
+#include "runtime/contract/codes.hpp"
+#include "runtime/validation/compose_feature.hpp"
+#include "tools/agora/commands/compose/shim_job.hpp"
+#include "tools/agora/commands/site/site_commands.hpp"
+
+#include <algorithm>
+
+namespace agora::compose {
+
+namespace {
+
+std::set<std::string> paths_in(const json_value& text) {
+  std::set<std::string> paths;
+  if (auto list = parse_json(text.text()))
+    for (const auto& path : list->items())
+      paths.insert(path.text());
+  return paths;
+}
+
+result<bool> knows_rules(deployed_project& project) {
+  auto keys
+    = project.cluster.scheduler(project.listing.tenant).get("/agora/keys");
+  if (!keys && code_of(keys.error()) != errc::not_found
+      && code_of(keys.error()) != errc::version_mismatch)
+    return keys.error();
+  auto agents = project.cluster.list_agents();
+  if (!agents)
+    return agents.error();
+  // After `down`, such a volume may have the data of an image's VOLUME.
+  auto may_have_had
+    = std::ranges::any_of(project.options.volumes, [&](const auto& id) {
+        return id.starts_with(project.group + "/")
+               && id.find('.') != std::string::npos;
+      });
+  // A volume may be put on any of them.
+  for (const auto& one : agents->agents())
+    if (!may_have_had && one.state() == "attached" && one.has_isolation()
+        && std::ranges::count(one.isolation().features(), docker_rules_feature)
+             == 0)
+      return false;
+  return keys
+         && std::ranges::count((*keys)["app"].items(), "dockerRules",
+                               &json_value::text)
+              > 0;
+}
+
+/// Empty if the scheduler does not tell; it only adds advice.
+json_array health_of_apps(const deployed_project& project) {
+  auto list = project.cluster.scheduler(project.listing.tenant)
+                .get("/agora/health" + project.group);
+  return list ? (*list)["services"].items() : json_array{};
+}
+
+bool is_inspected(const deployed_project& project, const site_object& app) {
+  const auto* old = project.find("app", app.id);
+  return old != nullptr && !project.settings.pull
+         && !old->fields["labels"][image_volumes_label].is_null()
+         && old->fields["container"]["docker"]["image"].text()
+              == app.fields["image"].text();
+}
+
+} // namespace
+
+status choose_rules(deployed_project& project, std::optional<bool> wanted) {
+  std::optional<bool> deployed;
+  for (const auto& one : project.present) {
+    if (one.kind == "rule" || !project.owns(one)
+        || shim_job::is_leftover(project, one))
+      continue;
+    deployed = deployed == true || !one.fields["dockerRules"].is_null();
+    if (const auto& known = one.fields["labels"][image_volumes_label];
+        !known.is_null())
+      project.options.image_volumes[one.id] = paths_in(known);
+  }
+  if (wanted == false && deployed == true && !project.is_forced)
+    return fail(
+      errc::conflict,
+      "without Docker's rules, services no longer see the data in their "
+      "images' VOLUMEs and in single files; add --force to accept that");
+  auto chosen = wanted ? *wanted : deployed ? *deployed : knows_rules(project);
+  project.options.docker_rules = chosen && *chosen;
+  return chosen ? status{} : chosen.error();
+}
+
+std::vector<std::string> risks_without_rules(const deployed_project& project) {
+  std::vector<std::string> notes{
+    "unlike in Docker, each restart loses what a service has written outside "
+    "of "
+    "its volumes: to its image's VOLUMEs, to binds with files, and elsewhere",
+    "once all nodes are upgraded, `agora up --docker-rules` changes that. It "
+    "restarts the services, so save such data first with `agora cp`"};
+  for (const auto& one : health_of_apps(project))
+    for (const auto& warning : one["warnings"].items())
+      notes.push_back(one["id"].text() + ": " + warning.text());
+  return notes;
+}
+
+std::set<std::string> inspect_images(deployed_project& project,
+                                     const site_objects& wanted) {
+  // All start before the first is awaited, so that the pulls overlap.
+  std::map<std::string, shim_job> jobs;
+  std::map<std::string, std::vector<std::string>> apps;
+  for (const auto& one : wanted) {
+    if (one.kind != "app" || is_inspected(project, one))
+      continue;
+    const json_value docker
+      = json_object{{"forcePullImage", project.settings.pull}};
+    const auto& image = one.fields["image"].text();
+    apps[image].push_back(one.id);
+    jobs.try_emplace(
+      image, project, one, "volumes",
+      json_object{{"outputs", json_array(1, "VOLUMES")},
+                  {"constraints", one.fields["constraints"]},
+                  {"container", json_object{{"docker", docker}}}},
+      false);
+  }
+  std::set<std::string> unknown;
+  for (auto& [image, job] : jobs) {
+    auto run = job.await(true);
+    if (!run)
+      print_site_messages("warning: ",
+                          {"the VOLUMEs of " + image
+                           + " are not known: " + text_of(run.error())});
+    for (const auto& id : apps[image])
+      if (run)
+        project.options.image_volumes[id]
+          = paths_in((*run)["outputs"]["VOLUMES"]);
+      else
+        unknown.insert(id);
+  }
+  return unknown;
+}
+
+std::set<std::string> stopped_apps(const deployed_project& project) {
+  std::set<std::string> ids;
+  for (const auto& one : health_of_apps(project))
+    if (one["health"]["code"].text() == codes::not_restarted)
+      ids.insert(one["id"].text());
+  return ids;
+}
+
+} // namespace agora::compose

@@ -1,0 +1,32 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "tools/agora/commands/compose/deployed_project.hpp"
+
+namespace agora::compose {
+
+// What `up` asks the cluster in order to run a project by Docker's rules.
+
+/// On an app: its image's VOLUMEs as a JSON list, once they are known.
+inline constexpr const char* image_volumes_label = "compose.imageVolumes";
+
+/// Sets `docker_rules` in the project's options: as `wanted`, or else as its
+/// deployed services have it. A new project gets them if the cluster knows
+/// them. Also fills in the VOLUMEs of the deployed images.
+status choose_rules(deployed_project& project, std::optional<bool> wanted);
+
+/// What a project without the rules can lose, and how it takes them.
+std::vector<std::string> risks_without_rules(const deployed_project& project);
+
+/// Has agents pull the apps' new images, and updates `image_volumes`.
+/// @returns the apps for whose images that has failed, after a warning. An
+/// agent
+///          starts none of them with a VOLUME that would be lost.
+std::set<std::string> inspect_images(deployed_project& project,
+                                     const site_objects& wanted);
+
+/// The apps that have failed, and that their restart policy leaves stopped.
+std::set<std::string> stopped_apps(const deployed_project& project);
+
+} // namespace agora::compose

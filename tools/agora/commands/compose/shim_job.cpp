@@ -1,0 +1,117 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agora/commands/compose/shim_job.hpp"
+
+#include "runtime/base/utf8.hpp"
+#include "runtime/process/files/file_commands.hpp"
+#include "tools/agora/compose/translation/drafts.hpp"
+
+#include <cstdio>
+#include <random>
+#include <thread>
+
+namespace agora::compose {
+
+namespace {
+
+/// No service's id has a dot.
+constexpr const char* shim_job_prefix = "/up.";
+
+json_value shim_definition(const deployed_project& project,
+                           const json_value& service, const std::string& verb,
+                           bool is_root) {
+  const auto& docker = service["container"]["docker"];
+  json_array parameters{
+    json_object{{"key", "entrypoint"}, {"value", files::command_program}},
+    json_object{{"key", "network"}, {"value", "none"}}};
+  for (const auto& one : docker["parameters"].items())
+    if (one["key"].text() == "user" && !is_root)
+      parameters.push_back(one);
+  json_value own = json_object{{"parameters", std::move(parameters)}};
+  translator::merge_into(own,
+                         json_object{{"pullConfig", docker["pullConfig"]}});
+  json_value made = json_object{};
+  // Under a quota, the pull of the image counts against this memory.
+  translator::merge_into(
+    made, json_object{{"image", service["image"]},
+                      {"dockerRules", true},
+                      {"removeAfter", 600},
+                      {"args", json_array{files::command_flag, verb}},
+                      {"cpus", 0.05},
+                      {"mem", project.options.has_memory_quota ? 128 : 32},
+                      {"user", is_root ? "root" : service["user"]},
+                      {"role", service["role"]},
+                      {"secrets", docker["pullConfig"].is_null()
+                                    ? json_value{}
+                                    : service["secrets"]},
+                      {"labels", json_object{{project_label, project.name}}},
+                      {"container", json_object{{"docker", std::move(own)}}}});
+  if (!project.options.has_memory_quota)
+    made.set("resourceLimits", json_object{{"mem", "unlimited"}});
+  return made;
+}
+
+} // namespace
+
+shim_job::shim_job(deployed_project& project, const site_object& service,
+                   const std::string& verb, const json_value& more,
+                   bool is_root)
+  : project_(project),
+    api_(project.cluster.scheduler(project.listing.tenant)),
+    id_(project.group + shim_job_prefix
+        + std::to_string(std::random_device{}())),
+    image_(service.fields["image"].text()),
+    started_(services_client::answer{}) {
+  auto definition = shim_definition(project, service.fields, verb, is_root);
+  translator::merge_into(definition.set("id", id_), more);
+  api_.repeat_changes();
+  started_ = api_.ask("PUT", "/agora/jobs", definition);
+  api_.repeat_under_key();
+  if (started_)
+    started_ = api_.ask("POST", "/agora/runs", json_object{{"job", id_}});
+}
+
+shim_job::~shim_job() {
+  // If this fails, the task ends by itself, and the job expires.
+  static_cast<void>(api_.ask("DELETE", "/agora/jobs" + id_ + "?force=true"));
+}
+
+bool shim_job::is_leftover(const deployed_project& project,
+                           const site_object& object) {
+  return object.id.starts_with(project.group + shim_job_prefix)
+         && project.owns(object);
+}
+
+result<json_value> shim_job::await(bool until_end) {
+  using namespace std::chrono_literals;
+  using clock = std::chrono::steady_clock;
+  if (!started_)
+    return started_.error();
+  auto has_told = false;
+  for (auto began = clock::now();;) {
+    auto run = api_.get("/agora/runs/" + started_->body["id"].text());
+    if (!run || (*run)["state"].text() == "SUCCEEDED")
+      return run;
+    const auto& attempts = (*run)["attempts"].items();
+    auto last = attempts.empty() ? json_value{} : attempts.back();
+    if (!until_end && last["state"].text() == "TASK_RUNNING")
+      return run;
+    auto why
+      = (last["message"].is_null() ? (*run)["reason"] : last["message"]).text();
+    if (!(*run)["endedAt"].is_null())
+      return fail(last["state"].text() == "TASK_ERROR" ? errc::permission_denied
+                                                       : errc::launch_failed,
+                  why);
+    auto waited = clock::now() - began;
+    if (waited > (attempts.empty() ? project_.cluster.tool.timeout
+                                   : project_.settings.wait_timeout))
+      return fail(errc::timeout, "no agent has started a task for that in time"
+                                   + (why.empty() ? "" : ": " + why));
+    if (waited > 2s && !attempts.empty() && !std::exchange(has_told, true))
+      std::fprintf(stderr, "pulling %s\n", printable(image_).c_str());
+    std::this_thread::sleep_for(
+      std::clamp<clock::duration>(waited / 10, 10ms, 500ms));
+  }
+}
+
+} // namespace agora::compose
