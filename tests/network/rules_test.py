@@ -65,6 +65,7 @@ class RulesTest(TwoMachinesTest):
         self.up()
         self.assertEqual(self.inside("stat -c %u:%g:%s /data/big"),
                          "70:71:300000")
+        self.type("touch data/*")
         self.assertIn("nothing to change", self.up())
         self.type("echo edit >data/a; rm data/b")
         self.up()
@@ -79,8 +80,9 @@ class RulesTest(TwoMachinesTest):
         self.assertNotIn("not sent", self.up())
         self.assertEqual(self.inside("cd /data; echo * $(cat part/c)"),
                          "a n part row")
-        self.inside("echo row >/data/n")
-        self.type("cp -r data copy; rm -r data; mv copy data")
+        self.type("echo again >data/n")
+        self.up("--sync")
+        self.type("touch data/part/c")
         self.assertIn("--sync-only", self.up("--sync", 1))
         self.enter("bind", app={"volumes": ["./data/part:/data/part"]})
         self.assertIn("former bind", self.up(status=1))
@@ -121,6 +123,21 @@ class RulesTest(TwoMachinesTest):
         self.up()
         self.assertNotEqual(self.inside("echo $MESOS_SLAVE_ID"), agent)
         self.assertEqual(self.inside("cat /store/rows /conf/a"), "row\ntwo")
+
+    def test_a_backup_of_binds_passes_its_trial(self):
+        self.enter("saved", app={
+            "volumes": ["./d:/d", "./a.conf:/a.conf"],
+            "x-agora": {"minReadySeconds": 0, "backup": {"to": "r", "verify": {
+                "command": "grep row /d/rows && grep one /a.conf"}}}})
+        for host in self.one, self.two:
+            host.shell("mkdir -m 777 /srv/kept")
+        self.type("""echo one >a.conf
+            agora policy set services --user-namespace --host-paths /srv/kept
+            echo word | agora repository add r /srv/kept --password-file -""")
+        self.up()
+        self.inside("echo row >/d/rows")
+        self.type("agora volume backup /saved/app")
+        self.type("agora volume verify /saved/app")
 
     def test_replicas_are_warned_and_other_apps_must_mount_the_volume(self):
         self.enter("many", app={"image": f"{REGISTRY}/store", "scale": 2})

@@ -46,9 +46,14 @@ failure list_volume(const std::string& volume) {
 }
 
 failure receive_upload(const std::string& volume, bool mirrors, bool is_file,
-                       const files::upload_mark& mark) {
+                       files::upload_mark mark) {
   files::staged_tree upload{{true, mirrors, is_file}};
   auto failed = upload.receive(files::tree_stream{STDIN_FILENO}, volume);
+  auto last = files::upload_mark::of(volume);
+  mark.unwritten_ns = mirrors ? mark.sent_ns : last.unwritten_ns;
+  // A fresh clone of the same files must restart no service.
+  mark.changed_ns
+    = failed.empty() && upload.has_news() ? mark.sent_ns : last.changed_ns;
   if (failed.empty() && mirrors && !files::is_unwritten(volume))
     return "a service has written to it meanwhile, so it was left as it is";
   if (failed.empty())

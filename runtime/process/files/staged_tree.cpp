@@ -61,6 +61,24 @@ void empty_directory(int directory) {
   });
 }
 
+bool is_mount_root(int directory, const std::string& path) {
+  struct statx info {};
+  return ::statx(directory, path.c_str(), AT_SYMLINK_NOFOLLOW, 0, &info) == 0
+         && (info.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+}
+
+bool have_same_bytes(const unique_fd& one, const unique_fd& other) {
+  constexpr size_t part_size = 64 << 10;
+  for (std::string mine(part_size, 0), theirs = mine;;) {
+    auto size = ::read(one.get(), mine.data(), part_size);
+    if (size < 0 || ::read(other.get(), theirs.data(), part_size) != size
+        || mine != theirs)
+      return false;
+    if (size == 0)
+      return true;
+  }
+}
+
 failure overwrite(int from, const std::string& name, int to,
                   const std::string& target) {
   const unique_fd source{open_plainly(from, name, O_RDONLY)};
@@ -189,16 +207,40 @@ failure staged_tree::add(const tree_stream& from, const tree_entry& entry) {
   return is_made ? "" : cannot("write", entry.path);
 }
 
+bool staged_tree::has_news() const {
+  auto is_same = deletions_.empty();
+  auto failed = walk_tree(stage_.get(), partial_root, [&](const auto& entry) {
+    auto below = entry.path.substr(1);
+    tree_entry present;
+    walk_tree(directory_.get(), name_ + below, [&](const auto& found) {
+      present = found;
+      return walk::stop;
+    });
+    is_same
+      = is_same && ((entry.mode ^ present.mode) & (S_IFMT | S_IXUSR)) == 0
+        && entry.link == present.link && entry.size == present.size
+        && (entry.size == 0
+            || have_same_bytes(unique_fd{open_plainly(
+                                 stage_.get(), partial_root + below, O_RDONLY)},
+                               unique_fd{open_plainly(
+                                 directory_.get(), name_ + below, O_RDONLY)}));
+    return is_same ? walk::proceed : walk::stop;
+  });
+  return !is_same || !failed.empty();
+}
+
 failure staged_tree::check_kinds() const {
   failure clash;
   auto failed = walk_tree(stage_.get(), partial_root, [&](const auto& entry) {
     auto present = mode_at(directory_.get(), name_ + entry.path.substr(1));
     if (present == 0 || std::ranges::binary_search(deletions_, entry.path))
       return walk::skip_children;
-    if (S_ISDIR(present) == S_ISDIR(entry.mode))
-      return walk::proceed;
-    clash = name_ + entry.path.substr(1) + " is a directory on one side only";
-    return walk::stop;
+    if (S_ISDIR(present) != S_ISDIR(entry.mode))
+      clash = name_ + entry.path.substr(1) + " is a directory on one side only";
+    else if (S_ISDIR(present) && entry.path != "."
+             && is_mount_root(directory_.get(), entry.path))
+      clash = entry.path + " is a mount of its own; copy that part separately";
+    return clash.empty() ? walk::proceed : walk::stop;
   });
   return failed + clash;
 }

@@ -33,8 +33,11 @@ public:
   /// @param path What the tree's root becomes. Directories are merged.
   failure receive(const tree_stream& from, const std::string& path);
 
+  /// Whether commit() would change more than the times and owners of files.
+  [[nodiscard]] bool has_news() const;
+
   /// Fails before any change if a directory would replace a file, or the
-  /// reverse.
+  /// reverse, or if it reaches into another mount.
   failure commit();
 
   /// Removes what a killed copy has left in the directory `path`, and completes

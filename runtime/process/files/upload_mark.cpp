@@ -33,13 +33,16 @@ void upload_mark::add(const tree_entry& entry) {
 
 std::string upload_mark::text() const {
   return std::to_string(digest) + " " + std::to_string(files) + " "
-         + std::to_string(sent_ns);
+         + std::to_string(sent_ns) + " " + std::to_string(unwritten_ns) + " "
+         + std::to_string(changed_ns);
 }
 
 upload_mark upload_mark::parse(std::string_view text) {
   upload_mark mark;
   return take_number(text, mark.digest) && take_number(text, mark.files)
              && take_number(text, mark.sent_ns)
+             && take_number(text, mark.unwritten_ns)
+             && take_number(text, mark.changed_ns)
            ? mark
            : upload_mark{};
 }

@@ -16,11 +16,15 @@ struct upload_mark {
   uint64_t files = 0;
   /// By the sender's clock. Later changes there are its edits.
   uint64_t sent_ns = 0;
+  /// The last of those times at which the volume was unwritten.
+  uint64_t unwritten_ns = 0;
+  /// The last of them at which more than the times of files has changed.
+  uint64_t changed_ns = 0;
 
   /// In any order.
   void add(const tree_entry& entry);
 
-  /// The three numbers, with spaces between them.
+  /// The five numbers, with spaces between them.
   [[nodiscard]] std::string text() const;
   static upload_mark parse(std::string_view text);
 

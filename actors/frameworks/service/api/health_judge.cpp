@@ -142,7 +142,7 @@ kit::health health_judge::health_of(const service_entry& service) {
                    : "")};
   if (ended_of(service, *spec).failed() > 0
       && counts_of(service).available < counts_of(service).wanted)
-    return {crashing, restarts,
+    return {crashing, ended_of(service, *spec).restarts(),
             failure.message()
               + ", and its restart policy leaves it stopped; "
                 "`agora app restart` starts it",

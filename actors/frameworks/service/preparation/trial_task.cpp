@@ -42,13 +42,15 @@ void keep_own_mounts(const App& app, AppContainer& container) {
   auto written = written_shared_volumes(app);
   for (auto& one : std::exchange(*container.mutable_host_volumes(), {})) {
     if (written.contains(one.shared())) {
-      one.set_host_path(shared_link_of(app, one.shared()).path);
+      one.set_host_path(shared_link_of(app, one.shared()).path
+                        + (one.has_sub_path() ? "/" + one.sub_path() : ""));
       one.clear_shared();
     } else if (one.has_copy()) {
       one.set_host_path(one.copy());
       one.clear_shared();
-      one.clear_sub_path();
     }
+    one.clear_sub_path();
+    one.clear_no_copy();
     one.clear_copy();
     if (!one.has_external() && !one.has_shared()
         && !one.host_path().starts_with('/')

@@ -107,18 +107,10 @@ void copy_handler::choose_mounts(service_entry& service, const App& app,
   auto is_away
     = cause_of(service.failure).kind() == v1::TaskCause::DATA_LOST
       && context_.now < service.failure.delayed_until() + copy_check_interval;
-  auto is_in_use = false;
   for (const auto& [id, one] : service.instances)
     if (!one.record.uses_copies())
-      (one.leaving || one.is_unreachable() ? is_away : is_in_use) = true;
+      is_away |= one.leaving || one.is_unreachable();
   auto turns = waits && context_.now - watch.waits_since >= copy_check_interval;
-  // The volumes are there, but lack room beside them. The app may yet want to
-  // write, so a gap is better than the copies.
-  if (turns && is_in_use && !is_away && !watch.are_mounted) {
-    watch.cramped_config = demand->second.config;
-    watch.waits_since = context_.now;
-    return;
-  }
   // A move or a restore brings the volumes back.
   auto wanted = may_leave && !drains_.holds_any(volume_ids_of(app, ""))
                 && (is_away || (waits && watch.are_mounted != turns));
@@ -168,7 +160,7 @@ std::optional<timestamp> copy_handler::review(service_entry& service) {
   auto relaxed = std::make_shared<Spec>(*spec);
   auto& app = *relaxed->mutable_app();
   if (may_roll && watch.silent_since == 0
-      && (watch.cramped_config != spec->config() || watch.are_mounted)
+
       && (is_releasing || may_leave))
     app.clear_upgrade_strategy();
   if (may_leave)

@@ -65,8 +65,6 @@ struct copy_watch {
   timestamp silent_since = 0;
   /// When its launches began to wait in their present form; 0 if none waits.
   timestamp waits_since = 0;
-  /// The configuration that has found no room to start first.
-  timestamp cramped_config = 0;
   /// New instances mount the copies, and not the volumes.
   bool are_mounted = false;
   /// Its release waits to hear whether it may start first.

@@ -354,6 +354,17 @@ TEST_F(TranslationTest, NoHomeDirectoryIsSentAndNoSecretIsCopied) {
   EXPECT_EQ(web("files"), "null");
 }
 
+TEST_F(TranslationTest, AVolumeWithTheOptionsOfABindIsSentLikeOne) {
+  options.docker_rules = true;
+  write("data/rows", "1");
+  ASSERT_TRUE(translates(
+    {{"web", "deploy: {replicas: 1}, volumes: ['v:/v'], extra_hosts: "
+             "['h:host-gateway']"}},
+    "volumes: {v: {driver_opts: {type: none, o: bind, device: ./data}}}"));
+  EXPECT_TRUE(site.uploads.contains("/my-shop/bind-data"));
+  EXPECT_TRUE(says("host-gateway"));
+}
+
 TEST_F(TranslationTest, LostDataIsTheFirstFinding) {
   options.docker_rules = true;
   options.image_volumes["/my-shop/web"] = {"/cache", "/tmp/inner"};

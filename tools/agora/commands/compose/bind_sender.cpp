@@ -199,20 +199,20 @@ struct bind_sender {
                            : plan_mirror(std::move(*local), *there);
     if (plan.spared > 0)
       warn("most of its files are missing here, so the volume keeps "
-           + number_of(plan.spared, "file"));
+           + number_of(plan.spared, "file") + "; `agora exec` can delete them");
     if (plan.changes == 0)
       return {};
     if (auto may = is_written ? may_edit(plan) : true; !may || !*may)
       return may ? status{} : may.error();
     plan.mark.sent_ns = began.tv_sec * 1'000'000'000 + began.tv_nsec;
-    last = plan.mark;
+
     auto changes = number_of(plan.changes, "change");
     auto amount = transfer(std::move(plan), digest);
     if (!amount)
       return amount.error();
     print_site_messages(
       "sent ", {shown + " to " + volume + ": " + changes + ", " + *amount});
-    return {};
+    return read_state();
   }
 };
 
@@ -290,19 +290,22 @@ void add_bind_changes(const deployed_project& project, const translation& site,
     if (!is_within(former, site.group + "/bind") || site.binds.contains(former)
         || former.find('.') != std::string::npos)
       continue;
-    for (const auto& [id, bind] : site.uploads)
-      if (!present.contains(id) && !bind.is_file
-          && (is_within(id, former) || is_within(former, id)
-              || std::ranges::any_of(bind.users, [&](const std::string& user) {
-                   const auto* old = project.find("app", user);
-                   return old != nullptr
-                          && mounted_volumes(*old).contains(former);
-                 })))
+    for (const auto& [id, bind] : site.uploads) {
+      auto was_mounted
+        = std::ranges::any_of(bind.users, [&](const std::string& user) {
+            const auto* old = project.find("app", user);
+            return old != nullptr && mounted_volumes(*old).contains(former);
+          });
+      if (present.contains(id) ? was_mounted && is_within(former, id)
+                               : !bind.is_file
+                                   && (was_mounted || is_within(id, former)
+                                       || is_within(former, id)))
         errors.push_back(
           shown_source(bind)
-          + " would start with your local files, "
-            "without the data of the former bind in "
+          + " would have your local files in place of "
+            "the data of the former bind in "
           + former + "; fetch that with `agora cp`, and then use --force");
+    }
   }
 }
 
@@ -311,9 +314,10 @@ status check_sync_flags(const translation& site, const project_flags& flags) {
     if (std::ranges::none_of(site.uploads, [&](const auto& entry) {
           return names_bind(path, entry.second);
         }))
-      return fail(errc::invalid_config,
-                  "--sync-only: " + path
-                    + " is no bind that is sent to a volume");
+      return fail(
+        errc::invalid_config,
+        "--sync-only: " + path
+          + " is not the whole local path of a writable or large bind");
   return {};
 }
 
@@ -353,10 +357,8 @@ result<upload_times> send_binds(deployed_project& project,
         sender.is_named |= names_bind(path, bind);
       if (auto failed = sender.send())
         return about_bind(bind, failed);
-      // The edits of configuration are in the definitions already.
-      if (sender.last.sent_ns != 0
-          && (!bind.is_configuration || sender.last.digest == edited_digest))
-        times[volume] = std::to_string(sender.last.sent_ns);
+      if (sender.last.changed_ns != 0)
+        times[volume] = std::to_string(sender.last.changed_ns);
     }
   }
   return times;

@@ -19,13 +19,13 @@ status check_sync_flags(const translation& site, const project_flags& flags);
 void add_bind_changes(const deployed_project& project, const translation& site,
                       std::vector<std::string>& errors);
 
-/// By volume: when it last got files.
+/// By volume: when an upload has last changed it.
 using upload_times = std::map<std::string, std::string>;
 
 /// Sends the local files of the binds to their volumes, which must exist. Once
 /// a service has written to one, it gets only edits, and only by `flags`.
 /// @param site With the images that the services will have.
-/// @returns those of the binds whose changes need a restart.
+
 result<upload_times> send_binds(deployed_project& project,
                                 const translation& site,
                                 const project_flags& flags);

@@ -81,6 +81,11 @@ status choose_rules(deployed_project& project, std::optional<bool> wanted) {
       errc::conflict,
       "without Docker's rules, services no longer see the data in their "
       "images' VOLUMEs and in single files; add --force to accept that");
+  if (wanted == true && deployed == false)
+    print_site_messages("warning: ",
+                        {"the restart for these rules is the last that "
+                         "loses what services have written outside of their "
+                         "volumes; `agora cp` saves it beforehand"});
   auto chosen = wanted ? *wanted : deployed ? *deployed : knows_rules(project);
   project.options.docker_rules = chosen && *chosen;
   return chosen ? status{} : chosen.error();

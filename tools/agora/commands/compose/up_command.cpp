@@ -323,7 +323,8 @@ struct project_starter {
     auto sent_to = send_binds(project, site, flags);
     if (!sent_to)
       return fail(code_of(sent_to.error()),
-                  text_of(sent_to.error()) + "; no service was restarted");
+                  text_of(sent_to.error())
+                    + "; services restart only once all binds are sent");
     uploaded = std::move(*sent_to);
     auto failed = uploaded.empty() ? status{} : renew(plan);
     plan.of_masters.clear();

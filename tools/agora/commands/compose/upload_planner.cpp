@@ -13,6 +13,14 @@ namespace {
 
 using files::tree_entry;
 
+/// No tree has this mark, so its volume stays written.
+constexpr files::upload_mark written_mark{.digest = 1};
+
+/// An edit's time ends with these nanoseconds of its millisecond. That tells it
+/// from the files that a service has written, without a list of all edits.
+constexpr int64_t edit_stamp = 777'773;
+constexpr int64_t stamp_range = 1'000'000;
+
 const tree_entry* first_from(const file_listing& all, const std::string& path) {
   auto at = std::ranges::lower_bound(all, path, {}, &tree_entry::path);
   return at != all.end() ? &*at : nullptr;
@@ -73,20 +81,22 @@ upload_plan plan_mirror(file_listing local, const file_listing& remote) {
     return !is_same_file(one, entry_at(remote, one.path));
   });
   plan.spared = missing > present * missing_per_present ? missing : 0;
-  for (const auto& one : gone)
-    if (plan.spared > 0) {
-      plan.mark.add(one);
-    } else {
-      plan.entries.push_back({one.path, files::deletion_mode});
-      plan.changes += S_ISDIR(one.mode) ? 0 : 1;
-    }
+  if (plan.spared > 0) {
+    plan.mark = written_mark;
+    return plan;
+  }
+  for (const auto& one : gone) {
+    plan.entries.push_back({one.path, files::deletion_mode});
+    plan.changes += S_ISDIR(one.mode) ? 0 : 1;
+  }
+
   return plan;
 }
 
 upload_plan plan_edits(file_listing local, const file_listing& remote,
                        const files::upload_mark& last) {
   upload_plan plan;
-  plan.mark.digest = edited_digest;
+  plan.mark = written_mark;
   const auto sent_ns = static_cast<int64_t>(last.sent_ns);
   local.at(0).modified_ns = 0;
   add_chosen(plan, std::move(local), [&](const tree_entry& one) {
@@ -101,10 +111,15 @@ upload_plan plan_edits(file_listing local, const file_listing& remote,
         || is_same_file(one, there))
       return false;
     if (is_moved_in || sent_ns == 0
-        || (there != nullptr && there->modified_ns > sent_ns))
+        || (there != nullptr
+            && there->modified_ns > static_cast<int64_t>(last.unwritten_ns)
+            && there->modified_ns % stamp_range != edit_stamp))
       plan.conflict = one.path;
     return true;
   });
+  for (auto& one : plan.entries)
+    if (!S_ISDIR(one.mode))
+      one.modified_ns += edit_stamp - one.modified_ns % stamp_range;
   // Nor do the directories return that a service has deleted.
   std::set<std::string> needed{"."};
   for (const auto& one : plan.entries)

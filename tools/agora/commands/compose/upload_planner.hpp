@@ -11,14 +11,11 @@ namespace agora::compose {
 /// Sorted by path, so that parents come first.
 using file_listing = std::vector<files::tree_entry>;
 
-/// In the mark after edits. No tree has it, so the volume stays written.
-inline constexpr uint64_t edited_digest = 1;
-
 /// What to send to a bind's volume.
 struct upload_plan {
   /// All local directories, the files to send, and the deletions.
   file_listing entries;
-  /// Of the volume afterwards, without the time.
+  /// Of the volume afterwards, without the times.
   files::upload_mark mark;
   /// The files to send or to delete, and for an unwritten volume new
   /// directories.

@@ -62,7 +62,7 @@ struct bind_planner {
            && std::ranges::all_of(use.services, [&](const auto& name) {
                 const service_draft one{project, name, project.service(name)};
                 return !one.may_have_volumes()
-                       || !one["deploy.placement"].is_null()
+                       || !one["deploy.placement"].members().empty()
                        || !one["x-agora.constraints"].is_null();
               });
   }
@@ -119,8 +119,7 @@ struct bind_planner {
         && (is_file || !use.is_writable || exists(outer_id))) {
       project.binds[source]
         = {outer_id, outer, source.substr(outer.size() + 1)};
-      if (uploads.contains(outer_id))
-        uploads.at(outer_id).is_configuration = false;
+
       return;
     }
     project.binds[source]
@@ -140,7 +139,50 @@ std::string volume_of_bind(const project_draft& project,
   // The id must not depend on where the project is checked out.
   auto name = fs::path{source}.lexically_relative(
     is_near(project.source, source) ? project.source.directory : "/");
-  return project.out.group + group_of("bind/" + name.string());
+  auto id = project.out.group + group_of("bind/" + name.string());
+  // An id has only ASCII, so names in other scripts would all share one.
+  uint32_t rest = 0;
+  for (const unsigned char byte : name.string())
+    rest = byte < 128 ? rest : rest * 131 + byte;
+  auto own = id + "-" + std::to_string(rest);
+  const auto& present = project.options.volumes;
+  return rest != 0 && project.options.docker_rules
+             && (present.contains(own) || !present.contains(id))
+           ? own
+           : id;
+}
+
+void turn_volumes_into_binds(model& source) {
+  auto volumes = source.project["volumes"].members();
+  std::map<std::string, json_value> binds;
+  std::erase_if(volumes, [&](const auto& entry) {
+    const auto& options = entry.second["driver_opts"];
+    if (options["o"].text() != "bind" || options["device"].text().empty())
+      return false;
+    auto path = fs::path{source.directory} / options["device"].text();
+    binds[entry.first]
+      = json_object{{"type", "bind"},
+                    {"source", path.lexically_normal().string()},
+                    {"x-agora", entry.second["x-agora"]}};
+    return true;
+  });
+  if (binds.empty())
+    return;
+  auto services = source.project["services"].members();
+  for (auto& entry : services) {
+    auto mounts = entry.second["volumes"].items();
+    for (auto& mount : mounts)
+      if (auto bind = binds.find(mount["source"].text()); bind != binds.end()) {
+        auto own = mount["volume"];
+        merge_into(mount, bind->second);
+        mount.set("source",
+                  mount["source"].text() + "/" + own["subpath"].text());
+        mount.set("volume", json_object{{"nocopy", own["nocopy"].is_true()}});
+      }
+    entry.second.set("volumes", std::move(mounts));
+  }
+  source.project.set("services", std::move(services))
+    .set("volumes", std::move(volumes));
 }
 
 void plan_binds(project_draft& project) {

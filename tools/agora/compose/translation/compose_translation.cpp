@@ -74,8 +74,9 @@ std::string group_of(const std::string& project_name) {
   return "/" + translator::id_segment(project_name);
 }
 
-translation translate(const model& project,
-                      const translation_options& options) {
+translation translate(model project, const translation_options& options) {
+  if (options.docker_rules)
+    translator::turn_volumes_into_binds(project);
   translator::project_draft all{project, options};
   all.out.group = group_of(all["name"].text());
   if (options.docker_rules)

@@ -108,7 +108,7 @@ std::string group_of(const std::string& project_name);
 
 /// Reads the local files that the project mounts, and changes nothing. The same
 /// input gives the same result.
-translation translate(const model& project, const translation_options& options);
+translation translate(model project, const translation_options& options);
 
 /// For a terminal: by severity, decisions last, and equal findings as one.
 std::string findings_text(std::vector<finding> findings);

@@ -126,6 +126,10 @@ void add_image_volumes(service_draft& service);
 std::string volume_of_bind(const project_draft& project,
                            const std::string& source);
 
+/// A volume with the `driver_opts` of a bind is one, but gets the image's
+/// files.
+void turn_volumes_into_binds(model& source);
+
 /// Fills in `project.binds` and the uploads.
 void plan_binds(project_draft& project);
 

@@ -166,7 +166,9 @@ struct mount_draft {
   }
 
   void add_uploaded_bind(const bind_plan& plan) {
-    json_value more = json_object{{"noCopy", true}};
+    json_value more = json_object{};
+    if (item["volume"]["nocopy"].is_null())
+      more.set("noCopy", true);
     if (!plan.sub_path.empty())
       more.set("subPath", plan.sub_path);
     if (plan.is_configuration) {
@@ -364,12 +366,17 @@ void add_image_volumes(service_draft& service) {
     for (const auto& path : known->second) {
       if (is_covered(service, path))
         continue;
+      auto former = owner.id + "." + id_segment(path);
       if (keeps_image_volumes(owner))
         mount_draft{service, {}, "image", path, entry.text().ends_with(":ro")}
           .add_anonymous_volume(name);
       else if (!service["x-agora.dockerRules.discardVolumes"].is_true())
         service.differs(
-          "image", "each release or move loses the data in its VOLUME " + path,
+          "image",
+          "each release or move loses the data in its VOLUME " + path
+            + (project.options.volumes.contains(former)
+                 ? ", and it does not see the earlier data in " + former
+                 : ""),
           "mount a named volume there to keep it", severity::data);
     }
   }

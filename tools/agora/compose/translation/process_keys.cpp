@@ -72,7 +72,12 @@ void add_parameters(service_draft& service) {
     const auto& given = service[path];
     for (const auto& value :
          given.is<json_array>() ? given.items() : json_array(1, given))
-      if (!value.is_null() && !idle.contains(scalar_text(value)))
+      if (value.text().ends_with("=host-gateway"))
+        service.differs(path,
+                        "host-gateway gets no name, since your machine is not "
+                        "the container's",
+                        "give an address that the agents reach");
+      else if (!value.is_null() && !idle.contains(scalar_text(value)))
         service.pass(path, key, scalar_text(value));
   }
   for (const auto& [name, value] : service["sysctls"].members())
