@@ -132,7 +132,8 @@ class RulesTest(TwoMachinesTest):
         for host in self.one, self.two:
             host.shell("mkdir -m 777 /srv/kept")
         self.type("""echo one >a.conf
-            agora policy set services --user-namespace --host-paths /srv/kept
+            agora policy set services --users agora --user-namespace \\
+              --host-paths /srv/kept
             echo word | agora repository add r /srv/kept --password-file -""")
         self.up()
         self.inside("echo row >/d/rows")

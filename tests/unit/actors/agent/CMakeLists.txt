@@ -6,6 +6,7 @@ agora_test(actors_agent_test
           container_test.cpp port_table_test.cpp
           sandbox_test.cpp status_stream_test.cpp checkpoint_journal_test.cpp
           caches_test.cpp agent_history_test.cpp disks_test.cpp
+          kept_files_test.cpp
   DEPENDS agora::actors_agent agora::actors_agent_isolation
           agora::actors_scheduler)
 

@@ -13,7 +13,9 @@
 #include "actors/frameworks/service/placement/spec_needs.hpp"
 #include "actors/frameworks/service/state/network_membership.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
+#include "actors/frameworks/service/state/restart_rules.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/codes.hpp"
 
 #include <algorithm>
 
@@ -421,6 +423,11 @@ http_response explain_service(api_call& call) {
   }
   if (spec != nullptr)
     explain_images(*spec, lines);
+  auto health = health_judge{call.view}.health_of(*service);
+  if (health.code == codes::ended || health.code == codes::not_restarted
+      || health.code == codes::uses_copies
+      || !awaited_start(call.table(), *service).empty())
+    lines.emplace_back("By its dockerRules: " + health.reason + ".");
   explain_old_version(call, *service, lines);
   explain_autoscaling(call, *service, lines);
   explain_reservations(call, *service, lines);
@@ -462,7 +469,7 @@ http_response explain_service(api_call& call) {
   return json_response(json_object{
     {"id", service->id},
     {"summary", summary},
-    {"health", health_judge{call.view}.health_of(*service).as_json()},
+    {"health", health.as_json()},
     {"role", demand != demands.end() ? demand->second.role
              : spec != nullptr       ? spec->app().role()
                                      : "*"},

@@ -82,6 +82,7 @@ TEST_F(DockerRulesTest, AFailureThatIsNotRestartedFailsTheVerdict) {
   exit_with(1);
   EXPECT_TRUE(tasks.empty());
   EXPECT_EQ(health()["verdict"]["state"].text(), "FAILED");
+  EXPECT_THAT(explanation_of("/web"), testing::HasSubstr("restart policy"));
   put("/web", "'instances':0");
   put("/web", "'instances':1");
   EXPECT_EQ(offer().size(), 1U);
