@@ -108,7 +108,6 @@ void http_connection::begin_body() {
   // Beast reads only what the buffer holds already, which is 512 bytes.
   input_.max_size(std::max<size_t>(input_.max_size(), 64 << 10));
   input_.reserve(input_.max_size());
-  parser_->eager(true);
   watch_credential();
   dispatch();
 }

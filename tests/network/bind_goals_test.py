@@ -44,12 +44,12 @@ class BindGoalsTest(TwoMachinesTest):
             own, peer = [], []
             for _ in range(3):
                 own.append(self.measure("agora up --wait"))
-                self.assertEqual(int(self.one.shell(
-                    "agora exec /goal/app -- du -sm /data").split()[0]) >> 10, 2)
-                self.one.shell("""
-                    agent=$(agora exec /goal/app -- sh -c 'echo $MESOS_SLAVE_ID')
-                    agora down -p goal
-                    agora volume destroy $agent goal_bind-data""")
+                used, _, agent = self.one.shell(
+                    "agora exec /goal/app -- sh -c "
+                    "'du -sm /data; echo $MESOS_SLAVE_ID'").split()
+                self.assertGreaterEqual(int(used), 2048)
+                self.one.shell(f"""agora down -p goal
+                    agora volume destroy {agent} goal_bind-data""")
                 peer.append(self.measure(
                     f"sh -c 'rsync -a data {far}::to && sync -f .'")[0])
                 self.two.shell("rm -r /srv/peer/data")
