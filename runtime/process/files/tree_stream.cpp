@@ -48,7 +48,7 @@ bool is_tree_path(const std::string& path) {
     return whole.find(part) == std::string::npos;
   };
   return (path == "." || path.starts_with("./")) && lacks("/../")
-         && lacks("/./") && lacks("//") && lacks({"", 1})
+         && lacks("/./") && lacks("//") && path.find('\0') == std::string::npos
          && lacks("/" + std::string{staging_prefix});
 }
 
