@@ -47,7 +47,14 @@ class LineagesTest(SiteTest):
         saved = self.save(site)
 
         rehearsal = self.restore_site(site, *saved)
-        rehearsal.agora("volume", "restore", "--all")
+
+        def is_restored():
+            code, said = rehearsal.run("agora", "volume", "restore", "--all")
+            # defects.md: the new agent may have yet to report its volumes.
+            self.assertTrue(code == 0 or "it may have data" in said, said)
+            return code == 0
+
+        eventually(is_restored)
         back_up(rehearsal, "rehearsed")
         rehearsal.stop()
         site.deploy({**DATABASE, "id": "/copy"})
