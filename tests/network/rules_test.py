@@ -140,6 +140,22 @@ class RulesTest(TwoMachinesTest):
         self.type("agora volume backup /saved/app")
         self.type("agora volume verify /saved/app")
 
+    def test_up_names_the_move_that_brings_two_volumes_together(self):
+        def bind(name, host):
+            return {"volumes": [{
+                "type": "bind", "source": f"./{name}", "target": f"/{name}",
+                "x-agora": {"host": host.address}}]}
+
+        self.enter("apart", a=bind("a", self.one), b=bind("b", self.two))
+        self.up()
+        self.inside("echo row >/b/rows", "b")
+        self.enter("apart", a={"volumes": ["./a:/a"]},
+                   b={"volumes": ["./b:/b"]},
+                   app={"volumes": ["./a:/a:ro", "./b:/b:ro"]})
+        self.type(self.up(status=1).split("run `")[1].split("`")[0])
+        self.up()
+        self.assertEqual(self.inside("cat /b/rows"), "row")
+
     def test_replicas_are_warned_and_other_apps_must_mount_the_volume(self):
         self.enter("many", app={"image": f"{REGISTRY}/store", "scale": 2})
         self.assertIn("loses the data in its VOLUME /store", self.up())
