@@ -32,6 +32,8 @@ class SecureCopyTest(unittest.TestCase):
             cluster.start(name)
             eventually(leads)
             eventually(lambda: admission in agent_events())
-            self.assertFalse(cluster.get("/agora/history")["gaps"])
+            # Segments are copied one by one. After a stop, the count below
+            # shows that no copy has closed a gap.
+            eventually(lambda: not cluster.get("/agora/history")["gaps"])
             eventually(lambda: is_lost == (
                 cluster.log(name).count("history copied") > copies))
