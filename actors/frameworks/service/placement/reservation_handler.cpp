@@ -88,6 +88,22 @@ bool reservation_handler::is_in_use(const ReservationRecord& record) const {
   return service != nullptr && service->instances.contains(record.instance());
 }
 
+bool reservation_handler::drop_ended_plan(const std::string& id) {
+  auto found = context_.table.reservations.find(id);
+  if (found == context_.table.reservations.end())
+    return false;
+  auto& record = found->second;
+  if (record.planned().empty() || is_in_use(record))
+    return true;
+  record.clear_planned();
+  auto stays = !record.resources().empty() || record.restoring();
+  if (stays)
+    save(id);
+  else
+    forget(id);
+  return stays;
+}
+
 void reservation_handler::confirm(const v1::OperationStatus& update) {
   auto reserved = resources_from_wire(update.converted_resources());
   auto tag = update.converted_resources().empty()
@@ -96,6 +112,9 @@ void reservation_handler::confirm(const v1::OperationStatus& update) {
   if (!reserved || !tag || !tag->is_reserved())
     return;
   auto id = reservation_id_of(*tag);
+  // A refusal in the same batch has not been reviewed yet. Taking its plan for
+  // done would leave the app waiting for volumes that were never made.
+  drop_ended_plan(id);
   auto [place, is_new] = context_.table.reservations.try_emplace(id);
   auto& record = place->second;
   if (is_new) {
@@ -178,16 +197,10 @@ size_t reservation_handler::review(const service_entry& service,
   std::vector<std::string> active;
   std::vector<std::string> suspended;
   for (const auto& id : context_.table.reservations_of(service.id)) {
-    auto& record = records.at(id);
     // If the RESERVE finishes after all, confirm() hears of it.
-    if (!record.planned().empty() && !is_in_use(record)) {
-      record.clear_planned();
-      if (record.resources().empty() && !record.restoring()) {
-        forget(id);
-        continue;
-      }
-      save(id);
-    }
+    if (!drop_ended_plan(id))
+      continue;
+    auto& record = records.at(id);
     if (record.state() == ReservationRecord::RELEASING)
       continue;
     note_used_volumes(service, id);

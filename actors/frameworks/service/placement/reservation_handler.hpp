@@ -144,6 +144,9 @@ private:
 
   void probe(const std::set<std::string>& ids);
   void take_probe(const v1::TaskStatus& answer);
+  /// Drops what was planned for an instance that has ended.
+  /// @returns whether the reservation still has a record.
+  bool drop_ended_plan(const std::string& id);
   /// A RESERVE has finished.
   void confirm(const v1::OperationStatus& update);
   /// An UNRESERVE has finished.

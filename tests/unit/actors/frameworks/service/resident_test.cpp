@@ -248,6 +248,26 @@ TEST_F(ResidentTest, AReservationWhoseFirstLaunchIsRefusedIsReleased) {
   }
 }
 
+TEST_F(ResidentTest, ARefusalAndItsReservationMayArriveInOneBatch) {
+  create();
+  master_lags = true;
+  ASSERT_EQ(offer_agent(), "RESERVE CREATE LAUNCH");
+  // The master has refused all but the RESERVE.
+  delayed.resize(1);
+  v1::scheduler::Event event;
+  event.set_type(v1::scheduler::Event::UPDATE);
+  auto& refusal = *event.mutable_update()->mutable_status();
+  refusal.mutable_task_id()->set_value(task());
+  refusal.set_state(v1::TASK_ERROR);
+  tasks.clear();
+  machine->handle(event);
+  master_lags = false;
+  apply_delayed();
+  auto types = offer_agent();
+  pass(5000);
+  EXPECT_THAT(types + offer_agent(), HasSubstr("RESERVE CREATE LAUNCH"));
+}
+
 TEST_F(ResidentTest, StartsAnewOnlyWhenItsAgentIsGone) {
   start();
   end_task(v1::TASK_FAILED);
