@@ -140,8 +140,21 @@ def see_restarts(policy, project):
     yield f"runs-after-up:{policy}", runs()
 
 
+def see_unhealthy_port(project):
+    start(project, ports=["6090:80"], healthcheck={
+        "test": "! ls /dev/shm/sick || ! echo >>/dev/shm/sick",
+        "interval": "200ms", "retries": 1},
+        entrypoint=["sh", "-c", "echo up >/tmp/a; exec httpd -fh /tmp"])
+    yield "published-port:healthy", project.run("http 6090/a", START_SECONDS)
+    project.require(project.inside("touch /dev/shm/sick"))
+    project.require(project.inside("test -s /dev/shm/sick"), START_SECONDS)
+    yield "published-port:unhealthy", project.run(
+        "if http 6090/a; then exit 1; fi", RESTART_SECONDS) is None
+
+
 SCENARIOS = {
-    "data": see_data, "stop-signal": see_stop_signal,
+    "data": see_data, "unhealthy": see_unhealthy_port,
+    "stop-signal": see_stop_signal,
     **{f"restart-{policy.replace(':', '-')}":
        functools.partial(see_restarts, policy) for policy in POLICIES},
     **dict.fromkeys(SETTINGS, see_process)}
