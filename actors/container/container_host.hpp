@@ -30,6 +30,8 @@ struct provisioned_container {
   std::string libraries = {};
   /// The filter of the profile that it names.
   std::vector<uint64_t> seccomp_profile = {};
+  /// If set, it must not start, and nothing else is set; see v1::TaskCause.
+  std::vector<std::string> unkept_paths = {};
 };
 
 /// What the containerizer does to its machine, as a seam. From any thread.

@@ -75,7 +75,6 @@ inline constexpr const char* lookup_failed = "lookup_failed";
 
 // These stay within a process.
 inline constexpr const char* data_lost = "data_lost";
-inline constexpr const char* unkept_volume = "unkept_volume";
 inline constexpr const char* unknown_field = "unknown_field";
 inline constexpr const char* framework_ended = "framework_ended";
 inline constexpr const char* login_ended = "login_ended";

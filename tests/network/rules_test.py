@@ -4,59 +4,12 @@
 
 tests/docker compares them with Docker. These are the cases that it lacks.
 """
-import json
-import logging
-import shlex
-
-import internet
-from fixture import TwoMachinesTest
 from host import REGISTRY
 from peers import wait
-
-IDLE = {"image": f"{REGISTRY}/idle", "x-agora": {"minReadySeconds": 0}}
-LOOP = "until rm /dev/shm/end 2>/dev/null; do sleep 0.1; done; exit 1"
+from projects import LOOP, ProjectTest
 
 
-class RulesTest(TwoMachinesTest):
-    @classmethod
-    def setUpClass(cls):
-        super().setUpClass()
-        internet.start_registry(cls.site)
-        internet.publish_image(cls.site, "idle", [], Cmd=["sh", "-c", LOOP])
-        internet.publish_image(cls.site, "store", [], Cmd=["sh", "-c", LOOP],
-                               Volumes={"/store": {}}, Env=["HOST=image"])
-
-    def enter(self, project, **services):
-        self.project = project
-        (self.one.disk / project).mkdir(exist_ok=True)
-        (self.one.disk / project / "compose.yaml").write_text(
-            json.dumps({"services": {
-                name: {**IDLE, **keys} for name, keys in services.items()}}))
-
-    def type(self, commands, status=0):
-        output, _, ended = self.one.shell(
-            f"cd /srv/{self.project}; set +e\n"
-            f"sh -ec {shlex.quote(commands)} 2>&1; echo @$?").rpartition("@")
-        logging.info("%s\n%s", commands, output)
-        if status is not None:
-            self.assertEqual(int(ended), status, f"{commands}\n{output}")
-        return output
-
-    def up(self, flags="", status=0):
-        return self.type(f"agora up --wait --wait-timeout 90s {flags}", status)
-
-    def inside(self, script, service="app", status=0):
-        return self.type(f"agora exec /{self.project}/{service} -- "
-                         f"sh -c {shlex.quote(script)}", status).strip()
-
-    def await_inside(self, script, wanted):
-        wait(f"`{script}` prints {wanted}",
-             lambda: self.inside(script, status=None) == wanted)
-
-    def tearDown(self):
-        self.type("agora down --volumes")
-        super().tearDown()
-
+class RulesTest(ProjectTest):
     def test_a_bind_follows_local_edits_until_it_is_written(self):
         self.enter("bind", app={"volumes": ["./data:/data"]},
                    reader={"volumes": ["./data/part:/part:ro"]})
@@ -128,7 +81,9 @@ class RulesTest(TwoMachinesTest):
         self.enter("saved", app={
             "volumes": ["./d:/d", "./a.conf:/a.conf"],
             "x-agora": {"minReadySeconds": 0, "backup": {"to": "r", "verify": {
-                "command": "grep row /d/rows && grep one /a.conf"}}}})
+                "command": "grep row /d/rows && grep one /a.conf"}}}},
+            store={"image": f"{REGISTRY}/store", "x-agora": {
+                "minReadySeconds": 0, "backup": {"to": "r"}}})
         for host in self.one, self.two:
             host.shell("mkdir -m 777 /srv/kept")
         self.type("""echo one >a.conf
@@ -139,6 +94,7 @@ class RulesTest(TwoMachinesTest):
         self.inside("echo row >/d/rows")
         self.type("agora volume backup /saved/app")
         self.type("agora volume verify /saved/app")
+        self.type("agora volume backup /saved/store")
 
     def test_up_names_the_move_that_brings_two_volumes_together(self):
         def bind(name, host):
@@ -156,14 +112,26 @@ class RulesTest(TwoMachinesTest):
         self.up()
         self.assertEqual(self.inside("cat /b/rows"), "row")
 
-    def test_replicas_are_warned_and_other_apps_must_mount_the_volume(self):
+    def test_replicas_are_warned_and_a_plain_app_keeps_its_volume(self):
         self.enter("many", app={"image": f"{REGISTRY}/store", "scale": 2})
         self.assertIn("loses the data in its VOLUME /store", self.up())
-        self.assertIn("VOLUME /store; mount", self.type(f"""
-            echo '{{id: /own, image: {REGISTRY}/store, dockerRules: true,
-                   backoffSeconds: 0.01}}' >own.yml
-            agora app deploy own.yml --wait""", 1))
-        self.destroy("/own")
+
+        def deploy(more="", how="app deploy"):
+            return self.type(f"""echo '{{id: /many/own, image: {REGISTRY}/store,
+                    dockerRules: true, minReadySeconds: 0, {more}}}' >own.yml
+                agora {how} own.yml --wait""")
+
+        deploy()
+        task = self.inside("echo row >/store/a; echo $AGORA_TASK_ID", "own")
+        deploy()
+        self.assertIn("1 unchanged", deploy("kind: app", "apply"))
+        self.assertEqual(self.inside("echo $AGORA_TASK_ID", "own"), task)
+        deploy("mem: 64")
+        self.type("agora app rollback /many/own --wait")
+        self.assertEqual(self.inside("cat /store/a", "own"), "row")
+        deploy("volumes: {/store: 600MiB}")
+        self.assertEqual(self.inside("cat /store/a", "own"), "row")
+        self.destroy("/many/own")
 
     def test_a_container_outlasts_crashes_and_the_restart_of_its_agent(self):
         self.enter("kept", app={

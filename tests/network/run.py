@@ -21,7 +21,7 @@ sys.path += [str(TESTS / name)
 import play  # noqa: E402
 
 SUITES = ("local", "traffic", "faults", "encryption", "problems", "traps",
-          "compose", "rules", "releases", "goals", "bind_goals")
+          "compose", "rules", "lost_binds", "releases", "goals", "bind_goals")
 
 
 def parse_options():

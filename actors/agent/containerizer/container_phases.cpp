@@ -27,6 +27,19 @@ namespace agora {
 
 namespace {
 
+void refuse_unkept(containerizer_ptr self, const container_id& id,
+                   const std::vector<std::string>& paths) {
+  auto cause = make_cause(v1::TaskCause::UNKEPT_VOLUME);
+  cause.mutable_unkept_paths()->Assign(paths.begin(), paths.end());
+  phase_failed(self, id,
+               "cannot start: a release would lose the data in its image's "
+               "VOLUME "
+                 + paths.front()
+                 + "; mount a volume there, as `agora up --pull` does, or set "
+                   "dockerRules.discardVolumes",
+               false, cause);
+}
+
 void send_container_events(containerizer_ptr self) {
   for (auto& [address, events] : std::exchange(self->state.unsent_events, {}))
     if (auto owner = caf::actor_cast<container_owner_actor>(address))
@@ -185,6 +198,8 @@ struct phase_performer {
         auto* held = find_container(actor, key);
         if (!found || held == nullptr)
           return cannot_start(actor, key, found ? status{} : found.error());
+        if (!found->unkept_paths.empty())
+          return refuse_unkept(actor, key, found->unkept_paths);
         held->provisioned = std::move(*found);
         if (!held->provisioned.user.empty())
           held->what.user = held->provisioned.user;
@@ -308,8 +323,6 @@ void cannot_start(containerizer_ptr self, const container_id& id,
   phase_failed(self, id, "cannot start: " + text_of(why), false,
                make_cause(codes::of(why) == codes::data_lost
                             ? v1::TaskCause::DATA_LOST
-                          : codes::of(why) == codes::unkept_volume
-                            ? v1::TaskCause::UNKEPT_VOLUME
                             : v1::TaskCause::OTHER));
 }
 

@@ -5,7 +5,6 @@
 #include "actors/agent/isolation/host_view.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
 #include "runtime/base/words.hpp"
-#include "runtime/contract/codes.hpp"
 #include "runtime/isolation/image_config.hpp"
 #include "runtime/isolation/volume_seed.hpp"
 #include "runtime/json/json_value.hpp"
@@ -49,20 +48,21 @@ bool starts_in_root(const container_start& what,
     });
 }
 
-status check_image_volumes(const container_options& options,
-                           const image_defaults& defaults) {
+std::vector<std::string> unkept_volumes(const container_options& options,
+                                        const image_defaults& defaults) {
+  // They travel in a status update.
+  constexpr size_t paths_limit = 17;
+  std::vector<std::string> paths;
   if (!options.docker_rules || !options.docker_rules->needs_volumes())
-    return {};
+    return paths;
   for (const auto& path : defaults.volumes)
-    if (std::ranges::none_of(options.volumes, [&](const volume_option& mount) {
-          return mount.to.starts_with('/') && path_within(path, mount.to);
-        }))
-      return codes::error(
-        errc::invalid_argument, codes::unkept_volume,
-        "a release would lose the data in its image's VOLUME " + path
-          + "; mount a volume there, as `agora up --pull` does, or set "
-            "dockerRules.discardVolumes");
-  return {};
+    if (paths.size() < paths_limit
+        && std::ranges::none_of(
+          options.volumes, [&](const volume_option& mount) {
+            return mount.to.starts_with('/') && path_within(path, mount.to);
+          }))
+      paths.push_back(path);
+  return paths;
 }
 
 void use_docker_variables(provisioned_container& made) {

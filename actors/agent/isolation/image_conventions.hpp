@@ -30,10 +30,10 @@ status adapt_volumes(const container_start& what,
                      const std::filesystem::path& image,
                      const std::filesystem::path& work_dir);
 
-/// Refuses a container with DockerRules.needs_volumes whose data in a VOLUME
-/// would end with it.
-status check_image_volumes(const container_options& options,
-                           const image_defaults& defaults);
+/// With DockerRules.needs_volumes: the VOLUMEs whose data would end with the
+/// container.
+std::vector<std::string> unkept_volumes(const container_options& options,
+                                        const image_defaults& defaults);
 
 /// Gives a container with DockerRules the variables that Docker sets.
 void use_docker_variables(provisioned_container& made);

@@ -253,8 +253,8 @@ public:
     auto image = read_image_defaults(images_.lease_of(key));
     if (!image)
       return image.error();
-    if (auto err = check_image_volumes(options, *image))
-      return err;
+    if (auto paths = unkept_volumes(options, *image); !paths.empty())
+      return provisioned_container{.unkept_paths = std::move(paths)};
     if (starts_in_root(what, images_.lease_of(key), *image))
       image->working_directory = "/";
     image->environment.insert(image->environment.begin(),

@@ -15,6 +15,7 @@ agora_library(actors/frameworks/service_model ACTORS
           model/routing_view.cpp model/text_template.cpp
           codec/release_validator.cpp model/service_kind.cpp model/vip_labels.cpp
           codec/backup_key.cpp model/pinned_images.cpp model/port_promises.cpp
+          model/image_volumes.cpp
   DEPENDS agora::actors_frameworks_definition agora::actors_frameworks_job_schedule
           agora::actors_frameworks_service_names)
 

@@ -8,6 +8,7 @@
 #include "actors/frameworks/service/deployment/image_pins.hpp"
 #include "actors/frameworks/service/deployment/size_guard.hpp"
 #include "actors/frameworks/service/deployment/state_events.hpp"
+#include "actors/frameworks/service/deployment/volume_changes.hpp"
 #include "actors/frameworks/service/model/instance_network.hpp"
 #include "actors/frameworks/service/state/network_membership.hpp"
 #include "actors/frameworks/service/state/restart_rules.hpp"
@@ -283,6 +284,8 @@ void instance_tracker::note_failure(service_entry& service,
                       {"host", record.host()},
                       {"slaveId", record.agent_id()}});
   auto cause = older_wording::cause_of(update);
+  if (take_image_volumes(context_.table, service, record.config(), cause))
+    return;
   if (finished
       || (!unhealthy && cause.step() == v1::TaskCause::COMMAND
           && (cause.has_exit_code() || cause.has_signal())))

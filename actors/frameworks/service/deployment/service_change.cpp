@@ -16,6 +16,7 @@
 #include "actors/frameworks/service/deployment/size_guard.hpp"
 #include "actors/frameworks/service/deployment/volume_changes.hpp"
 #include "actors/frameworks/service/model/capacity.hpp"
+#include "actors/frameworks/service/model/image_volumes.hpp"
 #include "actors/frameworks/service/model/pinned_images.hpp"
 #include "actors/frameworks/service/model/port_promises.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
@@ -320,6 +321,8 @@ void prepare_change(service_change& change, const service_table& table,
     if (service != nullptr && change.scaled.contains(id))
       withdraw_suspended_canary(*spec, *service, found);
     fit_into_scope(*spec, change, table, found);
+    if (service != nullptr)
+      inherit_image_volumes(service->last_spec().app(), *spec->mutable_app());
     keep_autoscaled_count(*spec, change, table, found);
     // After a restore, a change starts from the version that orphans run.
     const auto* running = service != nullptr ? orphan_spec(*service) : nullptr;

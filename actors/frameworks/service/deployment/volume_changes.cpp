@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/definition/shared_volumes.hpp"
 #include "actors/frameworks/service/codec/volume_codec.hpp"
+#include "actors/frameworks/service/model/image_volumes.hpp"
 #include "actors/frameworks/service/model/volume_matcher.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
 #include "runtime/resources/tag_codec.hpp"
@@ -291,6 +292,30 @@ void note_added_volumes(service_table& table, const Spec& after) {
       record.set_used_volumes(count);
       table.save_reservation(id);
     }
+}
+
+bool take_image_volumes(service_table& table, service_entry& service,
+                        timestamp config, const v1::TaskCause& cause) {
+  if (cause.unkept_paths().empty() || service.target() == nullptr
+      || service.target()->config() != config)
+    return false;
+  // One that runs would pass for an instance with these volumes.
+  for (const auto& [id, one] : service.instances)
+    if (one.record.config() == config && one.is_running())
+      return false;
+  auto spec = *service.target();
+  // A path that is mounted by now is from another of the first instances.
+  for (const auto& path : cause.unkept_paths())
+    if (std::ranges::count(spec.app().container().host_volumes(), path,
+                           &HostVolume::container_path)
+          > 0
+        || !add_image_volume(*spec.mutable_app(), path))
+      return false;
+  note_added_volumes(table, spec);
+  table.edit(service, [&](ServiceRecord& edited) {
+    *edited.mutable_target() = spec;
+  });
+  return true;
 }
 
 void copy_volume_sizes(const Spec& other, Spec& spec) {

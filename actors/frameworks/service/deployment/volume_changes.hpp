@@ -29,4 +29,10 @@ bool has_same_volume_sizes(const Spec& left, const Spec& right);
 /// deployments that lock it. Those may be stuck on the very sizes.
 bool only_resizes(const service_change& change, const service_table& table);
 
+/// Gives the target the volumes that its first instance has found missing. It
+/// stays the same version, so its deployment goes on.
+/// @returns false if that instance's end is a failure.
+bool take_image_volumes(service_table& table, service_entry& service,
+                        timestamp config, const v1::TaskCause& cause);
+
 } // namespace agora::service

@@ -11,6 +11,7 @@
 #include "actors/frameworks/kit/placement/task_template.hpp"
 #include "actors/frameworks/service/codec/app_validator.hpp"
 #include "actors/frameworks/service/codec/pod_codec.hpp"
+#include "actors/frameworks/service/model/image_volumes.hpp"
 #include "actors/frameworks/service/model/pinned_images.hpp"
 #include "actors/frameworks/service/model/port_promises.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
@@ -283,7 +284,7 @@ v1::Offer::Operation build_launch(const Spec& spec,
     auto& rules = *task.mutable_container()->mutable_docker_rules();
     rules.set_name(spec.app().id() + " " + std::to_string(spec.config()) + " "
                    + std::to_string(record.container()));
-    rules.set_needs_volumes(!spec.app().docker_rules().discard_volumes());
+    rules.set_needs_volumes(needs_image_volumes(spec.app()));
   }
   if (has_own_network(spec.app()))
     add_network(spec.app(), record.ports(), *task.mutable_container());

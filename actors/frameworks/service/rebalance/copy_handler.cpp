@@ -36,6 +36,15 @@ bool has_copies(const Spec* spec) {
                                 &HostVolume::has_copy);
 }
 
+/// A dump does not bring a lost configuration back, and cannot be loaded
+/// without it.
+bool has_lost_configuration(const service_entry& service, const Spec& spec) {
+  return spec.app().backup().has_command()
+         && service.failure.config() == spec.config()
+         && cause_of(service.failure).kind() == v1::TaskCause::DATA_LOST
+         && !service.record.unwritten_volumes().empty();
+}
+
 void mount_copies(App& app) {
   for (auto& one : *app.mutable_container()->mutable_host_volumes())
     if (one.has_copy()) {
@@ -159,13 +168,12 @@ std::optional<timestamp> copy_handler::review(service_entry& service) {
   choose_mounts(service, spec->app(), may_leave);
   auto relaxed = std::make_shared<Spec>(*spec);
   auto& app = *relaxed->mutable_app();
-  if (may_roll && watch.silent_since == 0
-
-      && (is_releasing || may_leave))
+  if (may_roll && watch.silent_since == 0 && (is_releasing || may_leave))
     app.clear_upgrade_strategy();
   if (may_leave)
     app.clear_unreachable_strategy();
-  if (watch.are_mounted)
+  watch.replace_lost = !may_leave && has_lost_configuration(service, *spec);
+  if (watch.are_mounted || watch.replace_lost)
     mount_copies(app);
   watch.relaxed = std::move(relaxed);
   return is_asking ? watch.asked_at + pause : (now / pause + 1) * pause;

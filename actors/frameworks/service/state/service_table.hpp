@@ -67,6 +67,8 @@ struct copy_watch {
   timestamp waits_since = 0;
   /// New instances mount the copies, and not the volumes.
   bool are_mounted = false;
+  /// The same for an app that stays with its other volumes.
+  bool replace_lost = false;
   /// Its release waits to hear whether it may start first.
   bool holds_release = false;
   /// The definition in force, without what only written volumes need.

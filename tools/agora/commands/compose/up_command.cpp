@@ -303,10 +303,9 @@ struct project_starter {
       name_images();
       uninspected = inspect_images(project, site.objects);
     }
-    if (known == project.options.image_volumes)
-      return outdated.empty() && site.builds.empty() && uninspected.empty()
-               ? status{}
-               : renew(plan);
+    project.options.awaits_image_volumes = false;
+    if (known == project.options.image_volumes && uninspected.empty())
+      return outdated.empty() && site.builds.empty() ? status{} : renew(plan);
     auto failed = read_site();
     return failed ? failed : renew(plan);
   }
@@ -378,6 +377,7 @@ struct project_starter {
   status run() {
     if (auto failed = choose_rules(project, flags.docker_rules))
       return failed;
+    project.options.awaits_image_volumes = true;
     if (auto failed = read_site())
       return failed;
     auto plan = make_plan();

@@ -31,6 +31,8 @@ struct translation_options {
   bool docker_rules = false;
   /// With those rules, by the id of an app: its image's VOLUMEs, where known.
   std::map<std::string, std::set<std::string>> image_volumes = {};
+  /// The images have yet to be inspected, and the result is only checked.
+  bool awaits_image_volumes = false;
 };
 
 /// In the order in which findings are shown.

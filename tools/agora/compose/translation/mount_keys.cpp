@@ -355,6 +355,16 @@ void add_image_volumes(service_draft& service) {
   auto& project = service.project;
   if (!service.is_job && !keeps_image_volumes(service))
     service.put("dockerRules.discardVolumes", true);
+  // A backup of files is invalid until the volume is known.
+  if (project.options.awaits_image_volumes && keeps_image_volumes(service)
+      && !project.options.image_volumes.contains(service.id)
+      && service["x-agora.backup.command"].is_null()
+      && std::ranges::none_of(service.fields["container"]["volumes"].items(),
+                              [](const json_value& mount) {
+                                return !mount["shared"].is_null()
+                                       && mount["mode"].text() != "RO";
+                              }))
+    service.fields.take("backup");
   auto owners = service["volumes_from"].items();
   owners.emplace_back(service.name);
   for (const auto& entry : owners) {
