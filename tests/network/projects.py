@@ -5,6 +5,7 @@ import json
 import logging
 import shlex
 
+import images
 import internet
 from fixture import TwoMachinesTest
 from host import REGISTRY
@@ -22,6 +23,9 @@ class ProjectTest(TwoMachinesTest):
         internet.publish_image(cls.site, "idle", [], Cmd=["sh", "-c", LOOP])
         internet.publish_image(cls.site, "store", [], Cmd=["sh", "-c", LOOP],
                                Volumes={"/store": {}}, Env=["HOST=image"])
+        internet.publish_image(
+            cls.site, "deep", [images.entry("app/lib/code", b"image")],
+            Cmd=["sh", "-c", LOOP], Volumes={"/app/lib": {}})
 
     def enter(self, project, **services):
         self.project = project

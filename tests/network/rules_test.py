@@ -41,6 +41,46 @@ class RulesTest(ProjectTest):
         self.assertIn("former bind", self.up(status=1))
         self.assertEqual(self.inside("cat /data/part/c"), "row")
 
+    def test_an_edit_with_an_old_time_or_a_new_mount_is_not_dropped(self):
+        self.enter("old", app={"volumes": ["./d:/d"]})
+        self.type("mkdir d; echo one >d/a; echo two >b; touch -d 2020-01-01 b")
+        self.up()
+        self.inside("echo row >/d/rows")
+        self.type("mv b d/a")
+        self.assertIn("--sync-only ./d", self.up())
+        self.up("--sync-only ./d")
+        self.assertEqual(self.inside("cat /d/a"), "two")
+        self.type("echo new >d/new.conf")
+        self.enter("old", app={"volumes": ["./d:/d", "./d/new.conf:/new.conf"]})
+        self.assertIn("new file ./new.conf", self.up(status=1))
+        self.up("--sync")
+        self.assertEqual(self.inside("cat /new.conf"), "new")
+
+    def test_mounts_within_a_bind_work_and_are_no_writes(self):
+        self.enter(
+            "inner", db={"volumes": ["./src/var/data:/data"]},
+            reader={"volumes": ["./src:/src:ro"]},
+            app={"image": f"{REGISTRY}/deep",
+                 "volumes": ["./app:/app", "./a.conf:/app/a.conf:ro"]})
+        self.type("mkdir src app; echo one | tee src/a app/a a.conf")
+        self.up()
+        self.inside("echo row >/data/rows", "db")
+        self.assertEqual(self.inside("cat /src/var/data/rows", "reader"), "row")
+        self.type("echo two >app/a")
+        self.up()
+        self.assertEqual(self.inside("cat /app/a /app/a.conf /app/lib/code"),
+                         "two\none\nimage")
+        self.enter("inner", db={"volumes": ["./renamed:/data"]})
+        self.assertIn("an empty bind", self.up("--remove-orphans", 1))
+
+    def test_an_images_volume_goes_where_its_service_may_run(self):
+        self.enter("placed", **{name: {
+            "image": f"{REGISTRY}/store", "deploy": {"placement": {
+                "constraints": [f"node.hostname=={self.one.address}"]}}}
+            for name in ("app", "other")})
+        self.up()
+        self.assertIn("/store", self.inside("cat /proc/mounts", "other"))
+
     def test_configuration_rolls_and_leaves_a_drained_agent(self):
         self.enter("conf", app={
             "volumes": ["./app.conf:/app.conf"],

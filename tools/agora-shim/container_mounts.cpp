@@ -142,7 +142,11 @@ bool create_target(int root, const std::string& target, int tree) {
   // In many images, /etc/resolv.conf is a link to nothing.
   unlinkat(open_within(root, target.substr(0, name), O_PATH).get(),
            &target[name], 0);
-  return static_cast<bool>(open_within(root, target, O_RDONLY | O_CREAT, 0644));
+  auto made = open_within(root, target, O_RDONLY | O_CREAT, 0644);
+  // By this time, a bind's volume does not take it for a service's write.
+  constexpr std::array<timespec, 2> never{};
+  futimens(made.get(), never.data());
+  return static_cast<bool>(made);
 }
 
 bool mount_devices() {

@@ -18,8 +18,12 @@ constexpr const char* mark_attribute = "user.agora.upload";
 
 } // namespace
 
+bool is_mount_point(const tree_entry& entry) {
+  return S_ISREG(entry.mode) && entry.size == 0 && entry.modified_ns == 0;
+}
+
 void upload_mark::add(const tree_entry& entry) {
-  if (S_ISDIR(entry.mode))
+  if (S_ISDIR(entry.mode) || is_mount_point(entry))
     return;
   // FNV-1a. The digest is stored, so this must not change.
   uint64_t hash = 0xcbf29ce484222325;

@@ -11,7 +11,7 @@ namespace agora::files {
 /// volume's directory. Without one, any file counts as written.
 struct upload_mark {
   /// Of the names, sizes and times of the files. Entrypoints change owners, and
-  /// mounts create directories, so neither counts.
+  /// mounts create their targets, so neither counts.
   uint64_t digest = 0;
   uint64_t files = 0;
   /// By the sender's clock. Later changes there are its edits.
@@ -32,6 +32,10 @@ struct upload_mark {
   /// A file system without extended attributes stores nothing.
   void store(const std::string& volume) const;
 };
+
+/// Whether it is a file that a container has made only to mount another there.
+/// Those are empty, and have the time 0.
+bool is_mount_point(const tree_entry& entry);
 
 /// Whether the volume has just the files of its mark. Blocks.
 /// @param entries_limit A larger volume counts as written.

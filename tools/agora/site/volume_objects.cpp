@@ -51,6 +51,23 @@ result<scalar_amount> read_volume_fields(const json_value& fields,
   return scalar_amount::of_milli(milli);
 }
 
+/// Those of its constraints that depend on an agent alone.
+std::vector<placement_rules::constraint>
+agent_constraints(const site_object& object) {
+  using kind = placement_rules::constraint::kind;
+  const std::map<std::string, kind> kinds{{"CLUSTER", kind::is},
+                                          {"IS", kind::is},
+                                          {"LIKE", kind::like},
+                                          {"UNLIKE", kind::unlike}};
+  std::vector<placement_rules::constraint> found;
+  for (const auto& one : object.fields["constraints"].items())
+    if (const auto& words = one.items();
+        words.size() == 3 && kinds.contains(words[1].text()))
+      found.push_back(
+        {words[0].text(), kinds.at(words[1].text()), words[2].text()});
+  return found;
+}
+
 /// `first` and all that must be with it, except those in `seen`, which they
 /// join.
 std::vector<std::string> volume_group_of(const std::string& first,
@@ -84,6 +101,15 @@ named_volumes_in(const session::VolumeList& list, const std::string& role) {
                    std::vector(one.users().begin(), one.users().end())};
   }
   return found;
+}
+
+v1::Offer place_of_agent(const session::AgentSummary& agent) {
+  auto place = placement_rules::bare_offer(agent.info());
+  const auto& support = agent.isolation();
+  place.mutable_features()->set_architecture(support.architecture());
+  place.mutable_features()->set_cgroups(
+    support.has_cgroups() ? support.cgroups() : "none");
+  return place;
 }
 
 session::ToolRequest volume_request(const named_volume& volume,
@@ -121,6 +147,8 @@ void wanted_volumes::add(const site_object& object) {
   for (const auto& id : ids) {
     neighbours[id].insert(ids.front());
     neighbours[ids.front()].insert(id);
+    std::ranges::copy(agent_constraints(object),
+                      std::back_inserter(constraints[id]));
   }
 }
 
@@ -143,13 +171,16 @@ void volume_planner::add(wanted_volumes wanted, const std::string& role) {
   std::set<std::string> seen;
   for (const auto& [first, object] : wanted.objects) {
     std::vector<member> group;
-    for (const auto& id : volume_group_of(first, wanted, seen))
+    std::vector<placement_rules::constraint> wishes;
+    for (const auto& id : volume_group_of(first, wanted, seen)) {
+      std::ranges::copy(wanted.constraints[id], std::back_inserter(wishes));
       if (all.contains(id))
         group.push_back(all.at(id));
       else
         plan_.errors.push_back(object.message(
           "must be beside " + quoted_excerpt(id) + ", which is no volume"));
-    if (auto bad = place(group))
+    }
+    if (auto bad = place(group, placement_rules::constraint_matcher{wishes}))
       plan_.errors.push_back(object.message(text_of(bad)));
     else
       for (const auto& one : group)
@@ -174,7 +205,7 @@ status volume_planner::load_agents() {
     agents_.push_back({one.info().id().value(), one.info().hostname(),
                        has("images") * (1 + has("userns") + has("tenants")),
                        left.scalar("mem").milli(), left.disk().milli(),
-                       std::ssize(volumes_of(*total))});
+                       std::ssize(volumes_of(*total)), place_of_agent(one)});
   }
   if (agents_.empty())
     return fail(errc::conflict, listed->agents().empty()
@@ -183,7 +214,9 @@ status volume_planner::load_agents() {
   return {};
 }
 
-status volume_planner::place(std::vector<member>& group) {
+status
+volume_planner::place(std::vector<member>& group,
+                      const placement_rules::constraint_matcher& wishes) {
   // Each is an agent's id or host name.
   std::set<std::string> places;
   int64_t needed = 0;
@@ -215,7 +248,7 @@ status volume_planner::place(std::vector<member>& group) {
   };
   // Their tasks can run nowhere else, and will share that memory.
   auto best = std::ranges::max_element(agents_, {}, [&](const candidate& one) {
-    return std::tuple{fits(one), one.rank,
+    return std::tuple{fits(one), wishes.first_violated(one.place) < 0, one.rank,
                       one.free_mem_milli / (one.volumes + 1)};
   });
   if (!fits(*best))

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "runtime/placement/constraint_matcher.hpp"
 #include "runtime/resources/scalar_amount.hpp"
 #include "tools/agora/site/master_objects.hpp"
 
@@ -28,6 +29,9 @@ struct named_volume {
 std::map<std::string, named_volume>
 named_volumes_in(const session::VolumeList& list, const std::string& role);
 
+/// An offer with what constraints read of the agent.
+v1::Offer place_of_agent(const session::AgentSummary& agent);
+
 /// Creates, resizes or, with the size 0, destroys it in one entry of the log.
 /// A repeated request fails, and changes nothing.
 session::ToolRequest volume_request(const named_volume& volume,
@@ -44,6 +48,8 @@ struct wanted_volumes {
   std::map<std::string, site_object> objects;
   /// Each pair of ids is there in both directions.
   std::map<std::string, std::set<std::string>> neighbours;
+  /// By id: what the apps and jobs that mount it ask of an agent.
+  std::map<std::string, std::vector<placement_rules::constraint>> constraints;
 };
 
 /// Plans the volumes that are new or have another size. It deletes none.
@@ -70,6 +76,8 @@ private:
     int64_t free_mem_milli = 0;
     int64_t free_disk_milli = 0;
     int64_t volumes = 0;
+    /// What constraints read.
+    v1::Offer place = {};
   };
 
   struct member {
@@ -80,7 +88,8 @@ private:
   };
 
   status load_agents();
-  status place(std::vector<member>& group);
+  status place(std::vector<member>& group,
+               const placement_rules::constraint_matcher& wishes);
   void add_edit(const member& one);
 
   const master_facts& facts_;

@@ -63,6 +63,16 @@ result<file_listing> list_local(const bind_upload& bind) {
     });
   if (!failed.empty())
     return fail(errc::io_failed, failed + "; Docker's data may need sudo");
+  // Docker would create these. Below a read-only mount, no container can.
+  std::set<std::string> missing;
+  for (std::filesystem::path path : bind.excluded)
+    for (; path.has_parent_path()
+           && !std::filesystem::exists(
+             std::filesystem::symlink_status(bind.source / path, ignored));
+         path = path.parent_path())
+      missing.insert(path);
+  for (const auto& path : missing)
+    all.push_back({path, S_IFDIR | 0755});
   std::ranges::sort(all, {}, &files::tree_entry::path);
   return all;
 }
@@ -162,7 +172,8 @@ struct bind_sender {
   }
 
   /// Whether a written volume may get the plan's edits.
-  [[nodiscard]] result<bool> may_edit(const upload_plan& plan) const {
+  [[nodiscard]] result<bool> may_edit(const upload_plan& plan,
+                                      const file_listing& there) const {
     auto only = "--sync-only " + shown;
     if (is_named || (syncs && plan.conflict.empty()))
       return true;
@@ -172,10 +183,21 @@ struct bind_sender {
                     + (bind.is_file ? "it" : printable(plan.conflict))
                     + " too. Name each bind to send, as in " + only
                     + ", but none that holds a database");
+    const auto& flag = plan.conflict.empty() ? "--sync" : only;
+    // Its mount would make a directory in the file's place.
+    for (const auto& one : plan.entries)
+      if (!S_ISDIR(one.mode) && bind.parts.contains(one.path)
+          && !std::ranges::binary_search(there, one.path, {},
+                                         &files::tree_entry::path))
+        return fail(errc::conflict,
+                    "a service has written to it, and another mounts the new "
+                    "file "
+                      + printable(one.path)
+                      + "; unless it holds a database, use " + flag);
     warn(number_of(plan.changes, "change")
          + " not sent, since a service has written to it; unless it holds a "
            "database, use "
-         + (plan.conflict.empty() ? "--sync" : only));
+         + flag);
     return false;
   }
 
@@ -202,7 +224,7 @@ struct bind_sender {
            + number_of(plan.spared, "file") + "; `agora exec` can delete them");
     if (plan.changes == 0)
       return {};
-    if (auto may = is_written ? may_edit(plan) : true; !may || !*may)
+    if (auto may = is_written ? may_edit(plan, *there) : true; !may || !*may)
       return may ? status{} : may.error();
     plan.mark.sent_ns = began.tv_sec * 1'000'000'000 + began.tv_nsec;
 
@@ -257,6 +279,18 @@ bool is_deployed(const deployed_project& project, const site_object& service,
          && contents(*old) == contents(service);
 }
 
+/// Whether `app` has mounted `former`, and now mounts a new bind without files.
+bool replaces_bind(const deployed_project& project, const translation& site,
+                   const site_object& app, const std::string& former) {
+  const auto* old = project.find("app", app.id);
+  return app.kind == "app" && old != nullptr
+         && mounted_volumes(*old).contains(former)
+         && std::ranges::any_of(mounted_volumes(app), [&](const auto& id) {
+              return site.binds.contains(id) && !site.uploads.contains(id)
+                     && !project.options.volumes.contains(id);
+            });
+}
+
 status about_bind(const bind_upload& bind, const status& why) {
   return fail(errc::io_failed,
               "cannot send " + shown_source(bind) + ": " + text_of(why));
@@ -290,6 +324,12 @@ void add_bind_changes(const deployed_project& project, const translation& site,
     if (!is_within(former, site.group + "/bind") || site.binds.contains(former)
         || former.find('.') != std::string::npos)
       continue;
+    for (const auto& one : site.objects)
+      if (project.options.docker_rules
+          && replaces_bind(project, site, one, former))
+        errors.push_back(
+          one.id + " would have an empty bind in place of the data in " + former
+          + "; fetch that with `agora cp`, and then use --force");
     for (const auto& [id, bind] : site.uploads) {
       auto was_mounted
         = std::ranges::any_of(bind.users, [&](const std::string& user) {

@@ -40,6 +40,12 @@ bool is_same_file(const tree_entry& local, const tree_entry* remote) {
                  && (local.mode & ~remote->mode & S_IXUSR) == 0));
 }
 
+tree_entry stamped(tree_entry one) {
+  if (!S_ISDIR(one.mode))
+    one.modified_ns += edit_stamp - one.modified_ns % stamp_range;
+  return one;
+}
+
 template <class Choice>
 void add_chosen(upload_plan& plan, file_listing local, Choice is_chosen) {
   std::erase_if(local, [&](const tree_entry& one) {
@@ -60,6 +66,8 @@ upload_plan plan_mirror(file_listing local, const file_listing& remote) {
   size_t missing = 0;
   size_t present = 0;
   for (const auto& one : remote) {
+    if (files::is_mount_point(one))
+      continue;
     const auto* own = entry_at(local, one.path);
     const auto* child = first_from(remote, one.path + "/");
     // An empty directory may be where a container has a mount.
@@ -105,10 +113,10 @@ upload_plan plan_edits(file_listing local, const file_listing& remote,
     auto since
       = sent_ns == 0 && there != nullptr ? there->modified_ns : sent_ns;
     // mv and unzip bring files with old times.
-    auto is_moved_in
-      = there == nullptr && one.modified_ns <= since && one.changed_ns > since;
+    auto is_moved_in = (there == nullptr || sent_ns != 0)
+                       && one.modified_ns <= since && one.changed_ns > since;
     if (S_ISDIR(one.mode) || (one.modified_ns <= since && !is_moved_in)
-        || is_same_file(one, there))
+        || is_same_file(one, there) || is_same_file(stamped(one), there))
       return false;
     if (is_moved_in || sent_ns == 0
         || (there != nullptr
@@ -118,8 +126,7 @@ upload_plan plan_edits(file_listing local, const file_listing& remote,
     return true;
   });
   for (auto& one : plan.entries)
-    if (!S_ISDIR(one.mode))
-      one.modified_ns += edit_stamp - one.modified_ns % stamp_range;
+    one = stamped(std::move(one));
   // Nor do the directories return that a service has deleted.
   std::set<std::string> needed{"."};
   for (const auto& one : plan.entries)

@@ -6,6 +6,7 @@
 #include "runtime/placement/constraint_matcher.hpp"
 #include "runtime/resources/named_volumes.hpp"
 #include "runtime/resources/tag_codec.hpp"
+#include "tools/agora/site/volume_objects.hpp"
 
 #include <algorithm>
 #include <set>
@@ -37,14 +38,8 @@ std::string folder_of_volume(const session::VolumeList::Volume& one) {
 
 place_table places_in(const session::AgentList& list) {
   place_table places;
-  for (const auto& one : list.agents()) {
-    auto& place = places[one.info().id().value()]
-      = placement_rules::bare_offer(one.info());
-    const auto& support = one.isolation();
-    place.mutable_features()->set_architecture(support.architecture());
-    place.mutable_features()->set_cgroups(
-      support.has_cgroups() ? support.cgroups() : "none");
-  }
+  for (const auto& one : list.agents())
+    places[one.info().id().value()] = place_of_agent(one);
   return places;
 }
 

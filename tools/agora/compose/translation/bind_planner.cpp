@@ -119,13 +119,13 @@ struct bind_planner {
         && (is_file || !use.is_writable || exists(outer_id))) {
       project.binds[source]
         = {outer_id, outer, source.substr(outer.size() + 1)};
-
+      if (uploads.contains(outer_id))
+        uploads.at(outer_id).parts.insert("." + source.substr(outer.size()));
       return;
     }
     project.binds[source]
       = {id, source, is_file ? uploaded_file_name : "", is_configuration};
-
-    if (uploads.contains(outer_id))
+    if (uploads.contains(outer_id) && (fs::exists(local) || !is_file))
       uploads.at(outer_id).excluded.insert("." + source.substr(outer.size()));
     if (fs::exists(local) && !is_withheld)
       uploads[id] = {source, is_file, is_configuration};

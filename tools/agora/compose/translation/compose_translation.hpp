@@ -84,6 +84,8 @@ struct bind_upload {
   std::set<std::string> excluded = {};
   /// The ids of the apps and jobs that mount it.
   std::set<std::string> users = {};
+  /// As "./app.conf": the parts that other binds mount.
+  std::set<std::string> parts = {};
 };
 
 struct translation {

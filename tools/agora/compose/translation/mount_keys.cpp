@@ -321,22 +321,6 @@ void add_volumes_of(service_draft& service, const std::string& owner,
                      seen);
 }
 
-/// Whether something is mounted at or above `path`.
-bool is_covered(const service_draft& service, const std::string& path) {
-  const auto& container = service.fields["container"];
-  std::vector<fs::path> targets;
-  for (const auto& one : container["volumes"].items())
-    targets.emplace_back(one["containerPath"].text());
-  for (const auto& one : service.fields["volumes"].members())
-    targets.emplace_back(one.first);
-  for (const auto& one : container["docker"]["parameters"].items())
-    if (const auto& value = one["value"].text(); one["key"].text() == "tmpfs")
-      targets.emplace_back(value.substr(0, value.find(':')));
-  return std::ranges::any_of(targets, [&](const fs::path& target) {
-    return target.is_absolute() && lies_in(path, (target / "").parent_path());
-  });
-}
-
 /// Whether the VOLUMEs of its image become volumes, which make it stop first.
 bool keeps_image_volumes(const service_draft& service) {
   return !service.is_job && service.replicas() <= 1
@@ -347,6 +331,36 @@ bool keeps_image_volumes(const service_draft& service) {
                   == "0")
          && service["x-agora.autoscale.max"].number() <= 1
          && !service["x-agora.dockerRules.discardVolumes"].is_true();
+}
+
+/// Whether a VOLUME at `path` needs no volume: something is mounted there, or
+/// above it and keeps its data. A new bind above it would hide the image's
+/// files, while an existing one may have earlier data.
+/// @param has_volume It has had a volume of its own so far.
+bool is_covered(const service_draft& service, const std::string& path,
+                bool has_volume) {
+  const auto& project = service.project;
+  const auto& container = service.fields["container"];
+  auto is_found = false;
+  auto look_at = [&](const fs::path& target, bool keeps_data) {
+    auto place = (target / "").parent_path();
+    is_found |= target.is_absolute() && lies_in(path, place)
+                && ((keeps_data && !has_volume) || lies_in(place, path));
+  };
+  for (const auto& one : container["volumes"].items()) {
+    const auto& id = one["shared"].text();
+    look_at(one["containerPath"].text(),
+            one["mode"].text() != "RO"
+              && (!project.out.binds.contains(id)
+                  || project.options.volumes.contains(id)
+                  || !keeps_image_volumes(service)));
+  }
+  for (const auto& one : service.fields["volumes"].members())
+    look_at(one.first, true);
+  for (const auto& one : container["docker"]["parameters"].items())
+    if (const auto& value = one["value"].text(); one["key"].text() == "tmpfs")
+      look_at(value.substr(0, value.find(':')), !keeps_image_volumes(service));
+  return is_found;
 }
 
 } // namespace
@@ -374,9 +388,9 @@ void add_image_volumes(service_draft& service) {
     if (known == project.options.image_volumes.end())
       continue;
     for (const auto& path : known->second) {
-      if (is_covered(service, path))
-        continue;
       auto former = owner.id + "." + id_segment(path);
+      if (is_covered(service, path, project.options.volumes.contains(former)))
+        continue;
       if (keeps_image_volumes(owner))
         mount_draft{service, {}, "image", path, entry.text().ends_with(":ro")}
           .add_anonymous_volume(name);
