@@ -57,6 +57,7 @@ inline constexpr const char* deployment_failed = "deployment_failed";
 // Obstacles and notes of a dry run, besides those above.
 inline constexpr const char* launch_refused = "launch_refused";
 inline constexpr const char* never_fits = "never_fits";
+inline constexpr const char* bad_users = "bad_users";
 inline constexpr const char* no_repository = "no_repository";
 inline constexpr const char* domain_taken = "domain_taken";
 inline constexpr const char* digest_kept = "digest_kept";

@@ -129,9 +129,11 @@ void warn_of_unknown_key(const std::string& key,
                          const std::string& path, findings& found,
                          bool takes_allow) {
   constexpr size_t key_bytes_limit = 64;
-  // Ignoring a mistyped `schedule` would leave an app without backups.
-  auto is_strict
-    = found.refuses_unknown_keys || holder.name().starts_with("Backup");
+  // Ignoring a mistyped `schedule` would leave an app without backups, and
+  // a mistyped `users` a path without a password.
+  auto is_strict = found.refuses_unknown_keys
+                   || holder.name().starts_with("Backup")
+                   || holder.full_name().starts_with("agora.service.Http");
   auto may_refuse = is_strict
                     || (takes_allow && key.size() <= key_bytes_limit
                         && nearest_word(folded_key(key), {"allow"}));

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Discovery shares these.
 agora_library(actors/frameworks/service_names
-  SOURCES model/instance_id.cpp
+  SOURCES model/http_key.cpp model/instance_id.cpp
   DEPENDS agora::actors_frameworks_definition_ids agora::runtime_contract
           agora::service_proto)
 
@@ -15,7 +15,8 @@ agora_library(actors/frameworks/service_model ACTORS
           model/routing_view.cpp model/text_template.cpp
           codec/release_validator.cpp model/service_kind.cpp model/vip_labels.cpp
           codec/backup_key.cpp model/pinned_images.cpp model/port_promises.cpp
-          model/image_volumes.cpp
+          model/image_volumes.cpp model/published_ports.cpp
+          codec/balancer_codec.cpp
   DEPENDS agora::actors_frameworks_definition agora::actors_frameworks_job_schedule
           agora::actors_frameworks_service_names)
 
@@ -66,6 +67,7 @@ agora_library(actors/frameworks/service_decisions ACTORS
           preparation/preparation_handler.cpp preparation/step_task.cpp
           balancing/answer_judge.cpp balancing/listener_poller.cpp
           balancing/route_judge.cpp deployment/image_pins.cpp
+          balancing/key_checks.cpp
   DEPENDS agora::actors_frameworks_service_model agora::actors_frameworks_kit
           agora::actors_frameworks_kit_placement)
 

@@ -3,6 +3,7 @@
 #include "actors/frameworks/service/service_machine.hpp"
 
 #include "actors/frameworks/service/balancing/answer_judge.hpp"
+#include "actors/frameworks/service/balancing/key_checks.hpp"
 #include "actors/frameworks/service/canary/release_warnings.hpp"
 #include "actors/frameworks/service/deployment/crash_watch.hpp"
 #include "actors/frameworks/service/deployment/preemption_handler.hpp"
@@ -203,8 +204,10 @@ rollout_plan service_parts::plan_of(const service_entry& service) const {
 }
 
 void service_parts::add_advice(service_change& change) const {
-  change.advise = std::bind_front(warn_of_releases, std::cref(context.table),
-                                  std::cref(traffic));
+  change.advise = [this](const service_change& prepared, findings& found) {
+    warn_of_releases(context.table, traffic, prepared, found);
+    check_balancer_keys(context.table, balancers, prepared.services, found);
+  };
 }
 
 timestamp service_parts::delayed_until(const service_entry& service) const {

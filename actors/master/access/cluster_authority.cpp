@@ -148,6 +148,8 @@ cluster_authority::check(const Principal& asker,
     who->set_role(role);
   if (who->level() == Principal::ADMIN)
     who->set_level(Principal::OPERATOR);
+  if (who->level() == Principal::OPERATOR && request.ticket_only_views())
+    who->set_level(Principal::VIEWER);
   auto until = to_nanoseconds(now + ticket_ttl);
   who->set_expires_ns(who->has_expires_ns() ? std::min(who->expires_ns(), until)
                                             : until);

@@ -2,7 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/demands/demand_listings.hpp"
 
+#include "actors/master/access/cluster_authority.hpp"
 #include "actors/master/access/launch_access.hpp"
+#include "actors/master/access/user_lists.hpp"
 #include "actors/master/announcements/preemptible_tasks.hpp"
 #include "actors/master/demands/demand_codec.hpp"
 #include "runtime/base/text_file.hpp"
@@ -80,6 +82,15 @@ void add_refusals(const master_context& context, session_number session,
                              *owner,
                              role,
                              context.settings.secrets_key.get()};
+  const auto& settings = context.settings;
+  for (const auto& name : asked.user_lists())
+    if (auto list
+        = read_user_list(context.state,
+                         settings.authority ? &settings.authority->key()
+                                            : settings.secrets_key.get(),
+                         role.empty() ? "*" : role, name);
+        !list)
+      out.add_bad_user_lists(text_of(list.error()));
   for (auto task : asked.tasks())
     if (auto bad = screen.screen(task, nullptr))
       out.add_refusals(text_of(bad));

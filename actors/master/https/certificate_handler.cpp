@@ -5,6 +5,7 @@
 #include "actors/master/access/certificate_rules.hpp"
 #include "actors/master/access/cluster_authority.hpp"
 #include "actors/master/access/launch_access.hpp"
+#include "actors/master/access/user_lists.hpp"
 #include "actors/master/security/security_requests.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/resources/role_name.hpp"
@@ -47,6 +48,31 @@ void verify_result(Work::Result& outcome) {
     outcome.set_error("the CA's certificate is not for this host and key");
 }
 
+/// A tenant's own balancer gets only that tenant's lists.
+Response answer_user_lists(const operator_call& call, UserLists asked) {
+  constexpr size_t answer_bytes_limit = size_t{2} << 20;
+  const std::string scope{scope_of(call.context.principal_of(call.session))};
+  size_t bytes = 0;
+  for (auto& one : *asked.mutable_items()) {
+    auto text
+      = is_within_role(one.role(), scope) && bytes < answer_bytes_limit
+          ? read_user_list(call.context.state,
+                           &call.context.settings.authority->key(), one.role(),
+                           one.secret())
+          : fail(errc::permission_denied,
+                 "this balancer may not read that secret, or reads too many");
+    if (text)
+      one.set_text(*text);
+    else
+      one.set_problem(text_of(text.error()));
+    bytes += one.text().size();
+  }
+  Response response;
+  response.set_enabled(true);
+  *response.mutable_users() = std::move(asked);
+  return response;
+}
+
 } // namespace
 
 status certificate_handler::handle(const operator_call& call) {
@@ -70,6 +96,10 @@ status certificate_handler::handle(const operator_call& call) {
       return take_work(call, request.work());
     case Request::kSync:
       return take_sync(call, request.sync());
+    case Request::kReadUsers:
+      call.answer().set_https(
+        answer_user_lists(call, request.read_users()).SerializeAsString());
+      return {};
     case Request::kList:
       return list(call);
     default:

@@ -62,6 +62,8 @@ result<sample_obstacles> obstacles_of_sample(const master_query& ask,
   sample_obstacles found;
   for (const auto& why : preview.refusals())
     found.emplace_back(codes::launch_refused, "cannot start: " + why);
+  for (const auto& why : preview.bad_user_lists())
+    found.emplace_back(codes::bad_users, "cannot check passwords: " + why);
   for (const auto& why : volume_obstacles(ask, role, sample["volumes"]))
     found.emplace_back(codes::launch_refused, "cannot start: " + why);
   if (const auto& fit = preview.status();

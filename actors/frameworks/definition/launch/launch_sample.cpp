@@ -7,6 +7,8 @@
 #include "actors/frameworks/definition/task_network.hpp"
 #include "runtime/json/json_codec.hpp"
 
+#include <set>
+
 namespace agora::service {
 
 namespace {
@@ -49,6 +51,13 @@ json_value launch_sample(const std::string& id, v1::Demand demand,
                                   {"tasks", to_json_array(tasks, sample_task)}};
   if (!tasks.empty() && tasks.front().backup().has_to())
     sample.set("repository", tasks.front().backup().to());
+  std::set<std::string> lists;
+  for (const auto& task : tasks)
+    for (const auto& entry : task.http().paths())
+      if (entry.second.has_users())
+        lists.insert(entry.second.users().secret());
+  if (!lists.empty())
+    sample.set("user_lists", to_json_array(lists));
   return sample;
 }
 

@@ -32,9 +32,10 @@ std::set<std::pair<std::string, std::string>> host_claims(const Spec* spec) {
   auto group = app.labels().find("HAPROXY_GROUP");
   for (int i = 0; i < app.port_definitions_size(); ++i)
     for (const auto& host : domains_of(app, i))
-      claims.emplace(
-        host, port_label(app, i, "PATH") + " " + port_label(app, i, "GROUP")
-                + " " + (group != app.labels().end() ? group->second : ""));
+      claims.emplace(host,
+                     app.http().prefix() + port_label(app, i, "PATH") + " "
+                       + port_label(app, i, "GROUP") + " "
+                       + (group != app.labels().end() ? group->second : ""));
   return claims;
 }
 

@@ -46,7 +46,10 @@ void describe_next(const Spec& target, catalog::Definition& into) {
   auto same_label = [](const auto& one, const auto& other) {
     return one.key() == other.key() && one.value() == other.value();
   };
-  if (!std::ranges::equal(next.labels(), into.labels(), same_label))
+  if (!std::ranges::equal(next.labels(), into.labels(), same_label)
+      || next.http().prefix() != into.http().prefix()
+      || !std::ranges::equal(next.http().redirect_from(),
+                             into.http().redirect_from()))
     *into.mutable_next() = std::move(next);
 }
 
@@ -103,8 +106,10 @@ std::optional<catalog::Service> catalog_entry(const service_table& table,
       std::max(definition.claimed_at(), rule->second.changed_at()));
   }
   describe_for_routing(*spec, definition);
-  if (record.has_target() && record.target().config() != spec->config())
+  if (record.has_target() && record.target().config() != spec->config()) {
     describe_next(record.target(), definition);
+    add_next_access(spec->app(), record.target().app(), definition);
+  }
   if (record.has_asleep_since())
     definition.set_is_asleep(true);
   auto others_serve = any([](const instance& one) {

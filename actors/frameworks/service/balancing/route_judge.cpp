@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/balancing/route_judge.hpp"
 
+#include "actors/frameworks/service/balancing/key_checks.hpp"
 #include "actors/frameworks/service/model/port_promises.hpp"
 #include "actors/frameworks/service/state/service_goal.hpp"
 #include "runtime/contract/codes.hpp"
@@ -75,8 +76,8 @@ route_judge::problem_of(const service_entry& service) const {
   if (auto host = unroutable_domain(app); !host.empty())
     return answer_problem{final, codes::route_refused,
                           "is not routed: it has no TCP port for " + host};
-  if (!has_any_domain(app, table.rules.contains(id))
-      && !has_published_port(app))
+  if (!has_any_domain(app, table.rules.contains(id)) && !has_published_port(app)
+      && !app.has_http())
     return std::nullopt;
   auto all = routers_for(balancers, id);
   auto waits_for = [](const std::string& name, const std::string& why) {
@@ -99,6 +100,10 @@ route_judge::problem_of(const service_entry& service) const {
         return waits_for(name, output.error());
       applied = std::min(applied, output.sequence());
     }
+    if (auto why = unserved_key(*from, app); !why.empty())
+      return answer_problem{
+        final, codes::route_refused,
+        join_words({"is not routed as it asks by balancer", name + ":", why})};
     for (const auto& found : findings_about(*from, id))
       // A later event may be the one in which its rival gives the name up.
       if (is_refusal(*from, found, app))
@@ -140,7 +145,7 @@ route_judge::urls_of(const service_entry& service) const {
       for (const auto& entry : all.live)
         url = std::max(url, url_at(*entry.second, service.id, host));
       if (!url.empty() && !host.starts_with('*'))
-        urls.push_back(std::move(url));
+        urls.push_back(url + spec->app().http().prefix());
     }
   return urls;
 }

@@ -12,6 +12,7 @@
 #include "actors/frameworks/definition/short/short_keys.hpp"
 #include "actors/frameworks/service/codec/app_validator.hpp"
 #include "actors/frameworks/service/codec/backup_key.hpp"
+#include "actors/frameworks/service/codec/balancer_codec.hpp"
 #include "actors/frameworks/service/codec/extension_codec.hpp"
 #include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/codec/output_keys.hpp"
@@ -268,6 +269,7 @@ Spec app_reader::read(json_value definition, findings& found) const {
   Spec spec;
   infer_role(definition, definition["acceptedResourceRoles"], path, found);
   set_framework_defaults(definition);
+  prepare_balancer_keys(definition, path, found);
   set_extension_defaults(definition);
   remove_unsupported(definition, path, found);
   // After such a mistake, a missing command or port is no second one.
@@ -284,6 +286,7 @@ Spec app_reader::read(json_value definition, findings& found) const {
   declare_used_secrets(app);
   correct_app(app, path, found);
   complete_app(app);
+  complete_balancer_keys(app, path, found);
   resolve_ids(app, group, path, found);
   validate_scheduling(app, path, found);
   validate_residency(app, path, path + "/container/volumes", found);

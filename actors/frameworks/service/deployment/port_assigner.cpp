@@ -3,6 +3,7 @@
 #include "actors/frameworks/service/deployment/port_assigner.hpp"
 
 #include "actors/frameworks/service/codec/framework_codec.hpp"
+#include "actors/frameworks/service/model/published_ports.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
 #include "runtime/base/text_file.hpp"
 
@@ -62,6 +63,13 @@ port_assigner::port_assigner(const service_change& change,
     if (spec && !spec->has_pod())
       for (const auto& port : spec->app().port_definitions())
         named_.insert(port.port());
+  for (const auto& [id, spec] : change.services)
+    if (spec)
+      for (const auto& one : published_ports_of(spec->app()))
+        published_.insert(one.number);
+  for (const auto& [id, service] : table_.services)
+    for (const auto& one : published_ports_of(service.record.target().app()))
+      published_.insert(one.number);
 }
 
 void port_assigner::check_own(uint32_t port, const std::string& path,
@@ -83,6 +91,16 @@ void port_assigner::check_labels(const App& app, const Spec* before,
                    && before->app().labels().at(key) == value;
     if (port != 0 && !is_kept)
       check_own(port, "/labels/" + key, found);
+  }
+  for (const auto& one : published_ports_of(app)) {
+    found.require(!of_tenants_.contains(one.number), "/publish",
+                  "port " + one.name() + " belongs to a tenant");
+    if (table_.scope.service_ports && !pool_.contains(one.number))
+      found.require(false, "/publish",
+                    "port " + one.name()
+                      + " is not among this tenant's service ports, "
+                      + service_ports_text(pool_)
+                      + "; `agora tenant update --service-ports` adds it");
   }
 }
 
@@ -180,7 +198,8 @@ uint32_t port_assigner::free_port() {
     for (next_ = std::max(next_, part.first); next_ <= part.last; ++next_) {
       auto port = static_cast<uint32_t>(next_);
       if (table_.port_users()[port] == 0 && !of_tenants_.contains(port)
-          && !of_orphans_.contains(port) && named_.insert(port).second)
+          && !of_orphans_.contains(port) && !published_.contains(port)
+          && named_.insert(port).second)
         return port;
     }
   }

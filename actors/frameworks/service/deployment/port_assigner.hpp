@@ -36,6 +36,8 @@ private:
   ranges of_tenants_;
   /// Kept for the definitions that will adopt them.
   std::set<uint32_t> of_orphans_;
+  /// Those in any `publish`.
+  std::set<uint32_t> published_;
   std::set<uint32_t> named_;
   uint64_t next_ = 0;
 };

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/model/port_promises.hpp"
 
+#include "actors/frameworks/service/model/published_ports.hpp"
 #include "runtime/base/digits.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
@@ -27,11 +28,15 @@ std::string port_label(const App& app, int index, const char* name) {
   return found != app.labels().end() ? ascii_lower(found->second) : "";
 }
 
-bool may_be_balanced(const App& app, int index) {
+bool is_disabled_port(const App& app, int index) {
   constexpr std::array<std::string_view, 5> off{"false", "f", "no", "n", "0"};
+  return std::ranges::count(off, port_label(app, index, "ENABLED")) > 0;
+}
+
+bool may_be_balanced(const App& app, int index) {
   return index < app.port_definitions_size()
          && is_tcp_port(app.port_definitions(index))
-         && std::ranges::count(off, port_label(app, index, "ENABLED")) == 0;
+         && !is_disabled_port(app, index);
 }
 
 std::vector<std::string> domains_of(const App& app, int index) {
@@ -47,6 +52,9 @@ bool has_domain(const App& app, int index, bool has_rule) {
 }
 
 bool is_promised(const App& app, int index, bool has_rule) {
+  for (const auto& one : published_ports_of(app))
+    if (!one.is_udp && one.index_in(app) == index)
+      return true;
   const auto& ports = app.port_definitions();
   return has_domain(app, index, has_rule)
          || (ports[index].container_port() != 0 && is_tcp_port(ports[index])
@@ -63,11 +71,11 @@ bool promises_any_port(const App& app, bool has_rule) {
 bool has_published_port(const App& app) {
   for (int i = 0; i < app.port_definitions_size(); ++i)
     if (auto number = port_label(app, i, "PORT");
-        may_be_balanced(app, i)
+        (may_be_balanced(app, i) || port_label(app, i, "MODE") == "udp")
         && (number.empty() ? !port_label(app, i, "ENABLED").empty()
                            : number != "0"))
       return true;
-  return false;
+  return !app.publish().empty();
 }
 
 std::string unroutable_domain(const App& app) {

@@ -15,6 +15,9 @@ namespace agora::service {
 /// The value of the label HAPROXY_INDEX_NAME in lower case; empty without it.
 std::string port_label(const App& app, int index, const char* name);
 
+/// Whether a label keeps it from the balancers.
+bool is_disabled_port(const App& app, int index);
+
 /// Whether it is a TCP port that no label keeps from the balancers.
 bool may_be_balanced(const App& app, int index);
 
@@ -30,7 +33,7 @@ bool is_promised(const App& app, int index, bool has_rule);
 
 bool promises_any_port(const App& app, bool has_rule);
 
-/// Whether a label asks the balancers to listen on a port for it.
+/// Whether a key or label asks the balancers to listen on a port for it.
 bool has_published_port(const App& app);
 
 /// A domain that has no TCP port to lead to; empty if there is none.

@@ -17,6 +17,10 @@ std::set<std::string> claims_of(const Spec& spec) {
         claims.insert(label.first + "=" + label.second);
   for (const auto& port : spec.app().port_definitions())
     claims.insert(std::to_string(port.port()));
+  const auto& http = spec.app().http();
+  claims.insert(http.prefix());
+  claims.insert(http.redirect_from().begin(), http.redirect_from().end());
+  claims.insert(spec.app().publish().begin(), spec.app().publish().end());
   return claims;
 }
 

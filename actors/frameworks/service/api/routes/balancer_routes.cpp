@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/definition/cluster_keys.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
+#include "actors/frameworks/service/model/published_ports.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
 
@@ -66,6 +67,13 @@ json_value endpoints_view(const api_call& call, const catalog::Service& entry) {
       {"protocol", port.protocol()},
       {"hosts", to_json_array(balanced_hosts(entry.definition(), index))},
       {"balancers", balancers_with(call, id, index)}});
+    json_array published;
+    for (auto number : port.public_tcp_ports())
+      published.emplace_back(std::to_string(number) + "/tcp");
+    for (auto number : port.public_udp_ports())
+      published.emplace_back(std::to_string(number) + "/udp");
+    if (!published.empty())
+      ports.back().set("published", std::move(published));
   }
   auto instances = to_json_array(entry.instances(), [](const auto& listed) {
     auto one = as_reached(listed);
@@ -88,11 +96,32 @@ json_value balancer_view(const api_call& call, const std::string& name,
     {"url", one.record.url()},
     {"connected", call.view.balancers.is_connected(one)},
     {"outputs", to_json_array(one.outputs, [](const auto& output) {
-       return json_object{{"kind", output.kind()}, {"error", output.error()}};
+       json_value view
+         = json_object{{"kind", output.kind()}, {"error", output.error()}};
+       if (output.has_https_port())
+         view.set("httpsPort", output.https_port());
+       return view;
      })}};
 }
 
 } // namespace
+
+json_array balancer_key_lines(const App& app) {
+  json_array lines;
+  for (const auto& one : published_ports_of(app))
+    lines.emplace_back("Balancers publish its port " + one.target + " as "
+                       + one.name() + ", which their firewalls must admit.");
+  const std::map<std::string, Http::Access> rules{app.http().paths().begin(),
+                                                  app.http().paths().end()};
+  for (const auto& [path, rule] : rules)
+    lines.emplace_back(
+      "Balancers admit to " + path + " only "
+      + (rule.has_users() ? "the users in the secret " + rule.users().secret()
+                          : "clients")
+      + (rule.allow().empty() ? "" : " from ")
+      + join_words({rule.allow().begin(), rule.allow().end()}, ", ") + ".");
+  return lines;
+}
 
 json_array balancer_findings(const service_table& table,
                              const std::string& id) {
@@ -105,7 +134,7 @@ json_array balancer_findings(const service_table& table,
     return {};
   if (const auto* spec = table.target_of(id);
       spec != nullptr && is_on_cluster_network(spec->app())
-      && !table.rules.contains(id)
+      && !table.rules.contains(id) && spec->app().publish().empty()
       && std::ranges::none_of(spec->app().labels(), [](const auto& label) {
            return label.first.starts_with("HAPROXY_");
          }))
@@ -146,6 +175,7 @@ http_response list_endpoints(api_call& call) {
       services.add(endpoints_view(call, entry));
   });
   json_object more{
+    {"framework", call.node.name},
     {"balancers", to_json_array(call.table().balancers, [&](const auto& one) {
        return balancer_view(call, one.first, one.second);
      })}};

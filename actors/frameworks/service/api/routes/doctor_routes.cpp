@@ -127,6 +127,21 @@ void examine_balancer_versions(const api_call& call, doctor::Diagnosis& out) {
         "Install the new release on its machine.");
 }
 
+void examine_forwarding(const api_call& call, doctor::Diagnosis& out) {
+  if (!call.table().scope.path.empty())
+    return;
+  for (const auto& [name, one] : call.table().balancers)
+    if (call.view.balancers.is_connected(one)
+        && std::ranges::any_of(one.outputs, [](const auto& output) {
+             return output.has_is_strict() && !output.is_strict();
+           }))
+      doctor::add_finding(
+        out, Finding::NOTE, "forwarding", "balancer " + name,
+        "lets clients choose the address that apps see, by X-Forwarded-For",
+        "Set `strict-forwarding = true` for its discovery, with "
+        "`trusted-proxies` if a CDN or another proxy is in front.");
+}
+
 } // namespace
 
 http_response diagnose_services(api_call& call) {
@@ -151,6 +166,7 @@ http_response diagnose_services(api_call& call) {
     examiner.examine_deployment();
   }
   examine_balancer_versions(call, found);
+  examine_forwarding(call, found);
   doctor::rank_findings(found);
   return {200, {{"Content-Type", "application/json"}}, to_json_answer(found)};
 }

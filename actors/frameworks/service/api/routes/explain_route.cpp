@@ -447,6 +447,8 @@ http_response explain_service(api_call& call) {
   if (cause_of(service->failure).kind() == v1::TaskCause::PORT_TAKEN)
     lines.emplace_back("If that process listens for the app, as with `docker "
                        "run -p`, set the label AGORA_SHARED_PORTS=true.");
+  for (auto& line : balancer_key_lines(service->last_spec().app()))
+    lines.push_back(std::move(line));
   for (auto& line : balancer_findings(call.table(), service->id))
     lines.push_back(std::move(line));
   if (is_withdrawal_suspect)

@@ -71,6 +71,9 @@ http_response remove_balancer(api_call& call);
 /// What the balancers have reported about a service, as sentences.
 json_array balancer_findings(const service_table& table, const std::string& id);
 
+/// What the app publishes, and who may use its paths, as sentences.
+json_array balancer_key_lines(const App& app);
+
 // bamboo_routes.cpp
 http_response get_bamboo_state(api_call& call);
 http_response list_rules(api_call& call);
