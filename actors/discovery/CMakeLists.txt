@@ -32,7 +32,7 @@ agora_library(actors/discovery_decisions ACTORS
           verification/catalog_verifier.cpp verification/claim_dates.cpp
           verification/instance_filter.cpp verification/placement_table.cpp
           routing/server_weights.cpp traffic_meter.cpp discovery_reports.cpp
-          sleeper_table.cpp
+          sleeper_table.cpp routing/app_keys.cpp
   DEPENDS agora::actors_frameworks_service_names agora::proto
           agora::runtime_http_client agora::runtime_json
           agora::runtime_messaging agora::runtime_security)
@@ -45,9 +45,10 @@ agora_library(actors/discovery_outputs ACTORS
           nginx/nginx_output.cpp dns/dns_output.cpp dns/name_table.cpp
           haproxy/certificate_directory.cpp source/host_resolver.cpp
           dns/host_follower.cpp haproxy/server_stats.cpp certificate_follower.cpp
-          haproxy/request_holder.cpp
+          haproxy/request_holder.cpp haproxy/http_rules.cpp access_log.cpp
+          udp_forwarder.cpp udp_relay.cpp user_follower.cpp
   DEPENDS agora::actors_discovery_decisions agora::runtime_dns
-          agora::actors_security_https
+          agora::actors_security_https agora::runtime_node
           agora::runtime_security agora::runtime_validation agora::storage_store)
 target_include_directories(agora_actors_discovery_outputs SYSTEM PRIVATE
                            ${PROJECT_BINARY_DIR}/generated)

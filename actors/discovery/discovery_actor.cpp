@@ -283,6 +283,7 @@ void start_parts(discovery_ptr self, const discovery_options& options) {
         caf::anon_send(caf::actor_cast<discovery_actor>(address),
                        api_request{std::move(request), std::move(reply)});
       };
+  state.api.requests = options.requests;
   state.common.name = options.name;
   state.common.unregisters_at_exit = options.unregisters_at_exit;
   state.common.keeps_proxies = options.keeps_proxies;

@@ -11,6 +11,8 @@
 
 namespace agora::discovery {
 
+class access_log;
+
 struct discovery_options {
   /// How service frameworks know this balancer.
   std::string name;
@@ -23,6 +25,8 @@ struct discovery_options {
   std::vector<node_address> masters;
   routing_options routing;
   std::vector<std::shared_ptr<output>> outputs;
+  /// Null for none.
+  std::shared_ptr<const access_log> requests;
   /// What the catalog's store holds.
   std::vector<catalog::StoredPool> stored;
   /// See source_options.

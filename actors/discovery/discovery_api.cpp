@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/discovery/discovery_api.hpp"
 
+#include "runtime/base/digits.hpp"
 #include "runtime/base/fair_share.hpp"
 #include "runtime/http/request_authentication.hpp"
 #include "runtime/http/route_table.hpp"
@@ -17,13 +18,21 @@ namespace agora::discovery {
 
 namespace {
 
-enum class served : uint8_t { readiness, metrics, services, help, forwarded };
+enum class served : uint8_t {
+  readiness,
+  metrics,
+  services,
+  requests,
+  help,
+  forwarded
+};
 
 constexpr auto api_routes = std::to_array<http_route<served>>({
   {"GET", "status", "get_status", permission::read_catalog, served::readiness},
   {"GET", "metrics", "read_metrics", permission::view_metrics, served::metrics},
   {"GET", "catalog/*", "read_catalog", permission::read_catalog,
    served::services},
+  {"GET", "requests/*", "read_requests", permission::view, served::requests},
   {"GET", "help", "list_routes", permission::read_catalog, served::help},
   // The service framework decides on what is forwarded to it.
   {"", "api/state", "forward", permission::identify, served::forwarded},
@@ -129,8 +138,9 @@ void discovery_api::handle(http_request request, const http_reply_ptr& reply,
     return reply->send(refusal(400, "The URL has a malformed escape"));
   auto found = find_http_route(api_routes, request.method, target->path);
   auto is_unchecked = uses_tls() && !request.principal;
-  auto is_catalog
-    = found.route != nullptr && found.route->handler == served::services;
+  auto is_catalog = found.route != nullptr
+                    && (found.route->handler == served::services
+                        || found.route->handler == served::requests);
   if (is_catalog && is_unchecked)
     return identify(request, reply, machine);
   // Each client reads its own part of the catalog.
@@ -148,6 +158,8 @@ void discovery_api::handle(http_request request, const http_reply_ptr& reply,
       return reply->send(list_http_routes(api_routes));
     case served::forwarded:
       return forward(std::move(request), *target, reply, machine);
+    case served::requests:
+      return read_requests(*target, request.principal, reply, machine);
     case served::services:
       if (!machine.has_catalog())
         return reply->send(
@@ -196,6 +208,33 @@ void discovery_api::read_catalog(const http_target& target,
     reply->send(refusal(503, "Too many watches are open"));
   else
     watches_.push_back({reply, services.position(), now + watch_timeout, who});
+}
+
+void discovery_api::read_requests(const http_target& target,
+                                  const principal_ptr& who,
+                                  const http_reply_ptr& reply,
+                                  const discovery_machine& machine) {
+  auto name = join_words({target.path.begin() + 1, target.path.end()}, "/");
+  request_query query{machine.routes().pool_of(name)};
+  for (const auto& [key, value] : target.query)
+    if (!(key == "after" ? read_decimal(value, query.after)
+          : key == "since"
+            ? read_decimal(value, query.since)
+            : key == "until" && read_decimal(value, query.until)))
+      return reply->send(
+        refusal(400, "The parameters are the numbers after, since and until"));
+  if (auto service = machine.services().find(name);
+      !service || !is_visible_to(*service, scope_of(who)))
+    return reply->send(refusal(404, "Service '" + name + "' does not exist"));
+  if (!requests || !requests->is_fed())
+    return reply->send(
+      refusal(409, requests ? "Its HAProxy logs requests once it is restarted"
+                            : "It keeps no access log"));
+  auto answer = [log = requests, query, reply] {
+    reply->send(json_answer(log->read(query)));
+  };
+  if (!readers_.post(answer, share_owner(who.get())))
+    reply->send(refusal(503, "Too many clients read the access log"));
 }
 
 void discovery_api::answer_watches(const service_catalog& services,

@@ -2,8 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/discovery/access_log.hpp"
 #include "actors/discovery/client_identity.hpp"
 #include "actors/discovery/discovery_machine.hpp"
+#include "runtime/base/thread_pool.hpp"
 #include "runtime/http/http_proxy.hpp"
 
 namespace agora::discovery {
@@ -19,6 +21,9 @@ public:
   /// Has handle() called again, with a request whose client is now known. It is
   /// called on any thread.
   http_server::handler resume;
+
+  /// Null for none.
+  std::shared_ptr<const access_log> requests;
 
   void handle(http_request request, const http_reply_ptr& reply,
               const discovery_machine& machine, steady_time now);
@@ -39,12 +44,16 @@ private:
   void read_catalog(const http_target& target, const principal_ptr& who,
                     const http_reply_ptr& reply,
                     const service_catalog& services, steady_time now);
+  void read_requests(const http_target& target, const principal_ptr& who,
+                     const http_reply_ptr& reply,
+                     const discovery_machine& machine);
   void forward(http_request request, const http_target& target,
                const http_reply_ptr& reply, const discovery_machine& machine);
 
   std::vector<watch> watches_;
   http_proxy proxy_;
   client_identity identity_;
+  thread_pool readers_{1, 64};
 };
 
 } // namespace agora::discovery

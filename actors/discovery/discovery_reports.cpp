@@ -151,6 +151,10 @@ discovery_machine::take_source_report(size_t source) {
       listed.set_http_port(output.last.http_port);
     if (output.last.https_port != 0)
       listed.set_https_port(output.last.https_port);
+    listed.mutable_keys()->Add(output.last.keys.begin(),
+                               output.last.keys.end());
+    if (output.last.is_strict)
+      listed.set_is_strict(*output.last.is_strict);
     if (auto used = output.last.in_use.find(state.framework);
         used != output.last.in_use.end())
       summary.mutable_in_use()->Add(used->second.begin(), used->second.end());

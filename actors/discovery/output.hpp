@@ -93,6 +93,11 @@ struct output_report {
   uint16_t https_port = 0;
   /// One finding for each host with a certificate; unset if they are as before.
   std::optional<pool_findings> secured_hosts = {};
+  /// The balancer_keys that it honours.
+  std::vector<std::string> keys = {};
+  /// Whether no client can choose the address that apps see. Unset if only this
+  /// machine can be its client.
+  std::optional<bool> is_strict = {};
 
   static output_report failure(const status& why) {
     return {false, text_of(why)};
@@ -134,7 +139,9 @@ public:
 
   /// Starts the daemon. Fails: errc::launch_failed, with its last log line,
   /// also while a restart is backing off.
-  virtual status start(const std::vector<std::string>& arguments) = 0;
+  /// @param output Becomes its standard output; -1 for its log.
+  virtual status start(const std::vector<std::string>& arguments, int output)
+    = 0;
 
   /// Sends the daemon SIGHUP.
   virtual void hang_up() = 0;

@@ -16,6 +16,17 @@ std::string server::endpoint() const {
   return to_string(node_address{address, port});
 }
 
+void route::merge(route other) {
+  settings = std::move(other.settings);
+  ports.merge(other.ports);
+  udp_ports.merge(other.udp_ports);
+  public_ports.merge(other.public_ports);
+  public_udp_ports.merge(other.public_udp_ports);
+  for (auto& match : other.matches)
+    if (std::ranges::count(matches, match) == 0)
+      matches.push_back(std::move(match));
+}
+
 void route_to_task(catalog::Instance& one, const std::string& address) {
   one.set_agent_address(one.address());
   one.set_address(address);

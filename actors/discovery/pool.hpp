@@ -9,6 +9,7 @@
 #include <chrono>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 
 namespace agora::discovery {
@@ -18,6 +19,20 @@ using service_ptr = std::shared_ptr<const catalog::Service>;
 
 // What outputs are given. Every text in a route or a backend has been
 // validated, and has no quotes, line breaks or other syntax.
+
+/// A secret with the users of a path: its role, and its name.
+using users_secret = std::pair<std::string, std::string>;
+
+/// Who may ask for a path, and for those below it.
+struct access_rule {
+  /// It does not end with '/', so the root is empty.
+  std::string path;
+  /// In CIDR notation. Empty allows all clients.
+  std::vector<std::string> networks;
+  std::optional<users_secret> users;
+
+  friend bool operator==(const access_rule&, const access_rule&) = default;
+};
 
 /// How a backend treats its traffic. Apps that share a backend must agree.
 struct backend_settings {
@@ -36,6 +51,16 @@ struct backend_settings {
   std::string bind_address;
   /// The tenant_token of its owner; empty for the administrator. See zone_map.
   std::string tenant;
+  /// A request must pass all that cover its path.
+  std::vector<access_rule> access = {};
+  /// Requests for these hosts are redirected to `main_host`.
+  std::vector<std::string> redirected_hosts = {};
+  std::string main_host = {};
+  /// How long a server may stay silent; 0 for the proxy's default.
+  uint32_t timeout_seconds = 0;
+  bool compresses = false;
+  /// Its servers speak HTTP/2 without TLS.
+  bool is_grpc = false;
 
   friend bool operator==(const backend_settings&, const backend_settings&)
     = default;
@@ -51,6 +76,17 @@ struct route {
   bool holds = false;
   /// With `holds`: requests for this path are no use. It may be empty.
   std::string health_path = {};
+  std::set<uint16_t> udp_ports = {};
+  /// Which of `ports` and of `udp_ports` listen on the public addresses.
+  std::set<uint16_t> public_ports = {};
+  std::set<uint16_t> public_udp_ports = {};
+
+  /// Takes the settings of another app in its pool, and adds its entrances.
+  void merge(route other);
+
+  bool is_reachable() const {
+    return !ports.empty() || !matches.empty() || !udp_ports.empty();
+  }
 
   friend bool operator==(const route&, const route&) = default;
 };

@@ -32,7 +32,8 @@ json_value route_value(const route& routing) {
 bool needs_haproxy(const pool& which) {
   return std::ranges::any_of(which.backends, [](const auto& entry) {
     const auto& settings = entry.second.routing.settings;
-    return !settings.certificate.empty() || !settings.bind_address.empty();
+    return !settings.certificate.empty() || !settings.bind_address.empty()
+           || !settings.access.empty();
   });
 }
 
@@ -62,7 +63,8 @@ public:
       std::vector<pool_finding> found;
       if (is_left_out)
         found.push_back({catalog::Finding::LEFT_OUT,
-                         "the labels SSL_CERT and BIND_ADDR need --haproxy"});
+                         "http.paths and the labels SSL_CERT and BIND_ADDR "
+                         "need --haproxy"});
       findings_.set(name, std::move(found));
       note_silent(name, changed);
       keys_.set(name, changed && !is_left_out
@@ -198,6 +200,8 @@ private:
 key_values etcd_keys_of(const pool& which, const std::string& prefix) {
   key_values keys;
   for (const auto& [name, one] : which.backends) {
+    if (one.routing.ports.empty() && one.routing.matches.empty())
+      continue;
     auto directory = join_words({prefix, "backends", name}, "/");
     keys[directory + "/route"] = to_json(route_value(one.routing));
     for (const auto& [server_id, where] : one.servers)

@@ -10,7 +10,10 @@
 #include "runtime/contract/codes.hpp"
 #include "runtime/messaging/tcp_socket.hpp"
 
+#include <sys/socket.h>
+
 #include <algorithm>
+#include <netdb.h>
 
 namespace agora::discovery {
 
@@ -30,6 +33,27 @@ std::string first_alert(std::string_view output) {
   line = line.substr(0, line.find_last_not_of('.') + 1);
   return line.empty() ? "no reason given"
                       : printable(line.substr(0, alert_bytes));
+}
+
+/// Binds as HAProxy would. That succeeds beside its own sockets, and fails
+/// beside another program's.
+status check_shareable(const std::string& host, uint16_t port) {
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  if (::getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &found)
+      != 0)
+    return fail(errc::unreachable, host + " is no address");
+  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner{
+    found, ::freeaddrinfo};
+  const owned_socket probe{
+    ::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+  const int on = 1;
+  for (auto option : {SO_REUSEADDR, SO_REUSEPORT})
+    ::setsockopt(probe.get(), SOL_SOCKET, option, &on, sizeof(on));
+  if (::bind(probe.get(), found->ai_addr, found->ai_addrlen) != 0)
+    return fail(errc::conflict, std::generic_category().message(errno));
+  return {};
 }
 
 } // namespace
@@ -59,15 +83,22 @@ std::string config_file::probe_ports(const route& routing,
                      || (layout_.https && layout_.https->port == port);
     // HAProxy cannot load a held port at an address that does not exist.
     auto is_held = frontends.contains(frontend_name(port));
-    if (is_held && routing.settings.bind_address.empty())
+    auto is_public = routing.public_ports.contains(port);
+    if (is_held && !is_public && routing.settings.bind_address.empty())
       continue;
-    auto probe = tcp_listen(listen_host(layout_, routing), is_held ? 0 : port);
-    if (probe && !is_shared)
+    status bad;
+    for (const auto& host : listen_hosts(layout_, routing, is_public))
+      if (auto probe = tcp_listen(host, is_held ? 0 : port); !probe)
+        bad = probe.error();
+      // A port that becomes public may be another program's on those addresses,
+      // and a reload that fails to bind stalls all apps.
+      else if (!bad && is_held && is_public && layout_.is_standalone)
+        bad = check_shareable(host, port);
+    if (!bad && !is_shared)
       continue;
     taken_ports_.insert(port);
     why = is_shared ? fmt::format("port {} is the balancer's own", port)
-                    : fmt::format("port {} is taken ({})", port,
-                                  text_of(probe.error()));
+                    : fmt::format("port {} is taken ({})", port, text_of(bad));
   }
   return why;
 }

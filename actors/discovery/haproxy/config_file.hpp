@@ -36,6 +36,16 @@ public:
     layout_.automatic = std::move(automatic);
   }
 
+  /// Likewise.
+  void set_users(std::map<users_secret, user_list> users) {
+    layout_.users = std::move(users);
+  }
+
+  /// Likewise.
+  void set_logs_requests(bool logs) {
+    layout_.logs_requests = logs;
+  }
+
   /// The operator's files that HAProxy has accepted, as of the last install().
   const certificate_names& served_files() const {
     return served_files_;

@@ -3,6 +3,7 @@
 #include "actors/discovery/haproxy/haproxy_config.hpp"
 
 #include "actors/discovery/haproxy/hold_script.hpp"
+#include "actors/discovery/haproxy/http_rules.hpp"
 #include "actors/discovery/haproxy/request_holder.hpp"
 #include "actors/discovery/haproxy/server_planner.hpp"
 #include "actors/discovery/haproxy/server_stats.hpp"
@@ -15,9 +16,11 @@ namespace agora::discovery {
 
 namespace {
 
-// An old worker ends with its last connection, or after hard-stop-after.
+// An old worker ends with its last connection, or after hard-stop-after. With
+// the default window, an upload by HTTP/2 sends only 64 KiB in a round trip.
 constexpr std::string_view process_section = R"(  hard-stop-after 24h
   mworker-max-reloads 1000
+  tune.h2.initial-window-size 8388608
   stats socket unix@stats.sock mode 600 level admin
 )";
 
@@ -50,19 +53,6 @@ defaults agora-http
   timeout http-keep-alive {0}s
 )";
 
-class config_writer {
-public:
-  template <class... Args>
-  void line(fmt::format_string<Args...> format, Args&&... args) {
-    auto made = fmt::format(format, std::forward<Args>(args)...) + "\n";
-    text += made;
-    without_servers += made;
-  }
-
-  std::string text;
-  std::string without_servers;
-};
-
 bool is_mapped(const request_match& match) {
   return match.host_kind == match_kind::exact
          && match.path_kind == match_kind::any;
@@ -82,8 +72,12 @@ std::string condition_of(const request_match& match,
     condition
       += fmt::format(" {{ var(txn.host) -m {} '{}' }}",
                      method_name(match.host_kind, true), compared_host(match));
+  // No normalized path would match a pattern that has escapes.
+  auto is_literal = match.path.find('%') != std::string::npos
+                    || match.path.find("//") != std::string::npos;
   if (match.path_kind != match_kind::any)
-    condition += fmt::format(" {{ path {}-m {} '{}' }}",
+    condition += fmt::format(" {{ {} {}-m {} '{}' }}",
+                             is_literal ? "path" : "var(txn.path)",
                              match.ignores_case ? "-i " : "",
                              method_name(match.path_kind, false), match.path);
   // A request that is in no zone has the default, a star.
@@ -123,6 +117,51 @@ void write_challenge_rule(config_writer& out, const std::string& thumbprint,
            thumbprint, hosts_file);
 }
 
+std::vector<std::string> with_ipv6(const haproxy_layout& layout,
+                                   const std::string& host) {
+  if (layout.adds_ipv6 && host == "0.0.0.0")
+    return {host, "::"};
+  return {host};
+}
+
+/// Separate sockets, so that apps do not see IPv4 clients as ::ffff:1.2.3.4.
+void write_binds(config_writer& out, const std::vector<std::string>& hosts,
+                 uint16_t port, const std::string& options) {
+  for (const auto& host : hosts)
+    out.line("  bind {}{}{}", to_string(node_address{host, port}),
+             host != hosts.front() ? " v6only" : "", options);
+}
+
+/// If an open route shares its host with a restricted one, `/open/../closed`
+/// would lead past the restriction.
+void write_path_guards(config_writer& out, const backend_map& backends) {
+  std::set<std::string> split_hosts;
+  auto has_split_pattern = false;
+  for (const auto& entry : backends)
+    for (const auto& match : entry.second->routing.matches)
+      if (match.path_kind != match_kind::any) {
+        split_hosts.insert(match.host);
+        has_split_pattern |= match.host_kind != match_kind::exact;
+      }
+  if (split_hosts.empty())
+    return;
+  write_path_variables(out);
+  std::set<std::string> guarded;
+  for (const auto& entry : backends)
+    if (const auto& routing = entry.second->routing;
+        !routing.settings.allowed_networks.empty()
+        || !routing.settings.access.empty())
+      for (const auto& match : routing.matches)
+        if (has_split_pattern || match.host_kind != match_kind::exact
+            || split_hosts.contains(match.host))
+          guarded.insert(condition_of({match.host_kind, match.host},
+                                      routing.settings.tenant));
+  for (const auto& condition : guarded)
+    out.line("  http-request deny deny_status 400 if "
+             "{{ var(txn.unclear) -m found }}{}",
+             condition);
+}
+
 void write_shared_frontend(config_writer& out, const haproxy_layout& layout,
                            const backend_map& backends,
                            haproxy_config& config) {
@@ -149,7 +188,8 @@ void write_shared_frontend(config_writer& out, const haproxy_layout& layout,
                 "%[var(txn.backend)] if { var(txn.backend) -m found }");
   out.line("\nfrontend agora-hosts from agora-http");
   if (layout.http)
-    out.line("  bind {}", to_string(*layout.http));
+    write_binds(out, with_ipv6(layout, layout.http->host), layout.http->port,
+                {});
   if (serves_https(layout)) {
     std::string sources;
     if (!layout.served_certificates.empty())
@@ -158,9 +198,11 @@ void write_shared_frontend(config_writer& out, const haproxy_layout& layout,
     if (!layout.automatic.version.empty())
       sources += " crt '" + layout.automatic.directory + "'";
     // Only with strict-sni does HAProxy listen before it has a certificate.
-    out.line("  bind {} ssl{} alpn h2,http/1.1", to_string(*layout.https),
-             sources.empty() ? " strict-sni" : sources);
+    write_binds(out, with_ipv6(layout, layout.https->host), layout.https->port,
+                fmt::format(" ssl{} alpn h2,http/1.1",
+                            sources.empty() ? " strict-sni" : sources));
   }
+  write_frontend_rules(out, layout);
   out.line(
     "  http-request set-var(txn.host) req.hdr(host),field(1,:),lower,rtrim(.)");
   if (const auto& words = layout.automatic.challenges; !words.empty())
@@ -176,82 +218,9 @@ void write_shared_frontend(config_writer& out, const haproxy_layout& layout,
              "unless {{ var(txn.zone) -m found }}",
              add_file(zone_lines(layout.zones, match_kind::suffix)));
   }
+  write_path_guards(out, backends);
   for (const auto& entry : rules)
     out.line("  use_backend {}", entry.second);
-}
-
-/// Holds only after write_forwarding_headers. Of a list, the first is the
-/// client's.
-constexpr std::string_view came_by_https
-  = "{ req.hdr(X-Forwarded-Proto,1) -i https }";
-
-void write_forwarding_headers(config_writer& out,
-                              const haproxy_layout& layout) {
-  out.line("  option forwardfor");
-  if (layout.trusted_proxies.empty()) {
-    out.line("  http-request set-header X-Forwarded-Port %[dst_port]");
-    out.line(
-      "  http-request set-header X-Forwarded-Proto %[ssl_fc,iif(https,http)]");
-    return;
-  }
-  out.line("  acl trusted src {}", join_words(layout.trusted_proxies));
-  out.line("  http-request del-header x-forwarded- -m beg unless trusted");
-  out.line("  http-request del-header forwarded unless trusted");
-  out.line("  acl has_port req.hdr(X-Forwarded-Port) -m found");
-  out.line("  acl has_proto req.hdr(X-Forwarded-Proto) -m found");
-  // This proxy's port would not fit another's protocol.
-  out.line("  http-request set-header X-Forwarded-Port %[dst_port] if "
-           "!has_port !has_proto");
-  out.line("  http-request set-header X-Forwarded-Proto "
-           "%[ssl_fc,iif(https,http)] if !has_proto");
-}
-
-void write_redirects(config_writer& out, const haproxy_layout& layout) {
-  constexpr uint16_t https_port = 443;
-  auto write = [&](uint16_t port, std::string_view condition) {
-    // Only the shared frontend sets txn.host.
-    out.line("  http-request redirect code 301 location "
-             "https://%[var(txn.host)]{}%[pathq] if !{} "
-             "{{ var(txn.host) -m found }}{}",
-             port == https_port ? "" : fmt::format(":{}", port), came_by_https,
-             condition);
-  };
-  if (!layout.trusted_proxies.empty())
-    write(https_port, " trusted");
-  write(layout.https ? layout.https->port : https_port, "");
-}
-
-void write_http_rules(config_writer& out, const haproxy_layout& layout,
-                      const backend_settings& settings) {
-  if (!settings.allowed_networks.empty())
-    out.line("  http-request deny unless {{ src {} }}",
-             join_words(settings.allowed_networks));
-  write_forwarding_headers(out, layout);
-  if (settings.redirects_to_https)
-    write_redirects(out, layout);
-  out.line("  http-request disable-l7-retry unless METH_GET");
-  // A response's rules cannot read the request.
-  if (settings.hsts)
-    out.line("  http-request set-var(txn.https) bool(1) if {}", came_by_https);
-  if (const auto& prefix = settings.stripped_path; !prefix.empty()) {
-    out.line("  http-request set-path %[path]/ if {{ path -m str '{}' }}",
-             prefix);
-    out.line(
-      "  http-request set-path %[path,bytes({})] if {{ path -m beg '{}/' }}",
-      prefix.size(), prefix);
-  }
-  if (settings.hsts)
-    out.line("  http-response set-header Strict-Transport-Security "
-             "max-age=15768000 if {{ var(txn.https) -m found }}");
-  out.line("  http-response set-var(txn.server) srv_name if {{ status 101 }}");
-  out.line("  http-response track-sc2 be_name,concat(/,txn.server) table {} if "
-           "{{ status 101 }}",
-           upgrades_table);
-  // Dynamic cookies follow from a server's address, so all balancers agree.
-  if (settings.sticky) {
-    out.line("  cookie agora_server insert indirect nocache dynamic");
-    out.line("  dynamic-cookie-key agora");
-  }
 }
 
 void write_backend(config_writer& out, const haproxy_layout& layout,
@@ -263,11 +232,16 @@ void write_backend(config_writer& out, const haproxy_layout& layout,
     if (taken_ports.contains(port))
       continue;
     out.line("\nfrontend {} from agora-{}", frontend_name(port), mode);
-    out.line("  bind {}{}",
-             to_string(node_address{listen_host(layout, one.routing), port}),
-             settings.certificate.empty()
-               ? ""
-               : " ssl crt '" + settings.certificate + "'");
+    write_binds(out,
+                listen_hosts(layout, one.routing,
+                             one.routing.public_ports.contains(port)),
+                port,
+                settings.certificate.empty()
+                  ? ""
+                  : " ssl crt '" + settings.certificate + "'"
+                      + (settings.is_grpc ? " alpn h2,http/1.1" : ""));
+    if (settings.is_http)
+      write_frontend_rules(out, layout);
     out.line("  default_backend {}", name);
   }
   out.line("\nbackend {} from agora-{}", name, mode);
@@ -278,13 +252,16 @@ void write_backend(config_writer& out, const haproxy_layout& layout,
   else if (!settings.allowed_networks.empty())
     out.line("  tcp-request content reject unless {{ src {} }}",
              join_words(settings.allowed_networks));
+  // The servers' lines say it, but their changes cause no reload.
+  if (settings.is_grpc)
+    out.line("  # The servers speak HTTP/2.");
   if (one.routing.holds)
     out.line("{}", hold_rules(one.routing));
   std::set<uint32_t> ids;
   for (const auto& [label, where] : servers_with_backup(one))
     out.text += fmt::format(
       "  server {} {}\n", label,
-      server_arguments(label, where, take_server_id(label, ids)));
+      server_arguments(label, where, take_server_id(label, ids), settings));
 }
 
 } // namespace
@@ -312,6 +289,7 @@ haproxy_config render_haproxy_config(const haproxy_layout& layout,
     config.files[name] = hold_script;
     out.line("{}", hold_sections(name));
   }
+  write_user_lists(out, layout);
   if (layout.http || serves_https(layout))
     write_shared_frontend(out, layout, backends, config);
   for (const auto& [name, one] : backends)
@@ -330,20 +308,26 @@ std::string unsupported_by(const haproxy_layout& layout, const route& routing) {
     return "the label SSL_CERT needs --certificates";
   if (settings.redirects_to_https && !layout.https
       && layout.trusted_proxies.empty())
-    return "the label REDIRECT_TO_HTTPS needs --https-listen or "
+    return "http.httpsOnly or the label REDIRECT_TO_HTTPS needs --https-listen "
+           "or "
            "--trusted-proxies";
-  if (listen_host(layout, routing) != layout.service_host
+  if (!settings.bind_address.empty()
+      && settings.bind_address != layout.service_host
       && !means_all_addresses(layout.service_host))
     return "the label BIND_ADDR is not --service-host " + layout.service_host;
-  if (routing.ports.empty() && !layout.http && !layout.https)
+  if (routing.ports.empty() && !routing.matches.empty() && !layout.http
+      && !layout.https)
     return "host names need --http-listen";
   return {};
 }
 
-const std::string& listen_host(const haproxy_layout& layout,
-                               const route& routing) {
-  const auto& asked = routing.settings.bind_address;
-  return asked.empty() ? layout.service_host : asked;
+std::vector<std::string> listen_hosts(const haproxy_layout& layout,
+                                      const route& routing, bool is_public) {
+  if (const auto& asked = routing.settings.bind_address; !asked.empty())
+    return {asked};
+  const auto& shared = layout.http ? layout.http : layout.https;
+  return with_ipv6(layout,
+                   is_public && shared ? shared->host : layout.service_host);
 }
 
 std::string frontend_name(uint16_t port) {

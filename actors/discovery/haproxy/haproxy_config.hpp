@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/discovery/output.hpp"
+#include "runtime/contract/balancer_keys.hpp"
 #include "runtime/messaging/address.hpp"
 
 #include <optional>
@@ -38,6 +39,14 @@ struct haproxy_layout {
   std::vector<std::string> trusted_proxies = {};
   zone_map zones = {};
   automatic_https automatic = {};
+  /// Apps get only the client's address that this proxy has found.
+  bool is_strict = false;
+  /// What listens on 0.0.0.0 listens on all IPv6 addresses too.
+  bool adds_ipv6 = false;
+  /// Writes the lines of access_log to its standard output.
+  bool logs_requests = false;
+  /// A path whose list is missing here is closed.
+  std::map<users_secret, user_list> users = {};
 };
 
 /// The backends that go into one configuration, by name.
@@ -62,9 +71,9 @@ haproxy_config render_haproxy_config(const haproxy_layout& layout,
 /// Why this layout cannot serve a route; empty if it can.
 std::string unsupported_by(const haproxy_layout& layout, const route& routing);
 
-/// Where a route's ports listen.
-const std::string& listen_host(const haproxy_layout& layout,
-                               const route& routing);
+/// Where one of a route's ports listens.
+std::vector<std::string> listen_hosts(const haproxy_layout& layout,
+                                      const route& routing, bool is_public);
 
 std::string frontend_name(uint16_t port);
 

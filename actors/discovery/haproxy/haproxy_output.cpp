@@ -2,12 +2,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/discovery/haproxy/haproxy_output.hpp"
 
+#include "actors/discovery/access_log.hpp"
 #include "actors/discovery/certificate_follower.hpp"
 #include "actors/discovery/haproxy/config_file.hpp"
 #include "actors/discovery/haproxy/request_holder.hpp"
 #include "actors/discovery/haproxy/worker_tracker.hpp"
+#include "actors/discovery/udp_relay.hpp"
+#include "actors/discovery/user_follower.hpp"
 #include "runtime/base/await_condition.hpp"
 #include "runtime/base/logfmt.hpp"
+#include "runtime/node/node_program.hpp"
 
 #include <algorithm>
 
@@ -32,6 +36,17 @@ bool have_same_routes(const pool_ptr& one, const pool_ptr& other) {
     });
 }
 
+std::vector<std::string> honoured_keys(const haproxy_options& options) {
+  using namespace balancer_keys;
+  std::vector<std::string> keys{allow,   compress,      grpc,   prefix,
+                                publish, redirect_from, timeout};
+  if (options.layout.https || !options.layout.trusted_proxies.empty())
+    keys.emplace_back(https_only);
+  if (options.users)
+    keys.emplace_back(users);
+  return keys;
+}
+
 class haproxy_output final : public output {
 public:
   haproxy_output(haproxy_options options,
@@ -39,7 +54,10 @@ public:
     : options_(std::move(options)),
       program_(std::move(program)),
       file_(options_.layout, options_.config_file, *program_),
-      socket_(options_.socket) {
+      socket_(options_.socket),
+      relay_([this](const route& routing, bool is_public) {
+        return listen_hosts(options_.layout, routing, is_public);
+      }) {
     // nop
   }
 
@@ -51,7 +69,10 @@ public:
     take_changes(batch.pools);
     meter_.take_changes(batch.pools);
     sleepers_.take_changes(batch.pools);
+    relay_.sync(batch.pools, now);
     output_report report;
+    if (options_.users && options_.users->poll(batch.pools))
+      routes_have_changed_ = true;
     // Before the first install, the follower would take all hosts for removed.
     if (options_.follower && is_loaded_.has_value()
         && options_.follower->poll(*is_loaded_))
@@ -72,21 +93,7 @@ public:
     report.cannot_hold = !config_error_.empty();
     report.applied = !bad;
     report.error = bad ? text_of(bad) : config_error_;
-    auto findings = file_.findings();
-    if (options_.follower)
-      options_.follower->report(findings, report);
-    if (reported_findings_ != findings)
-      report.findings = reported_findings_ = std::move(findings);
-    report.reloads = reloads_;
-    const auto& layout = options_.layout;
-    report.http_port = layout.http ? layout.http->port : 0;
-    report.https_port = layout.https ? layout.https->port : 0;
-    if (std::exchange(has_installed_, false) && layout.https)
-      report.secured_hosts
-        = secured_hosts(pools_, file_.served_files(),
-                        options_.follower ? options_.follower->held_hosts()
-                                          : std::set<std::string>{});
-    report.certificates = file_.take_certificates();
+    describe(report);
     return report;
   }
 
@@ -95,6 +102,31 @@ public:
   }
 
 private:
+  void describe(output_report& report) {
+    auto findings = file_.findings();
+    relay_.report(findings);
+    if (options_.users)
+      options_.users->report(findings);
+    if (options_.follower)
+      options_.follower->report(findings, report);
+    if (reported_findings_ != findings)
+      report.findings = reported_findings_ = std::move(findings);
+    report.reloads = reloads_;
+    const auto& layout = options_.layout;
+    report.http_port = layout.http ? layout.http->port : 0;
+    report.https_port = layout.https ? layout.https->port : 0;
+    report.keys = honoured_keys(options_);
+    if (const auto& shared = layout.http ? layout.http : layout.https;
+        shared && !is_loopback(shared->host))
+      report.is_strict = layout.is_strict;
+    if (std::exchange(has_installed_, false) && layout.https)
+      report.secured_hosts
+        = secured_hosts(pools_, file_.served_files(),
+                        options_.follower ? options_.follower->held_hosts()
+                                          : std::set<std::string>{});
+    report.certificates = file_.take_certificates();
+  }
+
   void take_changes(const pool_changes& changes) {
     for (const auto& [name, after] : changes) {
       auto before = std::exchange(pools_[name], after);
@@ -161,6 +193,9 @@ private:
     if (follower)
       file_.set_automatic({follower->certificates(), follower->version(),
                            follower->challenges()});
+    if (options_.users)
+      file_.set_users(options_.users->lists());
+    file_.set_logs_requests(options_.requests && options_.requests->is_fed());
     auto marker
       = file_.install(pools_, holds_ports ? workers_.loaded().frontends
                                           : std::set<std::string>{});
@@ -175,12 +210,15 @@ private:
   status start(steady_time now) {
     auto has_failed = workers_.worker() == 0 && !config_error_.empty();
     workers_.forget();
+    auto output
+      = options_.requests ? options_.requests->open_writer() : unique_fd{};
     if ((has_failed && !is_file_due(now)) || install(now).empty())
       return fail(errc::invalid_config, config_error_);
     auto bad = program_->start(
       {"-W", "-db", "-S",
        "unix@" + options_.socket.filename().string() + ",mode,600", "-f",
-       options_.config_file.string()});
+       options_.config_file.string()},
+      output.get());
     return bad ? bad : await_worker(std::nullopt);
   }
 
@@ -263,6 +301,7 @@ private:
   std::unique_ptr<proxy_process> program_;
   config_file file_;
   master_socket socket_;
+  udp_relay relay_;
   traffic_meter meter_;
   worker_tracker workers_{socket_, meter_};
   sleeper_table sleepers_;

@@ -8,7 +8,9 @@
 
 namespace agora::discovery {
 
+class access_log;
 class certificate_follower;
+class user_follower;
 
 struct haproxy_options {
   /// With `is_standalone`, the output starts and supervises HAProxy in the
@@ -19,6 +21,9 @@ struct haproxy_options {
   std::filesystem::path socket;
   /// Null without the masters of a secure cluster.
   std::shared_ptr<certificate_follower> follower = {};
+  std::shared_ptr<user_follower> users = {};
+  /// Null for none. It needs `is_standalone`.
+  std::shared_ptr<access_log> requests = {};
 };
 
 /// Changes servers through HAProxy's runtime API, and reloads it for all else.

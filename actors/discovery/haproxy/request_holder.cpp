@@ -40,7 +40,7 @@ constexpr std::string_view tcp_hold_rules = R"(  tcp-request inspect-delay 70s
 constexpr std::string_view spare_rules
   = R"(  {0} set-dst var(txn.spare_address,127.0.0.1)
   {0} set-dst-port var(txn.spare_port,1)
-  server {1} 0.0.0.0:0 id 2000000 disabled)";
+  server {1} 0.0.0.0:0 id 2000000 disabled{2})";
 
 } // namespace
 
@@ -56,7 +56,7 @@ std::string hold_rules(const route& routing) {
                                 : fmt::format(probe_rule, routing.health_path),
     is_http ? http_hold_rules : tcp_hold_rules,
     fmt::format(spare_rules, is_http ? "http-request" : "tcp-request content",
-                spare_server));
+                spare_server, routing.settings.is_grpc ? " proto h2" : ""));
 }
 
 void request_holder::poll(const haproxy_processes& running, steady_time now,

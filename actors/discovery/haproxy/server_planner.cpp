@@ -52,9 +52,9 @@ uint32_t take_server_id(const std::string& name, std::set<uint32_t>& used) {
 }
 
 std::string server_arguments(const std::string& name, const server& where,
-                             uint32_t id) {
-  return fmt::format("{} id {} weight {} {}", where.endpoint(), id,
-                     where.weight,
+                             uint32_t id, const backend_settings& settings) {
+  return fmt::format("{} id {} weight {} {}{}", where.endpoint(), id,
+                     where.weight, settings.is_grpc ? "proto h2 " : "",
                      name.ends_with(backup_suffix) ? "backup"
                      : where.is_checked            ? check_arguments
                                                    : "");
@@ -74,8 +74,9 @@ void plan_servers(const std::string& backend_name, const backend& wanted,
     auto path = fmt::format("{}/{}", backend_name, name);
     if (is_new) {
       known.id = take_server_id(name, ids);
-      commands.push_back(fmt::format("add server {} {}", path,
-                                     server_arguments(name, where, known.id)));
+      commands.push_back(fmt::format(
+        "add server {} {}", path,
+        server_arguments(name, where, known.id, wanted.routing.settings)));
     }
     if (known.where.endpoint() != where.endpoint())
       commands.push_back(fmt::format("set server {} addr {} port {}", path,

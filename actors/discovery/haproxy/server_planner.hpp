@@ -33,7 +33,7 @@ uint32_t take_server_id(const std::string& name, std::set<uint32_t>& used);
 
 /// What follows a server's name, in the file and in `add server`.
 std::string server_arguments(const std::string& name, const server& where,
-                             uint32_t id);
+                             uint32_t id, const backend_settings& settings);
 
 /// Appends the runtime commands that make `live` equal to `wanted`, and updates
 /// `live`. New servers are enabled before old ones are disabled. A disabled

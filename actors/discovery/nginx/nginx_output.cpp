@@ -7,6 +7,7 @@
 #include "actors/discovery/traffic_meter.hpp"
 #include "runtime/base/await_condition.hpp"
 #include "runtime/base/text_file.hpp"
+#include "runtime/contract/balancer_keys.hpp"
 #include "runtime/http/http_client.hpp"
 #include "runtime/process/unix_socket_path.hpp"
 
@@ -39,6 +40,10 @@ std::vector<pool_finding> nginx_findings(const pool& which) {
     if (!settings.allowed_networks.empty() || settings.redirects_to_https)
       return {{Finding::LEFT_OUT, "the labels BACKEND_NETWORK_ALLOWED_ACL and "
                                   "REDIRECT_TO_HTTPS need --haproxy"}};
+    if (!settings.access.empty() || !settings.redirected_hosts.empty()
+        || settings.is_grpc)
+      return {{Finding::LEFT_OUT,
+               "http.paths, http.redirectFrom and http.grpc need --haproxy"}};
     if (settings.balance != "roundrobin" || settings.hsts)
       found
         = {{Finding::NOTE, "the labels BALANCE and USE_HSTS have no effect"}};
@@ -88,6 +93,7 @@ public:
     report.traffic = read_traffic();
     report.cannot_measure = !counts_traffic_;
     report.cannot_hold = !holds_;
+    report.keys = {balancer_keys::prefix};
     if (holds_ && !sleepers_.backends().empty())
       if (auto used = ask("used\n"))
         sleepers_.report(split_words(*used, "\n"), report);
@@ -199,7 +205,7 @@ private:
     // nginx does not remove the socket of one that was killed.
     std::error_code ignored;
     std::filesystem::remove(control_, ignored);
-    if (auto bad = daemon_->start({"-p", "./", "-c", "nginx.conf"}))
+    if (auto bad = daemon_->start({"-p", "./", "-c", "nginx.conf"}, -1))
       return bad;
     await_condition(nginx_timeout, [&] {
       return std::filesystem::exists(control_, ignored)
@@ -275,11 +281,12 @@ key_values nginx_keys_of(const pool& which) {
     keys[(zone.first == match_kind::suffix ? "z:*" : "z:") + zone.second]
       = tenants;
   for (const auto& [name, one] : which.backends) {
-    const auto& [settings, ports, matches, holds, health_path] = one.routing;
+    const auto& settings = one.routing.settings;
+    const auto& matches = one.routing.matches;
     if (matches.empty())
       continue;
-    if (holds)
-      keys["h:" + name] = or_dash(health_path);
+    if (one.routing.holds)
+      keys["h:" + name] = or_dash(one.routing.health_path);
     auto& routes = keys["r:" + name];
     routes = fmt::format("{:d} {}", settings.sticky,
                          or_dash(settings.stripped_path));

@@ -24,6 +24,17 @@ std::string match_claim(const request_match& match) {
            : host + " with " + path;
 }
 
+/// What the apps of a group must agree on, or one would get past the rules of
+/// the other.
+std::string http_terms(const backend_settings& of) {
+  auto terms = fmt::format("{} {} {}", of.is_grpc, of.main_host,
+                           join_words(of.redirected_hosts));
+  for (const auto& rule : of.access)
+    terms += fmt::format(";{} {} {}", rule.path, join_words(rule.networks),
+                         rule.users ? rule.users->second : "");
+  return terms;
+}
+
 /// By the label that sets each.
 claims settings_by_label(const backend_settings& of) {
   return {{"MODE", of.is_http ? "http" : "tcp"},
@@ -34,7 +45,8 @@ claims settings_by_label(const backend_settings& of) {
           {"USE_HSTS", fmt::to_string(of.hsts)},
           {"HTTP_BACKEND_PROXYPASS_PATH", of.stripped_path},
           {"BACKEND_NETWORK_ALLOWED_ACL", join_words(of.allowed_networks)},
-          {"BIND_ADDR", of.bind_address}};
+          {"BIND_ADDR", of.bind_address},
+          {"AGORA_HTTP", http_terms(of)}};
 }
 
 } // namespace
@@ -43,8 +55,8 @@ std::string backend_name(const std::string& pool_name, int index) {
   return pool_name + ":" + std::to_string(index);
 }
 
-std::string port_claim(uint16_t port) {
-  return "port " + std::to_string(port);
+std::string port_claim(uint16_t port, bool is_udp) {
+  return "port " + std::to_string(port) + (is_udp ? "/udp" : "");
 }
 
 uint16_t claimed_port(std::string_view key) {
@@ -81,9 +93,12 @@ wanted_claims claims_of(const catalog::Service& service,
             value);
   }
   wanted.required = wanted.all;
-  for (const auto& [index, port] : routes.ports)
+  for (const auto& [index, port] : routes.ports) {
     for (auto number : port.routing.ports)
       add(port_claim(number), backend_name(pool_name, index));
+    for (auto number : port.routing.udp_ports)
+      add(port_claim(number, true), backend_name(pool_name, index));
+  }
   return wanted;
 }
 

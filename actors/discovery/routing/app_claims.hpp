@@ -25,7 +25,7 @@ wanted_claims claims_of(const catalog::Service& service,
 
 std::string backend_name(const std::string& pool_name, int index);
 
-std::string port_claim(uint16_t port);
+std::string port_claim(uint16_t port, bool is_udp = false);
 
 /// The reverse; 0 for any other claim.
 uint16_t claimed_port(std::string_view key);

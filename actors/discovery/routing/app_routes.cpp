@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/discovery/routing/app_routes.hpp"
 
+#include "actors/discovery/routing/app_keys.hpp"
 #include "actors/discovery/routing/port_labels.hpp"
 #include "runtime/base/text_file.hpp"
 
@@ -116,6 +117,27 @@ const char* http_only_label(const backend_settings& settings) {
   return reads_request ? "BALANCE" : nullptr;
 }
 
+/// 0 for none.
+uint16_t service_port_of(const catalog::Definition& app, int index,
+                         const port_labels& port) {
+  // With requirePorts, a balancer on an agent would take the instance's port.
+  auto number = port.port.value_or(
+    app.requires_ports() ? 0 : app.ports(index).service_port());
+  return number <= UINT16_MAX ? static_cast<uint16_t>(number) : 0;
+}
+
+/// Apps have had UDP ports that nothing served, so only a label or `publish`
+/// opens one.
+route make_udp_route(const catalog::Definition& app, int index,
+                     const port_labels& port) {
+  route made;
+  made.settings.bind_address = port.settings.bind_address;
+  if (auto number = service_port_of(app, index, port);
+      number > 0 && port.is_udp)
+    made.udp_ports.insert(number);
+  return made;
+}
+
 /// @param rule The matches of the app's rule, for its first port.
 result<route> make_route(const catalog::Definition& app, int index,
                          const port_labels& port,
@@ -128,18 +150,20 @@ result<route> make_route(const catalog::Definition& app, int index,
     return too_many_matches(index);
   route made{port.settings, {}, matches_of(port)};
   made.matches.insert(made.matches.end(), rule.begin(), rule.end());
-  made.settings.is_http = port.is_http.value_or(!made.matches.empty()
-                                                || app.ports(index).is_http());
+  made.settings.is_http
+    = port.has_http_key
+      || port.is_http.value_or(!made.matches.empty()
+                               || app.ports(index).is_http());
+  if (auto bad = port.has_http_key ? add_http_key(app, made) : status{})
+    return bad;
+  made.settings.timeout_seconds = made.settings.is_http ? timeout_of(app) : 0;
   if (!made.settings.is_http && !made.matches.empty())
     return bad_label(prefix + "MODE", "must be http for a host name");
   if (const auto* name = http_only_label(made.settings);
       name != nullptr && !made.settings.is_http)
     return bad_label(prefix + name, "needs " + prefix + "MODE=http");
-  // With requirePorts, a balancer on an agent would take the instance's port.
-  auto number = port.port.value_or(
-    app.requires_ports() ? 0 : app.ports(index).service_port());
-  if (number > 0 && number <= UINT16_MAX)
-    made.ports.insert(static_cast<uint16_t>(number));
+  if (auto number = service_port_of(app, index, port); number > 0)
+    made.ports.insert(number);
   return made;
 }
 
@@ -167,16 +191,22 @@ status add_port(const catalog::Definition& app, int index,
     routes.has_other_group = true;
     return {};
   }
-  if (defined.protocol() == "udp") {
-    routes.notes.push_back(name + " is UDP, which is not balanced");
-    return {};
-  }
-  auto rule
-    = index == 0 ? rule_of(app, port, options) : std::vector<request_match>{};
-  auto made = rule ? make_route(app, index, port, *rule) : rule.error();
+  auto is_udp = defined.protocol() == "udp" || port.is_udp;
+  auto rule = index == 0 && !is_udp ? rule_of(app, port, options)
+                                    : std::vector<request_match>{};
+  auto made = !rule    ? result<route>{rule.error()}
+              : is_udp ? result<route>{make_udp_route(app, index, port)}
+                       : make_route(app, index, port, *rule);
   if (!made)
     return made.error();
-  if (made->ports.empty() && made->matches.empty())
+  add_public_ports(defined, *made);
+  if (!made->udp_ports.empty() && !port.settings.allowed_networks.empty())
+    return bad_label("HAPROXY_" + std::to_string(index)
+                       + "_BACKEND_NETWORK_ALLOWED_ACL",
+                     "cannot restrict UDP");
+  if (is_udp && !made->is_reachable())
+    routes.notes.push_back(name + " is UDP, which is not balanced");
+  else if (!made->is_reachable())
     routes.notes.push_back(name + " is not balanced without the label HAPROXY_"
                            + std::to_string(index) + "_PORT or a host name");
   else
@@ -191,6 +221,9 @@ bool may_stand_in(const catalog::Definition& valid,
   auto essence = [](const catalog::Definition& app) {
     catalog::Definition kept;
     *kept.mutable_ports() = app.ports();
+    *kept.mutable_access() = app.access();
+    if (app.has_http())
+      *kept.mutable_http() = app.http();
     for (const auto& label : app.labels())
       if (auto name = split_key(label.key()).second;
           may_restrict_access(label) || name == "ENABLED" || name == "GROUP")

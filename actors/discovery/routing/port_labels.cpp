@@ -2,10 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/discovery/routing/port_labels.hpp"
 
+#include "actors/frameworks/service/model/http_key.hpp"
 #include "runtime/base/digits.hpp"
 #include "runtime/base/text_file.hpp"
-
-#include <arpa/inet.h>
+#include "runtime/contract/balancer_keys.hpp"
 
 #include <algorithm>
 #include <array>
@@ -27,25 +27,6 @@ bool read_switch(const std::string& value, bool& into) {
 
 bool read_number(const std::string& value, uint32_t limit, uint32_t& into) {
   return read_decimal(value, into) && into <= limit;
-}
-
-/// The number of bits of an IP address; 0 for other text.
-uint32_t address_bits(const std::string& value) {
-  in6_addr parsed{};
-  if (!is_token(value, ".:", INET6_ADDRSTRLEN))
-    return 0;
-  if (::inet_pton(AF_INET, value.c_str(), &parsed) == 1)
-    return 32;
-  return ::inet_pton(AF_INET6, value.c_str(), &parsed) == 1 ? 128 : 0;
-}
-
-bool is_network(const std::string& value) {
-  auto slash = value.find('/');
-  auto bits = address_bits(value.substr(0, slash));
-  uint32_t prefix = 0;
-  return bits > 0
-         && (slash == std::string::npos
-             || read_number(value.substr(slash + 1), bits, prefix));
 }
 
 bool read_networks(const std::string& value, port_labels& into) {
@@ -111,6 +92,10 @@ bool read_setting(const std::string& value, port_labels& into) {
 constexpr const char* true_or_false = "true or false";
 
 constexpr auto label_readers = std::to_array<label_reader>({
+  {service::http_marker_label, "anything",
+   [](const std::string&, port_labels& into) {
+     return into.has_http_key = true;
+   }},
   {"BACKEND_NETWORK_ALLOWED_ACL", "1 to 50 addresses or networks",
    read_networks},
   {"BALANCE",
@@ -132,10 +117,11 @@ constexpr auto label_readers = std::to_array<label_reader>({
      return true;
    }},
   {"HTTP_BACKEND_PROXYPASS_PATH", "a path", read_stripped_path},
-  {"MODE", "http or tcp",
+  {"MODE", "http, tcp or udp",
    [](const std::string& value, port_labels& into) {
+     into.is_udp = ascii_lower(value) == "udp";
      into.is_http = ascii_lower(value) == "http";
-     return is_one_of(ascii_lower(value), {"http", "tcp"});
+     return is_one_of(ascii_lower(value), {"http", "tcp", "udp"});
    }},
   {"PATH", "a list of paths", read_paths},
   {"PORT", "a port number",
@@ -155,13 +141,6 @@ constexpr auto label_readers = std::to_array<label_reader>({
 });
 
 } // namespace
-
-bool is_network_list(const std::vector<std::string>& networks) {
-  // HAProxy takes 64 words a line.
-  constexpr size_t networks_limit = 50;
-  return !networks.empty() && networks.size() <= networks_limit
-         && std::ranges::all_of(networks, is_network);
-}
 
 const label_reader* find_port_label(std::string_view name) {
   const auto* found

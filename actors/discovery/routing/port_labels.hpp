@@ -19,6 +19,10 @@ struct port_labels {
   std::vector<request_match> hosts;
   std::vector<std::string> paths;
   bool paths_ignore_case = false;
+  /// The key `http` of its app is about this port.
+  bool has_http_key = false;
+  /// Its service port is to be served over UDP.
+  bool is_udp = false;
 };
 
 struct label_reader {
@@ -29,9 +33,6 @@ struct label_reader {
   /// False for a bad value.
   bool (*read)(const std::string& value, port_labels& into);
 };
-
-/// Whether these are 1 to 50 IP addresses or networks in CIDR notation.
-bool is_network_list(const std::vector<std::string>& networks);
 
 /// Null if the label is not supported.
 const label_reader* find_port_label(std::string_view name);

@@ -328,9 +328,11 @@ std::set<int> route_table::routed_ports(const std::string& name) const {
   return ports;
 }
 
-bool route_table::may_use_port(const std::string& name, uint16_t port) const {
+bool route_table::may_use_port(const std::string& name,
+                               const std::string& claim) const {
   const auto& tenant = apps_.at(name).tenant;
-  return claims_.held_by(name).contains(port_claim(port))
+  auto port = claimed_port(claim);
+  return claims_.held_by(name).contains(claim)
          || (owners_.granted().has_port(tenant, port)
              && !nested_.is_outside(tenant, port)
              && !nested_.is_anothers(tenant, port));
@@ -353,19 +355,20 @@ std::vector<pool_finding> route_table::grant(const std::string& name,
   for (const auto& [index, port] : which.wanted->ports) {
     auto backend = backend_name(which.pool_name, index);
     auto kept = port;
-    for (auto number : port.routing.ports) {
-      auto key = port_claim(number);
-      auto why = may_use_port(name, number)
-                   ? conflict(name, key, backend)
-                   : key + " is not one of its tenant's service ports";
-      if (why.empty()) {
-        claims_.take(name, key, backend);
-      } else {
-        kept.routing.ports.erase(number);
-        found.push_back({Finding::NOTE, why, -1, codes::port_refused});
-      }
-    }
-    if (!kept.routing.ports.empty() || !kept.routing.matches.empty())
+    for (auto is_udp : {false, true})
+      std::erase_if(
+        is_udp ? kept.routing.udp_ports : kept.routing.ports, [&](auto number) {
+          auto key = port_claim(number, is_udp);
+          auto why = may_use_port(name, key)
+                       ? conflict(name, key, backend)
+                       : key + " is not one of its tenant's service ports";
+          if (why.empty())
+            claims_.take(name, key, backend);
+          else
+            found.push_back({Finding::NOTE, why, -1, codes::port_refused});
+          return !why.empty();
+        });
+    if (kept.routing.is_reachable())
       which.granted[backend] = {index, std::move(kept)};
   }
   for (auto& one : found)
@@ -439,13 +442,8 @@ pool_ptr route_table::build_pool(const std::string& pool_name) const {
     for (const auto& [backend, granted] : which.granted) {
       const auto& [index, port] = granted;
       auto& into = built->backends[backend];
-      into.routing.settings = port.routing.settings;
+      into.routing.merge(port.routing);
       into.routing.settings.tenant = tenant_token(which.tenant);
-      into.routing.ports.insert(port.routing.ports.begin(),
-                                port.routing.ports.end());
-      for (const auto& match : port.routing.matches)
-        if (std::ranges::count(into.routing.matches, match) == 0)
-          into.routing.matches.push_back(match);
       add_sleep(which.service->definition(), index, into);
       add_servers(*which.service,
                   {index, port.weight, answering.contains(backend),

@@ -60,6 +60,11 @@ public:
   /// The indexes of the service's ports that have a route.
   std::set<int> routed_ports(const std::string& name) const;
 
+  /// Empty for an unknown service.
+  std::string pool_of(const std::string& name) const {
+    return apps_.contains(name) ? apps_.at(name).pool_name : "";
+  }
+
   /// The names of the services in a pool.
   std::set<std::string> members_of(const std::string& pool_name) const;
 
@@ -85,7 +90,7 @@ private:
   void review_claims(const std::string& name, app& which);
   /// Those within `role`; all if it is empty.
   void review_tenants(const std::string& role = {});
-  bool may_use_port(const std::string& name, uint16_t port) const;
+  bool may_use_port(const std::string& name, const std::string& claim) const;
   std::string conflict(const std::string& name, const std::string& key,
                        const std::string& terms) const;
   std::string find_obstacle(const std::string& name,

@@ -93,8 +93,9 @@ result<running_node> start_discovery(const discovery_node_settings& settings,
   auto stored = options ? discovery::open_catalog_store(work_dir / "catalog")
                         : options.error();
   auto link = std::make_shared<https::link_slot>();
+  auto requests = make_access_log(settings, work_dir);
   auto outputs = stored ? make_discovery_outputs(settings, work_dir, link,
-                                                 options->sources)
+                                                 options->sources, requests)
                         : stored.error();
   if (!outputs)
     return outputs.error();
@@ -108,6 +109,7 @@ result<running_node> start_discovery(const discovery_node_settings& settings,
       + to_string(advertised);
   options->outputs = std::move(*outputs);
   options->outputs.push_back(std::move(stored->writer));
+  options->requests = std::move(requests);
   options->stored = std::move(stored->pools);
   logfmt::info("discovery up listen={} name={}",
                to_string(node_address{listen.host, listener.port}),
@@ -178,6 +180,14 @@ void add_output_options(command& cmd, discovery_node_settings& settings) {
   cmd.option("--service-host", settings.service_host,
              "IP address of the service ports; by default that of "
              "--http-listen, or 127.0.0.1");
+  cmd.flag(
+    "--ipv6", settings.ipv6,
+    "what HAProxy serves on 0.0.0.0, it serves on all IPv6 addresses too");
+  cmd.flag("--strict-forwarding", settings.strict_forwarding,
+           "give apps only the client's address that HAProxy has found, in "
+           "X-Forwarded-For and X-Real-IP");
+  cmd.option("--access-log-mib", settings.access_log_mib,
+             "disk for the requests of a supervised HAProxy; 0 logs none");
   cmd.flag("--nginx", settings.nginx, "start and supervise nginx, with Lua");
   cmd.option("--nginx-program", settings.nginx_program,
              "name or path of nginx or OpenResty");

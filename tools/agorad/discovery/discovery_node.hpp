@@ -35,6 +35,9 @@ struct discovery_node_settings {
   std::optional<node_address> https_listen;
   std::filesystem::path certificates;
   std::string service_host;
+  bool ipv6 = false;
+  bool strict_forwarding = false;
+  uint32_t access_log_mib = 64;
 
   bool nginx = false;
   std::string nginx_program = "nginx";

@@ -6,7 +6,7 @@
 #include "actors/discovery/haproxy/haproxy_output.hpp"
 #include "actors/discovery/nginx/nginx_directory.hpp"
 #include "actors/discovery/nginx/nginx_output.hpp"
-#include "actors/discovery/routing/port_labels.hpp"
+#include "actors/discovery/user_follower.hpp"
 #include "runtime/base/directories.hpp"
 #include "runtime/http/http_message.hpp"
 #include "runtime/resources/role_name.hpp"
@@ -59,17 +59,19 @@ make_proxy(const fs::path& program, const fs::path& directory, mode_t mode,
 }
 
 output_result make_haproxy(const discovery_node_settings& settings,
-                           const fs::path& directory, follower_ptr follower) {
-  if (follower && settings.https_listen
+                           const fs::path& directory,
+                           discovery::haproxy_options options) {
+  if (options.follower && settings.https_listen
       && directory.string().find_first_of("'\n\r") != std::string::npos)
     return fail(errc::invalid_config, "--work-dir: the path has a quote");
-  discovery::haproxy_options options;
-  options.follower = std::move(follower);
   auto& layout = options.layout;
   layout.http = settings.http_listen;
   layout.https = settings.https_listen;
   layout.certificates = absolute_or_empty(settings.certificates).string();
   layout.trusted_proxies = trusted_networks(settings);
+  layout.is_strict = settings.strict_forwarding;
+  // HAProxy would not start on a machine whose kernel has no IPv6.
+  layout.adds_ipv6 = settings.ipv6 && tcp_listen("::", 0);
   layout.is_standalone = settings.haproxy_socket.empty();
   if (!settings.service_host.empty())
     layout.service_host = settings.service_host;
@@ -164,6 +166,10 @@ status check_output_settings(const discovery_node_settings& settings) {
        && (settings.https_listen || !settings.certificates.empty()
            || !settings.service_host.empty()),
      "--https-listen, --certificates and --service-host need --haproxy"},
+    {!haproxy && (settings.ipv6 || settings.strict_forwarding),
+     "--ipv6 and --strict-forwarding need --haproxy"},
+    {settings.access_log_mib > 0 && settings.access_log_mib < 8,
+     "--access-log-mib must be 0, or at least 8"},
     {settings.https_listen && settings.certificates.empty()
        && !settings.common.security.secure,
      "--https-listen needs --certificates, or the --master of a secure "
@@ -175,7 +181,7 @@ status check_output_settings(const discovery_node_settings& settings) {
     {own_nginx && !settings.nginx_listen && (haproxy || !settings.http_listen),
      "--nginx needs --http-listen, or beside HAProxy --nginx-listen"},
     {!settings.trusted_proxies.empty()
-       && !discovery::is_network_list(trusted_networks(settings)),
+       && !is_network_list(trusted_networks(settings)),
      "--trusted-proxies must be 1 to 50 addresses or networks such as "
      "10.0.0.0/8"},
     {!settings.trusted_proxies.empty() && !haproxy && !own_nginx,
@@ -206,10 +212,23 @@ status check_output_settings(const discovery_node_settings& settings) {
   return {};
 }
 
+std::shared_ptr<discovery::access_log>
+make_access_log(const discovery_node_settings& settings,
+                const fs::path& work_dir) {
+  auto directory = absolute_or_empty(work_dir / "requests");
+  if (settings.haproxy && settings.haproxy_socket.empty()
+      && settings.access_log_mib > 0)
+    return std::make_shared<discovery::access_log>(
+      directory, uint64_t{settings.access_log_mib} << 20);
+  discovery::access_log::remove_pipe(directory);
+  return nullptr;
+}
+
 result<std::vector<std::shared_ptr<discovery::output>>> make_discovery_outputs(
   const discovery_node_settings& settings, const fs::path& work_dir,
   const std::shared_ptr<https::link_slot>& masters,
-  const std::vector<discovery::scheduler_urls_ptr>& sources) {
+  const std::vector<discovery::scheduler_urls_ptr>& sources,
+  const std::shared_ptr<discovery::access_log>& requests) {
   stop_unwanted_proxies(settings, work_dir);
   auto follower = [&](const char* proxy) -> follower_ptr {
     if (!settings.common.security.secure)
@@ -231,8 +250,15 @@ result<std::vector<std::shared_ptr<discovery::output>>> make_discovery_outputs(
     add(
       discovery::make_dns_output(*settings.dns_listen, settings.dns,
                                  sources.empty() ? nullptr : sources.front()));
-  if (!bad && settings.uses_haproxy())
-    add(make_haproxy(settings, work_dir / "haproxy", follower("haproxy")));
+  if (!bad && settings.uses_haproxy()) {
+    discovery::haproxy_options options;
+    options.follower = follower("haproxy");
+    if (settings.common.security.secure)
+      options.users = std::make_shared<discovery::user_follower>(
+        absolute_or_empty(work_dir / "https/users"), masters);
+    options.requests = requests;
+    add(make_haproxy(settings, work_dir / "haproxy", std::move(options)));
+  }
   if (!bad && (settings.nginx || !settings.nginx_socket.empty()))
     add(make_nginx(settings, work_dir / "nginx", follower("nginx")));
   if (bad)

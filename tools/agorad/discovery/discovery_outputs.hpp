@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/discovery/access_log.hpp"
 #include "actors/security/https_poll.hpp"
 #include "tools/agorad/discovery/discovery_node.hpp"
 
@@ -11,6 +12,11 @@ namespace agora {
 /// @returns errc::invalid_config.
 status check_output_settings(const discovery_node_settings& settings);
 
+/// Null if `settings` ask for none.
+std::shared_ptr<discovery::access_log>
+make_access_log(const discovery_node_settings& settings,
+                const std::filesystem::path& work_dir);
+
 /// Makes the outputs that `settings` ask for. Only for the process that has
 /// locked `work_dir`, because they adopt the proxies that run there.
 /// @param masters Where the proxies of a secure cluster get certificates.
@@ -18,7 +24,8 @@ result<std::vector<std::shared_ptr<discovery::output>>> make_discovery_outputs(
   const discovery_node_settings& settings,
   const std::filesystem::path& work_dir,
   const std::shared_ptr<https::link_slot>& masters,
-  const std::vector<discovery::scheduler_urls_ptr>& sources);
+  const std::vector<discovery::scheduler_urls_ptr>& sources,
+  const std::shared_ptr<discovery::access_log>& requests);
 
 /// Splits the value of `flag` at commas.
 /// @returns errc::invalid_config unless all parts are http or https URLs.

@@ -80,11 +80,11 @@ public:
     return false;
   }
 
-  status start(const std::vector<std::string>& arguments) override {
+  status start(const std::vector<std::string>& arguments, int output) override {
     if (steady_clock::now() < start_at_)
       return fail(errc::launch_failed,
                   name() + " has exited: " + last_log_line_);
-    auto pid = spawn(arguments, log());
+    auto pid = spawn(arguments, log(), output);
     auto started = pid ? identify_process(*pid, boot_id_) : pid.error();
     if (!started)
       return started.error();
@@ -127,9 +127,9 @@ private:
   }
 
   result<pid_t> spawn(const std::vector<std::string>& arguments,
-                      const std::string& output) const {
-    return spawn_child(
-      {program_.string(), arguments, output, -1, -1, directory_.string()});
+                      const std::string& log_file, int output = -1) const {
+    return spawn_child({program_.string(), arguments, log_file, -1, output,
+                        directory_.string()});
   }
 
   /// Kills the daemon's process group: workers outlive their master, and keep

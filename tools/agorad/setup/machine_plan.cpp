@@ -167,6 +167,10 @@ result<node_plan> plan_node(const machine_record& record,
     if (!values.contains("nginx"))
       defaults.erase("http-listen");
   }
+  // On a machine that serves already, these could break its apps' clients.
+  if (kind == "discovery" && !before->contains("listen")
+      && defaults.contains("service-host"))
+    defaults.insert({{"ipv6", "true"}, {"strict-forwarding", "true"}});
   values.merge(defaults);
   values.emplace("log-file",
                  paths.root / "var/log/agora" / kind / "agorad.log");

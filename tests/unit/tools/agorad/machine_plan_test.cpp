@@ -56,6 +56,16 @@ TEST(MachinePlan, NginxGetsNoSettingsOfHaproxy) {
   EXPECT_FALSE(plan->values.contains("https-listen"));
 }
 
+TEST(MachinePlan, OnlyANewBalancerGetsIpv6AndStrictForwarding) {
+  const machine_record record{true, {}, "10.0.0.1", {}, ""};
+  auto fresh = plan_node(record, {}, "discovery", "", {});
+  auto older = plan_node(record, {}, "discovery", "listen = 10.0.0.1:8090", {});
+  for (const auto* name : {"ipv6", "strict-forwarding"}) {
+    EXPECT_EQ(fresh->values.at(name), "true");
+    EXPECT_FALSE(older->values.contains(name));
+  }
+}
+
 TEST(MachinePlan, AValueReadsBackOrIsRefused) {
   constexpr std::string_view alphabet = "ab #;:='\"\n";
   std::mt19937 random{1};
