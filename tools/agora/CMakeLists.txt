@@ -77,6 +77,7 @@ agora_library(tools/agora_commands
           commands/sharing/framework_commands.cpp commands/inspect_commands.cpp
           commands/log_commands.cpp commands/sharing/maintenance_commands.cpp
           commands/logs/logs_command.cpp commands/logs/log_merger.cpp
+          commands/logs/request_reader.cpp
           commands/logs/source_finder.cpp commands/compose/config_command.cpp
           commands/master_commands.cpp commands/sharing/nesting_commands.cpp
           commands/sharing/reservation_commands.cpp commands/sharing/role_commands.cpp

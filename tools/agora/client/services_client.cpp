@@ -95,13 +95,27 @@ services_client::url_of(cluster_client& cluster,
   auto role = framework.has_lineage() ? framework.lineage().declaration().role()
                                       : scope_of(framework.info());
   session::ToolRequest request;
-  request.mutable_check_token()->set_ticket_role(
-    role == "*" && !framework.has_lineage() ? "" : role);
+  ticket_role_ = role == "*" && !framework.has_lineage() ? "" : role;
+  request.mutable_check_token()->set_ticket_role(ticket_role_);
   auto issued = cluster.ask(std::move(request));
   if (!issued)
     return issued.error();
   ticket_ = issued->token().token();
   return framework.info().webui_url();
+}
+
+result<std::string> services_client::viewer_ticket() const {
+  if (!uses_tls())
+    return std::string{};
+  session::ToolRequest request;
+  request.mutable_check_token()->set_ticket_role(ticket_ ? ticket_role_
+                                                         : settings_.tenant);
+  request.mutable_check_token()->set_ticket_only_views(true);
+  auto issued = cluster_client{settings_.masters, settings_.timeout}.ask(
+    std::move(request));
+  if (!issued)
+    return issued.error();
+  return issued->token().token();
 }
 
 result<std::string> services_client::choose_url() {

@@ -62,6 +62,10 @@ public:
   /// scheduler recognize its repeats.
   void repeat_under_key();
 
+  /// A credential that only reads what this scheduler's role may see, for a
+  /// server that the scheduler has named. Empty on a cluster without TLS.
+  result<std::string> viewer_ticket() const;
+
   /// What the API has warned of so far.
   const std::vector<api_warning>& warnings() const {
     return printed_warnings_;
@@ -99,6 +103,7 @@ private:
   /// For a scheduler that the masters have named, which may be a tenant's; a
   /// URL that the user has named gets the token itself.
   std::optional<std::string> ticket_;
+  std::string ticket_role_;
 };
 
 } // namespace agora

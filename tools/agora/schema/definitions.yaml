@@ -37,6 +37,7 @@ App:
     canary: blank
     dockerRules: flag
     executorResources: blank
+    http: blank
     resourceLimits: blank
     tty: blank
   answers:
@@ -60,6 +61,9 @@ AddressList: {manual: stateful-apps.md#Addresses}
 ConfigFile: {manual: stateful-apps.md#Files}
 Autoscale: {manual: autoscaling.md#Autoscaling}
 DockerRules: {manual: docker-rules.md#The key}
+Http: {manual: http.md#The key}
+HttpAccess: {manual: http.md#Restricting a path}
+HttpUsers: {manual: http.md#Restricting a path}
 Backup: {manual: backups.md#Keys}
 BackupTrial: {manual: backups.md#Trying backups}
 Canary: {manual: releases.md#The key}

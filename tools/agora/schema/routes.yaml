@@ -230,7 +230,7 @@ routes:
     DELETE /v2/eventSubscriptions: {name: removeCallback, does: Stops sending events to a URL, takes: [callbackUrl], 200: Subscription}
 
   discovery:
-    GET /agora/endpoints: {name: listEndpoints, does: Lists services with their instances and balancers, 200: {keys: {services: [object], balancers: [object], tenants: [text]}}}
+    GET /agora/endpoints: {name: listEndpoints, does: Lists services with their instances and balancers, 200: {keys: {services: [object], balancers: [object], framework: text, tenants: [text]}}}
     GET /agora/catalog: {name: getCatalog, does: Shows all services as catalog.proto describes them, needs: read_catalog, 200: object}
     GET /agora/catalog/events: {name: streamCatalog, does: Streams the changes of the catalog, needs: read_catalog, takes: [Last-Event-ID], 200: *stream, 307: , 410: Error}
     GET /agora/hosts: {name: listHosts, does: "Lists the addresses of masters, frameworks and agents", needs: read_catalog, 200: object}

@@ -127,7 +127,7 @@ TEST_F(TranslationTest, WhatCannotWorkNeedsADecisionWithItsPlace) {
         {"volumes: ['./linked:/l']", "cannot ship"},
         {"volumes: ['./touched.db:/d']", "would be lost"},
         {"volumes: ['./data:/d']", "would be lost"},
-        {"ports: ['99:99/udp']", "only TCP"},
+        {"ports: ['99:99/sctp']", "only TCP"},
         {"ports: ['192.0.2.1:99:99']", "one address"},
         {"pre_start: [{command: x, image: other}]", "service's image"},
         {"post_start: [{command: x}]", "no hook"},

@@ -214,6 +214,9 @@ tool_exit send_change(services_client& api, const tool_settings& tool,
     // A lost answer need not stop a change that asks nothing.
     if (!plan && (asks || code_of(plan.error()) != errc::timeout))
       return report(plan.error());
+    if (plan && method == std::string_view{"PUT"})
+      if (auto bad = check_user_lists(api, tool, plan->body))
+        return report(bad);
     if (plan)
       warn_of(plan->body);
     if (auto refused = check_ignored_keys_confirmed(tool, api.warnings()))

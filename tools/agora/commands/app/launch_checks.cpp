@@ -64,6 +64,22 @@ void warn_of_missing_checks(services_client& api, const json_value& plan) {
   }
 }
 
+status check_user_lists(services_client& api, const tool_settings& tool,
+                        json_value plan) {
+  auto samples = plan["samples"].items();
+  std::erase_if(samples, [](const json_value& one) {
+    return one["user_lists"].is_null();
+  });
+  auto found = obstacles_of(api, tool, plan.set("samples", std::move(samples)));
+  if (!found)
+    return found.error();
+  for (const auto& one : *found)
+    if (one["code"].text() == codes::bad_users)
+      return fail(errc::invalid_argument,
+                  one["id"].text() + " " + one["message"].text());
+  return {};
+}
+
 void warn_of_obstacles(services_client& api, const tool_settings& tool,
                        const std::string& services, const json_value& plan) {
   constexpr size_t warnings_limit = 100;

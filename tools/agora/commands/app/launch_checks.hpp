@@ -31,4 +31,9 @@ status check_ignored_keys_confirmed(const tool_settings& tool,
 /// and does not exist before the first job.
 std::string framework_id_of(services_client& api);
 
+/// Refuses a dry run's `plan` that names a missing or malformed list of users.
+/// The balancers would close its paths at once.
+status check_user_lists(services_client& api, const tool_settings& tool,
+                        json_value plan);
+
 } // namespace agora

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/compose/up_checks.hpp"
 
+#include "runtime/base/digits.hpp"
 #include "runtime/base/words.hpp"
 #include "tools/agora/commands/app/launch_checks.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
@@ -197,8 +198,13 @@ json_array published_ports(const deployed_project& project,
         add(split_words(names, ", "), project.options.http_port);
         published.back().set("urls", urls[one.id]);
       }
-      if (labels[prefix + "_ENABLED"].text() == "true")
-        add(hosts, port["servicePort"]);
+      if (labels[prefix + "_ENABLED"].text() != "true")
+        continue;
+      const auto& own = labels[prefix + "_PORT"].text();
+      add(hosts, own.empty() ? port["servicePort"]
+                             : json_value{leading_number<uint32_t>(own)});
+      if (port["protocol"].text() == "udp")
+        published.back().set("protocol", "udp");
     }
   }
   return published;

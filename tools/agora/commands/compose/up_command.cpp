@@ -34,9 +34,11 @@ constexpr const char* upload_label = "compose.sent";
 /// Users must not be sent to plain HTTP if the host has a certificate.
 std::string address_of(const json_value& published, const std::string& host) {
   for (const auto& url : published["urls"].items())
-    if ((url.text() + ":").starts_with("https://" + host + ":"))
+    if ((url.text() + ":").starts_with("https://" + host + ":")
+        || url.text().starts_with("https://" + host + "/"))
       return url.text();
-  return host + ":" + to_json(published["port"]);
+  return host + ":" + to_json(published["port"])
+         + (published["protocol"].is_null() ? "" : "/udp");
 }
 
 /// One `agora up`.

@@ -8,6 +8,7 @@
 #include "runtime/pattern/line_search.hpp"
 #include "tools/agora/client/lookup.hpp"
 #include "tools/agora/commands/inspect_commands.hpp"
+#include "tools/agora/commands/logs/request_reader.hpp"
 #include "tools/agora/commands/logs/source_finder.hpp"
 
 #include <cmath>
@@ -130,6 +131,13 @@ tool_exit show_lines(const tool_settings& tool, const app_settings& app,
   auto filter = make_line_filter(app, flags, format.zone, style.now_ns);
   if (!filter)
     return report(filter.error());
+  if (flags.requests
+      && (flags.previous || flags.standard_output || app.standard_error))
+    return report(
+      fail(errc::invalid_config,
+           "--requests excludes --previous, --stdout and --stderr"));
+  if (flags.requests)
+    return show_requests(tool, app, *filter, format.zone);
   source_finder finder{tool, app, flags, key_prefix,
                        std::llround((*filter)["since"].number() * 1e9)};
   auto first = finder.first_look();
@@ -169,6 +177,8 @@ void add_logs_command(command& line, const tool_settings& tool,
   cmd.flag("-f,--follow", app.follow, "go on, also with new instances");
   cmd.flag("--stderr", app.standard_error, "only standard error");
   add_line_flags(cmd, *flags);
+  cmd.flag("--requests", flags->requests,
+           "the app's HTTP requests, from the balancers' access logs");
   cmd.option("--file", app.file, "copy another file of one task's sandbox");
   cmd.on_run([&tool, &app, flags] {
     return static_cast<int>(show_logs(tool, app, *flags));

@@ -14,6 +14,7 @@ struct line_flags {
   bool previous = false;
   bool timestamps = false;
   bool standard_output = false;
+  bool requests = false;
 
   bool operator==(const line_flags&) const = default;
 };

@@ -241,6 +241,10 @@ tool_exit apply_site(const tool_settings& tool, const app_settings& app) {
   auto plan = make_site_plan(cluster);
   if (!plan)
     return report(plan.error());
+  auto api = cluster.scheduler(tool.tenant);
+  for (const auto& part : plan->growth)
+    if (auto bad = check_user_lists(api, tool, part))
+      plan->errors.push_back(text_of(bad));
   auto obstacles = obstacles_to(*plan, tool, app);
   if (!app.dry_run || !plan->errors.empty())
     std::ranges::copy(obstacles, std::back_inserter(plan->errors));

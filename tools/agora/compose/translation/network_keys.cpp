@@ -74,7 +74,9 @@ void balance_port(service_draft& service, const std::string& path,
   auto label = "labels.HAPROXY_" + std::to_string(index);
   auto number = published_of(port);
   project.out.needs_balancer = true;
-  if (number == options.http_port && index == 0 && options.tenant.empty()) {
+  auto is_udp = port["protocol"].text() == "udp";
+  if (number == options.http_port && index == 0 && !is_udp
+      && options.tenant.empty()) {
     if (service["x-agora.domains"].is_null())
       project.out.objects.push_back(
         {"rule", service.id, json_object{{"acl", catch_all_acl}}});
@@ -82,8 +84,11 @@ void balance_port(service_draft& service, const std::string& path,
   }
   service.put(label + "_ENABLED", "true");
   // With TCP, an upgrade has to cut the connections that clients keep open.
-  if (auto protocol = port["app_protocol"].text();
-      protocol == "http" || (protocol.empty() && port["target"].number() == 80))
+  if (is_udp)
+    service.put(label + "_MODE", "udp");
+  else if (auto protocol = port["app_protocol"].text();
+           protocol == "http"
+           || (protocol.empty() && port["target"].number() == 80))
     service.put(label + "_MODE", "http");
   if (number != 0 && !options.tenant.empty())
     return service.differs(path, "it gets one of the tenant's service ports",
@@ -98,7 +103,11 @@ void balance_port(service_draft& service, const std::string& path,
                     "choose another, or use x-agora.domains");
     number += taken_port_offset;
   }
-  mapping.set("servicePort", number);
+  // A service port is one number, for TCP and UDP alike.
+  if (!is_udp)
+    mapping.set("servicePort", number);
+  else if (number != 0)
+    service.put(label + "_PORT", std::to_string(number));
 }
 
 void publish_port(service_draft& service, const std::string& path,
@@ -116,11 +125,13 @@ void publish_port(service_draft& service, const std::string& path,
     service.stop_first();
     service.differs(path, "it needs an agent that offers this port",
                     "see the agents' --resources");
-  } else if (port["protocol"].text() != "tcp") {
-    service.refuse(path, "balancers serve only TCP",
+  } else if (auto is_udp = port["protocol"].text() == "udp";
+             !is_udp && port["protocol"].text() != "tcp") {
+    service.refuse(path, "balancers serve only TCP and UDP",
                    "remove the port, or give it mode: host");
   } else if (number == 0
-             || service.project.claim("port " + std::to_string(number),
+             || service.project.claim("port " + std::to_string(number)
+                                        + (is_udp ? "/udp" : ""),
                                       service.name, service.path_of(path))) {
     balance_port(service, path, port, index, mapping);
   }

@@ -32,10 +32,12 @@ void add_endpoint_rows(const json_value& service, table& rows) {
   const auto& ports = service["ports"].items();
   for (size_t i = 0; i < ports.size(); ++i) {
     const auto& number = ports[i]["servicePort"];
+    auto shown = number.number() > 0 ? to_json(number) : "-";
+    for (const auto& one : ports[i]["published"].items())
+      shown += ",public:" + one.text();
     auto add = [&](const std::string& endpoint, const table_cell& state) {
-      rows.add({service_label(service),
-                number.number() > 0 ? to_json(number) : "-",
-                ports[i]["name"].text(), endpoint, state,
+      rows.add({service_label(service), shown, ports[i]["name"].text(),
+                endpoint, state,
                 state.text == "ready" || state.text == "canary"
                   ? balancers_cell(ports[i]["balancers"])
                   : "-"});

@@ -125,7 +125,8 @@ const unreported = {state: "unknown", restarts: 0,
 function routedUrls(labels: Record<string, string> = {},
   served: string[] = []): string[] {
   const originOf = (host: string) => served.find((url) =>
-    /^https?:\/\/([\w.-]+)(:\d+)?$/.exec(url)?.[1] === host.toLowerCase());
+    /^https?:\/\/([\w.-]+)(:\d+)?(\/\S*)?$/.exec(url)?.[1]
+      === host.toLowerCase());
   return Object.entries(labels).flatMap(([key, hosts]) => {
     const port = /^(HAPROXY_\d+)_VHOST$/.exec(key)?.[1];
     const isTls = labels[`${port}_REDIRECT_TO_HTTPS`] === "true";

@@ -14,7 +14,7 @@ interface Service {
   id: string;
   ports: {
     name: string, servicePort: number, protocol: string, balancers: string[],
-    hosts?: string[],
+    hosts?: string[], published?: string[],
   }[];
   instances: {host: string, ports: number[], state: string}[];
   findings: string[];
@@ -31,7 +31,8 @@ async function loadEndpoints(framework: string) {
       framework, id: String(id),
       port: `${port.name} (${port.protocol})`,
       hosts: port.hosts?.join(", ") || "–",
-      servicePort: String(port.servicePort || "–"),
+      servicePort: [port.servicePort || "–",
+        ...(port.published ?? []).map((one) => `public ${one}`)].join(", "),
       ready: `${ready.length} of ${instances.length}`,
       addresses: ready.map((one) => `${one.host}:${one.ports[index]}`),
       balancers: port.balancers,
