@@ -1,7 +1,8 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 # `tools/test-long network` also runs the measurements.
-foreach(suite local traffic faults encryption problems compose rules)
+foreach(suite local traffic faults encryption problems compose rules
+              balancer)
   agora_suite(network.${suite} TIMEOUT 900
     COMMAND /usr/bin/python3 -B run.py ${suite}
             --bin ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})

@@ -21,7 +21,8 @@ sys.path += [str(TESTS / name)
 import play  # noqa: E402
 
 SUITES = ("local", "traffic", "faults", "encryption", "problems", "traps",
-          "compose", "rules", "lost_binds", "releases", "goals", "bind_goals")
+          "compose", "rules", "balancer", "lost_binds", "releases", "goals",
+          "bind_goals", "balancer_goals")
 
 
 def parse_options():

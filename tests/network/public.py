@@ -1,0 +1,66 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+"""A cluster whose server also has public addresses, and clients there."""
+import collections
+import json
+import logging
+import pathlib
+import shutil
+import subprocess
+
+import peers
+from fixture import TwoMachinesTest
+from network import run
+
+SERVER, SERVER6 = "203.0.113.1", "2001:db8::1"
+# The addresses of clients, which are this process's.
+OFFICE, STRANGER, STRANGER6 = "203.0.113.9", "203.0.113.200", "2001:db8::9"
+Answer = collections.namedtuple("Answer", "status location encoding body")
+
+
+def web(name, *words, **keys):
+    host = name.rpartition("/")[2] + ".example"
+    return peers.app(name, **{
+        "cmd": " ".join(["exec python3 /srv/web_server.py", name, *words]),
+        "domains": [host], **keys})
+
+
+class PublicTest(TwoMachinesTest):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        for host in cls.site.hosts:
+            shutil.copy(pathlib.Path(__file__).with_name("web_server.py"),
+                        host.disk)
+        cls.one.shell(f"""ip address add {SERVER}/24 dev eth0
+                          ip address add {SERVER6}/64 dev eth0 nodad""")
+        for address in f"{OFFICE}/24", f"{STRANGER}/24":
+            run("ip", "address", "add", address, "dev", "eth0")
+        run("ip", "address", "add", f"{STRANGER6}/64", "dev", "eth0", "nodad")
+
+    def apply(self, *apps):
+        peers.apply(self.site, *apps)
+
+    def refusal(self, app, command="apply"):
+        file = self.site.directory / "refused.json"
+        file.write_text(json.dumps(app))
+        done = self.site.tool(*command.split(), file, "--wait")
+        self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
+        return done.stderr
+
+    def curl(self, url, *flags, source=STRANGER):
+        server = f"[{SERVER6}]" if ":" in source else SERVER
+        done = subprocess.run(
+            ["curl", "-sS", "--max-time", "60", "--path-as-is", "--globoff",
+             "--cacert", "ca.pem", "--interface", source, "--connect-to",
+             f"::{server}:", "--write-out", "\n%{http_code}\n%{redirect_url}"
+             "\n%header{content-encoding}", *flags, url],
+            capture_output=True, text=True, env={})
+        logging.info("curl %s %s: %s %s", url, flags, done.stdout, done.stderr)
+        body, status, *more = done.stdout.rsplit("\n", 3)
+        return Answer(int(status), *more,
+                      json.loads(body) if status == "200" else body)
+
+    def await_status(self, status, *arguments, **options):
+        peers.wait(f"{arguments} gets {status}", lambda: self.curl(
+            *arguments, **options).status == status)
