@@ -36,6 +36,25 @@ bool needs_order(const certificate_view& view, const Record& record) {
          || record.issuer() != view.issuer_for(record.host());
 }
 
+/// The valid wildcard that spares `host` a certificate of its own, since a CA
+/// allows a domain only so many a week. Null for none.
+const Record* covering_wildcard(const certificate_view& view,
+                                const std::string& host) {
+  auto dot = host.find('.');
+  if (dot == std::string::npos || host.starts_with('*')
+      || view.record_of(host).has_pem())
+    return nullptr;
+  auto wish = view.wanted.find("*" + host.substr(dot));
+  if (wish == view.wanted.end() || !wish->second.refusal.empty())
+    return nullptr;
+  const auto& record = view.record_of(wish->first);
+  return record.expires_ns() > view.now_ns
+             && record.issuer() == view.issuer_for(host)
+             && record.issuer() != view.cluster_issuer
+           ? &record
+           : nullptr;
+}
+
 /// Counts records against the limits.
 class record_tally {
 public:
@@ -187,6 +206,7 @@ order_plan plan_orders(const certificate_view& view, const Work& work) {
     if (const auto& record = view.record_of(host);
         wish.refusal.empty() && !view.issuer_for(host).empty()
         && needs_order(view, record) && !view.is_open(record.order())
+        && covering_wildcard(view, host) == nullptr
         && age_ns(view, record.order()) >= backoff_ns(view, record.order()))
       due.emplace(std::pair{!record.has_pem(), record.order().attempts()},
                   host);
@@ -229,6 +249,10 @@ describe_certificates(const certificate_view& view) {
     if (!wish.refusal.empty()) {
       one.set_state("refused");
       one.set_problem(wish.refusal);
+    } else if (const auto* wildcard = covering_wildcard(view, host)) {
+      one.set_state("valid");
+      one.set_issuer(all[wildcard->host()].issuer());
+      one.set_expires_ns(wildcard->expires_ns());
     } else if (!needs_order(view, record)) {
       one.set_next_order_ns(record.renews_ns());
     } else if (auto why = find_obstacle(view, host, tally); !why.empty()) {

@@ -158,6 +158,23 @@ TEST(OrderPlanner, WaitsForProxiesAndFollowsNewSettings) {
   EXPECT_EQ(world.orders["a.example"], 2);
 }
 
+TEST(OrderPlanner, AWildcardSparesItsHostsTheirOrdersWhileItIsWanted) {
+  ordering_world world{1};
+  auto& view = world.view;
+  view.settings.set_dns_hook("/hook");
+  view.wanted["*.a.example"];
+  world.run(30 * second);
+  view.wanted["x.a.example"];
+  view.wanted["y.x.a.example"];
+  world.run(2 * lifetime);
+  EXPECT_EQ(world.orders["x.a.example"], 0);
+  EXPECT_GT(world.orders["y.x.a.example"], 0);
+  EXPECT_EQ(describe_certificates(view)["x.a.example"].state(), "valid");
+  view.wanted.erase("*.a.example");
+  world.run(30 * second);
+  EXPECT_EQ(world.orders["x.a.example"], 1);
+}
+
 TEST(OrderPlanner, ATenantCannotTakeAllCertificates) {
   ordering_world world{1};
   auto& view = world.view;
