@@ -47,7 +47,7 @@ class RulesTest(ProjectTest):
         self.up()
         self.inside("echo row >/d/rows")
         self.type("mv b d/a")
-        self.assertIn("--sync-only ./d", self.up())
+        self.assertRegex(self.up(), "(?s)--sync-only ./d.*nothing to change")
         self.up("--sync-only ./d")
         self.assertEqual(self.inside("cat /d/a"), "two")
         self.type("echo new >d/new.conf")
@@ -134,6 +134,7 @@ class RulesTest(ProjectTest):
         self.inside("echo row >/d/rows")
         self.type("agora volume backup /saved/app")
         self.type("agora volume verify /saved/app")
+        self.inside("echo row >/store/rows", "store")
         self.type("agora volume backup /saved/store")
 
     def test_up_names_the_move_that_brings_two_volumes_together(self):

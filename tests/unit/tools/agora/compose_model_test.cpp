@@ -88,6 +88,7 @@ TEST_F(ComposeModelTest, RefusesMistakesWithFileAndLine) {
   for (const auto& [written, cause] : compose_cases{
          {"prots: []",
           "services.web: unknown key 'prots'; did you mean ports?"},
+         {"x-agroa: {http: {paths: {/a: {allow: [1]}}}}", "call it x-agora"},
          {"ports: 80", "expected a list"},
          {"ports: [70000]", "expected a port"},
          {"user: 1", "text in quotes"},

@@ -114,6 +114,7 @@ struct bind_sender {
   std::string shown = shown_source(bind);
   std::string kind = bind.is_file ? "file" : "directory";
   bool is_written = true;
+  bool has_sent = false;
   files::upload_mark last = {};
 
   status read_state() {
@@ -232,6 +233,7 @@ struct bind_sender {
     auto amount = transfer(std::move(plan), digest);
     if (!amount)
       return amount.error();
+    has_sent = true;
     print_site_messages(
       "sent ", {shown + " to " + volume + ": " + changes + ", " + *amount});
     return read_state();
@@ -265,18 +267,20 @@ result<container_files> mount_volumes(deployed_project& project,
   return container_files::of(cluster.tool, cluster.masters, *task);
 }
 
+std::map<std::string, std::string> contents_of_files(const site_object& one) {
+  std::map<std::string, std::string> all;
+  for (const auto& file : one.fields["files"].items())
+    all[file["path"].text()] = file["content"].text() + file["base64"].text()
+                               + (file["executable"].is_true() ? "x" : "-");
+  return all;
+}
+
 /// Whether each definition already has these files as their copy.
 bool is_deployed(const deployed_project& project, const site_object& service,
                  const bind_upload& bind) {
-  auto contents = [](const site_object& one) {
-    std::map<std::string, std::string> all;
-    for (const auto& file : one.fields["files"].items())
-      all[file["path"].text()] = file["content"].text();
-    return all;
-  };
   const auto* old = project.find(service.kind, service.id);
   return bind.is_configuration && old != nullptr
-         && contents(*old) == contents(service);
+         && contents_of_files(*old) == contents_of_files(service);
 }
 
 /// Whether `app` has mounted `former`, and now mounts a new bind without files.
@@ -361,9 +365,30 @@ status check_sync_flags(const translation& site, const project_flags& flags) {
   return {};
 }
 
-result<upload_times> send_binds(deployed_project& project,
-                                const translation& site,
-                                const project_flags& flags) {
+void keep_unsent_copies(const sent_binds& sent, const site_object& old,
+                        site_object& service) {
+  auto other_files = [&](const site_object& one) {
+    auto contents = contents_of_files(one);
+    for (const auto& mount : service.fields["container"]["volumes"].items())
+      if (const auto& copy = mount["copy"].text();
+          !copy.empty() && sent.held_back.contains(mount["shared"].text())
+          && std::ranges::any_of(old.fields["container"]["volumes"].items(),
+                                 [&](const json_value& before) {
+                                   return before["copy"].text() == copy;
+                                 }))
+        std::erase_if(contents, [&](const auto& file) {
+          return (file.first + "/").starts_with(copy + "/");
+        });
+    return contents;
+  };
+  if (contents_of_files(old) != contents_of_files(service)
+      && other_files(old) == other_files(service))
+    service.fields.set("files", old.fields["files"]);
+}
+
+result<sent_binds> send_binds(deployed_project& project,
+                              const translation& site,
+                              const project_flags& flags) {
   // The volumes of one service are on one agent, so one task serves them.
   std::map<std::string, std::vector<std::string>> by_service;
   for (const auto& [volume, bind] : site.uploads)
@@ -371,7 +396,7 @@ result<upload_times> send_binds(deployed_project& project,
         !bind.users.empty()
         && (bind.is_file || !std::filesystem::is_empty(bind.source, unread)))
       by_service[*bind.users.begin()].push_back(volume);
-  upload_times times;
+  sent_binds sent;
   for (const auto& service : site.objects) {
     if ((service.kind != "app" && service.kind != "job")
         || !by_service.contains(service.id))
@@ -398,10 +423,12 @@ result<upload_times> send_binds(deployed_project& project,
       if (auto failed = sender.send())
         return about_bind(bind, failed);
       if (sender.last.changed_ns != 0)
-        times[volume] = std::to_string(sender.last.changed_ns);
+        sent.times[volume] = std::to_string(sender.last.changed_ns);
+      if (sender.is_written && !sender.has_sent)
+        sent.held_back.insert(volume);
     }
   }
-  return times;
+  return sent;
 }
 
 } // namespace agora::compose

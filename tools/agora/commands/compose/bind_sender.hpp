@@ -19,15 +19,23 @@ status check_sync_flags(const translation& site, const project_flags& flags);
 void add_bind_changes(const deployed_project& project, const translation& site,
                       std::vector<std::string>& errors);
 
-/// By volume: when an upload has last changed it.
-using upload_times = std::map<std::string, std::string>;
+struct sent_binds {
+  /// By volume: when an upload has last changed it.
+  std::map<std::string, std::string> times;
+  /// The written volumes that have got nothing.
+  std::set<std::string> held_back;
+};
+
+/// Gives `service` the files of `old` if they differ only in the copies of
+/// binds that were held back. It would otherwise restart, and see no edit.
+void keep_unsent_copies(const sent_binds& sent, const site_object& old,
+                        site_object& service);
 
 /// Sends the local files of the binds to their volumes, which must exist. Once
 /// a service has written to one, it gets only edits, and only by `flags`.
 /// @param site With the images that the services will have.
-
-result<upload_times> send_binds(deployed_project& project,
-                                const translation& site,
-                                const project_flags& flags);
+result<sent_binds> send_binds(deployed_project& project,
+                              const translation& site,
+                              const project_flags& flags);
 
 } // namespace agora::compose

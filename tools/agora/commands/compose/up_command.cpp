@@ -53,7 +53,7 @@ struct project_starter {
   std::set<std::string> reported = {};
   /// The apps whose images' VOLUMEs are not known.
   std::set<std::string> uninspected = {};
-  upload_times uploaded = {};
+  sent_binds uploaded = {};
   /// By the id of an app or a job: what replaces its `image`.
   std::map<std::string, std::string> images = {};
   /// The services that must start anew, although their definitions are the
@@ -146,8 +146,8 @@ struct project_starter {
       labels.set(volumes_label, join_words(volumes));
     const auto* old = project.find(service.kind, service.id);
     for (const auto& id : volumes)
-      if (auto key = upload_label + id; uploaded.contains(id))
-        labels.set(key, uploaded.at(id));
+      if (auto key = upload_label + id; uploaded.times.contains(id))
+        labels.set(key, uploaded.times.at(id));
       else if (old != nullptr && !old->fields["labels"][key].is_null())
         labels.set(key, old->fields["labels"][key]);
     const auto& known = project.options.image_volumes;
@@ -162,6 +162,8 @@ struct project_starter {
           count > 0)
         labels.set(renewals_label, std::to_string(count));
     service.fields.set("labels", std::move(labels));
+    if (old != nullptr)
+      keep_unsent_copies(uploaded, *old, service);
     if (images.contains(service.id))
       service.fields.set("image", images.at(service.id));
   }
@@ -327,7 +329,9 @@ struct project_starter {
                   text_of(sent_to.error())
                     + "; services restart only once all binds are sent");
     uploaded = std::move(*sent_to);
-    auto failed = uploaded.empty() ? status{} : renew(plan);
+    auto failed = uploaded.times.empty() && uploaded.held_back.empty()
+                    ? status{}
+                    : renew(plan);
     plan.of_masters.clear();
     return failed;
   }

@@ -95,6 +95,12 @@ bool is_empty(const node& value, const parsed_type& type) {
 }
 
 void complete_keys(node& record, const parsed_type& type) {
+  // Compose allows any extension, but a mistyped one would leave a path open.
+  for (const auto& [key, member] : record.members)
+    if (type.fields.contains("container_name") && key.starts_with("x-")
+        && key != "x-agora" && member["http"].has("paths"))
+      throw refusal{member.at, "the access rules in " + quoted_excerpt(key)
+                                 + " have no effect; call it x-agora"};
   std::erase_if(record.members, [](const auto& member) {
     return member.first.starts_with("x-") && member.first != "x-agora";
   });
