@@ -46,7 +46,7 @@ agora_library(actors/discovery_outputs ACTORS
           haproxy/certificate_directory.cpp source/host_resolver.cpp
           dns/host_follower.cpp haproxy/server_stats.cpp certificate_follower.cpp
           haproxy/request_holder.cpp haproxy/http_rules.cpp access_log.cpp
-          udp_forwarder.cpp udp_relay.cpp user_follower.cpp
+          udp/udp_forwarder.cpp udp/udp_relay.cpp user_follower.cpp
   DEPENDS agora::actors_discovery_decisions agora::runtime_dns
           agora::actors_security_https agora::runtime_node
           agora::runtime_security agora::runtime_validation agora::storage_store)

@@ -56,6 +56,20 @@ pool_findings secured_hosts(const pool_changes& pools,
   return found;
 }
 
+pool_findings unreachable_by_https(const pool_changes& pools,
+                                   const pool_findings& secured) {
+  pool_findings found;
+  for (const auto& [name, one] : pools)
+    for (const auto& entry : one->backends)
+      if (entry.second.routing.settings.needs_certificate
+          && !secured.contains(name))
+        found[name] = {{catalog::Finding::NOTE,
+                        "it has httpsOnly, but no certificate, and automatic "
+                        "HTTPS is off; see `agora certificate configure`",
+                        -1, codes::route_refused}};
+  return found;
+}
+
 std::set<std::string> certificate_follower::held_hosts() const {
   std::set<std::string> hosts;
   for (const auto& entry : held_)
@@ -180,9 +194,17 @@ void certificate_follower::take(const https::Response& response) {
     if (one.state() == "refused")
       refused.insert(one.host());
   }
+  // A wildcard serves the hosts below it until they have their own.
+  std::set<std::string> needed;
+  for (const auto& entry : wanted_) {
+    const auto& host = *needed.insert(entry.first).first;
+    if (auto dot = host.find('.');
+        dot != std::string::npos && !held_.contains(host))
+      needed.insert("*" + host.substr(dot));
+  }
   // A certificate that the leader lacks, as after a restore, keeps serving.
   std::erase_if(held_, [&](const auto& entry) {
-    if (wanted_.contains(entry.first) && !refused.contains(entry.first))
+    if (needed.contains(entry.first) && !refused.contains(entry.first))
       return false;
     std::error_code error;
     std::filesystem::remove(file_of(entry.first), error);

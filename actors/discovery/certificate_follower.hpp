@@ -36,6 +36,11 @@ public:
   /// The account's thumbprint, then the hosts whose challenges to answer.
   std::vector<std::string> challenges() const;
 
+  /// Whether the leader has said that it orders no certificates.
+  bool is_off() const {
+    return !is_enabled_.value_or(true);
+  }
+
   /// The hosts that it has a certificate for.
   std::set<std::string> held_hosts() const;
 
@@ -64,6 +69,11 @@ private:
   /// Unset until the leader has answered.
   std::optional<bool> is_enabled_;
 };
+
+/// For a proxy without automatic HTTPS: the pools that take only HTTPS, and
+/// have no host among the `secured`.
+pool_findings unreachable_by_https(const pool_changes& pools,
+                                   const pool_findings& secured);
 
 /// The hosts of `pools` that one of the `files` or the `automatic` names
 /// covers.

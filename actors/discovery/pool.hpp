@@ -58,6 +58,8 @@ struct backend_settings {
   std::string main_host = {};
   /// How long a server may stay silent; 0 for the proxy's default.
   uint32_t timeout_seconds = 0;
+  /// It has `httpsOnly`, so it cannot be reached without a certificate.
+  bool needs_certificate = false;
   bool compresses = false;
   /// Its servers speak HTTP/2 without TLS.
   bool is_grpc = false;

@@ -185,6 +185,8 @@ class BalancerTest(PublicTest):
                    part("/api", prefix="/api", stripPrefix=True,
                         paths={"/api/in": {"allow": [OFFICE]}}),
                    part("/chat", "grpc", prefix="/Echo"))
+        self.assertIn("goes to /api", self.refusal(
+            part("/home", paths={"/api/x": {"allow": [OFFICE]}})))
         for url in "shop.example/api/in", "any:8081/in", "any:8081/api/in":
             self.assertEqual(self.curl(f"http://{url}").status, 403, url)
         for path, app, seen in (("/apiary", "/home", "/apiary"),
@@ -223,6 +225,11 @@ class BalancerTest(PublicTest):
                 ({"publish": ["70000"]}, "must be like"),
                 ({"publish": ["443:8080"]}, "serves all domains")):
             self.assertIn(text, self.refusal(web("/bad", **keys)))
+        once = json.dumps(
+            web("/bad", http={"paths": {"/": {"allow": [OFFICE]}}}))
+        for command in "apply", "app deploy":
+            self.assertIn("would drop",
+                          self.refusal(once[:-1] + ', "http": {}}', command))
         self.assertNotIn("/bad", self.site.agora("app", "list"))
         self.assertIn("53/udp is taken", self.refusal(
             web("/bad", publish=["53:51820/udp"])))
@@ -235,6 +242,15 @@ class BalancerTest(PublicTest):
         self.assertIn("5432 is taken", self.refusal(
             web("/bad", labels=labels, publish=["5432:8080"])))
         self.destroy("/bad")
+
+    def test_https_only_without_certificates_is_no_success(self):
+        with changed(self.one, "agora certificate disable",
+                     "agora certificate configure --private '*'"):
+            self.apply(web("/bare"))
+            peers.wait("it fails", lambda: "no certificate" in self.site.tool(
+                "app", "deploy", "--wait", self.write(
+                    web("/bare", http={"httpsOnly": True}))).stderr)
+        self.await_status(200, "https://bare.example")
 
     def test_a_canary_is_behind_its_own_stricter_rule(self):
         def version(number, *allowed):

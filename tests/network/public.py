@@ -41,10 +41,13 @@ class PublicTest(TwoMachinesTest):
     def apply(self, *apps):
         peers.apply(self.site, *apps)
 
+    def write(self, app):
+        file = self.site.directory / "app.json"
+        file.write_text(app if isinstance(app, str) else json.dumps(app))
+        return file
+
     def refusal(self, app, command="apply"):
-        file = self.site.directory / "refused.json"
-        file.write_text(json.dumps(app))
-        done = self.site.tool(*command.split(), file, "--wait")
+        done = self.site.tool(*command.split(), self.write(app), "--wait")
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
         return done.stderr
 

@@ -299,7 +299,8 @@ class RoutesTest(SecureTest):
             if path.startswith("/api/services/"):
                 method = "DELETE"
             # A tenant reads its own part of the catalog.
-            for_other = 404 if path.startswith("/catalog/") else 403
+            is_shared = path.startswith(("/catalog/", "/requests/"))
+            for_other = 404 if is_shared else 403
             for token, status in (None, 401), (self.other, for_other):
                 with self.subTest(path=path, status=status):
                     response = self.ask(address, path, token, None, method)

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 foreach(suite advice agent_loss deletion restore definitions disks dns dns_hosts
-              import migrating network_keys ports proxies readers
+              import migrating network_keys nginx_keys ports proxies readers
               release_commands serving shutdown sleep stateful stored
               stored_canary stored_compose stored_deletion stored_network
               stored_rules stored_http stored_size traffic verdicts volumes)

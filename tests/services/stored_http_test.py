@@ -29,7 +29,8 @@ class StoredHttpTest(ServicesTest):
             self.skipTest("the framework belongs to root")
         self.start_from_backup(BACKUP)
         self.cluster.agora("app", "list")
-        app = json.loads(request(self.services, "/v2/apps/web").data)["app"]
+        app = json.loads(
+            request(self.services, "/v2/apps/web?embed=agora").data)["app"]
         self.assertEqual({key: app[key] for key in KEYS}, KEYS)
 
 

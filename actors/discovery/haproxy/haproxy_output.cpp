@@ -7,7 +7,7 @@
 #include "actors/discovery/haproxy/config_file.hpp"
 #include "actors/discovery/haproxy/request_holder.hpp"
 #include "actors/discovery/haproxy/worker_tracker.hpp"
-#include "actors/discovery/udp_relay.hpp"
+#include "actors/discovery/udp/udp_relay.hpp"
 #include "actors/discovery/user_follower.hpp"
 #include "runtime/base/await_condition.hpp"
 #include "runtime/base/logfmt.hpp"
@@ -103,7 +103,20 @@ public:
 
 private:
   void describe(output_report& report) {
+    const auto& layout = options_.layout;
+    if (std::exchange(has_installed_, false) && layout.https)
+      report.secured_hosts
+        = secured_hosts(pools_, file_.served_files(),
+                        options_.follower ? options_.follower->held_hosts()
+                                          : std::set<std::string>{});
+    // Behind a trusted proxy, TLS may end there.
+    if (report.secured_hosts && layout.trusted_proxies.empty())
+      without_certificate_
+        = unreachable_by_https(pools_, *report.secured_hosts);
     auto findings = file_.findings();
+    if (!options_.follower || options_.follower->is_off())
+      for (const auto& [name, found] : without_certificate_)
+        findings[name].push_back(found.front());
     relay_.report(findings);
     if (options_.users)
       options_.users->report(findings);
@@ -112,18 +125,12 @@ private:
     if (reported_findings_ != findings)
       report.findings = reported_findings_ = std::move(findings);
     report.reloads = reloads_;
-    const auto& layout = options_.layout;
     report.http_port = layout.http ? layout.http->port : 0;
     report.https_port = layout.https ? layout.https->port : 0;
     report.keys = honoured_keys(options_);
     if (const auto& shared = layout.http ? layout.http : layout.https;
         shared && !is_loopback(shared->host))
       report.is_strict = layout.is_strict;
-    if (std::exchange(has_installed_, false) && layout.https)
-      report.secured_hosts
-        = secured_hosts(pools_, file_.served_files(),
-                        options_.follower ? options_.follower->held_hosts()
-                                          : std::set<std::string>{});
     report.certificates = file_.take_certificates();
   }
 
@@ -320,6 +327,7 @@ private:
   steady_time recheck_at_;
   std::string config_error_;
   pool_findings reported_findings_;
+  pool_findings without_certificate_;
   uint64_t reloads_ = 0;
 };
 

@@ -68,6 +68,7 @@ status add_http_key(const catalog::Definition& app, route& into) {
   add_prefix(http, into);
   auto& settings = into.settings;
   settings.redirects_to_https |= http.https_only();
+  settings.needs_certificate = http.https_only();
   settings.compresses = http.compress();
   settings.is_grpc = http.grpc();
   return {};

@@ -117,6 +117,8 @@ void find_repeated_keys(const json_value& value, std::string& path,
     path.append("/").append(key, 0, shown_bytes);
     if (!seen.insert(key).second)
       found.warn(path, "given twice; the last value is used");
+    if (key == "http" && !member["paths"].is_null() && &member != &value[key])
+      found.reject(path, "is given twice, which would drop its access rules");
     find_repeated_keys(member, path, found);
     path.resize(size);
   }

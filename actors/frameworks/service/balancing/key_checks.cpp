@@ -8,6 +8,8 @@
 #include "runtime/base/text_file.hpp"
 #include "runtime/contract/balancer_keys.hpp"
 
+#include <google/protobuf/util/message_differencer.h>
+
 #include <algorithm>
 
 namespace agora::service {
@@ -36,6 +38,15 @@ const char* lack_for_key(const balancer& from, const std::string& key) {
                ? "it needs the --master of a secure cluster"
                : "it needs --https-listen or --trusted-proxies";
   return lack;
+}
+
+/// A proxy reports its keys with its first catalog. Until then, a balancer that
+/// has restarted would pass for an older one.
+bool has_told_keys(const balancer& from) {
+  return std::ranges::any_of(from.outputs, is_running_proxy)
+         && std::ranges::all_of(from.outputs, [](const auto& output) {
+              return !is_running_proxy(output) || output.has_epoch();
+            });
 }
 
 void check_keys_at(const std::string& name, const balancer& from,
@@ -99,6 +110,60 @@ void check_names_free(const service_table& table, const changed_specs& changed,
       check(id, service.record.target().app());
 }
 
+/// An app's rules do not hold for the requests that another app's prefix takes.
+void check_rules_reached(const App& guarded, const App& other,
+                         const std::string& host, bool may_refuse,
+                         findings& found) {
+  auto prefix = bare_path(other.http().prefix());
+  if (prefix.size() <= bare_path(guarded.http().prefix()).size())
+    return;
+  for (const auto& entry : guarded.http().paths()) {
+    auto path = bare_path(entry.first) + "/";
+    auto text
+      = join_words({"has a rule for", entry.first + ", but", host + prefix,
+                    "goes to", other.id() + ", which needs its own"});
+    if (may_refuse && path.starts_with(prefix + "/"))
+      found.reject(guarded.id(), text);
+    else if (path.starts_with(prefix + "/")
+             || ((prefix + "/").starts_with(path)
+                 && other.http().paths().empty()))
+      found.warn(guarded.id(), text);
+  }
+}
+
+void check_shared_hosts(const service_table& table,
+                        const changed_specs& changed, findings& found) {
+  std::map<std::string, std::vector<const App*>> by_host;
+  auto add = [&](const App& app) {
+    for (int i = 0; app.has_http() && i < app.port_definitions_size(); ++i)
+      for (const auto& host : domains_of(app, i))
+        by_host[host].push_back(&app);
+  };
+  for (const auto& [id, spec] : changed)
+    if (spec)
+      add(spec->app());
+  if (by_host.empty())
+    return;
+  for (const auto& [id, service] : table.services)
+    if (!changed.contains(id))
+      add(service.record.target().app());
+  // A scale of an app with such a rule must still pass.
+  auto has_new_key = [&](const App& app) {
+    const auto* before = table.target_of(app.id());
+    return changed.contains(app.id())
+           && (before == nullptr
+               || !google::protobuf::util::MessageDifferencer::Equals(
+                 before->app().http(), app.http()));
+  };
+  for (const auto& [host, apps] : by_host)
+    for (const auto* guarded : apps)
+      for (const auto* other : apps)
+        if (!guarded->http().paths().empty()
+            && (has_new_key(*guarded) || has_new_key(*other)))
+          check_rules_reached(*guarded, *other, host, has_new_key(*guarded),
+                              found);
+}
+
 } // namespace
 
 std::string unserved_key(const balancer& from, const App& app) {
@@ -125,12 +190,12 @@ void check_balancer_keys(const service_table& table,
       if (!held.contains(name))
         wanted[name] = id;
     for (const auto& [name, one] : table.balancers)
-      if (balancers.is_connected(one)
-          && std::ranges::any_of(one.outputs, is_running_proxy))
+      if (balancers.is_connected(one) && has_told_keys(one))
         check_keys_at(name, one, before, spec->app(), found);
   }
   if (!wanted.empty())
     check_names_free(table, changed, wanted, found);
+  check_shared_hosts(table, changed, found);
 }
 
 } // namespace agora::service

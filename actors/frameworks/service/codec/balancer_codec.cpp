@@ -63,9 +63,10 @@ void validate_published_port(const App& app, const published_port& one,
   if (!found.require(
         index >= 0, path,
         std::string{"the app has no "} + one.protocol() + " port " + one.target
-          + (has_own_network(app) ? ""
-                                  : "; on the host's network, name one of its "
-                                    "portDefinitions, as in 2222:default")))
+          + (has_own_network(app)
+               ? ""
+               : "; on the host's network, name one of its "
+                 "portDefinitions, as in 2222:default or 53:dns/udp")))
     return;
   const auto& port = app.port_definitions(index);
   found.require(
@@ -146,6 +147,9 @@ void prepare_balancer_keys(json_value& definition, const std::string& path,
         && (has_access_rules(value) || has_access_rules(value["paths"])))
       found.reject((path + "/").append(key),
                    "unknown key; access rules belong in http.paths");
+  for (const auto& [key, value] : definition.members())
+    if (field_of_key(*Http::descriptor(), key) != nullptr)
+      found.warn((path + "/").append(key), "belongs within http");
   refuse_dropped_members(definition["http"], path + "/http", found);
   const auto& container = definition["container"];
   if (!is_blank(definition["publish"]) && !container["docker"].is_null()

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/discovery/output.hpp"
-#include "actors/discovery/udp_forwarder.hpp"
+#include "actors/discovery/udp/udp_forwarder.hpp"
 
 #include <functional>
 

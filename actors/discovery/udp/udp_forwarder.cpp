@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/discovery/udp_forwarder.hpp"
+#include "actors/discovery/udp/udp_forwarder.hpp"
 
 #include "runtime/process/unique_fd.hpp"
 

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/discovery/udp_relay.hpp"
+#include "actors/discovery/udp/udp_relay.hpp"
 
 #include "runtime/contract/codes.hpp"
 
