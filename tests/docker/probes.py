@@ -144,7 +144,8 @@ def see_unhealthy_port(project):
     start(project, ports=["6090:80"], healthcheck={
         "test": "! ls /dev/shm/sick || ! echo >>/dev/shm/sick",
         "interval": "200ms", "retries": 1},
-        entrypoint=["sh", "-c", "echo up >/tmp/a; exec httpd -fh /tmp"])
+        entrypoint=["sh", "-c", "echo up | tee /tmp/a /dev/shm/facts; "
+                    "exec httpd -fh /tmp"])
     yield "published-port:healthy", project.run("http 6090/a", START_SECONDS)
     project.require(project.inside("touch /dev/shm/sick"))
     project.require(project.inside("test -s /dev/shm/sick"), START_SECONDS)
