@@ -4,7 +4,8 @@
 
 Unlike those of tests/packages, it boots no systemd, so that dozens fit on two
 cores. Its disk is a directory, which it sees as /srv. Its changes to /etc and
-/var stay in overlays.
+/var stay in overlays. Like a rented machine, it has a private and a public
+interface, a name server on loopback, and perhaps a firewall.
 """
 import contextlib
 import os
@@ -15,7 +16,9 @@ import subprocess
 import time
 import uuid
 
-from network import run
+import resolver
+from firewalls import NoFirewall
+from network import entered, public_addresses, run
 
 HERE = pathlib.Path(__file__).resolve().parent
 CLIENT = "10.0.0.100"
@@ -28,6 +31,7 @@ BOOT = f"""
 mount --bind "$1" /srv
 mount --bind "/run/$2/etc/merged" /etc
 mount --bind "/run/$2/var/merged" /var
+[ ! -d "/run/$2/usr" ] || mount --bind "/run/$2/usr/merged" /usr
 mount --bind --mkdir /srv/settings /etc/agora
 mount --bind --mkdir /srv/data /var/lib/agora
 mount --bind --mkdir /srv/logs /var/log/agora
@@ -75,11 +79,17 @@ def mount_overlay(lower, directory):
 
 
 class Host:
-    """`settings`, `data` and `logs` are Agora's parts of its /etc and /var."""
+    """`settings`, `data` and `logs` are Agora's parts of its /etc and /var.
 
-    def __init__(self, network, directory, number):
+    `address` is private; `public` and `public6` are not. `firewall` is an
+    instance of the given class of firewalls.py.
+    """
+
+    def __init__(self, network, directory, number, firewall=NoFirewall):
         self.number = number
         self.address = f"10.0.0.{number}"
+        self.public, self.public6 = public_addresses(number)
+        self.firewall = firewall(self)
         self.disk = directory / f"machine{number}"
         self.settings = self.disk / "settings"
         self.data = self.disk / "data"
@@ -89,14 +99,29 @@ class Host:
         self.boot_script = ":"
         self._network = network
         self._cable = contextlib.ExitStack()
+        self._daemons = []
         for name in ("bin", "sbin", "home", "settings", "data", "logs"):
             (self.disk / name).mkdir(parents=True)
         (self.disk / "exits").touch()
         shutil.copy(HERE / "systemctl", self.disk / "sbin")
+        self._mount_overlays(firewall.files)
+        self._boot()
+        self.firewall.install()
+        self.firewall.start()
+
+    def _mount_overlays(self, packages):
         # In the case's own tmpfs, because not every disk can hold an overlay.
-        for lower in ("/etc", "/var"):
-            mount_overlay(lower, pathlib.Path(f"/run/{self.disk.name}{lower}"))
-        self.power_on()
+        top = pathlib.Path("/run", self.disk.name)
+        mount_overlay("/var", top / "var")
+        if not packages:
+            return mount_overlay("/etc", top / "etc")
+        assert packages.exists(), f"{packages} needs `tools/setup clients`"
+        for name in ("etc", "usr"):
+            mount_overlay(f"{packages}/{name}:/{name}", top / name)
+        # The kernel is shared, so no firewall may load or unload its modules.
+        for name in ("modprobe", "rmmod"):
+            (top / "usr/merged/sbin" / name).unlink(missing_ok=True)
+            (top / "usr/merged/sbin" / name).symlink_to("/usr/bin/true")
 
     @property
     def units(self):
@@ -110,11 +135,32 @@ class Host:
             os.link(program, self.disk / "new")
             (self.disk / "new").replace(self.disk / "bin" / program.name)
 
+    def _inside(self, script):
+        return ["nsenter", f"--target={self._init}", "--all", "sh", "-ec",
+                script]
+
     def shell(self, script):
         return subprocess.run(
-            ["nsenter", f"--target={self._init}", "--all", "sh", "-ec", script],
-            env=ENVIRONMENT, text=True, check=True, timeout=120,
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE).stdout
+            self._inside(script), env=ENVIRONMENT, text=True, check=True,
+            timeout=120, stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE).stdout
+
+    def entered(self):
+        """Meanwhile, this thread's new sockets are this machine's."""
+        return entered(self._namespace)
+
+    def start_daemon(self, script, is_ready):
+        """A part of the system: processes() omits it, and power_off() ends it.
+
+        Returns when the command `is_ready` succeeds.
+        """
+        with open(self.disk / "daemons.journal", "a") as log:
+            self._daemons.append(subprocess.Popen(
+                self._inside(script), env=ENVIRONMENT,
+                stdin=subprocess.DEVNULL, stdout=log, stderr=log))
+        until(f"{is_ready} succeeds on {self.address}", lambda: self.shell(
+            f"if ({is_ready}) >/dev/null 2>&1; then echo ready; fi"),
+            longest_pause=0.3)
 
     def start(self, unit, **more_settings):
         """The settings also hold for later starts."""
@@ -132,8 +178,10 @@ class Host:
         return [f"{unit} on {self.address} ended with status {code}"
                 for unit, code in exits if int(code) > 128]
 
-    def power_on(self):
-        name = self._network.connect(self._cable, self.number)
+    def _boot(self):
+        name = self._namespace = self._network.connect(self._cable, self.number)
+        self._network.connect_public(self._cable, self.number)
+        self._cable.enter_context(resolver.on_loopback(name))
         (self.disk / "boot_id").write_text(f"{uuid.uuid4()}\n")
         self._unshare = subprocess.Popen(
             ["nsenter", f"--net=/run/netns/{name}", "unshare", "--pid", "--uts",
@@ -141,6 +189,10 @@ class Host:
              self.disk, self.disk.name], stdout=subprocess.PIPE)
         assert self._unshare.stdout.readline(), f"{self.address} did not boot"
         self._init = next(descendants(self._unshare.pid))
+
+    def power_on(self):
+        self._boot()
+        self.firewall.start()
         self.shell(self.boot_script)
         for unit in self.units:
             self.start(unit)
@@ -150,6 +202,8 @@ class Host:
         self._cable.close()
         os.kill(self._init, signal.SIGKILL)
         self._unshare.communicate()
+        while self._daemons:
+            self._daemons.pop().wait()
 
     @contextlib.contextmanager
     def powered_off(self):

@@ -16,8 +16,10 @@ import subprocess
 import time
 
 from clients import Clients
+from firewalls import DockerRules, Firewalld, NoFirewall, Ufw
 from host import HERE, Host, until
 from network import Network, run
+from outside import Outside
 from workload import SERVICES, TENANT
 
 SERVERS = HERE.parents[1] / "build/servers"
@@ -34,9 +36,13 @@ def printed_tokens(output):
 class Production:
     """This process is the client and the operator, at 10.0.0.100.
 
+    It also has the public addresses of that number, unlike `outside`, which has
+    only public ones. The first machines have the `firewalls`, in that order.
+
     It must be the first of new namespaces, whose end removes the machines.
     `notes` are printed below the table of results.
     """
+    firewalls = (Ufw, Firewalld, DockerRules)
 
     def __init__(self, directory, programs, options, servers=3):
         assert os.getpid() == 1 and "eth0" not in dict(
@@ -52,7 +58,10 @@ class Production:
         run("mount", "-t", "tmpfs", "tmpfs", "/run")
         self._network = Network(contextlib.ExitStack())
         self._network.connect(contextlib.ExitStack(), 100, os.getpid())
+        self.outside = Outside(self._network)
+        self._network.connect_public(contextlib.ExitStack(), 100, routed=False)
         self._numbers = itertools.count(1)
+        self._firewalls = iter(self.firewalls)
         self.hosts = []
         self.masters = [self.add_host() for _ in range(servers)]
         self.clients = Clients(host.address for host in self.masters)
@@ -83,7 +92,8 @@ class Production:
             self.clients.add(service.name)
 
     def add_host(self):
-        host = Host(self._network, self.directory, next(self._numbers))
+        host = Host(self._network, self.directory, next(self._numbers),
+                    next(self._firewalls, NoFirewall))
         host.install(self.programs)
         for script in ("server.py", "peer.py"):
             shutil.copy(HERE / script, host.disk)
@@ -93,6 +103,8 @@ class Production:
     def setup_command(self, host, *words):
         """`agorad init` or `join`, with the flags that these machines need."""
         flags = ["--no-install", f"--agent-setting=cgroups-root={host.cgroups}"]
+        if "init" in words and not any("--address" in one for one in words):
+            flags.append(f"--address={host.address}")
         if "init" in words or "--server" in words:
             flags += [f"--discovery-setting={name}={value}"
                       for name, value in self.proxy_settings.items()]
@@ -205,6 +217,13 @@ class Production:
         if self.leader() is not host:
             self.insist("masters", "transfer", self._member_number(host))
             until(f"{host.address} leads", lambda: self.leader() is host)
+
+    def probe_from_outside(self):
+        """The public must reach the balancers, and nothing else."""
+        for host in self.hosts:
+            is_server = host in self.masters
+            self.outside.probe(host, ["80/tcp"] * is_server,
+                               optional=["443/tcp"] * is_server)
 
     def settle(self):
         """Waits until the cluster is whole and idle."""

@@ -27,6 +27,8 @@ POD = Pod("addressed-pod", fields={
 
 def join(cluster, host):
     """Gives a machine its subnet, and routes to those of the others."""
+    # This network is the operator's, and so is its way through the firewall.
+    host.firewall.forward("10.80.0.0/16")
     (host.disk / "cni").mkdir()
     (host.disk / "cni/backend.conflist").write_text(json.dumps({
         "cniVersion": "1.0.0", "name": NAME, "plugins": [{

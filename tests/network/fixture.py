@@ -9,15 +9,12 @@ import pathlib
 import socket
 import unittest
 
-import dns.message
-import dns.rcode
-import dns.rrset
 import peers
 from host import CLIENT
 from peer import spawn
 from production import Production, printed_tokens
+from resolver import OUTSIDE, serve_dns  # noqa: F401
 
-OUTSIDE = "outside.example"
 TUNNEL_PORT = 7052
 # Seconds for an answer that must not come.
 BRIEFLY = 0.5
@@ -25,49 +22,52 @@ HEALTH = [{"path": "/", "portIndex": 0, "intervalSeconds": 0.2,
            "delaySeconds": 0, "maxConsecutiveFailures": 0}]
 
 
-def serve_dns(link):
-    """The machines' name server. It knows only OUTSIDE."""
-    while True:
-        data, client = link.recvfrom(4096)
-        answer = dns.message.make_response(dns.message.from_wire(data), True)
-        question, = answer.question
-        if str(question.name) != f"{OUTSIDE}.":
-            answer.set_rcode(dns.rcode.NXDOMAIN)
-        elif question.rdtype == dns.rdatatype.A:
-            answer.answer.append(
-                dns.rrset.from_text(question.name, 0, "IN", "A", CLIENT))
-        link.sendto(answer.to_wire(), client)
+class IdleSite(Production):
+    """The machines of tests/machines, without services and clients."""
 
-
-class Site(Production):
-    """This process is also the machines' default router, and a dead end."""
-
-    def __init__(self):
+    def __init__(self, servers):
         here = pathlib.Path.cwd()
         super().__init__(here, here.with_name("bin"),
-                         argparse.Namespace(nginx=False), servers=1)
+                         argparse.Namespace(nginx=False), servers)
         self.clients.stop()
-        link = socket.socket(type=socket.SOCK_DGRAM)
-        link.bind((CLIENT, 53))
-        spawn(serve_dns, link)
-
-    def add_host(self):
-        host = super().add_host()
-        host.boot_script = f"""ip route add default via {CLIENT}
-            echo nameserver {CLIENT} >/etc/resolv.conf"""
-        host.shell(host.boot_script)
-        return host
 
     def setup_command(self, host, *words):
         return super().setup_command(
             host, *words, "--agent-setting=resources=cpus:8;mem:16384")
 
-    def start(self, *init_flags):
-        first, = self.masters
+    def init(self, *flags):
+        """Returns the output of `agorad init` on the first server."""
+        first = self.masters[0]
         # Each stop would wait for this TTL, which would hide a missing drain.
-        self.tokens = printed_tokens(first.shell(self.setup_command(
-            first, "init", "--discovery-setting=dns-ttl=0s", *init_flags)))
+        output = first.shell(self.setup_command(
+            first, "init", "--discovery-setting=dns-ttl=0s", *flags))
+        self.tokens = printed_tokens(output)
         self.copy_credentials()
+        return output
+
+
+class Site(IdleSite):
+    """This process is also the machines' name server and default router.
+
+    It is a dead end. The machines have no firewalls, which take time to start.
+    """
+    firewalls = ()
+
+    def __init__(self):
+        super().__init__(servers=1)
+        link = socket.socket(type=socket.SOCK_DGRAM)
+        link.bind((CLIENT, 53))
+        spawn(serve_dns, link, CLIENT)
+
+    def add_host(self):
+        host = super().add_host()
+        host.boot_script = f"""ip route replace default via {CLIENT}
+            echo nameserver {CLIENT} >/etc/resolv.conf"""
+        host.shell(host.boot_script)
+        return host
+
+    def start(self, *init_flags):
+        self.init(*init_flags)
         self.join(self.add_host(), "worker")
         self.insist("app", "list")
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
-"""A cluster whose server also has public addresses, and clients there."""
+"""A cluster with clients at its server's public addresses."""
 import collections
 import json
 import logging
@@ -10,9 +10,9 @@ import subprocess
 
 import peers
 from fixture import TwoMachinesTest
-from network import run
+from network import public_addresses, run
 
-SERVER, SERVER6 = "203.0.113.1", "2001:db8::1"
+SERVER, SERVER6 = public_addresses(1)
 # The addresses of clients, which are this process's.
 OFFICE, STRANGER, STRANGER6 = "203.0.113.9", "203.0.113.200", "2001:db8::9"
 Answer = collections.namedtuple("Answer", "status location encoding body")
@@ -32,11 +32,9 @@ class PublicTest(TwoMachinesTest):
         for host in cls.site.hosts:
             shutil.copy(pathlib.Path(__file__).with_name("web_server.py"),
                         host.disk)
-        cls.one.shell(f"""ip address add {SERVER}/24 dev eth0
-                          ip address add {SERVER6}/64 dev eth0 nodad""")
         for address in f"{OFFICE}/24", f"{STRANGER}/24":
-            run("ip", "address", "add", address, "dev", "eth0")
-        run("ip", "address", "add", f"{STRANGER6}/64", "dev", "eth0", "nodad")
+            run("ip", "address", "add", address, "dev", "eth1")
+        run("ip", "address", "add", f"{STRANGER6}/64", "dev", "eth1", "nodad")
 
     def apply(self, *apps):
         peers.apply(self.site, *apps)
