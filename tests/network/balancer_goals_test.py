@@ -10,6 +10,7 @@ import struct
 import subprocess
 import time
 
+import browser
 import peers
 from network import run
 from peer import spawn
@@ -24,6 +25,15 @@ DEFAULTS = """defaults
   timeout server 60s
 listen only
 """
+UPLOAD = """(async () => {
+  const body = new Uint8Array(20 << 20);
+  const timed = new Promise((resolve) => new PerformanceObserver((list) =>
+    list.getEntriesByName(location.origin + "/file").forEach(resolve)
+  ).observe({type: "resource"}));
+  const answer = await (await fetch("/file", {method: "PUT", body})).json();
+  const {duration, nextHopProtocol} = await timed;
+  return [duration / 1000, nextHopProtocol, answer.headers["content-length"]];
+})()"""
 
 
 def open_tunnel(name):
@@ -76,6 +86,23 @@ class BalancerGoalsTest(PublicTest):
         print(f"\nrequests a second, Agora and plain: {rounds}\nmedian ratio: "
               f"{statistics.median(own / plain for own, plain in rounds):.2f}")
 
+    def upload_by_chromium(self, chromium, protocol):
+        seconds, *facts = chromium.evaluate("https://upload.example/", UPLOAD)
+        self.assertEqual(facts, [protocol, str(20 << 20)])
+        return seconds
+
+    def compare_in_chromium(self):
+        site = "upload.example", FAR
+        with browser.started(*site, "--disable-http2") as old, \
+                browser.started(*site) as new:
+            rounds = [(self.upload_by_chromium(old, "http/1.1"),
+                       self.upload_by_chromium(new, "h2")) for _ in range(5)]
+        for protocol, times in zip(("HTTP/1.1", "HTTP/2"), zip(*rounds)):
+            print(f"\n20 MiB by {protocol} from Chromium: "
+                  f"{statistics.median(times):.2f} s "
+                  f"({min(times):.2f} to {max(times):.2f})")
+        print(f"load average: {os.getloadavg()[0]:.1f}")
+
     def test_upload_at_a_round_trip_of_50_ms(self):
         self.apply(web("/upload"))
         self.await_status(200, "https://upload.example")
@@ -95,3 +122,4 @@ class BalancerGoalsTest(PublicTest):
                  "-w%{time_total}", "https://upload.example/"], env={}))
                 for _ in range(5))
             print(f"\n20 MiB by {version}: {seconds:.2f} s")
+        self.compare_in_chromium()
