@@ -4,6 +4,8 @@
 
 #include "actors/container/container_host.hpp"
 #include "actors/container/trial_config.hpp"
+#include "runtime/base/words.hpp"
+#include "runtime/contract/assigned_ports.hpp"
 #include "runtime/contract/task_output.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/tag_codec.hpp"
@@ -78,6 +80,16 @@ ranges host_ports_of(const v1::ExecutorInfo& executor,
   for (const auto* task : tasks)
     all = all.united(ports_in(task->resources()));
   return all;
+}
+
+/// A task must not close any ports but its own.
+void add_assigned_ports(const v1::TaskInfo& task, container_config& config) {
+  for (const auto& label : task.labels().labels())
+    if (label.key() == assigned_ports_label)
+      for (const auto& word : split_words(label.value(), ","))
+        if (auto port = std::strtoull(word.c_str(), nullptr, 10);
+            port <= UINT16_MAX && config.ports.contains(port))
+          config.assigned_ports.insert(static_cast<uint32_t>(port));
 }
 
 void apply_confinement(const v1::Confinement& wanted,
@@ -233,6 +245,7 @@ configure_task(const v1::FrameworkInfo& framework,
     = is_capable(framework, v1::FrameworkInfo::Capability::LAUNCH_PROGRESS);
   config.wants_isolation = !task.limits().empty();
   config.ports = host_ports_of(executor, {&task});
+  add_assigned_ports(task, config);
   apply_confinement(task.confinement(), config);
   apply_loan(task, config);
   add_volume_data(task, config);
@@ -272,6 +285,7 @@ container_start configure_executor(
   for (const auto* task : tasks) {
     apply_loan(*task, config);
     add_volume_data(*task, config);
+    add_assigned_ports(*task, config);
   }
   auto start = configure(framework, executor, std::move(config), agent,
                          container, sandbox);

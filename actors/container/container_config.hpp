@@ -40,6 +40,8 @@ struct container_config {
   container_resources resources;
   /// The host ports among the resources of its executor and its tasks.
   ranges ports;
+  /// Those of them that no user has named; see assigned_ports_label.
+  std::set<uint32_t> assigned_ports;
   v1::TaskStreams streams;
   /// It gets limits and namespaces, as far as the agent has them.
   bool wants_isolation = false;

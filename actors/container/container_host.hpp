@@ -82,6 +82,13 @@ public:
                                 const container_config& config)
     = 0;
 
+  /// Keeps strangers from its assigned ports, a moment later.
+  virtual void guard_ports(const container_id&, const container_config&) {
+  }
+
+  virtual void unguard_ports(const container_id&) {
+  }
+
   /// See posix_launcher_options.
   virtual bool destroy_cgroups(const std::string& key) = 0;
 

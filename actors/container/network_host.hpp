@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -26,6 +27,11 @@ public:
 
   /// A serialized Report, if there is news for the leader.
   virtual std::optional<std::string> take_report() = 0;
+
+  /// A serialized doctor.Firewall.
+  virtual std::string firewall_report() const = 0;
+
+  virtual std::map<std::string, double> metrics() const = 0;
 };
 
 } // namespace agora

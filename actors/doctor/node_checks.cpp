@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/doctor/checks.hpp"
+#include "actors/doctor/firewall_checks.hpp"
 #include "actors/doctor/volume_facts.hpp"
 
 #include <spdlog/fmt/fmt.h>
@@ -194,10 +195,17 @@ void examine_nodes(const Snapshot& seen, Diagnosis& out) {
     if (one.connected())
       node_examiner{out, subject_of(one), now_ns, true}.examine(
         report_in(reports.masters(), one.number()));
-  for (const auto& one : seen.agents().agents())
-    if (one.state() == "attached" && !seen.is_old())
-      node_examiner{out, subject_of(one), now_ns}.examine(
-        report_in(reports.agents(), one.info().id().value()));
+  auto has_cut_paths
+    = std::ranges::count(out.findings(), std::string{"tunnel"},
+                         &Finding::subject)
+      > 0;
+  for (const auto& one : seen.agents().agents()) {
+    if (one.state() != "attached" || seen.is_old())
+      continue;
+    const auto& report = report_in(reports.agents(), one.info().id().value());
+    node_examiner{out, subject_of(one), now_ns}.examine(report);
+    examine_firewall(report.firewall(), subject_of(one), has_cut_paths, out);
+  }
   examine_backup_plan(reports, out);
   const node_examiner cluster{out, "cluster", now_ns};
   const auto& security = seen.status().security();

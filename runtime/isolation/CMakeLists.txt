@@ -10,7 +10,8 @@ agora_library(runtime/isolation
           image_check.cpp image_config.cpp registry_login.cpp seccomp_profile.cpp
           deletion_watch.cpp orphan_inodes.cpp program_runners.cpp
           thread_descriptors.cpp volume_seed.cpp
-  DEPENDS agora::runtime_json agora::runtime_process agora::runtime_security
+  DEPENDS agora::runtime_network
+          agora::runtime_json agora::runtime_process agora::runtime_security
           agora::runtime_validation ${AGORA_LIBSECCOMP} ${AGORA_LIBEXT2FS})
 # The file systems' headers define many macros.
 set_source_files_properties(orphan_inodes.cpp PROPERTIES

@@ -12,6 +12,9 @@ namespace agora {
 std::string missing_for_bridge(const cni_settings& settings);
 
 /// The built-in network: a bridge on the host, with NAT.
-cni_network bridge_network(const cni_settings& settings);
+/// @param masquerades The plugin makes the rules for that.
+/// @param has_resolver The gateway is the containers' name server.
+cni_network bridge_network(const cni_settings& settings, bool masquerades,
+                           bool has_resolver);
 
 } // namespace agora

@@ -4,6 +4,7 @@
 
 #include "runtime/base/words.hpp"
 #include "runtime/isolation/host_program.hpp"
+#include "runtime/process/cgroup_files.hpp"
 
 #include <arpa/inet.h>
 
@@ -71,6 +72,17 @@ std::string overlapping_route(const subnet& range, std::istream& routes) {
       return route.text() + " on " + device;
   }
   return {};
+}
+
+std::vector<std::string> host_name_servers() {
+  std::vector<std::string> all;
+  for (const auto& line :
+       split_words(read_small_file("/etc/resolv.conf"), "\n"))
+    if (auto words = split_words(line);
+        words.size() > 1 && words[0] == "nameserver")
+      all.push_back((parse_ipv4(words[1]) ? words[1] : "[" + words[1] + "]")
+                    + ":53");
+  return all;
 }
 
 } // namespace agora::network

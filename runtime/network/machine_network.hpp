@@ -7,6 +7,7 @@
 #include <istream>
 #include <string>
 #include <string_view>
+#include <vector>
 
 // Whether this machine can join the cluster network. Nothing here starts a
 // process.
@@ -28,5 +29,8 @@ std::string overlapping_route(const subnet& range);
 
 /// The same for `routes` in the format of /proc/net/route.
 std::string overlapping_route(const subnet& range, std::istream& routes);
+
+/// Those of /etc/resolv.conf, as IP:PORT.
+std::vector<std::string> host_name_servers();
 
 } // namespace agora::network

@@ -67,6 +67,30 @@ status dump_sockets(const inet_diag_req_v2& query, Visitor visit) {
   }
 }
 
+/// @param ports Null for all.
+status add_sockets(bool is_udp, socket_selection which,
+                   const std::set<transport_port>* ports,
+                   std::vector<host_socket>& sockets) {
+  inet_diag_req_v2 query{};
+  query.sdiag_protocol = is_udp ? IPPROTO_UDP : IPPROTO_TCP;
+  query.idiag_states = which == socket_selection::all
+                         ? ~(1U << TCP_TIME_WAIT)
+                         : 1U << (is_udp ? TCP_CLOSE : TCP_LISTEN);
+  auto keep = [&](const inet_diag_msg& found) {
+    const transport_port port{ntohs(found.id.idiag_sport), is_udp};
+    // A connection that outlives its process has no inode.
+    if (found.idiag_inode != 0 && (ports == nullptr || ports->contains(port)))
+      sockets.push_back(
+        {port, local_address_of(found), found.idiag_inode, found.idiag_uid});
+  };
+  for (auto family : {AF_INET, AF_INET6}) {
+    query.sdiag_family = static_cast<uint8_t>(family);
+    if (auto err = dump_sockets(query, keep))
+      return err;
+  }
+  return {};
+}
+
 /// Calls `visit` with each entry. A process that has ended has none.
 /// @returns false if the directory cannot be read.
 template <class Visitor>
@@ -108,26 +132,18 @@ bool can_bind(const transport_port& port) {
 result<std::vector<host_socket>>
 list_sockets(const std::set<transport_port>& ports, socket_selection which) {
   std::vector<host_socket> sockets;
-  for (auto is_udp : {false, true}) {
-    if (std::ranges::count(ports, is_udp, &transport_port::is_udp) == 0)
-      continue;
-    inet_diag_req_v2 query{};
-    query.sdiag_protocol = is_udp ? IPPROTO_UDP : IPPROTO_TCP;
-    query.idiag_states = which == socket_selection::all
-                           ? ~(1U << TCP_TIME_WAIT)
-                           : 1U << (is_udp ? TCP_CLOSE : TCP_LISTEN);
-    auto keep = [&](const inet_diag_msg& found) {
-      const transport_port port{ntohs(found.id.idiag_sport), is_udp};
-      // A connection that outlives its process has no inode.
-      if (found.idiag_inode != 0 && ports.contains(port))
-        sockets.push_back({port, local_address_of(found), found.idiag_inode});
-    };
-    for (auto family : {AF_INET, AF_INET6}) {
-      query.sdiag_family = static_cast<uint8_t>(family);
-      if (auto err = dump_sockets(query, keep))
+  for (auto is_udp : {false, true})
+    if (std::ranges::count(ports, is_udp, &transport_port::is_udp) > 0)
+      if (auto err = add_sockets(is_udp, which, &ports, sockets))
         return err;
-    }
-  }
+  return sockets;
+}
+
+std::vector<host_socket> list_servers() {
+  std::vector<host_socket> sockets;
+  for (auto is_udp : {false, true})
+    static_cast<void>(
+      add_sockets(is_udp, socket_selection::servers, nullptr, sockets));
   return sockets;
 }
 

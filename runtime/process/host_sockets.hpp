@@ -34,6 +34,7 @@ struct host_socket {
   /// Its local address, numeric. An IPv4-mapped one has the form of IPv4.
   std::string address;
   uint64_t inode = 0;
+  uint32_t uid = 0;
 };
 
 /// Whether a server could bind the port on all addresses. Much cheaper than
@@ -52,6 +53,9 @@ enum class socket_selection : uint8_t {
 /// @returns errc::io_failed.
 result<std::vector<host_socket>>
 list_sockets(const std::set<transport_port>& ports, socket_selection which);
+
+/// The servers on all ports, as far as they can be listed.
+std::vector<host_socket> list_servers();
 
 /// Those of `inodes` that neither these processes nor their descendants have
 /// open. Unset if one of them cannot be inspected.

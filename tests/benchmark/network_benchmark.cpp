@@ -3,7 +3,7 @@
 //
 // What one change costs an agent whose tasks may reach every service: from the
 // leader's update until the kernel has the rules. It needs root.
-#include "actors/agent/network/network_programs.hpp"
+#include "runtime/network/network_programs.hpp"
 #include "tests/support/network_updates.hpp"
 
 #include <benchmark/benchmark.h>

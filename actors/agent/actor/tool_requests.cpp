@@ -24,6 +24,9 @@ void add_optional_metrics(const agent_state& state, session::MetricList& out) {
     added.set_name(name);
     added.set_value(static_cast<double>(value));
   };
+  if (const auto& host = state.seams.network)
+    for (const auto& [name, value] : host->metrics())
+      add(name, value);
   if (const auto& host = state.seams.transfers)
     add("volumes/moved_bytes", host->moved_bytes);
   if (volume::ExternalReport report;

@@ -36,6 +36,11 @@ void start_after_parent(containerizer_ptr self, const container_id& id,
                      }});
 }
 
+void guard_ports(containerizer_ptr self, const container_start& what) {
+  if (self->state.options.host && what.config && what.parent.empty())
+    self->state.options.host->guard_ports(what.container, *what.config);
+}
+
 } // namespace
 
 status add_container(containerizer_ptr self, container_start what,
@@ -84,6 +89,7 @@ status add_container(containerizer_ptr self, container_start what,
     return fail(errc::already_exists, "container " + id.text() + " exists");
   place->second.on_launched = std::move(on_launched);
   place->second.needs_sandbox = defers_sandbox;
+  guard_ports(self, place->second.what);
   report_waits(self, place->second);
   if (refusal)
     cannot_start(self, id, refusal);
@@ -112,6 +118,7 @@ void reattach_container(containerizer_ptr self, container_reattach what,
           || has_external_mounts(start.config->options)
           || start.config->confinement.has_tenant());
   watch_csi_driver(self, start);
+  guard_ports(self, start);
   state.volumes.hold(id, locks_of(self, start));
   state.containers
     .insert_or_assign(id, held_container{{id, {.host_files = has_files}},
@@ -137,6 +144,8 @@ void erase_container(containerizer_ptr self, const container_id& id) {
     for (const auto& child : children.mapped())
       erase_container(self, child);
   state.processes->forget(id.text());
+  if (state.options.host)
+    state.options.host->unguard_ports(id);
   auto erased = state.containers.extract(id);
   state.volumes.cancel(id);
   state.volumes.release(id);

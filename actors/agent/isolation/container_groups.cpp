@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/isolation/container_groups.hpp"
 
+#include "actors/agent/firewall/guest_ports.hpp"
 #include "actors/agent/isolation/name_files.hpp"
 #include "actors/agent/network/task_attachment.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
@@ -50,17 +51,46 @@ status container_groups::join(const std::string& key,
               : status{};
 }
 
+status
+container_groups::attach_to_bridge(const std::string& key,
+                                   const container_config& config) const {
+  auto directory = group_directory(work_dir_, config.group);
+  const cni_attachments group{cni_, directory};
+  const auto& options = config.options;
+  v1::NetworkInfo wanted;
+  wanted.mutable_port_mappings()->Add(options.ports.begin(),
+                                      options.ports.end());
+  const firewall::guest_ports ports{rules_, wanted};
+  network::RuleState::Guest guest;
+  guest.set_is_on_bridge(true);
+  guest.set_needs_resolver(ports.is_own() && options.name_servers.empty()
+                           && !reaches_name_server(host_resolver(options)));
+  auto bridge = bridge_network(cni_, !ports.is_own(), guest.needs_resolver());
+  auto err = group.add(0, key, bridge, wanted);
+  auto added = group.list();
+  return err || added.empty() ? err
+                              : ports.add(directory, key, added[0], guest);
+}
+
+status container_groups::attach_to_cluster(const std::string& key,
+                                           const container_config& config,
+                                           int number) const {
+  auto directory = group_directory(work_dir_, config.group);
+  auto wanted = config.options.networks.at(number);
+  const firewall::guest_ports ports{rules_, wanted};
+  auto err = network::attach_task(cluster_, directory, number, key,
+                                  config.confinement.network_tenant(), wanted);
+  auto added = cni_attachments{cni_, directory}.list();
+  return err || added.empty() ? err : ports.add(directory, key, added.back());
+}
+
 status container_groups::attach(const std::string& key,
                                 const container_config& config) const {
   auto directory = group_directory(work_dir_, config.group);
   const cni_attachments group{cni_, directory};
   const auto& options = config.options;
-  if (options.network == network_mode::bridge) {
-    v1::NetworkInfo wanted;
-    wanted.mutable_port_mappings()->Add(options.ports.begin(),
-                                        options.ports.end());
-    return group.add(0, key, bridge_network(cni_), wanted);
-  }
+  if (options.network == network_mode::bridge)
+    return attach_to_bridge(key, config);
   // The host's `check` has refused all other networks but the cluster's.
   auto is_configured = [&](const v1::NetworkInfo& wanted) {
     return networks_.contains(wanted.name());
@@ -71,8 +101,7 @@ status container_groups::attach(const std::string& key,
     if (auto err
         = is_configured(wanted)
             ? group.add(number, key, networks_.at(wanted.name()), wanted)
-            : network::attach_task(cluster_, directory, number, key,
-                                   config.confinement.network_tenant(), wanted))
+            : attach_to_cluster(key, config, number))
       return fail(code_of(err),
                   "network " + wanted.name() + ": " + text_of(err));
     ++number;
@@ -81,6 +110,7 @@ status container_groups::attach(const std::string& key,
 }
 
 status container_groups::detach(const fs::path& group) const {
+  firewall::release_guest(rules_, group);
   auto err = network::detach_task(cluster_, group);
   return err ? err : cni_attachments{cni_, group}.release(networks_);
 }

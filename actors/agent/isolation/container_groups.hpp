@@ -7,6 +7,10 @@
 
 #include <mutex>
 
+namespace agora::firewall {
+class rule_keeper;
+} // namespace agora::firewall
+
 namespace agora::network {
 class network_driver;
 } // namespace agora::network
@@ -18,15 +22,18 @@ namespace agora {
 ///
 ///   groups/GROUP/members/KEY     one for each container
 ///   groups/GROUP/address         its first address, if any, once it is set up
+///   groups/GROUP/guest           the name of its packet rules
 ///   containers/KEY/group         a link to its group
 class container_groups {
 public:
   container_groups(std::filesystem::path work_dir, cni_settings cni,
-                   cni_networks networks, network::network_driver& cluster)
+                   cni_networks networks, network::network_driver& cluster,
+                   firewall::rule_keeper& rules)
     : work_dir_(std::move(work_dir)),
       cni_(std::move(cni)),
       networks_(std::move(networks)),
-      cluster_(cluster) {
+      cluster_(cluster),
+      rules_(rules) {
     // nop
   }
 
@@ -45,12 +52,17 @@ public:
 
 private:
   status attach(const std::string& key, const container_config& config) const;
+  status attach_to_bridge(const std::string& key,
+                          const container_config& config) const;
+  status attach_to_cluster(const std::string& key,
+                           const container_config& config, int number) const;
   status detach(const std::filesystem::path& group) const;
 
   std::filesystem::path work_dir_;
   cni_settings cni_;
   cni_networks networks_;
   network::network_driver& cluster_;
+  firewall::rule_keeper& rules_;
   /// Keeps a container from joining a group that is being dissolved.
   std::mutex members_;
 };

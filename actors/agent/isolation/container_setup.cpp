@@ -24,14 +24,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// systemd-resolved has the real name servers in a file of its own.
-std::string host_resolver(const container_options& options) {
-  auto upstream = options.network == network_mode::host
-                    ? ""
-                    : read_small_file("/run/systemd/resolve/resolv.conf");
-  return upstream.empty() ? read_small_file("/etc/resolv.conf") : upstream;
-}
-
 /// On the disk, a persistent volume has the owners that the container sees.
 /// So it may get a set-user-id program of root, which no user may reach.
 status prepare_mapped_volumes(const container_start& what,

@@ -2,8 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/isolation/isolation_settings.hpp"
 
+#include "actors/agent/firewall/machine_table.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/balancer_keys.hpp"
 #include "runtime/validation/container_options.hpp"
 
 #include <arpa/inet.h>
@@ -13,6 +15,16 @@
 namespace agora {
 
 namespace fs = std::filesystem;
+
+firewall::rule_settings rule_settings_of(const isolation_settings& settings,
+                                         const fs::path& work_dir) {
+  auto made = settings.rules;
+  std::error_code ignored;
+  made.agent = firewall::short_hash(fs::weakly_canonical(work_dir, ignored));
+  made.bridge_subnet = settings.cni.bridge_subnet;
+  made.ports = settings.ports;
+  return made;
+}
 
 status check_isolation_settings(const isolation_settings& settings) {
   if (!is_token(settings.cgroups_root, "/._-", 200)
@@ -46,6 +58,11 @@ status check_isolation_settings(const isolation_settings& settings) {
            != 1)
     return fail(errc::invalid_config,
                 "bridge-subnet: an IPv4 network, such as 172.27.0.0/20");
+  for (const auto& range : settings.rules.admitted)
+    if (!is_network_list({range}))
+      return fail(errc::invalid_config,
+                  "task-ports-from: " + quoted_excerpt(range)
+                    + " is no address, or range such as 203.0.113.0/24");
   if (auto mtu = settings.network_mtu; mtu != 0 && (mtu < 700 || mtu > 65'000))
     return fail(errc::invalid_config, "network-mtu: from 700 to 65000");
   if (settings.cni.timeout.count() <= 0)

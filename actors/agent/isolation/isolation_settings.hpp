@@ -2,11 +2,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/agent/firewall/rule_settings.hpp"
 #include "runtime/devices/gpu_inventory.hpp"
 #include "runtime/isolation/cni_config.hpp"
 #include "runtime/resources/ranges.hpp"
 
 #include <chrono>
+#include <filesystem>
 #include <string>
 #include <vector>
 
@@ -56,9 +58,14 @@ struct isolation_settings {
   uint32_t network_mtu = 0;
   /// The users of the host that reach every task, as a balancer must.
   std::vector<std::string> network_users = {"root", "agora-discovery"};
+  /// Its `agent`, `bridge_subnet` and `ports` come from rule_settings_of.
+  firewall::rule_settings rules = {};
   /// As in agent_options.
   bool lends = false;
 };
+
+firewall::rule_settings rule_settings_of(const isolation_settings& settings,
+                                         const std::filesystem::path& work_dir);
 
 /// @returns errc::invalid_config, naming the setting.
 status check_isolation_settings(const isolation_settings& settings);

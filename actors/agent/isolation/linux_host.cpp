@@ -101,11 +101,13 @@ public:
       work_dir_(work_dir),
       fetcher_(std::move(fetcher)),
       images_(work_dir),
+      rules_(rule_settings_of(settings, work_dir), work_dir / "network/rules"),
       network_({work_dir, settings.cni,
                 network_obstacle(planner_.facts().support, networks),
                 settings.network_address, settings.network_mtu,
-                settings.network_users}),
-      groups_(work_dir, settings.cni, networks, network_) {
+                settings.network_users},
+               rules_),
+      groups_(work_dir, settings.cni, networks, network_, rules_) {
     network::adopt_tasks(network_, work_dir / "groups");
     const auto& facts = planner_.facts();
     if (settings.disk_interval.count() > 0)
@@ -184,6 +186,7 @@ public:
 
   status update_filters(const container_id& container,
                         const container_config& config) override {
+    guard_ports(container, config);
     const auto& groups = planner_.facts().cgroups;
     auto devices = access_of(planner_.settings().gpus, config.gpus);
     if ((groups.update_devices(container.text(), devices.allowed,
@@ -200,6 +203,15 @@ public:
   std::map<std::string, std::string>
   device_variables(const container_config& config) const override {
     return gpu_variables(planner_.settings().gpus, config);
+  }
+
+  void guard_ports(const container_id& container,
+                   const container_config& config) override {
+    rules_.hold_ports(container.text(), config.assigned_ports, config.ports);
+  }
+
+  void unguard_ports(const container_id& container) override {
+    rules_.release_ports(container.text());
   }
 
   bool destroy_cgroups(const std::string& key) override {
@@ -457,6 +469,7 @@ private:
     = ::access(csi_root(work_dir_).c_str(), F_OK) == 0;
   fetcher_settings fetcher_;
   image_cache images_;
+  firewall::rule_keeper rules_;
   mutable network::network_driver network_;
   container_groups groups_;
   std::unique_ptr<disk_meter> meter_;

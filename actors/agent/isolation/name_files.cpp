@@ -4,6 +4,9 @@
 
 #include "runtime/base/words.hpp"
 #include "runtime/network/network_keys.hpp"
+#include "runtime/process/cgroup_files.hpp"
+
+#include <algorithm>
 
 namespace agora {
 
@@ -40,6 +43,22 @@ std::string hosts_file(const std::string& host,
   if (!hostname.empty())
     text += (address.empty() ? "127.0.1.1" : address) + " " + hostname + "\n";
   return text;
+}
+
+std::string host_resolver(const container_options& options) {
+  auto upstream = options.network == network_mode::host
+                    ? ""
+                    : read_small_file("/run/systemd/resolve/resolv.conf");
+  return upstream.empty() ? read_small_file("/etc/resolv.conf") : upstream;
+}
+
+bool reaches_name_server(const std::string& host) {
+  return std::ranges::any_of(split_words(host, "\n"), [](const auto& line) {
+    auto words = split_words(line);
+    return words.size() > 1 && words[0] == "nameserver"
+           && !words[1].starts_with("127.")
+           && words[1].find(':') == std::string::npos;
+  });
 }
 
 std::string resolver_file(const std::string& host,

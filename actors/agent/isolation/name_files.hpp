@@ -38,4 +38,11 @@ bool needs_own_etc(const container_options& options);
 /// lack the cluster network's names.
 std::string switch_file(const std::string& host);
 
+/// The host's resolv.conf. Off the host's network, that with the servers behind
+/// systemd-resolved, whose own address is on loopback.
+std::string host_resolver(const container_options& options);
+
+/// Whether that file has a server for the bridge, which has only IPv4.
+bool reaches_name_server(const std::string& host);
+
 } // namespace agora

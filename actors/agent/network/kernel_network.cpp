@@ -2,12 +2,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/network/kernel_network.hpp"
 
-#include "actors/agent/network/network_programs.hpp"
 #include "actors/agent/network/rule_chains.hpp"
 #include "actors/agent/network/socket_address.hpp"
 #include "actors/agent/network/tunnel_links.hpp"
 #include "runtime/base/directories.hpp"
 #include "runtime/base/logfmt.hpp"
+#include "runtime/network/network_programs.hpp"
 #include "runtime/process/cgroup_files.hpp"
 
 #include <sys/file.h>
@@ -22,8 +22,6 @@ namespace agora::network {
 namespace {
 
 constexpr const char* forwarding_setting = "/proc/sys/net/ipv4/ip_forward";
-constexpr const char* iptables_verdict
-  = " -m comment --comment agora-network -j ACCEPT";
 
 /// For a step without which the network still works.
 void attempt(const std::string& command, std::string input = {}) {
@@ -38,18 +36,12 @@ bool is_dropped(ipv4 sentinel) {
   return !sender || ::sendto(sender.get(), "", 0, 0, to.get(), to.size()) < 0;
 }
 
-/// Each rule is spelled as `iptables -S` prints it.
-std::vector<std::pair<std::string, std::string>>
-iptables_rules(const node_layout& layout) {
-  auto own = layout.own.text();
-  auto inside = fmt::format("-s {} -d {} -p ", layout.range.text(), own);
-  return {
-    {"FORWARD", "-s " + own},
-    {"FORWARD", "-d " + own},
-    {"INPUT", inside + "icmp"},
-    {"INPUT", fmt::format("{}tcp -m tcp --dport {}", inside, resolver_port)},
-    {"INPUT", fmt::format("{}udp -m multiport --dports {},{}", inside,
-                          resolver_port, layout.port)}};
+RuleState::Network to_message(const node_layout& layout) {
+  RuleState::Network made;
+  made.set_range(layout.range.text());
+  made.set_own(layout.own.text());
+  made.set_port(layout.port);
+  return made;
 }
 
 } // namespace
@@ -104,10 +96,7 @@ void kernel_network::remove() {
   auto old = *layout_;
   layout_.reset();
   attempt("nft -f -", removal_script(old.table()));
-  for (const auto& line : output_lines("iptables -w -S"))
-    if (line.ends_with(iptables_verdict)
-        && line.find(' ' + old.own.text()) != std::string::npos)
-      attempt("iptables -w -D" + line.substr(2));
+  machine_rules_.set_network({});
 }
 
 status kernel_network::apply(const kernel_plan& plan) {
@@ -138,7 +127,7 @@ status kernel_network::apply(const kernel_plan& plan) {
   if (!read_small_file(forwarding_setting).starts_with('1')
       && !write_small_file(forwarding_setting, "1"))
     return fail(errc::io_failed, "cannot set the sysctl net.ipv4.ip_forward");
-  open_iptables(*wanted);
+  machine_rules_.set_network(to_message(*wanted));
   if (auto err
       = has_tunnel ? set_up_tunnel(*wanted, plan.peers, key_file_) : status{})
     return fail(code_of(err), "cannot set up its tunnel: " + text_of(err));
@@ -154,15 +143,6 @@ bool kernel_network::is_intact() {
       || !has_tunnel_routes(*layout_, *peers_))
     peers_.reset();
   return peers_.has_value();
-}
-
-void open_iptables(const node_layout& layout) {
-  auto present = output_lines("iptables -w -S");
-  for (const auto& [chain, match] : iptables_rules(layout))
-    if (auto rule = fmt::format("-A {} {}{}", chain, match, iptables_verdict);
-        std::ranges::count(present, "-P " + chain + " DROP") > 0
-        && std::ranges::count(present, rule) == 0)
-      attempt("iptables -w " + rule);
 }
 
 std::vector<std::string> movable_flows(const subnet& own) {

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/agent/firewall/rule_keeper.hpp"
 #include "actors/agent/network/network_machine.hpp"
 #include "runtime/process/unique_fd.hpp"
 
@@ -12,8 +13,8 @@ namespace agora::network {
 /// Carries plans out with nft, ip and wg. For one thread; its calls block.
 class kernel_network {
 public:
-  explicit kernel_network(std::filesystem::path key_file)
-    : key_file_(std::move(key_file)) {
+  kernel_network(std::filesystem::path key_file, firewall::rule_keeper& rules)
+    : key_file_(std::move(key_file)), machine_rules_(rules) {
     // nop
   }
 
@@ -32,6 +33,7 @@ private:
   void remove();
 
   std::filesystem::path key_file_;
+  firewall::rule_keeper& machine_rules_;
   std::optional<node_layout> layout_;
   /// Those to which the tunnel leads; unset if that is not known.
   std::optional<std::vector<peer_node>> peers_;
@@ -42,11 +44,6 @@ private:
   bool was_flushed_ = false;
   unique_fd machine_lock_;
 };
-
-/// Docker and ufw set the policies of iptables to DROP, which no other table
-/// can overrule. This adds exceptions for the agent's subnet, if they are
-/// needed.
-void open_iptables(const node_layout& layout);
 
 /// conntrack's filters for the flows of this agent's tasks that must leave an
 /// instance when it stops being ready.

@@ -2,9 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/network/machine_survey.hpp"
 
-#include "actors/agent/network/network_programs.hpp"
 #include "actors/agent/network/socket_address.hpp"
 #include "runtime/network/machine_network.hpp"
+#include "runtime/network/network_programs.hpp"
 #include "runtime/process/cgroup_files.hpp"
 #include "runtime/process/unique_fd.hpp"
 #include "runtime/process/user_lookup.hpp"
@@ -116,17 +116,6 @@ machine_facts survey_machine(const agent_network_settings& own,
   known.obstacle
     = own.obstacle.empty() ? find_facts(own, settings, known) : own.obstacle;
   return known;
-}
-
-std::vector<std::string> host_name_servers() {
-  std::vector<std::string> all;
-  for (const auto& line :
-       split_words(read_small_file("/etc/resolv.conf"), "\n"))
-    if (auto words = split_words(line);
-        words.size() > 1 && words[0] == "nameserver")
-      all.push_back((parse_ipv4(words[1]) ? words[1] : "[" + words[1] + "]")
-                    + ":53");
-  return all;
 }
 
 std::vector<std::string>

@@ -30,9 +30,6 @@ machine_facts survey_machine(const agent_network_settings& own,
                              const cluster::NetworkSettings& settings,
                              machine_facts known);
 
-/// Those of /etc/resolv.conf, as IP:PORT.
-std::vector<std::string> host_name_servers();
-
 /// May block.
 std::vector<std::string>
 mesos_name_servers(const cluster::NetworkSettings& settings);

@@ -57,11 +57,13 @@ bool has_come(steady::time_point& due, steady::duration interval) {
 
 } // namespace
 
-network_driver::network_driver(agent_network_settings settings)
+network_driver::network_driver(agent_network_settings settings,
+                               firewall::rule_keeper& rules)
   : settings_(std::move(settings)),
+    rules_(rules),
     store_(settings_.work_dir / "network" / "view"),
     machine_(store_.load()),
-    kernel_(settings_.key_file()) {
+    kernel_(settings_.key_file(), rules) {
   const auto& view = machine_.inputs().view;
   if (const auto* own = view.own_node())
     kernel_.inherit(address_plan{*view.settings()}.subnet_of(own->subnet()));
@@ -88,6 +90,8 @@ void network_driver::notify() {
 void network_driver::start(std::function<void()> wake) {
   const guard lock{mutex_};
   wake_ = std::move(wake);
+  if (wake_)
+    rules_.start();
   start_threads();
 }
 
@@ -95,6 +99,8 @@ void network_driver::receive(const std::string& update) {
   Update part;
   if (!part.ParseFromString(update))
     return logfmt::error("unreadable network update ignored");
+  if (part.has_machines())
+    return rules_.set_machines(part.machines());
   const guard lock{mutex_};
   auto whole = machine_.receive(std::move(part));
   if (!whole)
@@ -111,9 +117,17 @@ void network_driver::receive(const std::string& update) {
 void network_driver::disconnect() {
   const guard lock{mutex_};
   machine_.disconnect();
+  must_ask_for_machines_ = rules_.wants_machines();
 }
 
 std::optional<std::string> network_driver::take_report() {
+  if (must_ask_for_machines_.exchange(false)) {
+    Report request;
+    request.set_wants_machines(true);
+    const guard lock{mutex_};
+    notify();
+    return request.SerializeAsString();
+  }
   if (!has_news_.exchange(false))
     return std::nullopt;
   const guard lock{mutex_};
@@ -276,8 +290,6 @@ void network_driver::survey(guard& lock) {
   if (has_come(lookups_due_, lookup_interval) || is_new)
     servers_.mesos
       = without(lock, std::bind_front(mesos_name_servers, *settings));
-  if (in_force_.layout)
-    without(lock, std::bind_front(open_iptables, *in_force_.layout));
 }
 
 void network_driver::move_flows(guard& lock) {

@@ -22,12 +22,20 @@ namespace agora::network {
 /// Thread-safe.
 class network_driver final : public network_host {
 public:
-  explicit network_driver(agent_network_settings settings);
+  network_driver(agent_network_settings settings, firewall::rule_keeper& rules);
 
   void start(std::function<void()> wake) override;
   void receive(const std::string& update) override;
   void disconnect() override;
   std::optional<std::string> take_report() override;
+
+  std::string firewall_report() const override {
+    return rules_.report().SerializeAsString();
+  }
+
+  std::map<std::string, double> metrics() const override {
+    return rules_.metrics();
+  }
 
   const agent_network_settings& settings() const {
     return settings_;
@@ -68,9 +76,11 @@ private:
   void run_probe(guard& lock, const Probe& probe);
 
   const agent_network_settings settings_;
+  firewall::rule_keeper& rules_;
 
   /// The agent asks for a report at each flush, which must cost nothing.
   std::atomic<bool> has_news_ = false;
+  std::atomic<bool> must_ask_for_machines_ = rules_.wants_machines();
 
   std::mutex mutex_;
   std::condition_variable_any changed_;

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/agent/firewall/rule_settings.hpp"
 #include "runtime/network/address_plan.hpp"
 
 #include <spdlog/fmt/fmt.h>
@@ -13,9 +14,7 @@ namespace agora::network {
 
 inline constexpr const char* tunnel_device = "agora-vx";
 
-/// Port 53 of the gateway leads here. A name server of the host may hold port
-/// 53 of all addresses, and only root can take this one.
-inline constexpr uint16_t resolver_port = 653;
+using firewall::resolver_port;
 
 /// What the agent has found out about its machine.
 struct machine_facts {

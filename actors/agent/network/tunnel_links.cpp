@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/network/tunnel_links.hpp"
 
-#include "actors/agent/network/network_programs.hpp"
 #include "runtime/network/machine_network.hpp"
+#include "runtime/network/network_programs.hpp"
 #include "runtime/process/cgroup_files.hpp"
 
 #include <arpa/inet.h>

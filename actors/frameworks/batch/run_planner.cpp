@@ -5,6 +5,7 @@
 #include "actors/frameworks/batch/task_request.hpp"
 #include "actors/scheduler/offer_pool.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
+#include "runtime/contract/assigned_ports.hpp"
 #include "runtime/validation/container_options.hpp"
 
 #include <algorithm>
@@ -37,6 +38,9 @@ bool add_any_port(const offer_pool& pool, v1::TaskInfo& task) {
   auto& range = *ports.mutable_ranges()->add_range();
   range.set_begin(offered.intervals().front().first);
   range.set_end(range.begin());
+  auto& label = *task.mutable_labels()->add_labels();
+  label.set_key(assigned_ports_label);
+  label.set_value(std::to_string(range.begin()));
   return true;
 }
 

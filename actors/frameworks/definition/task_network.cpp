@@ -71,6 +71,10 @@ bool takes_host_port(const App& app, int index) {
   return !has_named_network(app) || app.port_definitions(index).has_host_port();
 }
 
+bool names_host_port(const App& app, const PortDefinition& port) {
+  return app.require_ports() ? port.port() != 0 : port.host_port() != 0;
+}
+
 port_list spread_host_ports(const App& app,
                             const std::vector<uint32_t>& taken) {
   port_list ports;

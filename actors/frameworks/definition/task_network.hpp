@@ -24,6 +24,9 @@ bool has_own_network(const App& app);
 
 bool takes_host_port(const App& app, int index);
 
+/// Whether the definition says which host port that is.
+bool names_host_port(const App& app, const PortDefinition& port);
+
 /// Spreads the host ports that placement has `taken` over the app's ports.
 port_list spread_host_ports(const App& app, const std::vector<uint32_t>& taken);
 

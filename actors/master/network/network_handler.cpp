@@ -8,6 +8,8 @@ namespace agora::network {
 
 void network_handler::attached(const agent_id& agent) {
   nodes_.attached(agent);
+  machines_.unsubscribe(agent);
+  machines_.agents_changed();
   parts_->feed.forget(agent);
   const auto& state = context_.state;
   const auto& support = context_.agents.of(agent).isolation;
@@ -24,7 +26,11 @@ void network_handler::attached(const agent_id& agent) {
 void network_handler::take_report(const agent_id& agent,
                                   const std::string& bytes) {
   Report report;
-  if (!settings_ || !report.ParseFromString(bytes))
+  if (!report.ParseFromString(bytes))
+    return;
+  if (report.wants_machines())
+    return machines_.subscribe(agent);
+  if (!settings_)
     return;
   has_work_ = true;
   if (report.has_state()) {
@@ -70,10 +76,12 @@ void network_handler::applied(const applied_entry& what,
   if (what.subscribed && entry.has_framework_subscribed())
     parts_->drains.subscribed(what.subscribed->framework);
   if (const auto& change = what.agent_changed) {
+    machines_.agents_changed();
     if (!context_.agents.attached(change->agent))
       parts_->feed.forget(change->agent);
     if (change->what == agent_change::kind::gone) {
       nodes_.forget(change->agent);
+      machines_.unsubscribe(change->agent);
       parts_->feed.node_changed(change->agent.text());
     }
   }
@@ -138,6 +146,7 @@ void network_handler::propose_addresses() {
 }
 
 void network_handler::flush() {
+  machines_.flush();
   if (settings_ && masters_ != context_.master_addresses)
     tell_all(sender_.settings());
   if (!has_work_)

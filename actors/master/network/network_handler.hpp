@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/master/network/drain_tracker.hpp"
+#include "actors/master/network/machine_list.hpp"
 #include "actors/master/network/node_book.hpp"
 #include "actors/master/state/operator_call.hpp"
 
@@ -32,6 +33,11 @@ public:
   void tick();
   void flush();
   std::optional<std::chrono::steady_clock::time_point> next_deadline() const;
+
+  /// As in IssuedCertificate.
+  bool has_cluster_ports() const {
+    return machines_.has_subscribers();
+  }
 
   /// The requests of operators.
   status set_network(const operator_call& call);
@@ -84,6 +90,7 @@ private:
   master_context& context_;
   node_book nodes_;
   update_sender sender_{context_};
+  machine_list machines_{context_, sender_};
   /// Made when this leader's first entry is applied, since entries of earlier
   /// leaders may come before that.
   std::optional<derived> parts_;

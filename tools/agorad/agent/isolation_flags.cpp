@@ -20,6 +20,7 @@
 #include "runtime/process/user_lookup.hpp"
 #include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
+#include "tools/agorad/agent/port_scope.hpp"
 #include "tools/agorad/local_cluster.hpp"
 #include "tools/agorad/work_directory.hpp"
 
@@ -162,6 +163,13 @@ void add_isolation_options(command& cmd, isolation_flags& flags) {
   cmd.option("--network-users", flags.network_users,
              "users of the host that reach every task of the cluster network; "
              "by default root,agora-discovery");
+  cmd.choice(
+    "--task-ports", flags.task_ports, {"open", "advertised", "cluster"},
+    "who reaches the ports that Agora assigns: anybody at any address, "
+    "anybody at the agent's address, or there only the cluster's "
+    "machines; by default advertised after init or join, else open");
+  cmd.list("--task-ports-from", settings.rules.admitted, "RANGE",
+           "addresses that reach those ports anyway, as 203.0.113.0/24");
   cmd.option("--output-file-size", flags.log_file,
              "at which a task's stdout and stderr are rotated; 0: never");
   cmd.option("--output-files", flags.log_files,
@@ -182,7 +190,8 @@ make_container_host(const isolation_flags& flags, agent_options& options) {
     settings.mode = flags.mode;
   for (auto* list :
        {&settings.allowed_capabilities, &settings.allowed_host_paths,
-        &settings.insecure_registries, &settings.hidden_paths})
+        &settings.insecure_registries, &settings.hidden_paths,
+        &settings.rules.admitted})
     *list = split_words(join_words(*list), " ,");
   auto plugins = split_words(settings.cni.plugins, ":");
   for (std::error_code ignored; auto& path : plugins)
@@ -224,6 +233,8 @@ make_container_host(const isolation_flags& flags, agent_options& options) {
       settings.disk_directories.emplace_back(disk_directory(disk.root));
   }
   if (auto err = read_network_flags(flags, options, settings))
+    return err;
+  if (auto err = choose_port_scope(flags.task_ports, options, settings))
     return err;
   auto gpus = offer_gpus(flags, options);
   // At a boot, the CDI file may come after the agent. Unlike a wrong setting,

@@ -19,6 +19,8 @@ struct isolation_flags {
   /// Empty: strict on a secure agent, and else auto.
   std::string mode;
   std::string network_users;
+  /// Empty: `advertised` after `agorad init` or `join`, and else `open`.
+  std::string task_ports;
   /// Empty: those of the nodes; see protected_ports().
   std::string protected_ports;
   std::vector<std::string> gpu_devices;

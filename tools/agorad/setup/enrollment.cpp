@@ -87,7 +87,10 @@ result<enrollment> enroll_agent(const cluster_access& joiner,
   // With its old key, an agent whose certificate has expired keeps its id.
   auto stored = read_private_file(agent.work_dir() / "security/node.key");
   auto key = stored ? *stored : make_private_key();
+  // Any master issues certificates. This leads to the leader, who knows more.
   session::ToolRequest request;
+  request.mutable_check_token();
+  static_cast<void>(joiner.change(request));
   auto& wanted = *request.mutable_issue_certificate();
   wanted.set_public_key(public_key_of(key));
   wanted.add_hosts(agent.reached_at(own.record.address).host);
@@ -98,7 +101,8 @@ result<enrollment> enroll_agent(const cluster_access& joiner,
   auto terms = read_certificate(issued.certificate());
   if (auto bad = terms ? check_clock(terms->from) : terms.error())
     return bad;
-  return enrollment{{issued.ca(), issued.certificate(), key}};
+  return enrollment{
+    {issued.ca(), issued.certificate(), key}, {}, issued.has_cluster_ports()};
 }
 
 result<enrollment> enroll(caf::actor_system& system, const machine& own,

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/setup/network_setup.hpp"
 
+#include "actors/agent/firewall/host_firewall.hpp"
+#include "actors/agent/firewall/rule_settings.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/isolation/cni_config.hpp"
 #include "runtime/messaging/tcp_socket.hpp"
@@ -225,22 +227,19 @@ void remove_network() {
   // The table guards the tunnel, so it goes last. wireguard-go ends with its
   // device, and takes a vxlan device on top of it along.
   auto links = listed_by("ip -brief link");
+  auto first_word = [](const auto& words) {
+    return words[0];
+  };
   std::ranges::sort(links);
   for (const auto& link : links)
     if (network::is_tunnel_device(link[0]))
       run({"ip", "link", "delete", link[0]});
-  for (auto& rule : listed_by("iptables -w -S"))
-    if (rule[0] == "-A" && std::ranges::count(rule, "agora-network") > 0) {
-      rule[0] = "-D";
-      rule.insert(rule.begin(), {"iptables", "-w"});
-      run(rule);
-    }
-  constexpr std::string_view prefix = "agora_";
-  for (const auto& table : listed_by("nft list tables ip"))
-    if (const auto& name = table[2];
-        name.starts_with(prefix) && name.size() == prefix.size() + 8
-        && name.find_last_not_of("0123456789abcdef") < prefix.size())
-      run({"nft", "delete", "table", "ip", name});
+  // Another agent's tasks may still be on the bridge.
+  if (std::ranges::count(links, firewall::bridge_device, first_word) > 0
+      && listed_by("ip -brief link show master agora0").empty())
+    run({"ip", "link", "delete", firewall::bridge_device});
+  for (const auto& failure : firewall::remove_own_rules())
+    say("Warning: " + failure);
 }
 
 void enable_local_network(const local_settings& settings,

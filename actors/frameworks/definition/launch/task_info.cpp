@@ -7,6 +7,8 @@
 #include "actors/frameworks/definition/docker_rules.hpp"
 #include "actors/frameworks/definition/service_id.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
+#include "runtime/base/words.hpp"
+#include "runtime/contract/assigned_ports.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -149,6 +151,7 @@ void add_ports(v1::TaskInfo& task, const App& app, const port_list& host_ports,
   resource.set_name("ports");
   resource.set_type(v1::Value::RANGES);
   auto& ranges = *resource.mutable_ranges();
+  std::vector<std::string> assigned;
   for (int i = first; i < first + count; ++i) {
     // A host port may be mapped for TCP, and again for UDP.
     if (takes_host_port(app, i)
@@ -158,12 +161,19 @@ void add_ports(v1::TaskInfo& task, const App& app, const port_list& host_ports,
       auto& range = *ranges.add_range();
       range.set_begin(host_ports[i]);
       range.set_end(host_ports[i]);
+      if (!names_host_port(app, app.port_definitions(i)))
+        assigned.push_back(std::to_string(host_ports[i]));
     }
     *task.mutable_discovery()->mutable_ports()->add_ports()
       = discovery_port(app, host_ports, i);
   }
   if (!ranges.range().empty())
     *task.add_resources() = std::move(resource);
+  if (assigned.empty())
+    return;
+  auto& label = *task.mutable_labels()->add_labels();
+  label.set_key(assigned_ports_label);
+  label.set_value(join_words(assigned, ","));
 }
 
 std::string reversed_name(const std::string& id) {

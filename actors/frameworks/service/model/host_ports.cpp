@@ -31,7 +31,7 @@ void avoided_agents::note_failure(const App& app, const v1::TaskStatus& update,
   constexpr size_t agents_limit = 256;
   constexpr timestamp avoided_for = 600'000;
   auto is_fixed = [&](const PortDefinition& port) {
-    return app.require_ports() ? port.port() != 0 : port.host_port() != 0;
+    return names_host_port(app, port);
   };
   if ((update.reason() != v1::TaskStatus::REASON_CONTAINER_LAUNCH_FAILED
        && update.reason() != v1::TaskStatus::REASON_CONTAINER_LIMITATION)

@@ -9,6 +9,7 @@
 #include "actors/frameworks/service/placement/spec_needs.hpp"
 #include "actors/frameworks/service/placement/task_builder.hpp"
 #include "actors/scheduler/managed_scheduler.hpp"
+#include "runtime/contract/assigned_ports.hpp"
 #include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
 
@@ -83,7 +84,8 @@ Spec infer_spec(const bare_instance& tasks, const task_variables& env) {
     infer_ports(one.task(), env, app);
   if (!env.contains("MARATHON_CONTAINER_ID")) {
     for (const auto& label : tasks.front().task().labels().labels())
-      (*app.mutable_labels())[label.key()] = label.value();
+      if (label.key() != assigned_ports_label)
+        (*app.mutable_labels())[label.key()] = label.value();
     return spec;
   }
   spec.mutable_pod()->set_id(app.id());

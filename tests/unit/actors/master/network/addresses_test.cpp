@@ -34,6 +34,23 @@ TEST_F(NetworkAddressTest, AdoptsAStoredSubnetOnlyIfItIsFree) {
   }
 }
 
+TEST_F(NetworkAddressTest, OnlyAnAgentThatAsksLearnsTheMachines) {
+  auto asking = silent_agent("a");
+  tell(asking, "wants_machines: true");
+  auto other = silent_agent("b");
+  EXPECT_THAT(hear(asking).machines.value().hosts(),
+              testing::ElementsAre("host-a", "host-b"));
+  EXPECT_FALSE(hear(other).machines);
+  mark_gone(other);
+  EXPECT_THAT(hear(asking).machines.value().hosts(),
+              testing::ElementsAre("host-a"));
+  // It may have come back as an older release.
+  asking.machines.reset();
+  connect(asking);
+  silent_agent("c");
+  EXPECT_FALSE(hear(asking).machines);
+}
+
 TEST_F(NetworkAddressTest, AGoneAgentsSubnetGoesToOneThatWaits) {
   configure(small);
   std::vector<network_agent> all(8);

@@ -29,9 +29,14 @@ struct network_agent : peer {
   std::set<identity> served;
   std::vector<uint32_t> draining;
   std::vector<network::Probe> probes;
+  std::optional<network::Machines> machines;
 
   void take(const network::Update& update) {
     EXPECT_LT(std::exchange(sequence, update.sequence()), update.sequence());
+    if (update.has_machines()) {
+      machines = update.machines();
+      return;
+    }
     is_disabled = update.is_disabled();
     if (update.begins_snapshot() || is_disabled) {
       subnets.clear();

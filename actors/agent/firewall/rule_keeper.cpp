@@ -1,0 +1,259 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/agent/firewall/rule_keeper.hpp"
+
+#include "actors/agent/firewall/exposure.hpp"
+#include "runtime/base/directories.hpp"
+#include "runtime/base/logfmt.hpp"
+#include "runtime/base/replace_file.hpp"
+#include "runtime/base/text_file.hpp"
+#include "runtime/isolation/host_program.hpp"
+#include "runtime/process/process_identity.hpp"
+#include "runtime/process/user_lookup.hpp"
+
+#include <algorithm>
+#include <unistd.h>
+
+namespace agora::firewall {
+
+namespace {
+
+using network::RuleState;
+
+constexpr std::chrono::seconds watch_interval{1};
+constexpr std::chrono::seconds change_timeout{120};
+constexpr size_t state_bytes = size_t{16} << 20;
+
+/// Protobuf's maps have no erase_if.
+template <class Map, class Predicate>
+bool erase_entries(Map& map, Predicate is_gone) {
+  auto size = map.size();
+  for (auto at = map.begin(); at != map.end();)
+    at = is_gone(at->first, at->second) ? map.erase(at) : std::next(at);
+  return map.size() != size;
+}
+
+bool share_host_port(const RuleState::Guest& one,
+                     const RuleState::Guest& other) {
+  for (const auto& first : one.mappings())
+    for (const auto& second : other.mappings())
+      if (first.host_port() == second.host_port()
+          && first.is_udp() == second.is_udp())
+        return true;
+  return false;
+}
+
+} // namespace
+
+rule_keeper::rule_keeper(rule_settings settings, std::filesystem::path file)
+  : settings_(std::move(settings)), file_(std::move(file)) {
+  auto boot = read_boot_id();
+  auto stored = read_text_file(file_, state_bytes);
+  if (!boot || !stored || !state_.ParseFromString(*stored)
+      || state_.boot_id() != *boot)
+    state_.Clear();
+  state_.set_boot_id(boot ? *boot : "");
+  if (settings_.scope == port_scope::open)
+    state_.clear_assigned();
+}
+
+void rule_keeper::start() {
+  auto is_public
+    = std::ranges::any_of(network::link_addresses(), network::is_public_address,
+                          &network::link_address::address);
+  const guard lock{mutex_};
+  if (std::error_code ignored;
+      ::geteuid() == 0
+      && (is_public || settings_.scope != port_scope::open
+          || std::filesystem::exists(file_, ignored)))
+    note_change();
+}
+
+void rule_keeper::note_change() {
+  ++revision_;
+  if (!thread_.joinable())
+    thread_ = std::jthread{std::bind_front(&rule_keeper::keep, this)};
+  changed_.notify_all();
+}
+
+status rule_keeper::await_change(guard& lock) {
+  note_change();
+  if (!changed_.wait_for(lock, change_timeout, [this, wanted = revision_] {
+        return applied_ >= wanted;
+      }))
+    return fail(errc::timeout, "nft or iptables does not end");
+  return outcome_.table;
+}
+
+// -- changes ------------------------------------------------------------------
+
+void rule_keeper::hold_ports(const std::string& container,
+                             const std::set<uint32_t>& assigned,
+                             const ranges& others) {
+  if (settings_.scope == port_scope::open || others.empty())
+    return;
+  const guard lock{mutex_};
+  auto& all = *state_.mutable_assigned();
+  auto has_opened = erase_entries(all, [&](uint32_t port, const auto& owner) {
+    return owner == container || others.contains(port);
+  });
+  for (auto port : assigned)
+    all[port] = container;
+  if (has_opened || !assigned.empty())
+    note_change();
+}
+
+void rule_keeper::release_ports(const std::string& container) {
+  if (settings_.scope == port_scope::open)
+    return;
+  const guard lock{mutex_};
+  if (erase_entries(*state_.mutable_assigned(),
+                    [&](uint32_t, const auto& owner) {
+                      return owner == container;
+                    }))
+    note_change();
+}
+
+void rule_keeper::set_machines(const network::Machines& machines) {
+  const guard lock{mutex_};
+  new_machines_ = machines;
+  note_change();
+}
+
+bool rule_keeper::takes_guests(bool maps_udp) {
+  if (!can_load_)
+    can_load_ = can_load_table(settings_);
+  return can_load_ && (!maps_udp || !find_host_program("conntrack").empty());
+}
+
+status rule_keeper::add_guest(const std::string& owner,
+                              const RuleState::Guest& guest) {
+  guard lock{mutex_};
+  // One whose clean-up has failed must not take its successor's traffic.
+  erase_entries(*state_.mutable_guests(), [&](const auto&, const auto& old) {
+    return share_host_port(old, guest)
+           || (guest.has_address() && old.address() == guest.address());
+  });
+  (*state_.mutable_guests())[owner] = guest;
+  auto err = await_change(lock);
+  return err && guest.has_address()
+           ? fail(errc::launch_failed, "cannot load its rules: " + text_of(err))
+           : status{};
+}
+
+void rule_keeper::remove_guest(const std::string& owner) {
+  guard lock{mutex_};
+  // After a failure, the thread tries again.
+  if (state_.mutable_guests()->erase(owner) > 0)
+    static_cast<void>(await_change(lock));
+}
+
+void rule_keeper::set_network(
+  const std::optional<RuleState::Network>& network) {
+  guard lock{mutex_};
+  if ((network ? network->SerializeAsString() : "")
+      == state_.network().SerializeAsString())
+    return;
+  state_.clear_network();
+  if (network)
+    *state_.mutable_network() = *network;
+  static_cast<void>(await_change(lock));
+}
+
+// -- the thread ---------------------------------------------------------------
+
+void rule_keeper::look_up_machines(guard& lock) {
+  auto hosts = *std::exchange(new_machines_, {});
+  network::Machines found;
+  lock.unlock();
+  for (const auto& host : hosts.hosts())
+    for (const auto& address : network::addresses_of(host))
+      found.add_hosts(address);
+  lock.lock();
+  *state_.mutable_machines() = std::move(found);
+}
+
+void rule_keeper::keep(const std::stop_token& stop) {
+  kernel_rules kernel{settings_};
+  std::chrono::steady_clock::time_point watch_due;
+  auto has_work = [&] {
+    return applied_ < revision_;
+  };
+  // The last changes of an agent that ends are still carried out.
+  for (guard lock{mutex_}; has_work() || !stop.stop_requested();
+       changed_.wait_until(lock, stop, watch_due, has_work)) {
+    auto is_first = applied_ == 0;
+    auto has_changed = has_work();
+    auto revision = revision_;
+    if (new_machines_)
+      look_up_machines(lock);
+    auto now = std::chrono::steady_clock::now();
+    auto surveys = is_first || (now >= watch_due && kernel.is_outdated());
+    if (now >= watch_due)
+      watch_due = now + watch_interval;
+    if (!has_changed && !surveys)
+      continue;
+    auto state = state_;
+    lock.unlock();
+    if (has_changed) {
+      make_directories(file_.parent_path(), 0700);
+      if (auto err = replace_file(file_, state.SerializeAsString()))
+        logfmt::warn("machine rules not stored reason={}", text_of(err));
+    }
+    kernel.apply(state, surveys);
+    lock.lock();
+    if (const auto& err = kernel.outcome().table; err && !outcome_.table)
+      logfmt::warn("machine rules not loaded reason={}", text_of(err));
+    outcome_ = kernel.outcome();
+    applied_ = revision;
+    changed_.notify_all();
+  }
+}
+
+// -- reports ------------------------------------------------------------------
+
+std::vector<doctor::Firewall::Problem> rule_keeper::problems() const {
+  auto all = outcome_.problems;
+  if (outcome_.table) {
+    auto& one = all.emplace_back();
+    one.set_text("it cannot load the rules that map and guard tasks' ports: "
+                 + text_of(outcome_.table));
+    one.set_remedy("Install nftables, and run the agent as root.");
+  }
+  if (wants_machines() && !state_.has_machines() && !new_machines_) {
+    auto& one = all.emplace_back();
+    one.set_text("no other machine reaches its tasks' ports, since no leader "
+                 "has named the cluster's machines");
+    one.set_remedy("Upgrade the masters, or set `task-ports = advertised`.");
+  }
+  return all;
+}
+
+doctor::Firewall rule_keeper::report() const {
+  machine_sockets machine{network::link_addresses(), list_servers(), {}};
+  if (auto user = look_up_user("agora-discovery"))
+    machine.balancer = user->uid;
+  const guard lock{mutex_};
+  auto settings = settings_;
+  auto in_force = state_;
+  // A table that is not loaded guards nothing.
+  if (outcome_.table) {
+    settings.scope = port_scope::open;
+    in_force.clear_assigned();
+  }
+  auto made = describe_exposure(settings, in_force, outcome_.rules, machine);
+  for (auto& one : problems())
+    *made.add_problems() = std::move(one);
+  return made;
+}
+
+std::map<std::string, double> rule_keeper::metrics() const {
+  const guard lock{mutex_};
+  return {
+    {"firewall/guarded_ports",
+     outcome_.table ? 0 : static_cast<double>(state_.assigned().size())},
+    {"firewall/problems", static_cast<double>(problems().size())},
+    {"firewall/restorations", static_cast<double>(outcome_.restorations)}};
+}
+
+} // namespace agora::firewall

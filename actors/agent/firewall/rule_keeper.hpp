@@ -1,0 +1,79 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/agent/firewall/kernel_rules.hpp"
+
+#include <condition_variable>
+#include <filesystem>
+#include <mutex>
+#include <thread>
+
+namespace agora::firewall {
+
+/// The one owner of an agent's rules for the bridge, for host ports and in the
+/// machine's firewall. Its thread starts once there is work, and restores what
+/// others remove. Thread-safe.
+class rule_keeper {
+public:
+  /// It changes nothing yet, since `agorad check` runs beside a live agent.
+  rule_keeper(rule_settings settings, std::filesystem::path file);
+
+  /// For an agent that is up.
+  void start();
+
+  /// Closes `assigned` as the scope says, and opens the container's `others`.
+  void hold_ports(const std::string& container,
+                  const std::set<uint32_t>& assigned, const ranges& others);
+  void release_ports(const std::string& container);
+
+  bool wants_machines() const {
+    return settings_.scope == port_scope::cluster;
+  }
+
+  void set_machines(const network::Machines& machines);
+
+  doctor::Firewall report() const;
+  std::map<std::string, double> metrics() const;
+
+  // -- these block ------------------------------------------------------------
+
+  /// Whether a guest may have an address. If not, CNI's plugins must make its
+  /// rules, which do not come back after a flush.
+  bool takes_guests(bool maps_udp);
+
+  /// Returns once its rules are in force. `remove_guest` is due either way.
+  status add_guest(const std::string& owner,
+                   const network::RuleState::Guest& guest);
+  void remove_guest(const std::string& owner);
+
+  /// @param network Unset if the agent is not on the cluster network.
+  void set_network(const std::optional<network::RuleState::Network>& network);
+
+private:
+  using guard = std::unique_lock<std::mutex>;
+
+  void note_change();
+  status await_change(guard& lock);
+  void keep(const std::stop_token& stop);
+  void look_up_machines(guard& lock);
+  std::vector<doctor::Firewall::Problem> problems() const;
+
+  const rule_settings settings_;
+  const std::filesystem::path file_;
+  std::atomic<bool> can_load_ = false;
+
+  mutable std::mutex mutex_;
+  std::condition_variable_any changed_;
+  network::RuleState state_;
+  /// They may be names, which the thread looks up.
+  std::optional<network::Machines> new_machines_;
+  uint64_t revision_ = 0;
+  uint64_t applied_ = 0;
+  rule_outcome outcome_;
+
+  /// Last, because it uses the others until it is joined.
+  std::jthread thread_;
+};
+
+} // namespace agora::firewall

@@ -1,0 +1,46 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/resources/ranges.hpp"
+
+#include <string>
+#include <vector>
+
+namespace agora::firewall {
+
+inline constexpr const char* bridge_device = "agora0";
+
+/// Port 53 of a gateway leads here. A name server of the host may hold port 53
+/// of all addresses, and only root can take this one.
+inline constexpr uint16_t resolver_port = 653;
+
+/// Where schedulers assign service ports by default, also to tenants.
+inline constexpr interval service_ports{10'000, 29'999};
+
+/// Who reaches the ports that Agora assigns.
+enum class port_scope : uint8_t {
+  open,
+  /// Anybody, but only at the agent's address.
+  advertised,
+  /// There, and only the cluster's machines. This also covers service ports.
+  cluster,
+};
+
+struct rule_settings {
+  /// Eight hexadecimal digits that tell the agents of one machine apart.
+  std::string agent;
+  std::string bridge_subnet;
+  /// Where balancers connect; numeric.
+  std::string address = {};
+  port_scope scope = port_scope::open;
+  /// Ranges of addresses that the scope does not restrict.
+  std::vector<std::string> admitted = {};
+  /// Those of Agora's nodes, balancers and tasks.
+  ranges ports = {};
+
+  /// Tasks' ports are not for strangers, and yet strangers can come.
+  bool exposes_tasks() const;
+};
+
+} // namespace agora::firewall

@@ -1,0 +1,24 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+#include <vector>
+
+namespace agora::network {
+
+/// Whether the internet routes this numeric address. False for any other text.
+bool is_public_address(const std::string& address);
+
+struct link_address {
+  std::string link;
+  std::string address;
+};
+
+/// Those of the machine's links that are up.
+std::vector<link_address> link_addresses();
+
+/// The numeric addresses of a host. May block.
+std::vector<std::string> addresses_of(const std::string& host);
+
+} // namespace agora::network

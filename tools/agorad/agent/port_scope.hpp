@@ -1,0 +1,16 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/agent/agent_options.hpp"
+#include "actors/agent/isolation/isolation_settings.hpp"
+
+namespace agora {
+
+/// Sets who reaches the ports that Agora assigns, and at which address.
+/// @param flag As isolation_flags::task_ports.
+/// @pre `settings` has its network_address.
+status choose_port_scope(const std::string& flag, const agent_options& options,
+                         isolation_settings& settings);
+
+} // namespace agora

@@ -1,0 +1,48 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agorad/setup/firewall_setup.hpp"
+
+#include "actors/agent/firewall/host_firewall.hpp"
+#include "actors/doctor/firewall_checks.hpp"
+#include "tools/agorad/setup/node_runner.hpp"
+
+#include <algorithm>
+
+namespace agora::setup {
+
+status restrict_task_ports(setup_request& request, bool cluster_does) {
+  auto& own = request.own;
+  const auto& agent = own.node("agent");
+  auto is_wanted = request.token
+                     ? cluster_does
+                     : network::is_public_address(own.record.address);
+  if (!is_wanted || agent.values.contains("task-ports")
+      || !agent.changes.contains("listen") || own.record.is_moving())
+    return {};
+  say("Only the cluster's machines will reach the ports of tasks: "
+      + agent.file.string()
+      + " gets `task-ports = cluster`. Add others with `task-ports-from`.");
+  request.overrides["agent"]["task-ports"] = "cluster";
+  return own.plan(request.overrides);
+}
+
+void advise_on_firewall(const machine& own) {
+  auto rules = firewall::read_host_rules();
+  auto kind = firewall::closer_of(rules, "input");
+  if (kind == doctor::Firewall::NONE || is_loopback(own.record.address))
+    return;
+  say("Note: this machine has a firewall. For each other machine of the "
+      "cluster, run\n  "
+      + doctor::admit_machine_command(kind));
+  if (!own.record.is_server)
+    return;
+  std::vector<std::string> ports;
+  for (const auto& [name, address] : own.node("discovery").listeners())
+    if (name.starts_with("http"))
+      ports.push_back(to_string(transport_port{address.port}));
+  if (!ports.empty())
+    say("and for the public, unless you have,\n  "
+        + doctor::open_ports_command(kind, ports));
+}
+
+} // namespace agora::setup
