@@ -22,6 +22,8 @@ void route::merge(route other) {
   udp_ports.merge(other.udp_ports);
   public_ports.merge(other.public_ports);
   public_udp_ports.merge(other.public_udp_ports);
+  loopback_ports.merge(other.loopback_ports);
+  assigned_ports.merge(other.assigned_ports);
   for (auto& match : other.matches)
     if (std::ranges::count(matches, match) == 0)
       matches.push_back(std::move(match));

@@ -82,6 +82,10 @@ struct route {
   /// Which of `ports` and of `udp_ports` listen on the public addresses.
   std::set<uint16_t> public_ports = {};
   std::set<uint16_t> public_udp_ports = {};
+  /// Which of `ports` listen only on 127.0.0.1.
+  std::set<uint16_t> loopback_ports = {};
+  /// Its service ports that no label names.
+  std::set<uint16_t> assigned_ports = {};
 
   /// Takes the settings of another app in its pool, and adds its entrances.
   void merge(route other);

@@ -1,6 +1,7 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 """The keys `http` and `publish`, judged by clients outside the cluster."""
+import functools
 import json
 import pathlib
 import queue
@@ -311,19 +312,46 @@ class BalancerTest(PublicTest):
         peers.wait("no request is lost", lambda: "/meanwhile" in self.site.tool(
             "logs", "/other", "--requests").stdout)
 
-    def test_a_compose_project_serves_udp_beside_tcp(self):
-        internet.start_registry(self.site)
+    @classmethod
+    @functools.cache
+    def publish_image(cls):
+        internet.start_registry(cls.site)
         subprocess.run(["gcc", "-static", "-xc", "-oecho", "-"], input=UDP_ECHO,
                        check=True)
         program = images.entry("echo", pathlib.Path("echo").read_bytes())
-        internet.publish_image(self.site, "dns", [program],
+        internet.publish_image(cls.site, "dns", [program],
                                Cmd=["sh", "-c", "httpd -p 53; exec /echo"])
+
+    def up(self, project, ports):
+        self.publish_image()
         (self.one.disk / "compose.yaml").write_text(json.dumps({
-            "name": "names", "services": {"dns": {
+            "name": project, "services": {"dns": {
                 "image": f"{REGISTRY}/dns", "x-agora": {"minReadySeconds": 0},
-                "ports": ["5300:53", "5300:53/udp"]}}}))
-        self.assertIn(":5300/udp", self.one.shell("cd /srv; agora up --wait"))
+                "ports": ports}}}))
+        return self.one.shell("cd /srv; agora up --wait")
+
+    def test_a_compose_project_serves_udp_beside_tcp(self):
+        self.assertIn(":5300/udp", self.up("names", ["5300:53", "5300:53/udp"]))
         self.assertEqual(peers.wait(
             "UDP answers", lambda: ask_udp(self.one.address, 5300)), {b"ping"})
         self.assertTrue(is_open(self.one.address, 5300))
         self.assertEqual(ask_udp(SERVER, 5300), set())
+
+    def test_a_compose_project_has_ports_on_loopback_and_none_in_public(self):
+        self.up("near", ["8080:53", "443:53", "127.0.0.1:6062:53"])
+        for address in ("127.0.0.1:8080", "127.0.0.1:6062",
+                        f"{self.one.address}:28080",
+                        f"{self.one.address}:20443"):
+            self.assertIn("404 Not Found", self.one.shell(f"curl -s {address}"))
+        self.assertEqual(self.one.shell("ss -Hltn sport 6062").count("\n"), 1)
+        for port in 8080, 28080, 20443, 6062:
+            self.assertFalse(is_open(SERVER, port), port)
+        service, = (one for one in self.site.read("endpoints")["services"]
+                    if one["id"] == "/near/dns")
+        self.assertEqual([one["servicePort"] for one in service["ports"]],
+                         [28080, 20443, 0])
+        self.site.agora("tenant", "create", "far", "--service-ports=6063-6064")
+        self.apply(web("far:/distant", labels={"HAPROXY_0_LOOPBACK": "6063"}))
+        peers.wait("it is refused", lambda: "not for tenants"
+                   in self.site.agora("endpoints", tenant="far"))
+        self.assertEqual(self.one.shell("ss -Hltn sport 6063"), "")

@@ -102,6 +102,32 @@ class ComposeTest(unittest.TestCase):
         wait("web reaches db", lambda: "sesame" in self.type(
             "agora exec /readme/web -- wget -qO- db:5432/password || :"))
 
+    def test_ports_answer_on_loopback_as_far_as_they_are_free(self):
+        self.enter("near")
+        self.write({"web": {**IDLE, "environment": {"RELEASE": "near"},
+                            "ports": ["443:8080", "8080:8080",
+                                      "127.0.0.1:6062:8080"]}})
+        said = self.type("agora up --wait")
+        self.assertRegex(said, "differs: .*8080, so it is published on 28080")
+        self.assertNotIn("loopback", said)
+        for port in 443, 20443, 28080, 6062:
+            self.assertIn(f"answers at 127.0.0.1:{port}\n", said)
+            self.assertEqual(self.type(f"curl -f -s 127.0.0.1:{port}"),
+                             "near\n")
+        # Such a project has started before these ports were served.
+        self.type("python3 -m http.server -b 127.0.0.1 6063 >/dev/null 2>&1 &")
+        wait("6063 is taken", lambda: self.type("curl -s 127.0.0.1:6063 || :"))
+        self.enter("late")
+        self.write({name: {**IDLE, "ports": [f"127.0.0.1:{port}:8080"]}
+                    for name, port in (("a", 6062), ("b", 6063))})
+        said = self.type("agora up --wait")
+        self.assertRegex(said, "warning: /late/a: .*6062 belongs to .*/near/")
+        for output in said, self.type("agora up"):
+            self.assertEqual(output.count("port 6063 is taken"), 1, output)
+            self.assertNotIn(" at 127.0.0.1", output)
+        self.assertEqual(self.type("curl -sf 127.0.0.1:6062"), "near\n")
+        self.type("agora down; agora down -p near")
+
     def test_refusal_and_dry_run_change_nothing(self):
         self.enter("refused")
         secrets = {"key": {"environment": "HOME"}}

@@ -283,7 +283,7 @@ status add_balancer(const local_settings& settings,
   std::vector<std::string> arguments{
     "discovery", "--services",    url,
     "--haproxy", "--http-listen", to_string(proxy),
-    "--listen",  "127.0.0.1:0"};
+    "--listen",  "127.0.0.1:0",   "--loopback-ports"};
   if (settings.secure)
     arguments.insert(arguments.end(), {"--master", masters});
   parts.push_back(

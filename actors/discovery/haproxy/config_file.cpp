@@ -76,29 +76,37 @@ bool config_file::may_be_outdated() const {
 
 /// HAProxy sets SO_REUSEPORT, so it would silently share a port with another.
 std::string config_file::probe_ports(const route& routing,
-                                     const std::set<std::string>& frontends) {
+                                     const std::set<std::string>& frontends,
+                                     std::vector<pool_finding>& notes) {
   std::string why;
   for (auto port : routing.ports) {
     auto is_shared = (layout_.http && layout_.http->port == port)
                      || (layout_.https && layout_.https->port == port);
     // HAProxy cannot load a held port at an address that does not exist.
     auto is_held = frontends.contains(frontend_name(port));
-    auto is_public = routing.public_ports.contains(port);
-    if (is_held && !is_public && routing.settings.bind_address.empty())
+    auto is_local = routing.loopback_ports.contains(port);
+    auto may_move = is_local || routing.public_ports.contains(port);
+    if (is_held && !may_move && routing.settings.bind_address.empty())
       continue;
     status bad;
-    for (const auto& host : listen_hosts(layout_, routing, is_public))
+    for (const auto& host : tcp_hosts(layout_, routing, port))
       if (auto probe = tcp_listen(host, is_held ? 0 : port); !probe)
         bad = probe.error();
-      // A port that becomes public may be another program's on those addresses,
+      // A port that moves to other addresses may be another program's there,
       // and a reload that fails to bind stalls all apps.
-      else if (!bad && is_held && is_public && layout_.is_standalone)
+      else if (!bad && is_held && may_move && layout_.is_standalone)
         bad = check_shareable(host, port);
     if (!bad && !is_shared)
       continue;
     taken_ports_.insert(port);
-    why = is_shared ? fmt::format("port {} is the balancer's own", port)
-                    : fmt::format("port {} is taken ({})", port, text_of(bad));
+    auto text = is_shared
+                  ? fmt::format("port {} is the balancer's own", port)
+                  : fmt::format("port {} is taken ({})", port, text_of(bad));
+    // The loss of a port on loopback fails no deployment.
+    if (is_local)
+      notes.push_back({catalog::Finding::NOTE, std::move(text)});
+    else
+      why = std::move(text);
   }
   return why;
 }
@@ -122,7 +130,11 @@ config_file::select(const pool_changes& pools,
     auto& backends = selected.emplace_back(name, backend_map{}).second;
     for (const auto& [backend_name, part] : one->backends) {
       backends[backend_name] = &part;
-      if (auto why = probe_ports(part.routing, frontends); !why.empty())
+      std::vector<pool_finding> notes;
+      auto why = probe_ports(part.routing, frontends, notes);
+      for (auto& note : notes)
+        findings_[name].push_back(std::move(note));
+      if (!why.empty())
         findings_[name].push_back(
           {part.routing.matches.empty() && one->backends.size() == 1
              ? Finding::LEFT_OUT

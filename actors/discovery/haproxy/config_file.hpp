@@ -70,7 +70,8 @@ private:
   std::vector<pool_backends> select(const pool_changes& pools,
                                     const std::set<std::string>& frontends);
   std::string probe_ports(const route& routing,
-                          const std::set<std::string>& frontends);
+                          const std::set<std::string>& frontends,
+                          std::vector<pool_finding>& notes);
   haproxy_config render(std::span<const pool_backends> pools) const;
   /// @returns HAProxy's alert; empty if it accepts the configuration.
   result<std::string> check(const haproxy_config& config);

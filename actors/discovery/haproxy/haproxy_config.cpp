@@ -232,10 +232,7 @@ void write_backend(config_writer& out, const haproxy_layout& layout,
     if (taken_ports.contains(port))
       continue;
     out.line("\nfrontend {} from agora-{}", frontend_name(port), mode);
-    write_binds(out,
-                listen_hosts(layout, one.routing,
-                             one.routing.public_ports.contains(port)),
-                port,
+    write_binds(out, tcp_hosts(layout, one.routing, port), port,
                 settings.certificate.empty()
                   ? ""
                   : " ssl crt '" + settings.certificate + "'"
@@ -328,6 +325,13 @@ std::vector<std::string> listen_hosts(const haproxy_layout& layout,
   const auto& shared = layout.http ? layout.http : layout.https;
   return with_ipv6(layout,
                    is_public && shared ? shared->host : layout.service_host);
+}
+
+std::vector<std::string> tcp_hosts(const haproxy_layout& layout,
+                                   const route& routing, uint16_t port) {
+  if (routing.loopback_ports.contains(port))
+    return {"127.0.0.1"};
+  return listen_hosts(layout, routing, routing.public_ports.contains(port));
 }
 
 std::string frontend_name(uint16_t port) {

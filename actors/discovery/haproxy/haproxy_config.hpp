@@ -75,6 +75,10 @@ std::string unsupported_by(const haproxy_layout& layout, const route& routing);
 std::vector<std::string> listen_hosts(const haproxy_layout& layout,
                                       const route& routing, bool is_public);
 
+/// The same for one of its TCP ports, which may be on loopback.
+std::vector<std::string> tcp_hosts(const haproxy_layout& layout,
+                                   const route& routing, uint16_t port);
+
 std::string frontend_name(uint16_t port);
 
 } // namespace agora::discovery

@@ -95,10 +95,15 @@ wanted_claims claims_of(const catalog::Service& service,
   wanted.required = wanted.all;
   for (const auto& [index, port] : routes.ports) {
     for (auto number : port.routing.ports)
-      add(port_claim(number), backend_name(pool_name, index));
+      if (!port.routing.loopback_ports.contains(number))
+        add(port_claim(number), backend_name(pool_name, index));
     for (auto number : port.routing.udp_ports)
       add(port_claim(number, true), backend_name(pool_name, index));
   }
+  // A port on loopback yields to the app's others, and never costs it a route.
+  for (const auto& [index, port] : routes.ports)
+    for (auto number : port.routing.loopback_ports)
+      wanted.all.emplace(port_claim(number), backend_name(pool_name, index));
   return wanted;
 }
 

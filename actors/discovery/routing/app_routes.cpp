@@ -179,6 +179,16 @@ result<std::vector<request_match>> rule_of(const catalog::Definition& app,
   return std::vector<request_match>{};
 }
 
+void add_loopback_port(const port_labels& port, const routing_options& options,
+                       route& into, std::vector<std::string>& notes) {
+  auto number = static_cast<uint16_t>(port.loopback_port);
+  if (number != 0 && !options.serves_loopback)
+    notes.push_back("port " + std::to_string(number)
+                    + " on loopback needs the setting loopback-ports");
+  else if (number != 0 && into.ports.insert(number).second)
+    into.loopback_ports.insert(number);
+}
+
 status add_port(const catalog::Definition& app, int index,
                 const app_labels& all, const routing_options& options,
                 app_routes& routes) {
@@ -199,7 +209,11 @@ status add_port(const catalog::Definition& app, int index,
                        : make_route(app, index, port, *rule);
   if (!made)
     return made.error();
+  if (!port.port)
+    made->assigned_ports = is_udp ? made->udp_ports : made->ports;
   add_public_ports(defined, *made);
+  if (!is_udp)
+    add_loopback_port(port, options, *made, routes.notes);
   if (!made->udp_ports.empty() && !port.settings.allowed_networks.empty())
     return bad_label("HAPROXY_" + std::to_string(index)
                        + "_BACKEND_NETWORK_ALLOWED_ACL",

@@ -16,6 +16,8 @@ struct routing_options {
   bool routes_by_id = false;
   /// At the start. Unset if this balancer serves none.
   std::optional<certificate_names> certificates = {};
+  /// Whether the label LOOPBACK has an effect.
+  bool serves_loopback = false;
 };
 
 struct port_route {

@@ -117,6 +117,10 @@ constexpr auto label_readers = std::to_array<label_reader>({
      return true;
    }},
   {"HTTP_BACKEND_PROXYPASS_PATH", "a path", read_stripped_path},
+  {"LOOPBACK", "a port number",
+   [](const std::string& value, port_labels& into) {
+     return read_number(value, UINT16_MAX, into.loopback_port);
+   }},
   {"MODE", "http, tcp or udp",
    [](const std::string& value, port_labels& into) {
      into.is_udp = ascii_lower(value) == "udp";

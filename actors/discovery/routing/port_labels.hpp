@@ -14,6 +14,8 @@ struct port_labels {
   bool enabled = true;
   std::optional<bool> is_http;
   std::optional<uint32_t> port;
+  /// 0 for none.
+  uint32_t loopback_port = 0;
   std::optional<std::vector<std::string>> groups;
   uint32_t weight = 100;
   std::vector<request_match> hosts;

@@ -362,10 +362,20 @@ std::vector<pool_finding> route_table::grant(const std::string& name,
           auto why = may_use_port(name, key)
                        ? conflict(name, key, backend)
                        : key + " is not one of its tenant's service ports";
+          auto is_local
+            = !is_udp && kept.routing.loopback_ports.contains(number);
+          // The machine's programs trust what answers on its loopback.
+          if (is_local && !which.tenant.empty())
+            why = key + " is on loopback, which is not for tenants";
+          else if (wanted.all.at(key) != backend)
+            why = "two of its ports ask for " + key;
           if (why.empty())
             claims_.take(name, key, backend);
           else
-            found.push_back({Finding::NOTE, why, -1, codes::port_refused});
+            found.push_back(
+              {Finding::NOTE, why, -1, is_local ? "" : codes::port_refused});
+          if (is_local && !why.empty())
+            kept.routing.loopback_ports.erase(number);
           return !why.empty();
         });
     if (kept.routing.is_reachable())

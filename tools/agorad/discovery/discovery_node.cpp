@@ -54,6 +54,7 @@ read_discovery_options(const discovery_node_settings& settings) {
   }
   options.masters = settings.masters;
   options.routing = {split_words(settings.groups, ", "), settings.route_by_id};
+  options.routing.serves_loopback = settings.loopback_ports;
   if (!settings.certificates.empty())
     options.routing.certificates
       = discovery::read_certificate_directory(settings.certificates);
@@ -186,6 +187,9 @@ void add_output_options(command& cmd, discovery_node_settings& settings) {
   cmd.flag("--strict-forwarding", settings.strict_forwarding,
            "give apps only the client's address that HAProxy has found, in "
            "X-Forwarded-For and X-Real-IP");
+  cmd.flag("--loopback-ports", settings.loopback_ports,
+           "serve the ports that apps ask for on 127.0.0.1, as Compose's "
+           "127.0.0.1:5432:5432");
   cmd.option("--access-log-mib", settings.access_log_mib,
              "disk for the requests of a supervised HAProxy; 0 logs none");
   cmd.flag("--nginx", settings.nginx, "start and supervise nginx, with Lua");

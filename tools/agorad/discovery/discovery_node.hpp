@@ -37,6 +37,7 @@ struct discovery_node_settings {
   std::string service_host;
   bool ipv6 = false;
   bool strict_forwarding = false;
+  bool loopback_ports = false;
   uint32_t access_log_mib = 64;
 
   bool nginx = false;

@@ -5,6 +5,7 @@
 #include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/model/published_ports.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
+#include "runtime/base/digits.hpp"
 #include "runtime/base/text_file.hpp"
 
 #include <algorithm>
@@ -30,6 +31,15 @@ uint32_t port_of_label(const std::string& key, const std::string& value) {
     std::from_chars(trim_blanks(value).data(), value.data() + value.size(),
                     port);
   return port;
+}
+
+/// Balancers give each number to one app, on whichever address it listens.
+void add_further_ports(const App& app, std::set<uint32_t>& into) {
+  for (const auto& one : published_ports_of(app))
+    into.insert(one.number);
+  for (const auto& label : app.labels())
+    if (label.first.ends_with("_LOOPBACK"))
+      into.insert(leading_number<uint32_t>(label.second));
 }
 
 ranges highest_of(const ranges& ports, uint64_t count) {
@@ -65,11 +75,9 @@ port_assigner::port_assigner(const service_change& change,
         named_.insert(port.port());
   for (const auto& [id, spec] : change.services)
     if (spec)
-      for (const auto& one : published_ports_of(spec->app()))
-        published_.insert(one.number);
+      add_further_ports(spec->app(), published_);
   for (const auto& [id, service] : table_.services)
-    for (const auto& one : published_ports_of(service.record.target().app()))
-      published_.insert(one.number);
+    add_further_ports(service.record.target().app(), published_);
 }
 
 void port_assigner::check_own(uint32_t port, const std::string& path,

@@ -36,7 +36,7 @@ private:
   ranges of_tenants_;
   /// Kept for the definitions that will adopt them.
   std::set<uint32_t> of_orphans_;
-  /// Those in any `publish`.
+  /// Those in any `publish`, or on loopback.
   std::set<uint32_t> published_;
   std::set<uint32_t> named_;
   uint64_t next_ = 0;

@@ -57,6 +57,7 @@ void add_routing_labels(const v1::DiscoveryInfo& from,
   for (const auto& label : from.labels().labels())
     if (const auto& key = label.key();
         key.starts_with("HAPROXY_") && !key.ends_with("_PORT")
+        && !key.ends_with("_LOOPBACK")
         && !key.starts_with("HAPROXY_DEPLOYMENT_"))
       ordered[key] = label.value();
   for (const auto& [key, value] : ordered) {

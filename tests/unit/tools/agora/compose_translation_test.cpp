@@ -239,6 +239,22 @@ TEST_F(TranslationTest, PortsAreBalancedUnlessTheyAreOnLoopback) {
   EXPECT_FALSE(translates({{"a", "ports: ['9:1']"}, {"b", "ports: ['9:2']"}}));
 }
 
+TEST_F(TranslationTest, DockersRulesServeWhatIsFreeOnLoopback) {
+  options.docker_rules = true;
+  const std::map<std::string, std::string> services{
+    {"web", "ports: ['8080:1', '443:2', '127.0.0.1:5050:3']"}};
+  ASSERT_TRUE(translates(services));
+  EXPECT_EQ(web("labels.HAPROXY_0_LOOPBACK"), "8080");
+  EXPECT_EQ(web("labels.HAPROXY_1_LOOPBACK"), "null");
+  EXPECT_EQ(web("labels.HAPROXY_2_LOOPBACK"), "5050");
+  EXPECT_EQ(web("labels.HAPROXY_2_PORT"), "0");
+  options.is_on_loopback = true;
+  ASSERT_TRUE(translates(services));
+  EXPECT_EQ(web("labels.HAPROXY_0_LOOPBACK"), "null");
+  EXPECT_EQ(web("labels.HAPROXY_1_LOOPBACK"), "443");
+  EXPECT_EQ(web("labels.HAPROXY_2_LOOPBACK"), "25050");
+}
+
 TEST_F(TranslationTest, ATenantGetsItsOwnServicePorts) {
   options.tenant = "search";
   ASSERT_TRUE(translates({{"web", "ports: ['80:1']"}}));

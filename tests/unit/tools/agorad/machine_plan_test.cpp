@@ -60,7 +60,7 @@ TEST(MachinePlan, OnlyANewBalancerGetsIpv6AndStrictForwarding) {
   const machine_record record{true, {}, "10.0.0.1", {}, ""};
   auto fresh = plan_node(record, {}, "discovery", "", {});
   auto older = plan_node(record, {}, "discovery", "listen = 10.0.0.1:8090", {});
-  for (const auto* name : {"ipv6", "strict-forwarding"}) {
+  for (const auto* name : {"ipv6", "strict-forwarding", "loopback-ports"}) {
     EXPECT_EQ(fresh->values.at(name), "true");
     EXPECT_FALSE(older->values.contains(name));
   }

@@ -63,7 +63,8 @@ status deployed_project::load() {
     options.volumes.insert(entry.first);
   if (auto address = parse_address((*info)["leader"].text())) {
     options.api_port = address->port;
-    options.http_port = is_loopback(address->host) ? 8000 : 80;
+    options.is_on_loopback = is_loopback(address->host);
+    options.http_port = options.is_on_loopback ? 8000 : 80;
   }
   return {};
 }

@@ -89,6 +89,26 @@ json_array claimed_ports(const site_object& object, uint32_t http_port) {
            : named_service_ports({object});
 }
 
+/// Warns of what balancers report about an app with ports on loopback. Such a
+/// port fails no deployment, so nothing else would tell that it is missing.
+/// @param has_waited Then the wait has printed these warnings already.
+/// @returns whether they report nothing.
+bool vouch_for_loopback(const site_object& app, const json_value& endpoints,
+                        bool has_waited) {
+  if (std::ranges::none_of(app.fields["labels"].members(), [](const auto& one) {
+        return one.first.ends_with("_LOOPBACK");
+      }))
+    return false;
+  std::vector<std::string> warnings;
+  for (const auto& one : endpoints["services"].items())
+    if (one["id"].text() == app.id)
+      for (const auto& finding : one["findings"].items())
+        warnings.push_back(app.id + ": " + finding.text());
+  if (!has_waited)
+    print_site_messages("warning: ", warnings);
+  return warnings.empty() && !balancer_hosts(endpoints).empty();
+}
+
 } // namespace
 
 status add_launch_obstacles(deployed_project& project,
@@ -190,6 +210,8 @@ json_array published_ports(const deployed_project& project,
     if (one.kind == "rule")
       add(hosts, project.options.http_port);
     const auto& labels = one.fields["labels"];
+    auto has_loopback
+      = vouch_for_loopback(one, *endpoints, project.settings.wait);
     size_t index = 0;
     for (const auto& port : one.fields["container"]["portMappings"].items()) {
       auto prefix = "HAPROXY_" + std::to_string(index++);
@@ -198,6 +220,10 @@ json_array published_ports(const deployed_project& project,
         add(split_words(names, ", "), project.options.http_port);
         published.back().set("urls", urls[one.id]);
       }
+      if (const auto& number = labels[prefix + "_LOOPBACK"].text();
+          has_loopback && !number.empty())
+        add(std::vector<std::string>{"127.0.0.1"},
+            leading_number<uint32_t>(number));
       if (labels[prefix + "_ENABLED"].text() != "true")
         continue;
       const auto& own = labels[prefix + "_PORT"].text();

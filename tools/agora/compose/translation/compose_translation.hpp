@@ -24,6 +24,8 @@ struct translation_options {
   uint32_t api_port = 8080;
   /// Where balancers route by host name: 8000 with `agorad local`.
   uint32_t http_port = 80;
+  /// Whether the nodes listen on loopback, as those of `agorad local` do.
+  bool is_on_loopback = false;
   /// The ids of the volumes that exist. A bind that has become a volume stays
   /// one, even if its directory has files by now.
   std::set<std::string> volumes;

@@ -66,6 +66,69 @@ uint32_t published_of(const json_value& port) {
   return leading_number<uint32_t>(port["published"].text());
 }
 
+bool is_taken(const translation_options& options, uint32_t number) {
+  const std::set<uint32_t> taken{
+    options.api_port, options.http_port, 53, 443, 5050, 5051, 7050, 7051, 8090};
+  return number != 0 && taken.contains(number);
+}
+
+/// A balancer must not take the port of a node that restarts, nor stand in for
+/// the machine's resolver.
+bool is_free_on_loopback(const translation_options& options, uint32_t number) {
+  if (!is_taken(options, number))
+    return true;
+  if (number == options.http_port || number == 53)
+    return false;
+  return options.is_on_loopback
+           ? number != options.api_port && (number == 443 || number == 8090)
+           : number != 443;
+}
+
+/// Projects from before Docker's rules keep their definitions.
+bool may_use_loopback(const translation_options& options,
+                      const json_value& port) {
+  return options.docker_rules && options.tenant.empty()
+         && port["protocol"].text() == "tcp" && published_of(port) != 0;
+}
+
+/// With TCP, an upgrade has to cut the connections that clients keep open.
+bool speaks_http(const json_value& port) {
+  const auto& protocol = port["app_protocol"].text();
+  return protocol == "http"
+         || (protocol.empty() && port["target"].number() == 80);
+}
+
+/// @returns the number at which the port is published instead.
+uint32_t move_port(service_draft& service, const std::string& path,
+                   uint32_t number, const std::string& addition = {}) {
+  service.differs(path,
+                  "Agora uses port " + std::to_string(number)
+                    + ", so it is published on "
+                    + std::to_string(number + taken_port_offset) + addition,
+                  "choose another, or use x-agora.domains");
+  return number + taken_port_offset;
+}
+
+void serve_on_loopback(service_draft& service, const std::string& path,
+                       const json_value& port, size_t index) {
+  const auto& options = service.project.options;
+  auto label = "labels.HAPROXY_" + std::to_string(index);
+  auto number = published_of(port);
+  service.project.out.needs_balancer = true;
+  if (!is_free_on_loopback(options, number))
+    number = move_port(service, path, number);
+  if (!options.is_on_loopback)
+    service.differs(path, "it is on the loopback of the cluster's servers",
+                    "use `agora forward` on other machines");
+  service.put(label + "_LOOPBACK", std::to_string(number));
+  if (index == 0 && !service["x-agora.domains"].is_null())
+    return;
+  // Any label would also open its service port to the cluster.
+  service.put(label + "_PORT", "0");
+  if (speaks_http(port))
+    service.put(label + "_MODE", "http");
+}
+
 /// Has the balancers serve `mapping`, which is the app's port `index`.
 void balance_port(service_draft& service, const std::string& path,
                   const json_value& port, size_t index, json_value& mapping) {
@@ -83,25 +146,21 @@ void balance_port(service_draft& service, const std::string& path,
     return;
   }
   service.put(label + "_ENABLED", "true");
-  // With TCP, an upgrade has to cut the connections that clients keep open.
   if (is_udp)
     service.put(label + "_MODE", "udp");
-  else if (auto protocol = port["app_protocol"].text();
-           protocol == "http"
-           || (protocol.empty() && port["target"].number() == 80))
+  else if (speaks_http(port))
     service.put(label + "_MODE", "http");
   if (number != 0 && !options.tenant.empty())
     return service.differs(path, "it gets one of the tenant's service ports",
                            "`agora endpoints` shows which");
-  const std::set<uint32_t> taken{
-    options.api_port, options.http_port, 53, 443, 5050, 5051, 7050, 7051, 8090};
-  if (number != 0 && taken.contains(number)) {
-    service.differs(path,
-                    "Agora uses port " + std::to_string(number)
-                      + ", so it is published on "
-                      + std::to_string(number + taken_port_offset),
-                    "choose another, or use x-agora.domains");
-    number += taken_port_offset;
+  if (is_taken(options, number)) {
+    std::string addition;
+    if (may_use_loopback(options, port)
+        && is_free_on_loopback(options, number)) {
+      service.put(label + "_LOOPBACK", std::to_string(number));
+      addition = ", and on " + std::to_string(number) + " only at 127.0.0.1";
+    }
+    number = move_port(service, path, number, addition);
   }
   // A service port is one number, for TCP and UDP alike.
   if (!is_udp)
@@ -114,7 +173,10 @@ void publish_port(service_draft& service, const std::string& path,
                   const json_value& port, size_t index, json_value& mapping) {
   const auto& address = port["host_ip"].text();
   auto number = published_of(port);
-  if (address.starts_with("127.") || address == "::1") {
+  if (address == "127.0.0.1"
+      && may_use_loopback(service.project.options, port)) {
+    serve_on_loopback(service, path, port, index);
+  } else if (address.starts_with("127.") || address == "::1") {
     service.differs(path, "a port on loopback is not published",
                     "use `agora forward`, or remove the address");
   } else if (!address.empty() && address != "0.0.0.0" && address != "::") {
