@@ -5,15 +5,17 @@
 #include "actors/security/https_poll.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/stoppable_sleep.hpp"
-#include "runtime/base/words.hpp"
+#include "runtime/process/unique_fd.hpp"
 #include "runtime/security/private_file.hpp"
 #include "tools/agorad/child.hpp"
 #include "tools/agorad/discovery/supervised_proxy.hpp"
+#include "tools/agorad/services/acme_steps.hpp"
 
 #include <sys/wait.h>
 
 #include <algorithm>
 #include <csignal>
+#include <fcntl.h>
 #include <list>
 
 namespace agora {
@@ -25,46 +27,15 @@ constexpr std::chrono::minutes http_order_timeout{2};
 /// A hook waits until its record is published.
 constexpr std::chrono::minutes dns_order_timeout{10};
 
-/// For env(1), which sets lego's variables. Paths are relative to the run's
-/// directory.
-std::vector<std::string> lego_command(const https::Settings& settings,
-                                      const std::string& program,
-                                      const std::string& host) {
-  std::vector<std::string> words{"EXEC_PATH=" + settings.dns_hook()};
-  if (settings.has_acme_ca())
-    words.emplace_back("LEGO_CA_CERTIFICATES=ca.pem");
-  words.insert(words.end(),
-               {program, "--path=.", "--accept-tos", "--filename=new",
-                "--server=" + settings.acme_directory(),
-                "--email=" + settings.acme_email(), "--domains=" + host});
-  // Nothing reads the web root: the proxies compute their answers.
-  if (settings.dns_hook().empty())
-    words.insert(words.end(), {"--http", "--http.webroot=."});
-  else
-    words.insert(words.end(), {"--dns=exec", "--dns.disable-cp"});
-  if (!settings.dns_resolver().empty())
-    words.push_back("--dns.resolvers=" + settings.dns_resolver());
-  words.emplace_back("run");
-  return words;
-}
-
-/// Given the key alone, lego registers it again, and the CA returns the
-/// existing account (RFC 8555, 7.3.1).
-std::filesystem::path lego_key_file(const https::Settings& settings) {
-  auto server = split_words(settings.acme_directory(), "/").at(1);
-  std::ranges::replace(server, ':', '_');
-  return std::filesystem::path{"accounts"} / server / settings.acme_email()
-         / "keys" / (settings.acme_email() + ".key");
-}
-
-/// One run of lego, in a private temporary directory.
+/// The runs of lego for one order, in a private temporary directory.
 class lego_run {
 public:
-  lego_run(const https::Settings& settings, const https::Order& order) {
+  lego_run(const https::Settings& settings, const https::Order& order)
+    : settings_(settings) {
     *outcome_.mutable_order() = order;
     logfmt::info("app certificate ordered host={} attempt={}", order.host(),
                  order.attempts());
-    if (auto bad = start(settings))
+    if (auto bad = start())
       outcome_.set_error(text_of(bad));
   }
 
@@ -91,7 +62,12 @@ public:
       return false;
     if (int how = 0; ::waitpid(pid_, &how, WNOHANG) != 0) {
       pid_ = 0;
-      read_outcome(how);
+      if (auto next = next_lego_step(step_, how == 0); !next)
+        read_outcome(how);
+      else if (auto bad = start_step(*next))
+        outcome_.set_error(text_of(bad));
+      else
+        return false;
     } else if (std::chrono::steady_clock::now() > deadline_) {
       outcome_.set_error("the CA or the DNS hook has not finished in time");
     } else {
@@ -107,7 +83,7 @@ public:
   }
 
 private:
-  status start(const https::Settings& settings) {
+  status start() {
     auto program = find_program("lego");
     if (!program)
       return program.error();
@@ -117,23 +93,32 @@ private:
     if (error || ::mkdtemp(path.data()) == nullptr)
       return fail(errc::io_failed, "cannot create a temporary directory");
     directory_ = path;
-    if (auto bad = write_private_file(directory_ / lego_key_file(settings),
-                                      settings.account_key()))
-      return bad;
-    if (auto bad
-        = write_private_file(directory_ / "ca.pem", settings.acme_ca()))
-      return bad;
-    auto pid = spawn_child(
-      {.program = "/usr/bin/env",
-       .arguments = lego_command(settings, *program, outcome_.order().host()),
-       .log_file = directory_ / "log",
-       .directory = directory_});
+    program_ = *program;
+    deadline_ = std::chrono::steady_clock::now()
+                + (settings_.dns_hook().empty() ? http_order_timeout
+                                                : dns_order_timeout);
+    return start_step(lego_step::probe);
+  }
+
+  status start_step(lego_step step) {
+    step_ = step;
+    for (const auto& [name, text] : lego_files(step, settings_))
+      if (auto bad = write_private_file(directory_ / name, text))
+        return bad;
+    // An earlier step's last line must not pass for this one's error.
+    std::error_code ignored;
+    std::filesystem::remove(directory_ / "log", ignored);
+    const unique_fd input{
+      ::open((directory_ / "input").c_str(), O_RDONLY | O_CLOEXEC)};
+    auto pid = spawn_child({.program = "/usr/bin/env",
+                            .arguments = lego_command(step, settings_, program_,
+                                                      outcome_.order().host()),
+                            .log_file = directory_ / "log",
+                            .input = input.get(),
+                            .directory = directory_});
     if (!pid)
       return pid.error();
     pid_ = *pid;
-    deadline_ = std::chrono::steady_clock::now()
-                + (settings.dns_hook().empty() ? http_order_timeout
-                                               : dns_order_timeout);
     return {};
   }
 
@@ -143,8 +128,7 @@ private:
     if (how == 0 && key && chain)
       return outcome_.set_pem(*key + *chain);
     // Tenants read the error, and earlier lines have the hook's output.
-    auto line = WIFEXITED(how) ? last_line(directory_ / "log") : "";
-    line.erase(0, line.find_first_not_of("0123456789/: \t"));
+    auto line = WIFEXITED(how) ? lego_error(last_line(directory_ / "log")) : "";
     outcome_.set_error(line.empty() ? "lego " + describe_end(how) : line);
   }
 
@@ -158,6 +142,9 @@ private:
       std::filesystem::remove_all(std::exchange(directory_, {}), ignored);
   }
 
+  https::Settings settings_;
+  std::string program_;
+  lego_step step_ = lego_step::probe;
   https::Work::Result outcome_;
   std::filesystem::path directory_;
   pid_t pid_ = 0;
