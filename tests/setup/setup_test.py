@@ -163,6 +163,26 @@ class Refusals(unittest.TestCase):
                        ).stdout.readline()
         self.refused("443.*--discovery-setting https-listen", "init")
 
+    def test_old_programs(self):
+        old = self.new.root / "old"
+        old.write_text("""#!/bin/sh
+            case $1 in
+              -v) echo 'HAProxy version 2.4.22-0ubuntu0.22.04.3 2023/12/04' ;;
+              --version) echo 'nftables v0.9.8 (E.D.S.)' ;;
+              *) exit 1 ;;
+            esac""")
+        old.chmod(0o755)
+        for program, reason in (("haproxy", "2.4.22.*install 2.6 or later"),
+                                ("nft", "0.9.8.*--no-network")):
+            files = self.new.files()
+            code, output = self.new.run(
+                "unshare", "--mount", "sh", "-ec",
+                f'mount --bind {old} /usr/sbin/{program}; exec "$@"', "-",
+                *self.new.agorad("init", "--dry-run"))
+            self.assertNotEqual(code, 0)
+            self.assertRegex(output, f"agorad init: {program} is .*{reason}")
+            self.assertEqual(self.new.files(), files)
+
     def test_wrong_settings(self):
         self.refused("resorces", "init", "--agent-setting=resorces=cpus:1")
         self.refused("offer-timeout", "init",

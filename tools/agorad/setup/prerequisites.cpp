@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/setup/prerequisites.hpp"
 
+#include "runtime/base/digits.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/isolation/host_program.hpp"
@@ -68,6 +69,42 @@ status check_program_is_public() {
 std::string value_or(const node_plan& node, const std::string& name,
                      const std::string& otherwise) {
   return node.values.contains(name) ? node.values.at(name) : otherwise;
+}
+
+/// The first word such as "2.6.12-1" or "v1.0.6"; empty if there is none.
+std::vector<uint32_t> version_in(std::string_view text) {
+  for (const auto& word : split_words(text, " \nv"))
+    if (std::isdigit(static_cast<unsigned char>(word.front())) != 0
+        && word.find('.') != std::string::npos) {
+      std::vector<uint32_t> numbers;
+      for (const auto& part : split_words(word, "."))
+        numbers.push_back(leading_number<uint32_t>(part));
+      return numbers;
+    }
+  return {};
+}
+
+/// Empty unless the program runs, and names a version before `oldest`.
+std::string age_problem(const std::string& program, const char* version_flag,
+                        const std::string& oldest) {
+  auto said = run_program({program, version_flag});
+  auto found = version_in(said ? *said : "");
+  if (found.empty() || found >= version_in(oldest))
+    return {};
+  std::vector<std::string> parts;
+  for (auto number : found)
+    parts.push_back(std::to_string(number));
+  return fmt::format("{} is version {}; install {} or later", program,
+                     join_words(parts, "."), oldest);
+}
+
+/// The cluster network's maps have random numbers in their keys. Distributions
+/// backport, so this asks nft itself. It changes no rule.
+bool has_typed_keys() {
+  return static_cast<bool>(
+    run_program({"nft", "--check",
+                 "table ip agora_trial { map slots { typeof ip daddr . numgen "
+                 "random mod 1 : ip daddr; }; }"}));
 }
 
 } // namespace
@@ -180,8 +217,10 @@ std::vector<std::string> missing_packages(const setup_request& request) {
   std::erase_if(missing, [](const std::string& name) {
     return !find_host_program(name).empty();
   });
-  for (auto [program, package] : {std::pair{"nft", "nftables"},
-                                  {"ip", "iproute2"},
+  // The agent's own rules need it also without the cluster network.
+  if (find_host_program("nft").empty())
+    missing.emplace_back("nftables");
+  for (auto [program, package] : {std::pair{"ip", "iproute2"},
                                   {"conntrack", "conntrack"},
                                   {"wg", "wireguard-tools"}})
     if (!request.settings.no_network && find_host_program(program).empty())
@@ -212,6 +251,34 @@ status install_packages(const std::vector<std::string>& packages) {
   if (done && has_systemd() && std::ranges::count(packages, "haproxy") > 0)
     done = run_program({"systemctl", "disable", "--now", "haproxy"});
   return done ? status{} : done.error();
+}
+
+status check_program_versions(const setup_request& request) {
+  const auto& planned = request.own;
+  status refusal;
+  auto note = [&](const std::string& why, const char* more, bool is_needed) {
+    // A repeated command repairs a machine, and must not be kept from that.
+    if (!why.empty() && is_needed && request.is_new && !refusal)
+      refusal = fail(errc::invalid_config, why + more);
+    else if (!why.empty())
+      say("Warning: " + why + more);
+  };
+  if (planned.record.is_server)
+    if (const auto& node = planned.node("discovery");
+        node.values.at("haproxy") == "true")
+      note(
+        age_problem(value_or(node, "haproxy-program", "haproxy"), "-v", "2.6"),
+        " for the balancer", true);
+  // `join` does not know yet whether the cluster has a network.
+  if (auto why = age_problem("nft", "--version", "1.0.6");
+      !why.empty() && !request.settings.no_network && !has_typed_keys())
+    note(why,
+         request.token ? " for the cluster network"
+                       : " for the cluster network, or add --no-network",
+         !request.token && !planned.record.is_restored());
+  note(age_problem("restic", "version", "0.14"), " for backups of volumes",
+       false);
+  return refusal;
 }
 
 status provide_users_and_units(const machine& planned, bool uses_systemd) {

@@ -30,6 +30,10 @@ std::vector<std::string> missing_packages(const setup_request& request);
 /// Installs them by apt.
 status install_packages(const std::vector<std::string>& packages);
 
+/// Fails if a new machine could not do its work with a program that it has.
+/// Of other programs that are too old, it warns.
+status check_program_versions(const setup_request& request);
+
 /// Adds the nodes' users and, for systemd, the units of a portable archive.
 status provide_users_and_units(const machine& planned, bool uses_systemd);
 
