@@ -69,6 +69,19 @@ class Debian12Test(unittest.TestCase):
         self.assertNotRegex((self.root / "tmp/environment").read_text(),
                             "(?m)^LD_")
 
+    def test_reports_errors_and_gives_tasks_a_user_and_no_descriptors(self):
+        # Each needs a function that glibc 2.31 lacks.
+        said = self.shell("""
+            tar xf agora-*.tar.gz --strip-components 1
+            bin/agorad local 77</dev/null >&2 &
+            eventually bin/agora app list
+            echo 'id: [' | bin/agora app deploy - 2>&1 || echo "status $?"
+            run() { timeout 120 bin/agora run "$@" 2>&1; }
+            run -- sh -c 'kill -SEGV $$' || :
+            run --user nobody -- sh -c 'id -un; test ! -e /proc/self/fd/77'""")
+        for text in "status 1\n", "Segmentation fault", "nobody\n":
+            self.assertIn(text, said)
+
     def test_takes_only_the_c_library_from_the_machine(self):
         owners = self.shell("""
             tar xf agora-*.tar.gz
@@ -104,6 +117,11 @@ class Debian12Test(unittest.TestCase):
               schedule: {cron: "@daily", timezone: Japan}}' |
               shop job deploy --dry-run -
             shop app deploy app.yml --wait""")
+
+
+class Debian11Test(Debian12Test):
+    """Its glibc is 2.31, so the archive's fallbacks are in use."""
+    suite = "bullseye"
 
 
 class Debian13Test(Debian12Test):
