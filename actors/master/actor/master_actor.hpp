@@ -144,6 +144,8 @@ struct master_actor_state {
   std::map<session_number, master_session> sessions;
   /// Questions of tools that the log has not answered yet.
   size_t log_questions = 0;
+  /// Null until the first `dial_back`. It limits the dials in flight.
+  link_actor dial_back_link;
   history::history_actor history_keeper;
   /// Those without an answer, by caller.
   fair_share history_reads;

@@ -154,6 +154,7 @@ std::span<const operator_row> operator_table() {
      &by<&maintenance_handler::set_maintenance>, true},
     {"leave_cluster", kind::change, action::attach_agent,
      &by<&maintenance_handler::leave_cluster>, true},
+    {"dial_back", kind::read, action::attach_agent, &log_requests::dial_back},
     {"change_machines", kind::change, action::administer,
      &by<&maintenance_handler::change_machines>},
     {"set_weight", kind::change, action::operate,

@@ -63,6 +63,9 @@ public:
   virtual void issue_certificate(session_number session,
                                  session::ToolRequest& request)
     = 0;
+  /// It waits for the network, which the leader's decisions never do.
+  virtual void dial_back(session_number session, session::ToolRequest& request)
+    = 0;
 };
 
 /// One kind of operator request. The admin tool and the masters take all that

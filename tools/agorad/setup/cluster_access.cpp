@@ -89,6 +89,9 @@ status cluster_access::revoke_named(const std::string& name) const {
 std::vector<node_address> known_addresses(const machine& own) {
   const auto& agent = own.node("agent");
   std::vector<node_address> all;
+  // Each dead address before it would use up most of a request's time.
+  if (own.record.is_server && own.record.is_moving())
+    all.push_back(own.master_address());
   for (const auto& given :
        {"file://" + (agent.work_dir() / "masters-seen").string(),
         agent.values.at("master"), address_list(own.record.masters)})

@@ -36,6 +36,13 @@ struct machine_record {
   std::string master_id = "1";
   /// After `init --restore`: a hash of the flags that chose the backup.
   std::string restored_from = {};
+  /// What settings and cluster may still have in place of `address`.
+  std::vector<std::string> former_addresses = {};
+
+  /// Whether the adoption of `address` is not finished.
+  bool is_moving() const {
+    return !former_addresses.empty();
+  }
 
   bool is_restored() const {
     return !restored_from.empty();

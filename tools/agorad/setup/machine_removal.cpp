@@ -9,9 +9,11 @@
 #include "runtime/calendar/utc_time.hpp"
 #include "runtime/node/node_config.hpp"
 #include "runtime/node/setting_values.hpp"
+#include "tools/agorad/setup/adoption.hpp"
 #include "tools/agorad/setup/cluster_access.hpp"
 #include "tools/agorad/setup/network_setup.hpp"
 #include "tools/agorad/setup/node_runner.hpp"
+#include "tools/agorad/setup/prerequisites.hpp"
 #include "tools/agorad/setup/setup_command.hpp"
 
 #include <spdlog/fmt/fmt.h>
@@ -59,6 +61,17 @@ result<membership> read_membership(const cluster_access& admin,
     }
   }
   return seen;
+}
+
+/// The leader may still take the agent for attached, or for lost. The remedies
+/// for either would abandon volumes that a repeated `join` keeps.
+status check_address_is_current(const machine_record& record) {
+  if (record.stage == setup_stage::leaving
+      || (!record.is_moving() && !check_own_address(record.address)))
+    return {};
+  return fail(errc::conflict,
+              "this machine's address has changed; repeat its `agorad init` or "
+              "`join`, which keeps its volumes, or give them up by --offline");
 }
 
 status cannot_ask(const status& reason) {
@@ -200,6 +213,8 @@ status ask_for_removal(const cluster_access& admin, const machine& own) {
 
 status leave_cluster(caf::actor_system& system, machine& own,
                      const setup_settings& settings) {
+  if (auto bad = check_address_is_current(own.record))
+    return bad;
   if (own.record.is_server)
     if (auto bad = check_server_may_leave(system, own))
       return bad;
@@ -263,14 +278,6 @@ void revoke_server(caf::actor_system& system, const machine& own) {
                     name, text_of(bad)));
 }
 
-status stop_tasks(const machine& own) {
-  const auto& agent = own.node("agent");
-  if (!is_present(agent.work_dir() / "security/node.pem"))
-    return {};
-  return status_of(
-    run_program({own_program("agorad"), "stop-tasks", "--config", agent.file}));
-}
-
 status retire_files(const machine& own) {
   using namespace std::chrono;
   own.clean_up_containers();
@@ -319,10 +326,16 @@ status remove_machine(const setup_settings& settings) {
   auto is_removed = own.record.stage == setup_stage::removed;
   bad = is_removed ? status{} : own.advance_to(setup_stage::leaving);
   bad = bad ? bad : stop_nodes(own);
-  // A drain also ends if the agent hangs and its tasks are declared lost.
-  bad = bad ? bad : stop_tasks(own);
   if (bad)
     return bad;
+  // A drain also ends if the agent hangs and its tasks are declared lost.
+  bad = stop_tasks(own);
+  if (bad && !settings.offline)
+    return fail(code_of(bad),
+                text_of(bad) + "; add --offline to kill the tasks");
+  // An agent that cannot start must not keep the machine in its cluster.
+  if (bad)
+    say("Warning: the tasks get no grace period: " + text_of(bad));
   if (!is_removed)
     say("If the cluster goes on, run `agora gone` there for this machine's "
         "agent, and `agora masters remove` for its master.");

@@ -10,6 +10,7 @@
 #include "runtime/security/login_path.hpp"
 #include "runtime/security/private_file.hpp"
 #include "tools/agorad/security/key_files.hpp"
+#include "tools/agorad/setup/adoption.hpp"
 #include "tools/agorad/setup/enrollment.hpp"
 #include "tools/agorad/setup/network_setup.hpp"
 #include "tools/agorad/setup/site_restore.hpp"
@@ -23,6 +24,8 @@ using session::Principal;
 constexpr std::chrono::seconds node_timeout{90};
 constexpr std::chrono::seconds tenants_timeout{45};
 constexpr std::chrono::seconds probe_timeout{5};
+/// One dial may fail by chance, as while the leader changes.
+constexpr std::chrono::seconds dial_back_timeout{10};
 
 /// A master that made the key itself would print join tokens into its log.
 status provide_first_key(const machine& own) {
@@ -50,11 +53,15 @@ status allow_stock_images(const cluster_access& admin) {
 /// So that `agora` works on a server. A login to another cluster is kept.
 status log_root_in(const cluster_access& admin, const machine& own) {
   auto tool = own_program("agora");
-  auto masters = "--master=" + address_list(known_addresses(own));
+  auto addresses = known_addresses(own);
+  // A login replaces the old one only if the two have an address in common.
+  for (const auto& former : own.record.former_addresses)
+    addresses.push_back({former, own.master_address().port});
+  auto masters = "--master=" + address_list(addresses);
   // cloud-init sets no HOME.
   auto path = login_path("/root");
   auto home = "XDG_CONFIG_HOME=" + path.parent_path().parent_path().string();
-  if (is_present(path.string())) {
+  if (is_present(path.string()) && !own.record.is_moving()) {
     if (run_program({tool, masters, "whoami"}, {home}))
       return {};
     say("Logging in anew; `agora context list` has your other clusters");
@@ -63,10 +70,24 @@ status log_root_in(const cluster_access& admin, const machine& own) {
     = admin.create_token(session::Principal::ADMIN, token_name("root", own));
   if (!token)
     return token.error();
-  return status_of(
-    run_program({tool, masters, "login"},
-                {home, "AGORA_TOKEN=" + *token,
-                 "AGORA_CA_PEM=" + admin.credentials().tls->material().ca}));
+  auto done
+    = run_program({tool, masters, "login"},
+                  {home, "AGORA_TOKEN=" + *token,
+                   "AGORA_CA_PEM=" + admin.credentials().tls->material().ca});
+  return done ? revoke_former_tokens(admin, own, "root") : done.error();
+}
+
+/// Asks the leader to connect to this machine's agent.
+status ask_for_dial_back(const cluster_access& cluster, const machine& own) {
+  const auto& agent = own.node("agent");
+  session::ToolRequest request;
+  // An agent that listens everywhere chooses the address that it advertises.
+  request.set_dial_back(means_all_addresses(agent.listeners()["listen"].host)
+                          ? ""
+                          : to_string(agent.reached_at(own.record.address)));
+  auto bad = cluster.change(request);
+  // An older master refuses all requests that it does not know.
+  return code_of(bad) == errc::permission_denied ? status{} : bad;
 }
 
 } // namespace
@@ -153,6 +174,8 @@ status machine_start::start_server() {
       = write_private_file(own_.paths.etc() / "ca.pem",
                            admin->credentials().tls->material().ca, 0644))
     return bad;
+  if (auto bad = own_.record.is_moving() ? announce_move(*admin) : status{})
+    return bad;
   // The leader may change while other servers join.
   auto bad = await("master", [&] {
     if (auto failed = provide_agent_certificate())
@@ -171,9 +194,28 @@ status machine_start::start_server() {
 status machine_start::become_voter(const cluster_access& admin) {
   if (auto bad = launch("master"))
     return bad;
-  return await("master", [&] {
+  auto bad = await("master", [&] {
     auto open = tcp_connect(own_.master_address(), probe_timeout);
     return open ? ask_for_membership(admin) : open.error();
+  });
+  if (code_of(bad) == errc::timeout && own_.record.is_moving())
+    return fail(errc::timeout, text_of(bad) + advice_without_quorum(own_));
+  return bad;
+}
+
+status machine_start::announce_move(const cluster_access& admin) {
+  auto bad = await("master", [&] {
+    return provide_agent_certificate();
+  });
+  // The master will lead for a moment, so the others must reach this machine.
+  bad = bad ? bad : launch("agent");
+  bad = bad ? bad : await_agent();
+  uint32_t former_leader = 0;
+  bad = bad ? bad : await("master", [&] {
+    return move_master(admin, own_, former_leader);
+  });
+  return bad ? bad : await("master", [&] {
+    return move_name_servers(admin, own_);
   });
 }
 
@@ -184,9 +226,13 @@ status machine_start::ask_for_membership(const cluster_access& admin) {
   auto pending = fail(errc::timeout, "it has not caught up with the leader; "
                                      "see `agora masters`");
   auto address = to_string(own_.master_address());
+  auto uid = own_.record.is_moving() ? own_master_uid(system_, admin, own_)
+                                     : std::string{};
+  if (!uid)
+    return uid.error();
   uint32_t number = 1;
   for (const auto& member : list->masters()) {
-    if (member.address() == address) {
+    if (uid->empty() ? member.address() == address : member.uid() == *uid) {
       own_.is_member = true;
       own_.record.master_id = std::to_string(member.number());
       return member.learner() || !member.connected() ? pending : status{};
@@ -236,6 +282,8 @@ status machine_start::provide_token(const cluster_access& admin,
                                     Principal::Level level) {
   const auto& node = own_.node(kind);
   const auto& file = node.values.at("token-file");
+  if (auto bad = revoke_former_tokens(admin, own_, kind))
+    return bad;
   if (auto stored = read_private_file(file)) {
     session::ToolRequest request;
     request.mutable_check_token()->set_token(std::string{trim_blanks(*stored)});
@@ -261,9 +309,36 @@ status machine_start::await_agent() {
   session::ToolRequest request;
   request.mutable_leave_cluster();
   request.set_dry_run(true);
-  return await("agent", [&] {
-    return cluster->change(request);
+  auto is_first_server = own_.record.joined_ca.empty();
+  auto bad = await("agent", [&] {
+    if (auto failed = cluster->change(request);
+        failed || (is_first_server && !own_.record.is_moving()))
+      return failed;
+    auto failed = check_certificate_has_moved(own_);
+    return failed ? failed : check_dial_back(*cluster);
   });
+  if (code_of(bad) == errc::timeout && !own_.record.is_server
+      && own_.record.stage == setup_stage::ready)
+    return fail(errc::timeout,
+                text_of(bad)
+                  + "; if the servers have new addresses, take a new token");
+  return bad;
+}
+
+status machine_start::check_dial_back(const cluster_access& cluster) {
+  auto bad = ask_for_dial_back(cluster, own_);
+  if (code_of(bad) != errc::unreachable)
+    return bad;
+  auto now = std::chrono::steady_clock::now();
+  if (!unreached_since_)
+    unreached_since_ = now;
+  if (now < *unreached_since_ + dial_back_timeout)
+    return bad;
+  auto port = own_.node("agent").reached_at(own_.record.address).port;
+  return fail(errc::launch_failed,
+              text_of(bad) + "; open TCP port " + std::to_string(port)
+                + " for the cluster's machines, or give an --address that they "
+                  "reach");
 }
 
 status machine_start::await_answer(const std::string& kind,
@@ -297,7 +372,8 @@ status machine_start::launch(const std::string& kind) {
   if (!launched_.insert(kind).second)
     return {};
   const auto& node = own_.node(kind);
-  if (own_.record.stage == setup_stage::ready && node.changes.empty())
+  if (own_.record.stage == setup_stage::ready && node.changes.empty()
+      && !own_.record.is_moving())
     return runner_.start(node);
   say("Starting " + kind);
   return runner_.restart(node);

@@ -37,10 +37,14 @@ private:
   status start_server();
   status become_voter(const cluster_access& admin);
   status ask_for_membership(const cluster_access& admin);
+  /// Tells the cluster the new address of a master that is a member.
+  status announce_move(const cluster_access& admin);
   status provide_agent_certificate();
   status provide_token(const cluster_access& admin, const std::string& kind,
                        session::Principal::Level level);
+  /// Waits until the agent is attached, and the leader reaches it.
   status await_agent();
+  status check_dial_back(const cluster_access& cluster);
   status await_answer(const std::string& kind, const std::string& path);
   status probe(const cluster_access& viewer, const std::string& kind,
                const std::string& path) const;
@@ -56,6 +60,7 @@ private:
   machine& own_;
   node_runner& runner_;
   std::set<std::string> launched_;
+  std::optional<std::chrono::steady_clock::time_point> unreached_since_;
 };
 
 } // namespace agora::setup

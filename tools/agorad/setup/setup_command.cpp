@@ -61,7 +61,7 @@ command& add_command(command& line, setup_settings& settings, const char* name,
 void add_machine_options(command& cmd, setup_settings& settings) {
   cmd.option("--address", settings.address,
              "the IP address at which the other machines reach this one, if it "
-             "has several");
+             "has several, or a new one");
   cmd.flag("--foreground", settings.foreground,
            "run the nodes below this process, in place of systemd");
   cmd.flag("--no-install", settings.no_install,

@@ -7,6 +7,7 @@
 #include "runtime/base/words.hpp"
 #include "runtime/messaging/tcp_socket.hpp"
 #include "runtime/security/crypto.hpp"
+#include "tools/agorad/setup/adoption.hpp"
 #include "tools/agorad/setup/enrollment.hpp"
 #include "tools/agorad/setup/node_runner.hpp"
 #include "tools/agorad/setup/prerequisites.hpp"
@@ -77,21 +78,6 @@ result<std::vector<node_address>> masters_to_ask(const setup_request& request) {
   return named;
 }
 
-/// A machine that joins is reached at the address from which it reaches others.
-result<std::string> find_address(const setup_request& request) {
-  if (!request.settings.address.empty())
-    return request.settings.address;
-  if (!request.token)
-    return choose_address();
-  const auto& masters = request.own.record.masters;
-  for (const auto& master : masters)
-    if (auto address = own_address_towards(master); !address.empty())
-      return address;
-  return explain_refusal(
-    *request.token,
-    fail(errc::unreachable, "there is no route to " + address_list(masters)));
-}
-
 status plan_new_machine(setup_request& request) {
   auto& own = request.own;
   auto& record = own.record;
@@ -134,15 +120,27 @@ status plan_repetition(setup_request& request) {
       "`join = TOKEN` to its agent.conf and restart it");
   else if (token && settings.is_server != own.record.is_server)
     found = "is " + kind;
-  else if (!settings.address.empty() && settings.address != own.record.address)
-    found = "has the address " + own.record.address + " in its cluster";
   if (found.empty())
-    return {};
+    return plan_address(request);
   return fail(errc::already_exists,
               "this machine " + found + "; run `agorad leave` first");
 }
 
 } // namespace
+
+result<std::string> find_address(const setup_request& request) {
+  if (!request.settings.address.empty())
+    return request.settings.address;
+  if (!request.token)
+    return choose_address();
+  const auto& masters = request.own.record.masters;
+  for (const auto& master : masters)
+    if (auto address = own_address_towards(master); !address.empty())
+      return address;
+  return explain_refusal(
+    *request.token,
+    fail(errc::unreachable, "there is no route to " + address_list(masters)));
+}
 
 result<setup_request> make_request(const setup_settings& settings,
                                    std::optional<pinned_token> token) {

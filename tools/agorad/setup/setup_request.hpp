@@ -26,4 +26,8 @@ struct setup_request {
 result<setup_request> make_request(const setup_settings& settings,
                                    std::optional<pinned_token> token);
 
+/// That of --address, or else the one from which a machine that joins reaches
+/// the servers, or else the machine's only one.
+result<std::string> find_address(const setup_request& request);
+
 } // namespace agora::setup

@@ -4,6 +4,7 @@ agora_test(actors_master_test
   SOURCES backpressure_test.cpp cluster_version_test.cpp refused_calls_test.cpp
           agents/agent_hosts_test.cpp agents/agent_loss_test.cpp
           agents/agents_test.cpp agents/attachment_line_test.cpp
+          agents/dial_back_test.cpp
           agents/drain_test.cpp agents/gone_agents_test.cpp
           demands/demands_test.cpp demands/gangs_test.cpp
           demands/preemption_test.cpp demands/restored_gangs_test.cpp

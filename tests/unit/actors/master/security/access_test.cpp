@@ -92,7 +92,7 @@ TEST(OperatorAccess, EachLevelHasTheseRequestsAndNoOthers) {
             (request_names{"accept_invitation", "check_token", "get_metrics"}));
   EXPECT_EQ(allowed_to(Principal::AGENT),
             (request_names{"accept_invitation", "append_audit", "check_token",
-                           "issue_certificate", "leave_cluster"}));
+                           "dial_back", "issue_certificate", "leave_cluster"}));
   EXPECT_EQ(allowed_to(Principal::INVITED),
             (request_names{"accept_invitation", "check_token"}));
   EXPECT_EQ(
@@ -100,8 +100,8 @@ TEST(OperatorAccess, EachLevelHasTheseRequestsAndNoOthers) {
     (request_names{"accept_invitation", "check_token", "issue_certificate"}));
   auto of_admin = allowed_to(Principal::ADMIN);
   for (const auto* only_for_nodes :
-       {"copy_history", "create_login", "get_sso_client", "leave_cluster",
-        "record_credential"})
+       {"copy_history", "create_login", "dial_back", "get_sso_client",
+        "leave_cluster", "record_credential"})
     EXPECT_TRUE(of_admin.insert(only_for_nodes).second);
   EXPECT_EQ(of_admin.size(), every_request().size());
 }
