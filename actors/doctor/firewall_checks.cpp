@@ -46,7 +46,7 @@ void examine_public_ports(const Firewall& seen, const std::string& subject,
                           comma_list(seen.public_ports()),
                           more > 0 ? fmt::format(", and {} more", more) : ""),
               "Close those that you do not mean to publish. A `hostPort` "
-              "passes the machine's firewall: let Agora choose that port.");
+              "can pass the machine's firewall: let Agora choose that port.");
 }
 
 } // namespace

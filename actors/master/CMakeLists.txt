@@ -15,7 +15,7 @@ agora_library(actors/master_decisions
           agents/attachment_line.cpp agents/attachment_sorter.cpp
           agents/drain_handler.cpp agents/identity_claims.cpp
           agents/machine_handler.cpp agents/maintenance_handler.cpp
-          agents/growth_handler.cpp
+          agents/dial_back.cpp agents/growth_handler.cpp
           announcements/agent_announcements.cpp announcements/agent_features.cpp
           announcements/preemptible_tasks.cpp
           demands/demand_codec.cpp demands/demand_handler.cpp
@@ -38,7 +38,8 @@ agora_library(actors/master_decisions
           external/external_handler.cpp external/external_requests.cpp
           external/volume_orders.cpp
           network/address_planner.cpp network/agent_feed.cpp
-          network/drain_tracker.cpp network/network_handler.cpp
+          network/drain_tracker.cpp network/machine_list.cpp
+          network/network_handler.cpp
           network/network_requests.cpp network/network_validator.cpp
           network/network_viewer.cpp network/node_book.cpp
           network/service_directory.cpp

@@ -7,6 +7,10 @@
 
 namespace agora::network {
 
+inline bool is_ipv6(const std::string& numeric) {
+  return numeric.find(':') != std::string::npos;
+}
+
 /// Whether the internet routes this numeric address. False for any other text.
 bool is_public_address(const std::string& address);
 

@@ -6,7 +6,8 @@ agora_library(tools/agorad_supervisor
   SOURCES child.cpp local_cluster.cpp agent/resources_flag.cpp
           restart_policy.cpp security/key_files.cpp check/check_report.cpp
           local_overrides.cpp local_ports.cpp supervisor.cpp work_directory.cpp
-          services/cluster_hosts.cpp
+          services/acme_steps.cpp services/cluster_hosts.cpp
+          setup/address_change.cpp
           setup/machine_plan.cpp setup/settings_file.cpp
   DEPENDS agora::actors_master_decisions agora::runtime_json
           agora::runtime_messaging agora::runtime_node agora::runtime_process
@@ -21,12 +22,14 @@ agora_program(agorad ACTORS
           security/secure_start.cpp security/security_flags.cpp
           services/services_node.cpp discovery/supervised_proxy.cpp
           check/machine_check.cpp services/host_directory.cpp
+          agent/port_scope.cpp
           agent/protected_ports.cpp master/scheduled_backups.cpp
           services/acme_orders.cpp services/obstacle_finder.cpp
           master/master_reports.cpp master/backup_uploader.cpp
           repository_work.cpp setup/site_records.cpp setup/site_restore.cpp
-          setup/cluster_access.cpp setup/enrollment.cpp setup/machine_files.cpp
-          setup/machine_removal.cpp
+          setup/cluster_access.cpp setup/enrollment.cpp
+          setup/firewall_setup.cpp setup/machine_files.cpp
+          setup/adoption.cpp setup/machine_removal.cpp
           setup/machine_setup.cpp setup/machine_start.cpp setup/node_runner.cpp
           setup/prerequisites.cpp setup/setup_command.cpp
           setup/setup_request.cpp setup/network_setup.cpp

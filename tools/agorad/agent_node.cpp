@@ -7,6 +7,7 @@
 #include "actors/agent/shipping/log_shipper.hpp"
 #include "actors/agent/spawn_agent.hpp"
 #include "actors/agent/transfer/rsync_host.hpp"
+#include "actors/container/network_host.hpp"
 #include "actors/gateway/gateway_actor.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/text_file.hpp"
@@ -250,6 +251,18 @@ bool has_containers(const std::filesystem::path& work_dir) {
   return false;
 }
 
+/// Tasks must be stopped also on a machine that has lost the agent's address.
+/// The masters are still told that address, and never one of loopback.
+void avoid_lost_address(cluster_node_settings& settings) {
+  const auto listen = settings.listens_at();
+  if (!tcp_listen(listen.host, 0)) {
+    settings.advertise = settings.advertised_at(listen.port);
+    settings.listen = listen_address{{"127.0.0.1", listen.port}};
+  }
+  if (settings.http_listen && !tcp_listen(settings.http_listen->host, 0))
+    settings.http_listen->host = "127.0.0.1";
+}
+
 result<std::shared_ptr<container_host>> make_agent_host(const agent_node_settings& settings, agent_options& options) {
   auto ports = protected_ports(settings);
   if (!ports)
@@ -311,7 +324,10 @@ result<running_node> start(const agent_node_settings& settings,
   auto writer = seams->writer;
   if (!settings.otlp.url.empty())
     seams->shipper = std::make_shared<log_shipper>(settings.otlp, work_dir);
-  auto complete = [shipper = seams->shipper](doctor::NodeReport& report) {
+  auto complete = [shipper = seams->shipper,
+                   network = seams->network](doctor::NodeReport& report) {
+    if (network)
+      report.mutable_firewall()->ParseFromString(network->firewall_report());
     if (shipper)
       report.set_log_shipping_problem(shipper->problem());
   };
@@ -436,6 +452,8 @@ int run_agent_node(agent_node_settings settings) {
                     : "";
       !host.empty())
     settings.common.listen_by_default.host = host;
+  if (settings.stops_tasks)
+    avoid_lost_address(settings.common);
   settings.common.node.program = "agorad agent";
   settings.common.node.connections = agent_connections;
   // Lives until every actor has ended.

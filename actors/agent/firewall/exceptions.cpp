@@ -154,6 +154,31 @@ std::vector<exception> wanted_exceptions(const rule_settings& settings,
   return list.all;
 }
 
+std::vector<exception>
+opened_port_exceptions(const network::RuleState& state,
+                       const std::vector<foreign_table>& tables,
+                       const network::link_address& at) {
+  std::vector<exception> all;
+  for (const auto& [owner, guest] : state.guests())
+    for (const auto& one : guest.mappings()) {
+      const transport_port port{static_cast<uint16_t>(one.host_port()),
+                                one.is_udp()};
+      if (!guest.is_on_bridge() || state.assigned().contains(port.number)
+          || !admits_stranger(tables, at, port))
+        continue;
+      const auto* protocol = port.is_udp ? "udp" : "tcp";
+      all.push_back(
+        {"forward",
+         fmt::format("-o {} -p {} -m conntrack --ctstate DNAT --ctorigdst {} "
+                     "--ctorigdstport {}",
+                     bridge_device, protocol, at.address, port.number),
+         fmt::format("oifname {} meta l4proto {} ct status dnat ct original ip "
+                     "daddr {} ct original proto-dst {}",
+                     bridge_device, protocol, at.address, port.number)});
+    }
+  return all;
+}
+
 std::vector<std::string> plan_exceptions(const foreign_table& table,
                                          const std::vector<exception>& wanted,
                                          const std::string& agent,

@@ -28,6 +28,14 @@ struct exception {
 std::vector<exception> wanted_exceptions(const rule_settings& settings,
                                          const network::RuleState& state);
 
+/// Those for the bridge's named host ports that the operator has opened as
+/// input, as by `ufw allow 25565/tcp`. Their packets are forwarded instead.
+/// @pre Some table closes input, so an open port is the operator's choice.
+std::vector<exception>
+opened_port_exceptions(const network::RuleState& state,
+                       const std::vector<foreign_table>& tables,
+                       const network::link_address& at);
+
 /// The commands that put each of `wanted` just before the point at which its
 /// chain refuses the rest, so that the operator's refusals of single things
 /// still hold. They remove the agent's other rules.

@@ -16,14 +16,10 @@ bool is_wildcard(const host_socket& socket) {
   return socket.address == "0.0.0.0" || socket.address == "::";
 }
 
-bool is_ipv6_address(const link_address& at) {
-  return at.address.find(':') != std::string::npos;
-}
-
 /// "::" may take IPv4 too.
 bool listens_at(const host_socket& socket, const link_address& at) {
   return socket.address == at.address || socket.address == "::"
-         || (socket.address == "0.0.0.0" && !is_ipv6_address(at));
+         || (socket.address == "0.0.0.0" && !network::is_ipv6(at.address));
 }
 
 struct exposure_judge {
@@ -40,33 +36,18 @@ struct exposure_judge {
                || at.address != settings.address);
   }
 
-  bool is_guarded(const link_address& at, const host_socket& socket) const {
-    auto number = socket.port.number;
-    return is_guarded(at, socket.port)
-           || (settings.scope == port_scope::cluster
-               && socket.address == settings.address
-               && number >= service_ports.first
-               && number <= service_ports.last);
-  }
-
-  bool passes_firewall(const link_address& at, transport_port port) const {
-    return std::ranges::all_of(rules.foreign, [&](const foreign_table& table) {
-      return admits_stranger(table, at, port);
-    });
-  }
-
   void add_open_ports(const link_address& at, const machine_sockets& machine,
                       std::set<transport_port>& open) const {
     for (const auto& socket : machine.servers)
-      if (listens_at(socket, at) && !is_guarded(at, socket)
-          && passes_firewall(at, socket.port))
+      if (listens_at(socket, at) && !is_guarded(at, socket.port)
+          && admits_stranger(rules.foreign, at, socket.port))
         open.insert(socket.port);
     // Their packets are forwarded, and skip the rules for input.
     for (const auto& [owner, guest] : state.guests())
       for (const auto& one : guest.mappings())
         if (const transport_port port{static_cast<uint16_t>(one.host_port()),
                                       one.is_udp()};
-            !is_ipv6_address(at) && !is_guarded(at, port))
+            !network::is_ipv6(at.address) && !is_guarded(at, port))
           open.insert(port);
   }
 };
@@ -105,7 +86,8 @@ doctor::Firewall describe_exposure(const rule_settings& settings,
   for (const auto& socket : machine.servers)
     for (const auto& at : entrances)
       if (socket.uid == machine.balancer && is_wildcard(socket)
-          && listens_at(socket, at) && !judge.passes_firewall(at, socket.port))
+          && listens_at(socket, at)
+          && !admits_stranger(rules.foreign, at, socket.port))
         closed.insert(socket.port);
   for (auto port : closed)
     if (report.closed_ports_size() < listed_limit)

@@ -85,8 +85,7 @@ std::optional<size_t> closing_point(const foreign_table& table,
 
 bool admits_stranger(const foreign_table& table,
                      const network::link_address& at, transport_port port) {
-  auto is_ipv6 = at.address.find(':') != std::string::npos;
-  if (!(is_ipv6 ? table.has_ipv6 : table.has_ipv4))
+  if (!(network::is_ipv6(at.address) ? table.has_ipv6 : table.has_ipv4))
     return true;
   return std::ranges::all_of(table.chains, [&](const auto& entry) {
     const auto& chain = entry.second;
@@ -95,6 +94,13 @@ bool admits_stranger(const foreign_table& table,
     auto outcome = decide(table, chain, at.link, port, 0);
     return outcome == action::accept
            || (outcome == action::back && !chain.drops_by_policy);
+  });
+}
+
+bool admits_stranger(const std::vector<foreign_table>& tables,
+                     const network::link_address& at, transport_port port) {
+  return std::ranges::all_of(tables, [&](const foreign_table& table) {
+    return admits_stranger(table, at, port);
   });
 }
 

@@ -65,4 +65,7 @@ std::optional<size_t> closing_point(const foreign_table& table,
 bool admits_stranger(const foreign_table& table,
                      const network::link_address& at, transport_port port);
 
+bool admits_stranger(const std::vector<foreign_table>& tables,
+                     const network::link_address& at, transport_port port);
+
 } // namespace agora::firewall

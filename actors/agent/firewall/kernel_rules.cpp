@@ -53,6 +53,9 @@ bool can_load_table(const rule_settings& settings) {
 void kernel_rules::load(const table_plan& plan, const RuleState& state,
                         bool was_removed) {
   outcome_.table = network::run_command("nft -f -", plan.script);
+  // Whatever the next plan is, it must be loaded.
+  if (outcome_.table && was_removed)
+    version_ = "unknown";
   if (outcome_.table)
     return;
   version_ = plan.version;
@@ -74,10 +77,11 @@ void kernel_rules::load(const table_plan& plan, const RuleState& state,
 }
 
 void kernel_rules::add_exceptions(const foreign_table& table,
+                                  const std::vector<exception>& wanted,
                                   const RuleState& state) {
   status failed;
-  for (const auto& command : plan_exceptions(
-         table, exceptions_, settings_.agent, state.network().own()))
+  for (const auto& command :
+       plan_exceptions(table, wanted, settings_.agent, state.network().own()))
     failed = failed ? failed : network::run_command(command);
   if (!failed)
     return;
@@ -116,8 +120,16 @@ void kernel_rules::survey(const table_plan& plan, const RuleState& state) {
     ++outcome_.restorations;
     load(plan, state, true);
   }
-  for (const auto& table : outcome_.rules.foreign)
-    add_exceptions(table, state);
+  const auto& tables = outcome_.rules.foreign;
+  auto wanted = exceptions_;
+  if (closer_of(outcome_.rules, "input") != doctor::Firewall::NONE)
+    for (const auto& at : network::link_addresses())
+      if (network::is_public_address(at.address)
+          && !network::is_ipv6(at.address))
+        std::ranges::copy(opened_port_exceptions(state, tables, at),
+                          std::back_inserter(wanted));
+  for (const auto& table : tables)
+    add_exceptions(table, wanted, state);
   if (const auto* forwarding = "/proc/sys/net/ipv4/ip_forward";
       !state.guests().empty() && read_small_file(forwarding).starts_with('0'))
     write_small_file(forwarding, "1");

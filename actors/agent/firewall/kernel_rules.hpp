@@ -47,6 +47,7 @@ private:
             bool was_removed);
   void survey(const table_plan& plan, const network::RuleState& state);
   void add_exceptions(const foreign_table& table,
+                      const std::vector<exception>& wanted,
                       const network::RuleState& state);
   void run_resolver(const network::RuleState& state);
 

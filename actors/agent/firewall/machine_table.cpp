@@ -24,7 +24,7 @@ std::string set_script(const char* declaration, const element_set& elements) {
 }
 
 const char* family_of(const std::string& address) {
-  return address.find(':') != std::string::npos ? "ip6" : "ip";
+  return network::is_ipv6(address) ? "ip6" : "ip";
 }
 
 /// Translation comes after that of iptables, which has the ports of named
@@ -98,7 +98,7 @@ constexpr auto guard_chains = R"(
 chain find_assigned {{
   type filter hook prerouting priority -110
   meta l4proto {{ tcp, udp }} th dport @assigned fib daddr type local goto guard
-{}}}
+}}
 chain guard {{
   ct direction reply accept
   iifname {{ "lo", "{}" }} accept
@@ -122,13 +122,6 @@ std::string guard_script(const rule_settings& settings,
   std::string rules;
   for (const auto& range : sources)
     rules += fmt::format("  {} saddr {} accept\n", family_of(range), range);
-  // A balancer listens on all addresses only for a port that is published.
-  auto services
-    = settings.scope != port_scope::cluster
-        ? ""
-        : fmt::format("  {} daddr {} meta l4proto {{ tcp, udp }} th "
-                      "dport {} ct state new socket wildcard 0 goto guard\n",
-                      family, settings.address, to_string(service_ports));
   rules += fmt::format(
     "  {} daddr {} {}accept\n", family, settings.address,
     settings.scope == port_scope::cluster ? family + " saddr @machines " : "");
@@ -136,7 +129,7 @@ std::string guard_script(const rule_settings& settings,
          + set_script(family == "ip" ? "set machines { type ipv4_addr"
                                      : "set machines { type ipv6_addr",
                       machines)
-         + fmt::format(guard_chains, services, bridge_device, rules);
+         + fmt::format(guard_chains, bridge_device, rules);
 }
 
 } // namespace
@@ -161,7 +154,7 @@ table_plan plan_table(const rule_settings& settings,
   if (auto bridge = network::parse_subnet(settings.bridge_subnet);
       bridge && !state.guests().empty())
     body += guest_script(*bridge, state);
-  if (settings.scope == port_scope::cluster || !state.assigned().empty())
+  if (!state.assigned().empty())
     body += guard_script(settings, state);
   auto table = "table inet agora_" + settings.agent;
   table_plan plan{fmt::format("add {0}\ndelete {0}\n", table), {}};

@@ -6,8 +6,9 @@
 #include "runtime/base/directories.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/replace_file.hpp"
-#include "runtime/base/text_file.hpp"
+#include "runtime/base/words.hpp"
 #include "runtime/isolation/host_program.hpp"
+#include "runtime/process/cgroup_files.hpp"
 #include "runtime/process/process_identity.hpp"
 #include "runtime/process/user_lookup.hpp"
 
@@ -22,7 +23,6 @@ using network::RuleState;
 
 constexpr std::chrono::seconds watch_interval{1};
 constexpr std::chrono::seconds change_timeout{120};
-constexpr size_t state_bytes = size_t{16} << 20;
 
 /// Protobuf's maps have no erase_if.
 template <class Map, class Predicate>
@@ -48,8 +48,7 @@ bool share_host_port(const RuleState::Guest& one,
 rule_keeper::rule_keeper(rule_settings settings, std::filesystem::path file)
   : settings_(std::move(settings)), file_(std::move(file)) {
   auto boot = read_boot_id();
-  auto stored = read_text_file(file_, state_bytes);
-  if (!boot || !stored || !state_.ParseFromString(*stored)
+  if (!boot || !state_.ParseFromString(read_small_file(file_))
       || state_.boot_id() != *boot)
     state_.Clear();
   state_.set_boot_id(boot ? *boot : "");
@@ -173,6 +172,31 @@ void rule_keeper::look_up_machines(guard& lock) {
   *state_.mutable_machines() = std::move(found);
 }
 
+void rule_keeper::follow_balancer(guard& lock) {
+  constexpr const char* owner = ":balancer";
+  constexpr uint64_t first_unprivileged = 1024;
+  lock.unlock();
+  std::error_code ignored;
+  auto text
+    = wants_machines()
+          && std::filesystem::is_regular_file(settings_.balancer_file, ignored)
+        ? read_small_file(settings_.balancer_file)
+        : "";
+  lock.lock();
+  if (std::exchange(balancer_ports_, text) == text)
+    return;
+  auto& all = *state_.mutable_assigned();
+  erase_entries(all, [&](uint32_t, const auto& holder) {
+    return holder == owner;
+  });
+  // The balancer faces the public, and must not be able to close SSH.
+  for (const auto& word : split_words(text, ","))
+    if (auto port = std::strtoull(word.c_str(), nullptr, 10);
+        port >= first_unprivileged && port <= UINT16_MAX)
+      all.insert({static_cast<uint32_t>(port), owner});
+  ++revision_;
+}
+
 void rule_keeper::keep(const std::stop_token& stop) {
   kernel_rules kernel{settings_};
   std::chrono::steady_clock::time_point watch_due;
@@ -182,15 +206,16 @@ void rule_keeper::keep(const std::stop_token& stop) {
   // The last changes of an agent that ends are still carried out.
   for (guard lock{mutex_}; has_work() || !stop.stop_requested();
        changed_.wait_until(lock, stop, watch_due, has_work)) {
-    auto is_first = applied_ == 0;
+    auto now = std::chrono::steady_clock::now();
+    auto surveys = applied_ == 0 || (now >= watch_due && kernel.is_outdated());
+    if (now >= watch_due) {
+      watch_due = now + watch_interval;
+      follow_balancer(lock);
+    }
     auto has_changed = has_work();
     auto revision = revision_;
     if (new_machines_)
       look_up_machines(lock);
-    auto now = std::chrono::steady_clock::now();
-    auto surveys = is_first || (now >= watch_due && kernel.is_outdated());
-    if (now >= watch_due)
-      watch_due = now + watch_interval;
     if (!has_changed && !surveys)
       continue;
     auto state = state_;
@@ -234,14 +259,10 @@ doctor::Firewall rule_keeper::report() const {
   if (auto user = look_up_user("agora-discovery"))
     machine.balancer = user->uid;
   const guard lock{mutex_};
-  auto settings = settings_;
   auto in_force = state_;
-  // A table that is not loaded guards nothing.
-  if (outcome_.table) {
-    settings.scope = port_scope::open;
+  if (outcome_.table)
     in_force.clear_assigned();
-  }
-  auto made = describe_exposure(settings, in_force, outcome_.rules, machine);
+  auto made = describe_exposure(settings_, in_force, outcome_.rules, machine);
   for (auto& one : problems())
     *made.add_problems() = std::move(one);
   return made;

@@ -57,6 +57,7 @@ private:
   status await_change(guard& lock);
   void keep(const std::stop_token& stop);
   void look_up_machines(guard& lock);
+  void follow_balancer(guard& lock);
   std::vector<doctor::Firewall::Problem> problems() const;
 
   const rule_settings settings_;
@@ -68,6 +69,7 @@ private:
   network::RuleState state_;
   /// They may be names, which the thread looks up.
   std::optional<network::Machines> new_machines_;
+  std::optional<std::string> balancer_ports_;
   uint64_t revision_ = 0;
   uint64_t applied_ = 0;
   rule_outcome outcome_;

@@ -15,9 +15,6 @@ inline constexpr const char* bridge_device = "agora0";
 /// of all addresses, and only root can take this one.
 inline constexpr uint16_t resolver_port = 653;
 
-/// Where schedulers assign service ports by default, also to tenants.
-inline constexpr interval service_ports{10'000, 29'999};
-
 /// Who reaches the ports that Agora assigns.
 enum class port_scope : uint8_t {
   open,
@@ -38,6 +35,8 @@ struct rule_settings {
   std::vector<std::string> admitted = {};
   /// Those of Agora's nodes, balancers and tasks.
   ranges ports = {};
+  /// The assigned_ports_file of this machine's balancer, if it has one.
+  std::string balancer_file = {};
 
   /// Tasks' ports are not for strangers, and yet strangers can come.
   bool exposes_tasks() const;

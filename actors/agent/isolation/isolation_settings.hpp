@@ -58,7 +58,7 @@ struct isolation_settings {
   uint32_t network_mtu = 0;
   /// The users of the host that reach every task, as a balancer must.
   std::vector<std::string> network_users = {"root", "agora-discovery"};
-  /// Its `agent`, `bridge_subnet` and `ports` come from rule_settings_of.
+  /// What the operator sets; rule_settings_of adds the rest.
   firewall::rule_settings rules = {};
   /// As in agent_options.
   bool lends = false;

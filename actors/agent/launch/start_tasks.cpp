@@ -5,6 +5,7 @@
 #include "actors/agent/core/gpu_assignment.hpp"
 #include "actors/agent/executors/executor_lifecycle.hpp"
 #include "actors/agent/tasks/kill_tasks.hpp"
+#include "runtime/contract/assigned_ports.hpp"
 #include "runtime/contract/task_output.hpp"
 #include "runtime/validation/mesos_rules.hpp"
 
@@ -23,12 +24,15 @@ namespace {
 using launch_list = std::map<uint64_t, std::vector<held_task*>>;
 
 task_launch launch_of(held_task& task, const held_executor& executor) {
-  // Labels are much of a task's copy, and a built-in executor reads only one.
+  // Labels are much of a task's copy, and a built-in executor reads only two.
   auto* labels = task.info.has_labels() ? task.info.release_labels() : nullptr;
   task_launch launch{task.info, task.container, task.sandbox};
   task.info.set_allocated_labels(labels);
   if (has_output_file(task.info))
     launch.info.mutable_labels()->add_labels()->set_key(task_output_label);
+  for (const auto& label : task.info.labels().labels())
+    if (label.key() == assigned_ports_label)
+      *launch.info.mutable_labels()->add_labels() = label;
   launch.group = task.group;
   launch.secrets = task.secrets;
   launch.gpus = gpus_of(task, &executor);

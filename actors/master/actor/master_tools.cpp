@@ -6,6 +6,8 @@
 #include "actors/master/actor/master_access.hpp"
 #include "actors/master/actor/history_requests.hpp"
 #include "actors/master/actor/master_turn.hpp"
+#include "actors/master/agents/dial_back.hpp"
+#include "actors/master/network/network_handler.hpp"
 #include "actors/master/operator/operator_table.hpp"
 #include "actors/master/operator/own_view.hpp"
 #include "storage/cluster/format/stored_state.hpp"
@@ -30,6 +32,9 @@ constexpr auto own_log_timeout = 5s;
 
 /// A new member has to catch up first.
 constexpr auto change_timeout = 30s;
+
+/// Longer than the link's own timeouts for a connection and its handshake.
+constexpr auto dial_back_timeout = 10s;
 
 /// Questions to the log that wait for an answer at once.
 constexpr size_t log_questions_limit = 1'000;
@@ -285,10 +290,38 @@ public:
             : fail(errc::invalid_argument, "this master runs without --secure");
     if (!issued)
       return refuse(self_, number, request.id(), issued.error());
+    if (is_acting(self_))
+      issued->set_has_cluster_ports(
+        machine_at_now(self_).context().network->has_cluster_ports());
     response_type response;
     response.set_id(request.id());
     *response.mutable_certificate() = std::move(*issued);
     send_responses(self_, number, {std::move(response)});
+  }
+
+  void dial_back(session_number number, request_type& request) override {
+    auto& state = self_->state;
+    auto id = request.id();
+    auto to = dial_back_target(state.cluster(),
+                               state.sessions.at(number).remote.principal(),
+                               request.dial_back());
+    if (!to)
+      return refuse(self_, number, id, to.error());
+    if (!state.dial_back_link)
+      state.dial_back_link = spawn_tcp_link(self_->system(), self_->address());
+    self_->request(state.dial_back_link, dial_back_timeout, to->host, to->port)
+      .then(
+        [self = self_, number, id](const gateway_actor&) {
+          response_type response;
+          response.set_id(id);
+          response.mutable_done();
+          send_responses(self, number, {std::move(response)});
+        },
+        // The reason would tell an agent what else listens near the master.
+        [self = self_, number, id, to = to_string(*to)](const caf::error&) {
+          refuse(self, number, id,
+                 fail(errc::unreachable, "the leader does not reach " + to));
+        });
   }
 
 private:

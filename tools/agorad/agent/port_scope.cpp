@@ -3,7 +3,10 @@
 #include "tools/agorad/agent/port_scope.hpp"
 
 #include "runtime/contract/balancer_keys.hpp"
+#include "runtime/network/machine_addresses.hpp"
 #include "runtime/process/cgroup_files.hpp"
+
+#include <algorithm>
 
 namespace agora {
 
@@ -25,9 +28,14 @@ status choose_port_scope(const std::string& flag, const agent_options& options,
                          isolation_settings& settings) {
   using firewall::port_scope;
   auto& rules = settings.rules;
-  for (const auto& host : {settings.network_address, options.info.hostname()})
-    if (address_bits(host) > 0)
-      rules.address = host;
+  // Behind NAT, the agent may advertise an address that its machine lacks.
+  if (const auto& host = options.info.hostname();
+      std::ranges::count(network::link_addresses(), host,
+                         &network::link_address::address)
+      > 0)
+    rules.address = host;
+  else if (address_bits(settings.network_address) > 0)
+    rules.address = settings.network_address;
   if (flag == "cluster")
     rules.scope = port_scope::cluster;
   else if (flag == "advertised" || (flag.empty() && is_of_setup(options)))

@@ -6,6 +6,7 @@
 #include "actors/discovery/haproxy/haproxy_output.hpp"
 #include "actors/discovery/nginx/nginx_directory.hpp"
 #include "actors/discovery/nginx/nginx_output.hpp"
+#include "actors/discovery/port_listing.hpp"
 #include "actors/discovery/user_follower.hpp"
 #include "runtime/base/directories.hpp"
 #include "runtime/http/http_message.hpp"
@@ -263,6 +264,8 @@ result<std::vector<std::shared_ptr<discovery::output>>> make_discovery_outputs(
     add(make_nginx(settings, work_dir / "nginx", follower("nginx")));
   if (bad)
     return bad;
+  if (settings.uses_haproxy() || settings.nginx)
+    outputs.back() = discovery::with_port_listing(outputs.back(), work_dir);
   return outputs;
 }
 

@@ -3,12 +3,32 @@
 #include "tools/agorad/setup/firewall_setup.hpp"
 
 #include "actors/agent/firewall/host_firewall.hpp"
+#include "actors/agent/firewall/kernel_rules.hpp"
 #include "actors/doctor/firewall_checks.hpp"
+#include "runtime/isolation/cni_config.hpp"
 #include "tools/agorad/setup/node_runner.hpp"
 
 #include <algorithm>
 
 namespace agora::setup {
+
+namespace {
+
+void warn_of_open_ports(const machine& own) {
+  const auto& agent = own.node("agent");
+  auto found = agent.values.find("task-ports");
+  auto scope = found != agent.values.end() ? found->second : "";
+  if (scope.empty() && network::is_public_address(own.record.address))
+    say("Warning: this address is public, so anybody reaches the ports of "
+        "tasks, unless a firewall is in the way. Set `task-ports = cluster` in "
+        + agent.file.string() + ", and restart the agent.");
+  if (scope != "open" && !is_loopback(own.record.address)
+      && !firewall::can_load_table({"00000000", cni_settings{}.bridge_subnet}))
+    say("Warning: nft cannot load Agora's rules, so the ports of tasks answer "
+        "on all addresses; install nftables.");
+}
+
+} // namespace
 
 status restrict_task_ports(setup_request& request, bool cluster_does) {
   auto& own = request.own;
@@ -27,6 +47,7 @@ status restrict_task_ports(setup_request& request, bool cluster_does) {
 }
 
 void advise_on_firewall(const machine& own) {
+  warn_of_open_ports(own);
   auto rules = firewall::read_host_rules();
   auto kind = firewall::closer_of(rules, "input");
   if (kind == doctor::Firewall::NONE || is_loopback(own.record.address))

@@ -11,7 +11,8 @@ namespace agora::setup {
 /// its cluster, since an older one may have balancers outside.
 status restrict_task_ports(setup_request& request, bool cluster_does);
 
-/// Names the commands that the machine's own firewall needs, if it has one.
+/// Says if tasks' ports stay open, and which commands the machine's own
+/// firewall needs.
 void advise_on_firewall(const machine& own);
 
 } // namespace agora::setup

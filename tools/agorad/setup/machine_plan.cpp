@@ -5,6 +5,7 @@
 #include "runtime/base/words.hpp"
 #include "runtime/node/node_program.hpp"
 #include "runtime/node/setting_values.hpp"
+#include "tools/agorad/setup/address_change.hpp"
 
 #include <algorithm>
 #include <array>
@@ -51,6 +52,10 @@ std::string render_record(const machine_record& record) {
             {"master-id", record.master_id}})
          + (record.is_restored()
               ? "restored-from = " + record.restored_from + "\n"
+              : "")
+         + (record.is_moving()
+              ? "former-addresses = " + join_words(record.former_addresses, ",")
+                  + "\n"
               : "");
 }
 
@@ -72,7 +77,8 @@ result<machine_record> parse_record(std::string_view text,
                         *masters,
                         values["joined-ca"],
                         values["master-id"],
-                        values["restored-from"]};
+                        values["restored-from"],
+                        split_words(values["former-addresses"], ",")};
 }
 
 std::vector<std::filesystem::path> node_plan::directories() const {
@@ -159,6 +165,7 @@ result<node_plan> plan_node(const machine_record& record,
     return before.error();
   auto values = overrides;
   values.insert(before->begin(), before->end());
+  move_settings(values, record);
   auto defaults = cluster_settings(record, paths, kind);
   // Discovery refuses the settings of a proxy that it does not run.
   if (values.contains("haproxy") && values["haproxy"] == "false") {
@@ -170,7 +177,9 @@ result<node_plan> plan_node(const machine_record& record,
   // On a machine that serves already, these could break its apps' clients.
   if (kind == "discovery" && !before->contains("listen")
       && defaults.contains("service-host"))
-    defaults.insert({{"ipv6", "true"}, {"strict-forwarding", "true"}});
+    defaults.insert({{"ipv6", "true"},
+                     {"strict-forwarding", "true"},
+                     {"loopback-ports", "true"}});
   values.merge(defaults);
   values.emplace("log-file",
                  paths.root / "var/log/agora" / kind / "agorad.log");

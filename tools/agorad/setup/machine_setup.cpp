@@ -4,7 +4,9 @@
 #include "runtime/node/node_config.hpp"
 #include "tools/agorad/child.hpp"
 #include "tools/agorad/security/key_files.hpp"
+#include "tools/agorad/setup/adoption.hpp"
 #include "tools/agorad/setup/enrollment.hpp"
+#include "tools/agorad/setup/firewall_setup.hpp"
 #include "tools/agorad/setup/machine_start.hpp"
 #include "tools/agorad/setup/network_setup.hpp"
 #include "tools/agorad/setup/prerequisites.hpp"
@@ -80,6 +82,8 @@ status prepare_machine(setup_request& request) {
   }
   if (!lacking)
     return lacking.error();
+  if (auto bad = check_program_versions(request))
+    return bad;
   for (const auto& line : *lacking)
     say(line.starts_with(' ') ? line : "Note: the agent " + line);
   if (request.settings.dry_run)
@@ -183,7 +187,10 @@ status start_machine(caf::actor_system& system, setup_request& request,
     return bad;
   auto what = own.record.is_server ? finish_server(system, request)
                                    : result<std::string>{"a worker"};
-  if (auto bad = what ? own.advance_to(setup_stage::ready) : what.error())
+  if (!what)
+    return what.error();
+  finish_adoption(own);
+  if (auto bad = own.advance_to(setup_stage::ready))
     return bad;
   say("Ready: " + own.record.address + " is " + *what);
   return {};
@@ -194,9 +201,16 @@ result<unique_fd> bring_up(setup_request& request, node_runner& runner) {
   node_config config{2};
   caf::actor_system system{config};
   auto& own = request.own;
+  if (auto bad = follow_token(system, request))
+    return bad;
   auto given = use_token(system, request);
   if (auto bad = given ? prepare_machine(request) : given.error())
     return bad;
+  if (auto bad
+      = restrict_task_ports(request, *given && (*given)->has_cluster_ports))
+    return bad;
+  if (own.record.stage != setup_stage::ready || own.record.is_moving())
+    advise_on_firewall(own);
   std::optional<site_backup> source;
   if (auto bad
       = awaits_backup(own) ? source.emplace(request).check() : status{})
@@ -210,6 +224,7 @@ result<unique_fd> bring_up(setup_request& request, node_runner& runner) {
     return lock;
   // Nodes read new keys only when they start.
   auto bad = own.advance_to(*given ? setup_stage::starting : own.record.stage);
+  bad = bad ? bad : stop_tasks_of_former_address(own, runner);
   bad = bad ? bad : own.write_settings();
   if (!bad && *given)
     bad = store_enrollment(own, **given);

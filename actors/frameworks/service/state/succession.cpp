@@ -12,7 +12,7 @@ namespace {
 std::set<std::string> claims_of(const Spec& spec) {
   std::set<std::string> claims;
   for (const auto& label : spec.app().labels())
-    for (const auto* ending : {"_VHOST", "_PATH", "_PORT"})
+    for (const auto* ending : {"_VHOST", "_PATH", "_PORT", "_LOOPBACK"})
       if (label.first.starts_with("HAPROXY_") && label.first.ends_with(ending))
         claims.insert(label.first + "=" + label.second);
   for (const auto& port : spec.app().port_definitions())

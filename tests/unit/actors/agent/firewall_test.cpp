@@ -3,7 +3,7 @@
 #include "actors/agent/firewall/exposure.hpp"
 #include "actors/agent/firewall/rule_keeper.hpp"
 #include "actors/agent/firewall/rule_listings.hpp"
-#include "runtime/base/text_file.hpp"
+#include "runtime/process/cgroup_files.hpp"
 
 #include <gmock/gmock.h>
 #include <google/protobuf/text_format.h>
@@ -158,6 +158,7 @@ TEST_F(FirewallExceptions, NoneLetsStrangersReachTheBridge) {
 
 TEST(Exposure, ListsWhatNothingCloses) {
   auto state = rule_state(R"(assigned {key: 31000 value: 'a'}
+    assigned {key: 10000 value: ':balancer'}
     guests {key: 'a' value {mappings {host_port: 31000 port: 80}
                             mappings {host_port: 31500 port: 81}}})");
   const machine_sockets machine{{{"eth0", "203.0.113.1"}, {"eth1", "10.0.0.1"}},
@@ -185,7 +186,7 @@ TEST(Exposure, ListsWhatNothingCloses) {
 TEST(MachineTable, AStoredStateGivesItsRules) {
   network::RuleState state;
   ASSERT_TRUE(state.ParseFromString(
-    *read_text_file(AGORA_NETWORK_FIXTURES "rules-1.bin", 1000)));
+    read_small_file(AGORA_NETWORK_FIXTURES "rules-1.bin")));
   auto script
     = plan_table(settings_at("203.0.113.1", port_scope::cluster), state).script;
   for (const auto* part :
