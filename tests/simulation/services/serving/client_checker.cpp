@@ -39,6 +39,9 @@ size_t client_checker::count_answering(const served_app& app) {
         || (process->version.quality != version_quality::good && !may_be_bad))
       sim_.violated("wrong answer: a request for " + app.id() + " reaches "
                     + process->task + " at " + server.endpoint());
+    if (auto path = process->version.restricted_path();
+        !path.empty() && !proxy_.restricts(app.host_name(), path))
+      sim_.violated("open path: " + path + " of " + process->task);
     ++answering;
   }
   return answering;

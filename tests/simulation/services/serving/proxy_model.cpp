@@ -38,6 +38,16 @@ proxy_model::servers_for(const std::string& host) const {
   return found;
 }
 
+bool proxy_model::restricts(const std::string& host,
+                            const std::string& path) const {
+  return std::ranges::all_of(backends_for(host), [&](const auto& entry) {
+    return std::ranges::any_of(entry.second->routing.settings.access,
+                               [&](const auto& rule) {
+                                 return rule.path == path;
+                               });
+  });
+}
+
 void proxy_model::count(const std::string& host,
                         const discovery::server& server,
                         const traffic_counts& counts) {

@@ -24,6 +24,8 @@ public:
   /// Empty if no route has this host name.
   std::vector<discovery::server> servers_for(const std::string& host) const;
 
+  bool restricts(const std::string& host, const std::string& path) const;
+
   request_outcome forward(const std::string& host);
 
   /// Counts requests that were sent to a server for this host name.

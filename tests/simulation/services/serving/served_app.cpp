@@ -58,6 +58,9 @@ json_value app_definition(const served_app& app, const json_array& ports) {
       "healthChecks",
       json_array(
         1, health_check().set("protocol", "COMMAND").set("command", "check")));
+  if (!app.restricted_path().empty())
+    made.set("http", *parse_json(R"({"paths": {")" + app.restricted_path()
+                                 + R"(": {"allow": ["192.0.2.0/24"]}}})"));
   if (app.kind == app_kind::grouped)
     made.set("constraints", *parse_json(R"([["rack", "GROUP_BY"]])"));
   if (app.kind == app_kind::numbered)
@@ -111,6 +114,12 @@ std::string served_app::id() const {
 
 std::string served_app::host_name() const {
   return id().substr(1) + ".example";
+}
+
+std::string served_app::restricted_path() const {
+  return kind == app_kind::grouped || kind == app_kind::numbered
+           ? "/admin-" + std::to_string(revision)
+           : "";
 }
 
 size_t served_app::upgrade_minimum() const {

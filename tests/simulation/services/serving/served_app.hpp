@@ -70,6 +70,9 @@ struct served_app {
   /// another order.
   std::string host_name() const;
 
+  /// Each version has its own in `http.paths`; empty if the app has none.
+  std::string restricted_path() const;
+
   bool has_health_check() const {
     return kind != app_kind::plain && kind != app_kind::single;
   }

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/simulation/services/serving/simulated_discovery.hpp"
 
+#include "runtime/contract/balancer_keys.hpp"
+
 #include <caf/send.hpp>
 
 #include <algorithm>
@@ -61,6 +63,7 @@ void simulated_discovery::tick() {
   if (auto batch = machine_.take_batch(0, sim_.now())) {
     proxy_.apply(*batch);
     discovery::output_report report;
+    report.keys = {balancer_keys::allow};
     proxy_.report_use(sim_.now(), report);
     if (proxy_.meter && proxy_.meter->is_due(sim_.now()))
       report.traffic = proxy_.meter->finish(sim_.now());
