@@ -97,6 +97,7 @@ def rolling_restart(cluster):
     for host in leader_last(cluster):
         restart(host, host.units)
         cluster.settle()
+    cluster.probe_from_outside()
 
 
 @case

@@ -3,6 +3,7 @@
 """The public: a namespace that has no route to the private network."""
 import concurrent.futures
 import contextlib
+import itertools
 import logging
 import re
 import socket
@@ -74,13 +75,15 @@ class Outside:
         with self.entered():
             return answering((host.public, host.public6), ports)
 
-    def probe(self, host, published, optional=()):
+    def probe(self, host, published, optional=(), has_ipv6=True):
         """Tries all used ports; exactly those in `published` must answer.
 
         A published port gets further tries, but no other may ever answer.
+        Those in `optional` may do either, as may published ones at the IPv6
+        address unless `has_ipv6`.
         """
-        missing = {(address, port) for port in published
-                   for address in (host.public, host.public6)}
+        addresses = [host.public] + [host.public6] * has_ipv6
+        missing = set(itertools.product(addresses, published))
         ports = used_ports(host) | set(published)
 
         def has_found_all():
@@ -91,6 +94,6 @@ class Outside:
             assert not leaks, f"the public reaches {sorted(leaks)}"
             missing.difference_update(found)
             return not missing
-        until(f"the public reaches {sorted(published)} on {host.public} and "
-              f"{host.public6}", has_found_all, timeout=30)
+        until(f"the public reaches {sorted(published)} on {addresses}",
+              has_found_all, timeout=30)
         return ports

@@ -222,8 +222,10 @@ class Production:
         """The public must reach the balancers, and nothing else."""
         for host in self.hosts:
             is_server = host in self.masters
+            # Discovery's setting `ipv6` holds only for HAProxy.
             self.outside.probe(host, ["80/tcp"] * is_server,
-                               optional=["443/tcp"] * is_server)
+                               optional=["443/tcp"] * is_server,
+                               has_ipv6=not self.options.nginx)
 
     def settle(self):
         """Waits until the cluster is whole and idle."""

@@ -216,6 +216,7 @@ def releases(cluster):
     assert not wrong, "; ".join(wrong)
     check_false_alarms(cluster, sites[0])
     assert not sites[0].wrong, sites[0].wrong
+    cluster.probe_from_outside()
     add_webhook(cluster, "failing")
     time_dead_site(cluster, sites[1], False)
     time_dead_site(cluster, sites[1], True)

@@ -21,8 +21,9 @@ sys.path += [str(TESTS / name)
 import play  # noqa: E402
 
 SUITES = ("local", "traffic", "faults", "encryption", "problems", "traps",
-          "compose", "rules", "balancer", "lost_binds", "releases", "goals",
-          "bind_goals", "balancer_goals")
+          "compose", "rules", "balancer", "lost_binds", "releases",
+          "firewall", "exposure", "goals", "bind_goals", "address",
+          "balancer_goals")
 
 
 def parse_options():
