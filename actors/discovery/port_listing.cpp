@@ -10,16 +10,17 @@ namespace agora::discovery {
 
 namespace {
 
-/// A port that the balancer has refused to the app may be another's.
+/// A tenant opens a port only by `publish`.
 std::vector<std::string> assigned_ports_of(const pool& apps) {
   std::vector<std::string> found;
   for (const auto& [name, backend] : apps.backends) {
     const auto& own = backend.routing;
-    for (auto port : own.assigned_ports)
-      if ((own.ports.contains(port) || own.udp_ports.contains(port))
-          && !own.public_ports.contains(port)
-          && !own.public_udp_ports.contains(port))
-        found.push_back(std::to_string(port));
+    for (const auto* ports : {&own.ports, &own.udp_ports})
+      for (auto port : *ports)
+        if ((own.assigned_ports.contains(port) || !apps.tenant.empty())
+            && !own.public_ports.contains(port)
+            && !own.public_udp_ports.contains(port))
+          found.push_back(std::to_string(port));
   }
   return found;
 }

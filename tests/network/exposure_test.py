@@ -5,6 +5,7 @@
 The machines have no firewalls. The tests build on each other, in the order of
 their names.
 """
+import json
 import logging
 import re
 import unittest
@@ -104,6 +105,21 @@ class ExposureTest(unittest.TestCase):
             # The nodes listen on the advertised address.
             *(f"{port}/tcp" for port in (5050, 5051, 7050, 7051, 8080, 8090)),
             *both(53)])
+
+    def test_1_then_published_ports_of_compose_keep_answering(self):
+        (self.site.directory / "compose.yaml").write_text(json.dumps({
+            "name": "shop", "services": {"front": {
+                "image": plain_app("front")["image"],
+                "ports": ["5432:8080", "27017:8080"]}}}))
+        self.addCleanup(self.site.agora, "down", "--force")
+        self.site.agora("up", "--wait")
+        ports = ["5432/tcp", "27017/tcp"]
+        # Its rules follow the balancer's list within a second.
+        self.assertIn("10000", listed := (
+            self.one.data / "discovery/assigned-ports").read_text().split(","))
+        self.assertFalse({"5432", "27017"} & set(listed))
+        await_equal(self, lambda: self.site.outside.answering(self.one, ports),
+                    {(self.one.public, port) for port in ports})
 
     def test_2_a_machine_that_joins_is_admitted_and_protected(self):
         self.site.join(self.two, "worker")

@@ -166,6 +166,7 @@ class FirewallTest(unittest.TestCase):
         self.assertEqual(
             [[word for word in ("ufw allow", "firewall-cmd") if word in output]
              for output in self.outputs], [["ufw allow"], ["firewall-cmd"], []])
+        self.assertIn("\n  ufw allow from ADDRESS\n", self.outputs[0])
 
     def test_traffic_returns_after_a_reload(self):
         self.await_traffic()

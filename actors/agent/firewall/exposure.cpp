@@ -26,12 +26,18 @@ struct exposure_judge {
   const rule_settings& settings;
   const network::RuleState& state;
   const host_rules& rules;
+  bool blocks_bridge = false;
 
   bool is_guarded(const link_address& at, transport_port port) const {
     // The table of the cluster network guards its tunnel.
     if (port.is_udp && port.number == state.network().port())
       return true;
-    return state.assigned().contains(port.number)
+    auto admits_all
+      = std::ranges::any_of(settings.admitted, [&](const auto& range) {
+          return range.ends_with("/0")
+                 && network::is_ipv6(range) == network::is_ipv6(at.address);
+        });
+    return state.assigned().contains(port.number) && !admits_all
            && (settings.scope == port_scope::cluster
                || at.address != settings.address);
   }
@@ -47,7 +53,9 @@ struct exposure_judge {
       for (const auto& one : guest.mappings())
         if (const transport_port port{static_cast<uint16_t>(one.host_port()),
                                       one.is_udp()};
-            !network::is_ipv6(at.address) && !is_guarded(at, port))
+            !network::is_ipv6(at.address) && !is_guarded(at, port)
+            && !(blocks_bridge && guest.is_on_bridge()
+                 && state.assigned().contains(port.number)))
           open.insert(port);
   }
 };
@@ -58,7 +66,6 @@ doctor::Firewall describe_exposure(const rule_settings& settings,
                                    const network::RuleState& state,
                                    const host_rules& rules,
                                    const machine_sockets& machine) {
-  const exposure_judge judge{settings, state, rules};
   doctor::Firewall report;
   report.set_kind(closer_of(rules, "input"));
   report.set_exposes_tasks(settings.exposes_tasks());
@@ -66,6 +73,7 @@ doctor::Firewall describe_exposure(const rule_settings& settings,
     settings.exposes_tasks()
     && closer_of(rules, "forward") != doctor::Firewall::NONE
     && closer_of(rules, "forward") != doctor::Firewall::FIREWALLD);
+  const exposure_judge judge{settings, state, rules, report.blocks_bridge()};
   std::set<transport_port> open;
   // Behind a cloud's NAT, the public comes to the agent's address.
   std::vector<link_address> entrances;

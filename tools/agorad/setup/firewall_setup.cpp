@@ -52,18 +52,19 @@ void advise_on_firewall(const machine& own) {
   auto kind = firewall::closer_of(rules, "input");
   if (kind == doctor::Firewall::NONE || is_loopback(own.record.address))
     return;
-  say("Note: this machine has a firewall. For each other machine of the "
-      "cluster, run\n  "
-      + doctor::admit_machine_command(kind));
+  say("Note: this machine has a firewall. Admit each other machine of the "
+      "cluster, now and before a new one joins, with its address for ADDRESS:");
+  say("  " + doctor::admit_machine_command(kind));
   if (!own.record.is_server)
     return;
   std::vector<std::string> ports;
   for (const auto& [name, address] : own.node("discovery").listeners())
     if (name.starts_with("http"))
       ports.push_back(to_string(transport_port{address.port}));
-  if (!ports.empty())
-    say("and for the public, unless you have,\n  "
-        + doctor::open_ports_command(kind, ports));
+  if (ports.empty())
+    return;
+  say("Open the balancer's ports to the public:");
+  say("  " + doctor::open_ports_command(kind, ports));
 }
 
 } // namespace agora::setup
