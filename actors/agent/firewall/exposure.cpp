@@ -49,6 +49,9 @@ struct exposure_judge {
           && admits_stranger(rules.foreign, at, socket.port))
         open.insert(socket.port);
     // Their packets are forwarded, and skip the rules for input.
+    for (auto port : rules.forwarded)
+      if (!network::is_ipv6(at.address) && !is_guarded(at, port))
+        open.insert(port);
     for (const auto& [owner, guest] : state.guests())
       for (const auto& one : guest.mappings())
         if (const transport_port port{static_cast<uint16_t>(one.host_port()),

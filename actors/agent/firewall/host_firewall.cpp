@@ -38,6 +38,8 @@ host_rules read_host_rules() {
       found.foreign.push_back(parse_iptables(*text, is_ipv6));
       listed.insert(is_ipv6 ? "ip6 filter" : "ip filter");
     }
+  if (auto text = network::run_program({"iptables", "-w", "-t", "nat", "-S"}))
+    found.forwarded = forwarded_ports(*text);
   auto chains = list_with_nft("chains");
   std::set<std::string> tables;
   for (const auto& item : chains["nftables"].items()) {

@@ -15,6 +15,8 @@ struct host_rules {
   std::vector<foreign_table> foreign;
   /// The chains of Agora's tables, by names such as "inet agora_0a0b0c0d".
   std::map<std::string, std::set<std::string>> own;
+  /// By Docker, and by CNI for named networks and older releases' tasks.
+  std::set<transport_port> forwarded = {};
 };
 
 /// Lacks what the installed programs cannot list. Blocks.

@@ -192,6 +192,21 @@ foreign_table parse_iptables(const std::string& listing, bool is_ipv6) {
   return table;
 }
 
+std::set<transport_port> forwarded_ports(const std::string& listing) {
+  std::set<transport_port> found;
+  auto table = parse_iptables(listing);
+  for (const auto& [name, chain] : table.chains)
+    for (const auto& rule : chain.rules)
+      if (!rule.is_narrow
+          && std::ranges::count(iptables_words(rule.handle), "--to-destination")
+               > 0)
+        for (auto [first, last] : rule.ports)
+          for (auto port = first; port <= std::min(last, 65'535U); ++port)
+            found.insert({static_cast<uint16_t>(port),
+                          rule.protocols == word_list{"udp"}});
+  return found;
+}
+
 foreign_table parse_nftables(const json_value& listing) {
   foreign_table table;
   for (const auto& item : listing["nftables"].items())

@@ -183,6 +183,19 @@ TEST(Exposure, ListsWhatNothingCloses) {
   EXPECT_EQ(closed.kind(), doctor::Firewall::UFW);
 }
 
+TEST(Exposure, ListsThePortsThatOthersForward) {
+  host_rules rules;
+  rules.forwarded = forwarded_ports(R"(-N DOCKER
+-A DOCKER ! -i docker0 -p tcp --dport 6379 -j DNAT --to-destination 172.17.0.2
+-A DOCKER -d 127.0.0.1/32 -p tcp --dport 81 -j DNAT --to-destination 172.17.0.2
+-A DOCKER -p udp -m udp --dport 31001 -j DNAT --to-destination 172.27.0.2:53
+-A DOCKER -p tcp -m tcp --dport 82 -j RETURN)");
+  EXPECT_THAT(describe_exposure(settings_at("10.0.0.1", port_scope::advertised),
+                                {}, rules, {{{"eth0", "203.0.113.1"}}, {}, {}})
+                .public_ports(),
+              ElementsAre("6379/tcp", "31001/udp"));
+}
+
 TEST(MachineTable, AStoredStateGivesItsRules) {
   network::RuleState state;
   ASSERT_TRUE(state.ParseFromString(
