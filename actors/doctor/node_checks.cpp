@@ -195,10 +195,9 @@ void examine_nodes(const Snapshot& seen, Diagnosis& out) {
     if (one.connected())
       node_examiner{out, subject_of(one), now_ns, true}.examine(
         report_in(reports.masters(), one.number()));
-  auto has_cut_paths
-    = std::ranges::count(out.findings(), std::string{"tunnel"},
-                         &Finding::subject)
-      > 0;
+  auto has_cut_paths = std::ranges::count(out.findings(), std::string{"tunnel"},
+                                          &Finding::subject)
+                       > 0;
   for (const auto& one : seen.agents().agents()) {
     if (one.state() != "attached" || seen.is_old())
       continue;

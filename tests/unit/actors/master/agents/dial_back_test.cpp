@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/master/agents/dial_back.hpp"
 #include "actors/master/access/cluster_authority.hpp"
+#include "actors/master/agents/dial_back.hpp"
 #include "tests/unit/actors/master/master_fixture.hpp"
 
 namespace agora::test {
