@@ -101,9 +101,9 @@ def start_registry(cluster):
     serve(cluster, [443], "docker-registry", "serve", "registry.yml")
 
 
-def publish_image(cluster, name, layer, **config):
-    layout = images.write_layout(cluster.hosts[0].disk / f"{name}-image", layer,
-                                 **config)
+def publish_image(cluster, name, *layers, **config):
+    layout = images.write_layout(cluster.hosts[0].disk / f"{name}-image",
+                                 *layers, **config)
     # From a machine, because skopeo keeps a cache in /var.
     cluster.hosts[0].shell(f"skopeo copy {layout} docker://{REGISTRY}/{name}")
 

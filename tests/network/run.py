@@ -39,7 +39,7 @@ def parse_options():
         help="the directory of the programs")
     add("--inside", type=pathlib.Path, help=argparse.SUPPRESS)
     options = parser.parse_intermixed_args()
-    if unknown := set(options.suites) - {*SUITES, "docker"}:
+    if unknown := set(options.suites) - {*SUITES, "docker", "costs"}:
         parser.error(f"no such suite: {', '.join(unknown)}")
     return options
 
