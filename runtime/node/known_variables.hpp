@@ -58,6 +58,7 @@ inline constexpr std::array known_variables = std::to_array<std::string_view>({
   "AGORA_DATA",
   "AGORA_DEFAULT_REFUSE",
   "AGORA_DOMAIN",
+  "AGORA_ELECTION_TIMEOUT",
   "AGORA_FILTER_GPU_RESOURCES",
   "AGORA_FRAMEWORK_REATTACH_TIMEOUT",
   "AGORA_FRAMEWORK_STATE_KEYS",

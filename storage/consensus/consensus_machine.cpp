@@ -112,9 +112,12 @@ void consensus_machine::peer_lost(member_uid who) {
   if (who != leader_ || who == member_uid{})
     return;
   // Its death is likely, and known at once: others will see it, too. A little
-  // chance lets one be the first.
+  // chance lets one be the first. A long election timeout is meant for a slow
+  // leader, and must not delay the successor of a dead one.
+  constexpr uint32_t longest_scatter_ticks = 25;
   leader_ = {};
-  auto soon = 1 + chance_() % (1 + settings_.election_ticks / 4);
+  auto scatter = std::min(settings_.election_ticks / 4, longest_scatter_ticks);
+  auto soon = 1 + chance_() % (1 + scatter);
   patience_ticks_
     = std::min(patience_ticks_, silent_ticks_ + static_cast<uint32_t>(soon));
 }

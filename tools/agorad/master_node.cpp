@@ -52,7 +52,42 @@ struct setting_codec<zookeeper_url> {
   }
 };
 
+template <>
+struct setting_codec<election_time> {
+  using time_codec = setting_codec<std::chrono::milliseconds>;
+
+  static constexpr std::string_view type_name = time_codec::type_name;
+  /// Five heartbeats. Their interval is fixed, so that a leader with a long
+  /// timeout still satisfies a follower with a short one.
+  static constexpr std::chrono::milliseconds shortest{500};
+  /// A failed transfer of the leadership blocks all writes for one timeout.
+  static constexpr std::chrono::seconds longest{30};
+
+  static result<election_time> parse(std::string_view text) {
+    auto length = time_codec::parse(text);
+    if (!length)
+      return length.error();
+    if (*length < shortest || *length > longest)
+      return fail(errc::invalid_config, "is not between 500ms and 30s");
+    return election_time{*length};
+  }
+
+  static std::string render(election_time value) {
+    return time_codec::render(value.length);
+  }
+};
+
 namespace {
+
+void set_election_timeout(master_node_options& options,
+                          std::chrono::milliseconds timeout) {
+  options.log.consensus.election_ticks
+    = static_cast<uint32_t>(timeout / options.replica.tick);
+  // A follower campaigns when its sessions to the leader end, so they must
+  // outlast its longest wait.
+  auto& silence = options.replica.sessions.silence_timeout;
+  silence = std::max(silence, 2 * timeout);
+}
 
 /// The master reads the publisher's state, but does not keep it alive: the node
 /// is withdrawn when the HTTP API ends.
@@ -220,6 +255,7 @@ result<running_node> start(const master_node_settings& settings,
   master_node_options options;
   auto backups = std::make_shared<backup::status_cell>();
   options.replica = std::move(*replica);
+  set_election_timeout(options, settings.election_timeout.length);
   options.restored = settings.restored;
   options.log.retained_entries = settings.retained_entries;
   options.settings = settings.master;
@@ -331,6 +367,9 @@ void add_master_options(command& cmd, master_node_settings& settings) {
            "one of them is told to");
   cmd.flag("--restored", settings.restored,
            "the data are those of an older copy: begin a new generation");
+  cmd.option("--election-timeout", settings.election_timeout,
+             "a leader that is silent for this long is replaced; from 500ms to "
+             "30s");
   cmd.option("--data", settings.data,
              "directory for the log's database, if not in the work directory");
   backup::add_schedule_options(cmd, settings.backups);

@@ -10,6 +10,7 @@
 #include "tools/agorad/master/history_flags.hpp"
 #include "tools/agorad/master/scheduled_backups.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <filesystem>
 #include <optional>
@@ -22,6 +23,12 @@ class command;
 /// Connections of a master that was not told how many.
 inline constexpr uint32_t most_connections = 100'000;
 
+/// How long masters wait for a silent leader. It is a type of its own so that
+/// `agorad init`, which only parses the settings, refuses one out of range.
+struct election_time {
+  std::chrono::milliseconds length{1'000};
+};
+
 /// What a master node is told on its command line.
 struct master_node_settings {
   cluster_node_settings common{{"127.0.0.1", 7050}};
@@ -33,6 +40,7 @@ struct master_node_settings {
   bool bootstrap = false;
   /// The data are those of an older copy.
   bool restored = false;
+  election_time election_timeout;
   /// Where the log is; empty: in the work directory.
   std::filesystem::path data;
   /// Empty: only a secure master keeps secrets.

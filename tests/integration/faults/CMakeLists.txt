@@ -20,6 +20,6 @@ agora_suite(torture
   COMMAND ${PROJECT_SOURCE_DIR}/tools/torture --seconds 15 --seed 7
           --bin ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 
-foreach(suite divergence node_faults scheduled_backup)
+foreach(suite divergence election_timeout node_faults scheduled_backup)
   agora_suite(faults.${suite})
 endforeach()

@@ -112,6 +112,19 @@ TEST(Elections, ALostConnectionToTheLeaderShortensTheWait) {
               || bench.at(3).role() == role::leader);
 }
 
+TEST(Elections, ALongTimeoutDoesNotDelayTheSuccessorOfADeadLeader) {
+  auto settings = members_bench::quick();
+  settings.election_ticks = 3'000;
+  members_bench bench{3, settings};
+  bench.elect(1);
+  bench.crash(1);
+  for (uint64_t n = 2; n <= 3; ++n)
+    bench.at(n).peer_lost(member_uid{1});
+  bench.tick_all(26);
+  EXPECT_TRUE(bench.at(2).role() == role::leader
+              || bench.at(3).role() == role::leader);
+}
+
 TEST(Elections, AMemberWithoutAVoteNeverStands) {
   members_bench bench{1};
   bench.elect(1);
