@@ -15,16 +15,32 @@ namespace {
 
 constexpr std::chrono::seconds backlog_warning_pause{10};
 
-/// @param times How many times the limits the log may be behind.
-bool is_log_behind(const master_machine& machine, size_t times = 1) {
+/// The leader's backlog: enough to keep disks and network busy. More would
+/// only take the masters longer between two heartbeats.
+constexpr size_t backlog_entries = 4'096;
+constexpr size_t backlog_bytes = size_t{2} << 20;
+
+size_t unapplied_entries(const master_machine& machine) {
+  return machine.in_flight() + machine.context().out.proposals.size();
+}
+
+/// The log may fill up this far when calls would otherwise be dropped.
+/// @param times How many times the limits the log may hold.
+bool is_log_full(const master_machine& machine, size_t times = 1) {
   const auto& limits = machine.settings();
-  return machine.in_flight() + machine.context().out.proposals.size()
-           > times * limits.proposals_limit
+  return unapplied_entries(machine) > times * limits.proposals_limit
          || machine.in_flight_bytes() > times * limits.proposals_bytes;
 }
 
+bool is_log_behind(const master_leadership& leading) {
+  const auto& machine = leading.machine;
+  return unapplied_entries(machine) > backlog_entries
+         || machine.in_flight_bytes() + leading.unflushed_bytes > backlog_bytes
+         || is_log_full(machine);
+}
+
 bool must_wait(const master_leadership& leading) {
-  return !leading.bodies.empty() || is_log_behind(leading.machine);
+  return !leading.bodies.empty() || is_log_behind(leading);
 }
 
 std::optional<std::string> pop_body(master_leadership& leading,
@@ -40,28 +56,6 @@ void shed_session(master_ptr self, session_number number, const status& why) {
   auto& session = self->state.sessions.at(number);
   session.ending = true;
   session.remote.close(self, why);
-}
-
-void defer_body(master_ptr self, session_number number, std::string body) {
-  auto& leading = *self->state.leading;
-  if (auto now = self->clock().now(); now >= leading.next_backlog_warning) {
-    leading.next_backlog_warning = now + backlog_warning_pause;
-    logfmt::warn("calls wait for the log in_flight={} bytes={} waiting={}",
-                 leading.machine.in_flight(), leading.machine.in_flight_bytes(),
-                 leading.bodies.bytes());
-  }
-  leading.bodies.push(number, std::move(body));
-  auto& figures = leading.machine.overload();
-  figures.waiting_bytes = leading.bodies.bytes();
-  ++figures.delayed_bodies;
-  while (leading.bodies.bytes() > self->state.settings.waiting_bodies_bytes) {
-    auto largest = leading.bodies.largest_session();
-    logfmt::warn("master overloaded session={}", largest);
-    ++figures.closed_sessions;
-    shed_session(
-      self, largest,
-      fail(errc::limit_reached, "the master's log does not keep up"));
-  }
 }
 
 void deliver_body(master_ptr self, session_number number,
@@ -81,22 +75,72 @@ void deliver_body(master_ptr self, session_number number,
                fail(errc::invalid_argument, "a call cannot be parsed"));
 }
 
+/// @pre A body waits.
+void deliver_next_body(master_ptr self) {
+  auto& leading = *self->state.leading;
+  auto number = leading.bodies.next_session();
+  if (auto body = pop_body(leading, number)) {
+    leading.unflushed_bytes += body->size();
+    deliver_body(self, number, *body);
+  }
+}
+
+void warn_of_backlog(master_ptr self) {
+  auto& leading = *self->state.leading;
+  auto now = self->clock().now();
+  // Any burst of launches makes some bodies wait.
+  if (leading.bodies.bytes() < self->state.settings.waiting_bodies_bytes / 4
+      || now < leading.next_backlog_warning)
+    return;
+  leading.next_backlog_warning = now + backlog_warning_pause;
+  logfmt::warn("calls wait for the log in_flight={} bytes={} waiting={}",
+               leading.machine.in_flight(), leading.machine.in_flight_bytes(),
+               leading.bodies.bytes());
+}
+
+void defer_body(master_ptr self, session_number number, std::string body) {
+  auto& leading = *self->state.leading;
+  leading.bodies.push(number, std::move(body));
+  warn_of_backlog(self);
+  auto& figures = leading.machine.overload();
+  figures.waiting_bytes = leading.bodies.bytes();
+  ++figures.delayed_bodies;
+  while (leading.bodies.bytes() > self->state.settings.waiting_bodies_bytes) {
+    // A longer backlog is better than a session's lost calls.
+    if (!is_log_full(leading.machine)) {
+      deliver_next_body(self);
+      continue;
+    }
+    auto largest = leading.bodies.largest_session();
+    logfmt::warn("master overloaded session={}", largest);
+    ++figures.closed_sessions;
+    shed_session(
+      self, largest,
+      fail(errc::limit_reached, "the master's log does not keep up"));
+  }
+}
+
 } // namespace
 
 void take_body(master_ptr self, session_number number,
                session::AgentToMaster& body) {
-  if (must_wait(*self->state.leading))
+  auto& leading = *self->state.leading;
+  if (must_wait(leading)) {
     defer_body(self, number, body.SerializePartialAsString());
-  else
+  } else {
+    leading.unflushed_bytes += body.ByteSizeLong();
     machine_at_now(self).from_agent(number, body);
+  }
   schedule_flush(self);
 }
 
 void take_body(master_ptr self, session_number number,
                session::SchedulerToMaster& body) {
   schedule_flush(self);
-  if (!must_wait(*self->state.leading))
+  if (auto& leading = *self->state.leading; !must_wait(leading)) {
+    leading.unflushed_bytes += body.ByteSizeLong();
     return machine_at_now(self).from_scheduler(number, body);
+  }
   // A heartbeat proposes nothing, and a late one would depose the scheduler.
   if (body.heartbeat()) {
     session::SchedulerToMaster heartbeat;
@@ -112,10 +156,8 @@ void resume_bodies(master_ptr self) {
   if (!is_acting(self))
     return;
   auto& leading = *self->state.leading;
-  while (!leading.bodies.empty() && !is_log_behind(leading.machine)) {
-    auto number = leading.bodies.next_session();
-    if (auto body = pop_body(leading, number))
-      deliver_body(self, number, *body);
+  while (!leading.bodies.empty() && !is_log_behind(leading)) {
+    deliver_next_body(self);
     schedule_flush(self);
   }
 }
@@ -128,7 +170,7 @@ void finish_bodies(master_ptr self, session_number number) {
     = self->state.sessions.at(number).remote.kind() == session::AGENT;
   size_t dropped = 0;
   while (auto body = pop_body(leading, number))
-    if (is_agent || is_log_behind(leading.machine, 2))
+    if (is_agent || is_log_full(leading.machine, 2))
       ++dropped;
     else
       deliver_body(self, number, *body);

@@ -84,6 +84,9 @@ struct master_leadership {
   /// Of tools and frameworks: wait for their read barriers.
   waiting_reads reads;
   waiting_bodies bodies;
+  /// Of the bodies that the machine has taken since the last flush. They stand
+  /// in for the size of their proposals, which only the flush serializes.
+  size_t unflushed_bytes = 0;
   time_point next_backlog_warning;
 };
 

@@ -251,6 +251,7 @@ void flush(master_ptr self) {
     return; // It has stepped down meanwhile.
   auto& leading = *state.leading;
   leading.retrying = false;
+  leading.unflushed_bytes = 0;
   if (leading.proposing
       && self->clock().now() - leading.proposing_since >= log_timeout)
     return end_node(self, fail(errc::timeout, "the log does not answer: its "

@@ -25,10 +25,12 @@ protected:
       request.set_client(77);
       request.set_id(id);
       request.mutable_store()->set_key("key");
-      request.mutable_store()->set_value("value");
+      request.mutable_store()->set_value(value);
       tell(master_, framework.number, std::move(body));
-      run();
+      if (!is_burst)
+        run();
     }
+    run();
   }
 
   static std::vector<uint64_t> stored(const framework_peer& framework) {
@@ -55,7 +57,60 @@ protected:
     hold_log = false;
     run();
   }
+
+  std::string value = "value";
+  /// All stores are in the master's mailbox before it flushes.
+  bool is_burst = false;
 };
+
+/// The log's limits are the defaults, and twenty stores make 2 MiB.
+class BacklogTest : public BodyIntakeTest {
+protected:
+  void SetUp() override {
+    settings.waiting_bodies_bytes = size_t{4} << 20;
+    value.assign(105'000, 'v');
+    start();
+  }
+
+  uint64_t backlog() const {
+    return log->last_proposed - log->last_committed;
+  }
+};
+
+TEST_F(BacklogTest, ABurstEntersTheLogAsFastAsItCommits) {
+  auto framework = subscribe();
+  hold_log = is_burst = true;
+  store(framework, 1, 55);
+  for (uint64_t expected : {20, 20, 15, 0}) {
+    EXPECT_EQ(backlog(), expected);
+    commit();
+    settle();
+  }
+  EXPECT_THAT(stored(framework), testing::SizeIs(55));
+  EXPECT_TRUE(std::ranges::is_sorted(stored(framework)));
+}
+
+TEST_F(BacklogTest, TheBacklogGrowsBeforeASessionIsClosed) {
+  auto framework = subscribe();
+  hold_log = true;
+  store(framework, 1, 70);
+  EXPECT_EQ(backlog(), 31U);
+  release_log();
+  EXPECT_FALSE(framework.got->closed);
+  EXPECT_THAT(stored(framework), testing::SizeIs(70));
+  EXPECT_TRUE(std::ranges::is_sorted(stored(framework)));
+}
+
+TEST_F(BacklogTest, AFrameworkThatLeavesLosesNoWaitingCall) {
+  auto framework = subscribe();
+  auto before = log->last_proposed;
+  hold_log = true;
+  store(framework, 1, 55);
+  lose(framework);
+  release_log();
+  // And the disconnection.
+  EXPECT_EQ(log->last_proposed, before + 56);
+}
 
 TEST_F(BodyIntakeTest, CallsWaitInOrder) {
   auto framework = subscribe();
