@@ -329,6 +329,10 @@ class Cluster:
         arguments = self._commands[name]
         arguments[arguments.index(flag) + 1] = value
 
+    def add_flags(self, name, *flags):
+        """Takes effect at the node's next start."""
+        self._commands[name] += flags
+
     def kill(self, name):
         process = self._processes.pop(name)
         process.kill()

@@ -46,7 +46,8 @@ status chunk_table::updated(const v1::TaskStatus& news) {
 
 status chunk_table::try_again(chunk what, const v1::TaskStatus& news) {
   auto never_ran = news.state() == v1::TASK_DROPPED
-                   || news.reason() == v1::TaskStatus::REASON_INVALID_OFFERS;
+                   || news.reason() == v1::TaskStatus::REASON_INVALID_OFFERS
+                   || news.reason() == v1::TaskStatus::REASON_TASK_UNKNOWN;
   auto& tries = never_ran ? what.drops : what.attempts;
   ++tries;
   if (tries >= (never_ran ? drops_limit : attempts_limit))

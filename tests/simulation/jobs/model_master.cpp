@@ -306,6 +306,8 @@ TaskStatus model_cluster::status_of(const task& one, v1::TaskState state,
 void model_cluster::tell(const TaskStatus& update) {
   if (!is_subscribed_)
     return;
+  if (update.reason() != TaskStatus::REASON_TASK_UNKNOWN)
+    checker_.reported(update.task_id().value());
   Event event;
   event.set_type(Event::UPDATE);
   *event.mutable_update()->mutable_status() = update;

@@ -87,8 +87,10 @@ void record_checker::committed(const kit::commit& commit) {
     jobs_[job.id()].is_suspended = job.suspended();
     jobs_[job.id()].was_suspended |= job.suspended();
   }
-  for (const auto& [key, attempt] : written<Attempt>(commit, "task/"))
+  for (const auto& [key, attempt] : written<Attempt>(commit, "task/")) {
     stored_tasks_.insert(attempt.task_id());
+    tasks_.check_attempt(attempt);
+  }
   for (const auto& [id, workflow] : written<Workflow>(commit, "workflow/"))
     if (workflow.stopped())
       stopped_.insert(id);

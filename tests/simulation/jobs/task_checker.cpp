@@ -119,6 +119,22 @@ void task_checker::lost(const std::string& task) {
     time_.note("lost-tasks", task);
 }
 
+void task_checker::reported(const std::string& task) {
+  reported_.insert(task);
+}
+
+void task_checker::check_attempt(const Attempt& attempt) {
+  const auto& task = attempt.task_id();
+  auto counts = attempt.failures() + attempt.losses();
+  auto first = first_counts_.try_emplace(task, counts).first->second;
+  // Only a gang's tasks have an outcome. They share the counts of their peers.
+  if (reported_.contains(task) || attempt.has_outcome())
+    return;
+  if (attempt.has_ended_at())
+    time_.note("unlogged-launches", task);
+  time_.require(counts == first, task, "counts, and never reached the master");
+}
+
 void task_checker::removed(const std::string& job) {
   for (auto& [task, one] : processes_)
     one.is_lost |= one.of.first == job;
@@ -169,6 +185,13 @@ void task_checker::check_result(const Run& run) {
     time_.require(is_exhausted
                     || (job.at_most_once() && run.cause() == Run::LOST),
                   run.id(), "has failed with retries left");
+  if (run.state() == Run::FAILED && run.cause() == Run::LOST)
+    time_.require(std::ranges::any_of(run.attempts(),
+                                      [this](const Attempt& attempt) {
+                                        return reported_.contains(
+                                          attempt.task_id());
+                                      }),
+                  run.id(), "is called lost, and never reached the master");
   if (run.state() == Run::SUCCEEDED && !own.empty() && run.has_start_by()
       && own[0]->started_at > run.start_by() + 1
       && time_.clock_wrong_until < run.planned_at())

@@ -38,6 +38,12 @@ public:
   /// The master has called it unreachable or gone, so it may be replaced.
   void lost(const std::string& task);
 
+  /// The master has said more of the task than that it does not know it.
+  void reported(const std::string& task);
+
+  /// A launch of which the master knows nothing must not count against its run.
+  void check_attempt(const Attempt& attempt);
+
   /// The record of an ended run must say what its processes did.
   void check_result(const Run& run);
 
@@ -79,6 +85,9 @@ private:
   std::map<std::string, process> processes_;
   std::map<step, std::vector<const process*>> started_;
   std::vector<const process*> running_;
+  std::set<std::string> reported_;
+  /// The sum of failures and losses that each task was first stored with.
+  std::map<std::string, uint32_t> first_counts_;
   int64_t last_end_ = 0;
   uint32_t gangs_ = 0;
 };

@@ -23,6 +23,13 @@ timestamp backoff_delay(double first, double factor, double longest,
                    : 0;
 }
 
+/// A launch that the master has refused may be refused again and again, and so
+/// counts as a loss. These never reached it.
+bool is_unlogged(const TaskStatus& update) {
+  return update.reason() == TaskStatus::REASON_TASK_UNKNOWN
+         || update.reason() == TaskStatus::REASON_MASTER_DISCONNECTED;
+}
+
 attempt_outcome outcome_of_end(const Attempt& attempt,
                                const TaskStatus& update) {
   if (!wrong_architecture_of(update).empty())
@@ -44,9 +51,10 @@ attempt_outcome outcome_of_end(const Attempt& attempt,
         return attempt_outcome::failed;
       break;
     case kit::task_end::never_started:
-      if (!attempt.has_started_at())
-        return attempt_outcome::never_started;
-      break;
+      if (attempt.has_started_at())
+        break;
+      return is_unlogged(update) ? attempt_outcome::unlogged
+                                 : attempt_outcome::never_started;
     case kit::task_end::lost:
       break;
   }
@@ -117,6 +125,8 @@ attempt_plan plan_attempt(const Job& job, const Run& run,
       return plan_retry(job, run, attempt, Run::TIMEOUT, now);
     case attempt_outcome::never_started:
       return plan_replacement(attempt, now);
+    case attempt_outcome::unlogged:
+      return {now};
     case attempt_outcome::preempted:
       return job.at_most_once() ? attempt_plan{.failure = Run::LOST}
                                 : attempt_plan{now};

@@ -27,6 +27,9 @@ enum class attempt_outcome : uint8_t {
   preempted,
   /// It was killed, presumably because another task of its gang has ended.
   gang_broken,
+  /// Its launch was lost with a leader or a session, before the log had it.
+  /// Older schedulers do not know this value, so it is not stored.
+  unlogged,
 };
 
 /// @param predates_restore It was launched before the cluster was restored.

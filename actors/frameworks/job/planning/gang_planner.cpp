@@ -28,6 +28,8 @@ auto blame_order(const std::pair<const uint32_t, Attempt>& member) {
 
 attempt_outcome member_outcome(attempt_outcome alone,
                                const v1::TaskStatus& update) {
+  if (alone == attempt_outcome::unlogged)
+    return attempt_outcome::never_started;
   auto reason = update.reason();
   auto is_collateral
     = update.state() == v1::TASK_KILLED

@@ -22,7 +22,7 @@ void count_outcome(job_context& context, const Run& run, Attempt& attempt,
     context.jobs.save(job);
   } else if (outcome == attempt_outcome::preempted) {
     ++counters.preempted_attempts;
-  } else {
+  } else if (outcome != attempt_outcome::unlogged) {
     attempt.set_losses(attempt.losses() + 1);
     ++counters.lost_attempts;
   }
@@ -99,6 +99,8 @@ void conclude_gang(job_context& context, const Job& job, active_run& run) {
   if (!verdict)
     return;
   auto outcome = verdict->outcome;
+  if (outcome == attempt_outcome::never_started && run.is_gang_unlogged)
+    outcome = attempt_outcome::unlogged;
   // After a restore, nobody knows what has become of the missing ranks.
   if (run.attempts.size() < run.record.count())
     outcome = attempt_outcome::forgotten;

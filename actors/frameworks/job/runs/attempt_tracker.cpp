@@ -60,7 +60,8 @@ void note_status(Attempt& attempt, const v1::TaskStatus& update,
   constexpr size_t message_bytes = 512;
   attempt.set_state(update.state());
   // In a record, DROPPED means that the command has not run.
-  if (outcome == attempt_outcome::never_started)
+  if (outcome == attempt_outcome::never_started
+      || outcome == attempt_outcome::unlogged)
     attempt.set_state(v1::TASK_DROPPED);
   else if (update.state() == v1::TASK_DROPPED)
     attempt.set_state(v1::TASK_GONE);
@@ -137,6 +138,7 @@ void apply_update(job_context& context, const Job& job, active_run& run,
   context.changed_runs.insert(record.id());
   if (!job.has_gang())
     return conclude_attempt(context, job, run, std::move(attempt), outcome);
+  run.is_gang_unlogged = outcome == attempt_outcome::unlogged;
   attempt.set_outcome(static_cast<uint32_t>(member_outcome(outcome, update)));
   // An unreachable task that returns does not revive its gang.
   if (const auto& before = run.attempts.at(attempt.index());

@@ -35,6 +35,9 @@ struct active_run {
   service::LinkRequest::Run apps = {};
   /// How often its task was reported as finished without outputs. Not stored.
   uint32_t reports_without_outputs = 0;
+  /// The last update of its gang said that the launch never reached the log.
+  /// Not stored: a scheduler that fails over just then counts one loss.
+  bool is_gang_unlogged = false;
 };
 
 struct run_entry {

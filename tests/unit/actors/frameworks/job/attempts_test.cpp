@@ -85,6 +85,27 @@ TEST_F(JobMachineTest, AtMostOnceRelaunchesOnlyWhatProvablyNeverRan) {
   EXPECT_EQ(history("/a"), "LOST");
 }
 
+TEST_F(JobMachineTest, ALaunchThatNeverReachedTheLogIsNoLoss) {
+  deploy("/a", "atMostOnce: true");
+  start("/a");
+  // More than an index may lose, and without a pause between them.
+  for (int i = 0; i < 60; ++i) {
+    report(offer().at(0), v1::TASK_GONE, TaskStatus::REASON_TASK_UNKNOWN);
+    report(offer().at(0), v1::TASK_DROPPED,
+           TaskStatus::REASON_MASTER_DISCONNECTED);
+  }
+  finish(launch("/a"));
+  EXPECT_EQ(history("/a"), "SUCCEEDED");
+}
+
+TEST_F(JobMachineTest, RefusedLaunchesStillBackOff) {
+  deploy("/a", "atMostOnce: true");
+  start("/a");
+  for (int i = 0; i < 2; ++i)
+    report(offer().at(0), v1::TASK_DROPPED, TaskStatus::REASON_INVALID_OFFERS);
+  EXPECT_THAT(offer(), IsEmpty());
+}
+
 TEST_F(JobMachineTest, AtMostOnceWaitsForItsAgentUntilAUserGivesUp) {
   deploy("/a", "atMostOnce: true, overlap: replace");
   auto run = start("/a");

@@ -76,6 +76,16 @@ TEST_F(JobGangTest, ARankThatFailsOverAVanishedPeerUsesNoRetry) {
   relaunch();
 }
 
+TEST_F(JobGangTest, ALaunchThatNeverReachedTheLogIsRepeatedAtOnce) {
+  begin("atMostOnce: true");
+  always_fails_over = false;
+  for (int i = 0; i < 3; ++i) {
+    for (const auto& task : ranks)
+      report(task, v1::TASK_GONE, TaskStatus::REASON_TASK_UNKNOWN);
+    relaunch();
+  }
+}
+
 TEST_F(JobGangTest, AKilledGangIsNotRetried) {
   begin("retries: 5");
   answer(machine->commands().stop(run));

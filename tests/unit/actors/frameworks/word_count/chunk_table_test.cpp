@@ -60,5 +60,14 @@ TEST(ChunkTable, DroppedTasksAreNoAttempts) {
       table.updated(chunk_status(table.launch().id, v1::TASK_DROPPED)));
 }
 
+TEST(ChunkTable, LaunchesThatTheLeaderNeverKnewAreNoAttempts) {
+  chunk_table table{{{"/a"}}};
+  for (auto i = 0u; i < 2 * chunk_table::attempts_limit; ++i) {
+    auto unknown = chunk_status(table.launch().id, v1::TASK_LOST);
+    unknown.set_reason(v1::TaskStatus::REASON_TASK_UNKNOWN);
+    EXPECT_FALSE(table.updated(unknown));
+  }
+}
+
 } // namespace
 } // namespace agora
