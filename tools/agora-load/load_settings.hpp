@@ -25,6 +25,8 @@ struct load_settings {
   /// The cluster that is started has TLS and authorization.
   bool secure = false;
   bool without_history = false;
+  /// Of the own masters, which validate it; empty for their default.
+  std::string election_timeout;
   /// Processes that emulate agents, and connections of each to the master.
   uint32_t processes = 4;
   uint32_t connections = 4;

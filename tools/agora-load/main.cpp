@@ -48,6 +48,8 @@ void add_scale_options(command& cmd, load_settings& settings) {
 }
 
 void add_masters(command& cmd, load_settings& settings) {
+  cmd.option("--election-timeout", settings.election_timeout,
+             "start the masters with this --election-timeout");
   cmd.option("--masters", settings.own_masters,
              "masters of the cluster that is started");
 }

@@ -56,6 +56,8 @@ TEST_F(agora_load_test, launch_counts_every_task_once) {
     {"launch", "--agents", "20", "--frameworks", "2", "--tasks", "200"});
   EXPECT_EQ(figures.tasks(), 200u);
   EXPECT_GE(figures.connections(), 16u);
+  EXPECT_TRUE(figures.has_elections());
+  EXPECT_EQ(figures.elections(), 0u);
   EXPECT_TRUE(figures.has_tasks_lost());
   EXPECT_EQ(figures.tasks_lost(), 0u);
   EXPECT_TRUE(figures.has_tasks_doubled());
@@ -117,6 +119,7 @@ TEST_F(agora_load_test, failover_loses_and_doubles_nothing) {
     = run<FailoverFigures>({"failover", "--agents", "20", "--frameworks", "2",
                             "--tasks", "100", "--rounds", "2"});
   EXPECT_EQ(figures.masters(), 3u);
+  EXPECT_GE(figures.elections(), 2u);
   EXPECT_TRUE(figures.has_tasks_lost());
   EXPECT_EQ(figures.tasks_lost(), 0u);
   EXPECT_TRUE(figures.has_tasks_doubled());

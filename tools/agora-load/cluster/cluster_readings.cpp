@@ -16,6 +16,13 @@ result<session::ClusterStatus> load_cluster::ask_status() {
   return answer->status();
 }
 
+result<uint64_t> load_cluster::count_elections() {
+  auto now = ask_status();
+  if (!now)
+    return now.error();
+  return now->epoch().term() - first_term_;
+}
+
 std::optional<session::ClusterStatus> load_cluster::poll_status() {
   constexpr std::chrono::microseconds pause_per_agent{5};
   if (std::chrono::steady_clock::now() < next_poll_)

@@ -114,7 +114,10 @@ status load_cluster::begin() {
     masters_, std::max<std::chrono::milliseconds>(answer_timeout,
                                                   settings_.patience / 12));
   auto there = ask_status();
-  return there ? status{} : there.error();
+  if (!there)
+    return there.error();
+  first_term_ = there->epoch().term();
+  return {};
 }
 
 std::string load_cluster::file(const std::string& name) const {
@@ -132,6 +135,8 @@ status load_cluster::start_own_masters() {
   masters_ = own_->addresses();
   if (settings_.without_history)
     own_->add_argument("--history-size=0");
+  if (!settings_.election_timeout.empty())
+    own_->add_argument("--election-timeout=" + settings_.election_timeout);
   if (settings_.secure)
     if (auto err = write_cluster_key(own_->key_file());
         err || (err = use_cluster_key(own_->key_file(), false)))

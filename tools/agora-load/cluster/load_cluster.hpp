@@ -106,6 +106,9 @@ public:
   /// A status sums over all agents, so the pause grows with their number.
   std::optional<session::ClusterStatus> poll_status();
 
+  /// By how much the leader's term has risen since the start.
+  result<uint64_t> count_elections();
+
   /// What a master says of the masters; who leads says it if it is reached
   /// first.
   result<session::MasterList> ask_masters();
@@ -175,6 +178,7 @@ private:
   uint32_t agents_wanted_ = 0;
   uint32_t frameworks_wanted_ = 0;
   uint64_t tasks_wanted_ = 0;
+  uint64_t first_term_ = 0;
 };
 
 } // namespace agora::load

@@ -138,6 +138,10 @@ status measure(load_cluster& cluster, uint32_t rounds,
   if (!used)
     return used.error();
   figures.set_master_rss_bytes(used->resident_bytes);
+  auto elections = cluster.count_elections();
+  if (!elections)
+    return elections.error();
+  figures.set_elections(*elections);
   return count_tasks(cluster, figures);
 }
 

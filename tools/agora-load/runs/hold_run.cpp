@@ -132,6 +132,10 @@ status hold_tasks(load_cluster& cluster, HoldFigures& figures) {
     return err;
   if (auto err = cluster.settle())
     return err;
+  auto elections = cluster.count_elections();
+  if (!elections)
+    return elections.error();
+  figures.set_elections(*elections);
   auto expected = all + 3 * probe_tasks;
   figures.set_tasks_lost(
     expected - std::min(expected, cluster.totals().tasks_finished()));

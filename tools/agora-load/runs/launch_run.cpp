@@ -119,6 +119,10 @@ status measure(load_cluster& cluster, LaunchFigures& figures) {
   figures.set_log_entries_per_task(
     rounded(static_cast<double>(after->log_entries - before->log_entries)
             / static_cast<double>(tasks)));
+  auto elections = cluster.count_elections();
+  if (!elections)
+    return elections.error();
+  figures.set_elections(*elections);
   figures.set_tasks_dropped(counted.tasks_dropped());
   figures.set_tasks_lost(tasks - std::min(tasks, counted.tasks_finished()));
   if (!settings.real)
