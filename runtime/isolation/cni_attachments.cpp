@@ -41,11 +41,15 @@ status store_cni_record(const std::filesystem::path& path,
   return fail(errc::io_failed, "cannot write " + path.string());
 }
 
+std::string cni_interface(int number) {
+  return "eth" + std::to_string(number);
+}
+
 std::vector<std::string> cni_variables(const std::string& command, int number,
                                        const std::string& id,
                                        const std::string& space) {
   return {"CNI_COMMAND=" + command, "CNI_CONTAINERID=" + id,
-          "CNI_NETNS=" + space, "CNI_IFNAME=eth" + std::to_string(number)};
+          "CNI_NETNS=" + space, "CNI_IFNAME=" + cni_interface(number)};
 }
 
 /// A plugin prints its error as JSON, and only its log on standard error. The
@@ -123,6 +127,22 @@ status cni_attachments::add(int number, const std::string& key,
   return err;
 }
 
+result<json_value> cni_attachments::add_one(int number, const std::string& id,
+                                            const json_value& config) const {
+  if (builtin_ != nullptr && builtin_->replaces(config))
+    return builtin_->add({config, id, cni_interface(number), group_ / "net"});
+  const auto& type = config["type"].text();
+  auto answer
+    = call(type, config, cni_variables("ADD", number, id, group_ / "net"));
+  if (!answer)
+    return answer.error();
+  auto parsed = parse_json(*answer);
+  if (!parsed || !parsed->is<json_object>())
+    return fail(errc::launch_failed,
+                "the CNI plugin " + type + " has printed no valid result");
+  return parsed;
+}
+
 status cni_attachments::add_once(int number, const std::string& id,
                                  const cni_network& network,
                                  const v1::NetworkInfo& wanted) const {
@@ -137,16 +157,10 @@ status cni_attachments::add_once(int number, const std::string& id,
   for (auto& config : plugins) {
     if (!record["result"].is_null())
       config.set("prevResult", record["result"]);
-    const auto& type = config["type"].text();
-    auto answer
-      = call(type, config, cni_variables("ADD", number, id, group_ / "net"));
+    auto answer = add_one(number, id, config);
     if (!answer)
       return answer.error();
-    auto parsed = parse_json(*answer);
-    if (!parsed || !parsed->is<json_object>())
-      return fail(errc::launch_failed,
-                  "the CNI plugin " + type + " has printed no valid result");
-    record.set("result", std::move(*parsed));
+    record.set("result", std::move(*answer));
   }
   if (auto err = store_cni_record(record_path(number), record))
     return err;
@@ -179,6 +193,9 @@ void cni_attachments::await_orphaned_call() const {
 
 status cni_attachments::delete_one(int number, const std::string& id,
                                    const json_value& config) const {
+  if (builtin_ != nullptr && builtin_->replaces(config))
+    return builtin_->remove(
+      {config, id, cni_interface(number), group_ / "net"});
   auto run = [&](const json_value& plugin, const std::string& space) {
     auto done = call(plugin["type"].text(), config,
                      cni_variables("DEL", number, id, space));

@@ -20,6 +20,29 @@ struct network_attachment {
   std::string host_link = {};
 };
 
+/// Does the work of a plugin within this process.
+class cni_builtin {
+public:
+  /// What the plugin would get on its input and in its variables.
+  struct request {
+    json_value config;
+    std::string id;
+    std::string interface;
+    /// After a reboot, no namespace is mounted on it.
+    std::filesystem::path space;
+  };
+
+  virtual ~cni_builtin() = default;
+
+  virtual bool replaces(const json_value& config) const = 0;
+
+  /// ADD, with its result.
+  virtual result<json_value> add(const request& call) = 0;
+
+  /// DEL. It may be repeated, and may follow any part of an ADD.
+  virtual status remove(const request& call) = 0;
+};
+
 /// The interfaces of the network namespace `group`/net, which CNI plugins make.
 /// Each has a record in `group` from before ADD until DEL has succeeded, with
 /// all that DEL needs. One thread at a time may change a group.
@@ -28,8 +51,11 @@ struct network_attachment {
 ///   plugin                     the process of the call that is in flight
 class cni_attachments {
 public:
-  cni_attachments(cni_settings settings, std::filesystem::path group)
-    : settings_(std::move(settings)), group_(std::move(group)) {
+  cni_attachments(cni_settings settings, std::filesystem::path group,
+                  cni_builtin* builtin = nullptr)
+    : settings_(std::move(settings)),
+      group_(std::move(group)),
+      builtin_(builtin) {
     // nop
   }
 
@@ -54,6 +80,8 @@ private:
   /// @returns errc::unreachable if a plugin asks for a retry.
   status add_once(int number, const std::string& id, const cni_network& network,
                   const v1::NetworkInfo& wanted) const;
+  result<json_value> add_one(int number, const std::string& id,
+                             const json_value& config) const;
   status release_interface(int number, const cni_networks& present) const;
   status delete_all(int number, json_value& record) const;
   status delete_one(int number, const std::string& id,
@@ -62,6 +90,7 @@ private:
 
   cni_settings settings_;
   std::filesystem::path group_;
+  cni_builtin* builtin_;
 };
 
 } // namespace agora

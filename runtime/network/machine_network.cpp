@@ -18,11 +18,10 @@ std::string missing_for_network(const std::string& cni_plugin_dirs,
                                 bool encrypt) {
   std::vector<std::string> programs;
   std::vector<std::string> packages;
-  for (const auto* plugin : {"ptp", "host-local", "bandwidth"})
-    if (find_host_program(plugin, cni_plugin_dirs).empty()) {
-      programs.push_back(std::string{"the CNI plugin "} + plugin);
-      packages = {"containernetworking-plugins"};
-    }
+  if (find_host_program("bandwidth", cni_plugin_dirs).empty()) {
+    programs = {"the CNI plugin bandwidth"};
+    packages = {"containernetworking-plugins"};
+  }
   auto need = [&](const char* program, const char* package) {
     if (find_host_program(program).empty()) {
       programs.emplace_back(program);

@@ -7,3 +7,7 @@ foreach(suite local traffic faults encryption problems compose rules
     COMMAND /usr/bin/python3 -B run.py ${suite}
             --bin ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 endforeach()
+
+agora_test(network_kernel_test INTEGRATION
+  SOURCES task_links_test.cpp
+  DEPENDS agora::actors_agent_network_driver)

@@ -111,8 +111,7 @@ status container_groups::attach(const std::string& key,
 
 status container_groups::detach(const fs::path& group) const {
   firewall::release_guest(rules_, group);
-  auto err = network::detach_task(cluster_, group);
-  return err ? err : cni_attachments{cni_, group}.release(networks_);
+  return network::detach_task(cluster_, group, networks_);
 }
 
 status container_groups::set_up(const std::string& key,

@@ -4,6 +4,7 @@
 
 #include "actors/agent/network/rule_chains.hpp"
 #include "actors/agent/network/socket_address.hpp"
+#include "actors/agent/network/tracked_flows.hpp"
 #include "actors/agent/network/tunnel_links.hpp"
 #include "runtime/base/directories.hpp"
 #include "runtime/base/logfmt.hpp"
@@ -119,8 +120,9 @@ status kernel_network::apply(const kernel_plan& plan) {
     return err;
   // Flows that began without the rules would never be translated.
   if (std::exchange(was_flushed_, false))
-    attempt("conntrack -R -",
-            fmt::format("-D -p udp -s {}\n", wanted->own.text()));
+    forget_flows(list_flows([&](const tracked_flow& flow) {
+      return flow.is_udp && wanted->own.contains(flow.client);
+    }));
   if (peers_ == plan.peers)
     return {};
   peers_.reset();
@@ -143,39 +145,6 @@ bool kernel_network::is_intact() {
       || !has_tunnel_routes(*layout_, *peers_))
     peers_.reset();
   return peers_.has_value();
-}
-
-std::vector<std::string> movable_flows(const subnet& own) {
-  auto from = " --dst-nat -s " + own.text();
-  // A UDP client with a fixed port would stay with its instance for ever. An
-  // unanswered SYN would send its port's next connections there for minutes.
-  return {"-p udp" + from, "-p tcp --state SYN_SENT" + from};
-}
-
-std::set<ipv4> flow_targets(const std::string& filter) {
-  std::set<ipv4> all;
-  for (const auto& line : output_lines("conntrack -L " + filter)) {
-    // The source of the replies.
-    auto at = line.rfind("src=") + 4;
-    if (auto address = at < line.size()
-                         ? parse_ipv4(line.substr(at, line.find(' ', at) - at))
-                         : std::nullopt)
-      all.insert(*address);
-  }
-  return all;
-}
-
-void forget_flows(const std::string& filter, const std::set<ipv4>& instances) {
-  std::string lines;
-  for (auto address : instances)
-    lines += fmt::format("-D {} -r {}\n", filter, ipv4_text(address));
-  if (!lines.empty())
-    attempt("conntrack -R -", lines);
-}
-
-void forget_connections(ipv4 task) {
-  attempt("conntrack -R -",
-          fmt::format("-D -s {0}\n-D -r {0}\n", ipv4_text(task)));
 }
 
 } // namespace agora::network

@@ -45,17 +45,4 @@ private:
   unique_fd machine_lock_;
 };
 
-/// conntrack's filters for the flows of this agent's tasks that must leave an
-/// instance when it stops being ready.
-std::vector<std::string> movable_flows(const subnet& own);
-
-/// The instances to which conntrack sends these flows.
-std::set<ipv4> flow_targets(const std::string& filter);
-
-/// Makes conntrack choose again for the flows to these instances.
-void forget_flows(const std::string& filter, const std::set<ipv4>& instances);
-
-/// Keeps the next task with this address out of its predecessor's connections.
-void forget_connections(ipv4 task);
-
 } // namespace agora::network

@@ -3,6 +3,7 @@
 #include "actors/agent/network/network_driver.hpp"
 
 #include "actors/agent/network/task_sockets.hpp"
+#include "actors/agent/network/tracked_flows.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/contract/codes.hpp"
 
@@ -61,6 +62,7 @@ network_driver::network_driver(agent_network_settings settings,
                                firewall::rule_keeper& rules)
   : settings_(std::move(settings)),
     rules_(rules),
+    leases_(forget_flows_of),
     store_(settings_.work_dir / "network" / "view"),
     machine_(store_.load()),
     kernel_(settings_.key_file(), rules) {
@@ -186,8 +188,7 @@ status network_driver::admit(const Member& member,
 
 status network_driver::release(const Member& member) {
   guard lock{mutex_};
-  auto was_member = machine_.remove_member(member, steady::now());
-  if (was_member)
+  if (machine_.remove_member(member, steady::now()))
     spaces_.erase(member.address());
   // Without an agent, as when `agorad local` cleans up after its nodes.
   if (!kernel_thread_.joinable())
@@ -198,10 +199,17 @@ status network_driver::release(const Member& member) {
   changed_.wait_for(lock, retry_pause, [&] {
     return !machine_.needs_plan();
   });
-  lock.unlock();
-  if (was_member)
-    forget_connections(member.address());
   return {};
+}
+
+void network_driver::clear_flows_soon() {
+  guard lock{mutex_};
+  has_ended_leases_ = true;
+  changed_.notify_all();
+  if (slow_thread_.joinable())
+    return;
+  lock.unlock();
+  leases_.clear_flows();
 }
 
 // -- the kernel's thread ------------------------------------------------------
@@ -295,15 +303,23 @@ void network_driver::survey(guard& lock) {
 void network_driver::move_flows(guard& lock) {
   auto own = in_force_.layout->own;
   auto range = in_force_.layout->range;
-  for (const auto& filter : movable_flows(own)) {
-    auto targets = without(lock, std::bind_front(flow_targets, filter));
-    // Name lookups, and host ports of other networks, are translated too.
-    std::erase_if(targets, [&](ipv4 target) {
-      return target == gateway_of(own.first) || !range.contains(target);
-    });
-    without(lock, std::bind_front(forget_flows, filter,
-                                  unrouted_among(machine_.inputs(), targets)));
-  }
+  // A UDP client with a fixed port would stay with its instance for ever. An
+  // unanswered SYN would send its port's next connections there for minutes.
+  // Name lookups, and host ports of other networks, are translated too.
+  auto is_movable = [&](const tracked_flow& flow) {
+    return (flow.is_udp || flow.is_unanswered) && flow.has_translated_target
+           && own.contains(flow.client) && range.contains(flow.server)
+           && flow.server != gateway_of(own.first);
+  };
+  auto flows = without(lock, std::bind_front(list_flows, is_movable));
+  std::set<ipv4> servers;
+  for (const auto& flow : flows)
+    servers.insert(flow.server);
+  servers = unrouted_among(machine_.inputs(), std::move(servers));
+  std::erase_if(flows, [&](const tracked_flow& flow) {
+    return !servers.contains(flow.server);
+  });
+  without(lock, std::bind_front(forget_flows, std::move(flows)));
 }
 
 void network_driver::check_drains(guard& lock) {
@@ -361,10 +377,13 @@ void network_driver::do_slow_work(const std::stop_token& stop) {
       survey(lock);
     if (std::exchange(has_stale_flows_, false) && in_force_.layout)
       move_flows(lock);
+    if (std::exchange(has_ended_leases_, false))
+      without(lock, std::bind_front(&address_leases::clear_flows, &leases_));
     check_drains(lock);
     for (const auto& probe : std::exchange(probes_, {}))
       run_probe(lock, probe);
   }
+  leases_.clear_flows();
 }
 
 } // namespace agora::network

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/agent/network/address_leases.hpp"
 #include "actors/agent/network/kernel_network.hpp"
 #include "actors/agent/network/machine_survey.hpp"
 #include "actors/agent/network/name_router.hpp"
@@ -41,6 +42,13 @@ public:
     return settings_;
   }
 
+  address_leases& leases() {
+    return leases_;
+  }
+
+  /// Call it after a lease has ended. The tasks that end together share a walk.
+  void clear_flows_soon();
+
   /// Before `start`: a task of an earlier process.
   /// @param space The file of its network namespace.
   void adopt(const Member& member, const std::filesystem::path& space);
@@ -77,6 +85,7 @@ private:
 
   const agent_network_settings settings_;
   firewall::rule_keeper& rules_;
+  address_leases leases_;
 
   /// The agent asks for a report at each flush, which must cost nothing.
   std::atomic<bool> has_news_ = false;
@@ -90,6 +99,7 @@ private:
   std::map<ipv4, std::filesystem::path> spaces_;
   name_servers servers_;
   bool has_stale_flows_ = false;
+  bool has_ended_leases_ = false;
   std::vector<Probe> probes_;
   /// The last plan that has worked, without its rules.
   kernel_plan in_force_;

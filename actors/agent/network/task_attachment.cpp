@@ -2,14 +2,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/network/task_attachment.hpp"
 
+#include "actors/agent/network/builtin_ptp.hpp"
 #include "runtime/base/replace_file.hpp"
 #include "runtime/base/words.hpp"
-#include "runtime/isolation/cni_attachments.hpp"
 #include "runtime/isolation/group_namespaces.hpp"
 #include "runtime/network/network_keys.hpp"
 #include "runtime/process/cgroup_files.hpp"
-
-#include <net/if.h>
 
 #include <algorithm>
 #include <charconv>
@@ -54,22 +52,7 @@ result<task_wishes> read_wishes(const v1::NetworkInfo& wanted) {
 /// policy by, and forge ARP.
 cni_network plan_plugins(const node_layout& layout, bool is_first,
                          uint64_t bits_per_second) {
-  const json_object addresses{
-    {"type", "host-local"},
-    {"subnet", layout.own.text()},
-    {"dataDir", "/run/agora/cni"},
-    {"routes",
-     json_array(
-       1, json_object{{"dst", is_first ? "0.0.0.0/0" : layout.range.text()}})}};
-  // `db` must not be tried in the host's search domains first. The attempts
-  // outlast a restart of the agent.
-  const json_object names{
-    {"nameservers", json_array(1, ipv4_text(layout.gateway()))},
-    {"options", json_array{"ndots:0", "timeout:3", "attempts:5"}}};
-  json_array plugins(1, json_object{{"type", "ptp"},
-                                    {"mtu", layout.mtu()},
-                                    {"ipam", addresses},
-                                    {"dns", names}});
+  json_array plugins(1, builtin_ptp::plan(layout, is_first));
   if (bits_per_second > 0) {
     // A burst must hold the largest packet, which has 64 KiB before it is
     // split.
@@ -106,33 +89,36 @@ status attach_task(network_driver& driver, const fs::path& group, int number,
   auto layout = driver.prepare(who);
   if (!layout)
     return layout.error();
-  const cni_attachments interfaces{driver.settings().cni, group};
+  builtin_ptp links{driver.leases()};
+  const cni_attachments interfaces{driver.settings().cni, group, &links};
   if (auto err = interfaces.add(
         number, key,
         plan_plugins(*layout, number == 0, wishes->bits_per_second), wanted))
     return err;
   auto added = interfaces.list();
-  if (added.empty() || !is_token(added.back().host_link, "", IFNAMSIZ - 1))
-    return fail(errc::launch_failed, "the CNI plugin ptp has named no link");
+  if (added.empty())
+    return fail(errc::io_failed, "cannot read the record of its interface");
   Member member;
   *member.mutable_identity() = to_message(who);
   member.set_address(
     parse_ipv4(added.back().info.ip_addresses(0).ip_address()).value_or(0));
   member.set_link(added.back().host_link);
   member.set_is_closed(wishes->is_closed);
-  // The rules are for IPv4. The host's tasks must not reach a link-local
-  // address.
-  if (!write_small_file(
-        "/proc/sys/net/ipv6/conf/" + member.link() + "/disable_ipv6", "1")
-      && errno != ENOENT)
-    return fail(errc::io_failed, "cannot disable IPv6 on " + member.link());
   auto err = replace_file(group / "member", member.SerializeAsString());
   return err ? err : driver.admit(member, group / "net");
 }
 
-status detach_task(network_driver& driver, const fs::path& group) {
+status detach_task(network_driver& driver, const fs::path& group,
+                   const cni_networks& present) {
   auto member = read_member(group);
-  return member ? driver.release(*member) : status{};
+  if (auto err = member ? driver.release(*member) : status{})
+    return err;
+  builtin_ptp links{driver.leases()};
+  auto err
+    = cni_attachments{driver.settings().cni, group, &links}.release(present);
+  if (member)
+    driver.clear_flows_soon();
+  return err;
 }
 
 void adopt_tasks(network_driver& driver, const fs::path& groups) {

@@ -9,14 +9,16 @@
 
 namespace agora::network {
 
-/// Gives it an interface with CNI's plugins, and waits for its rules.
+/// Gives it an interface, and waits for its rules.
 /// @param number, key As for cni_attachments::add.
 status attach_task(network_driver& driver, const std::filesystem::path& group,
                    int number, const std::string& key,
                    const std::string& tenant, const v1::NetworkInfo& wanted);
 
-/// Undoes `attach_task`, if there was one, except for CNI's part.
-status detach_task(network_driver& driver, const std::filesystem::path& group);
+/// Undoes `attach_task`, if there was one, and releases its other interfaces.
+/// @param present As for cni_attachments::release.
+status detach_task(network_driver& driver, const std::filesystem::path& group,
+                   const cni_networks& present);
 
 /// Tells the driver of the tasks of an earlier process.
 void adopt_tasks(network_driver& driver, const std::filesystem::path& groups);

@@ -11,16 +11,12 @@
 
 #include <algorithm>
 #include <fcntl.h>
-#include <functional>
 #include <sched.h>
 #include <set>
 #include <thread>
 
 namespace agora::network {
 
-namespace {
-
-/// Does nothing if the namespace is gone.
 void run_within(const std::filesystem::path& space,
                 const std::function<void()>& work) {
   std::thread{[&] {
@@ -29,8 +25,6 @@ void run_within(const std::filesystem::path& space,
       work();
   }}.join();
 }
-
-} // namespace
 
 bool lists_inbound_connection(const std::string& sockets) {
   enum field : uint8_t { own_address = 1, own_port, peer_address, state = 5 };

@@ -5,12 +5,17 @@
 #include "runtime/network/address_plan.hpp"
 
 #include <filesystem>
+#include <functional>
 #include <string>
 
 // What the agent does inside a task's network namespace, which is mounted on
 // the file `space`. These calls block.
 
 namespace agora::network {
+
+/// Runs `work` on a thread in the namespace. Does nothing if that is gone.
+void run_within(const std::filesystem::path& space,
+                const std::function<void()>& work);
 
 /// Whether a client from outside has a TCP connection to one of its ports.
 bool has_inbound_connection(const std::filesystem::path& space);
