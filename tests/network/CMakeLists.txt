@@ -9,5 +9,5 @@ foreach(suite local traffic faults encryption problems compose rules
 endforeach()
 
 agora_test(network_kernel_test INTEGRATION
-  SOURCES task_links_test.cpp
+  SOURCES many_peers_test.cpp task_links_test.cpp
   DEPENDS agora::actors_agent_network_driver)

@@ -4,7 +4,7 @@ find_library(AGORA_LIBMNL mnl REQUIRED)
 
 agora_library(actors/agent/network
   SOURCES element_table.cpp name_router.cpp network_machine.cpp
-          network_view.cpp rule_chains.cpp rule_planner.cpp
+          network_view.cpp ping_planner.cpp rule_chains.cpp rule_planner.cpp
   DEPENDS agora::runtime_dns agora::runtime_network)
 agora_library(actors/agent/network_driver
   SOURCES address_leases.cpp builtin_ptp.cpp kernel_network.cpp

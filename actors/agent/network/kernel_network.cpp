@@ -93,6 +93,23 @@ status kernel_network::load_rules(std::string script) {
   return {};
 }
 
+status kernel_network::load_peers(const node_layout& layout,
+                                  const std::vector<peer_node>& peers) {
+  auto before = std::exchange(peers_, std::nullopt);
+  if (!read_small_file(forwarding_setting).starts_with('1')
+      && !write_small_file(forwarding_setting, "1"))
+    return fail(errc::io_failed, "cannot set the sysctl net.ipv4.ip_forward");
+  machine_rules_.set_network(to_message(layout));
+  status err;
+  if (layout.has_tunnel)
+    err = before ? change_peers(layout, *before, peers, key_file_)
+                 : set_up_tunnel(layout, peers, key_file_);
+  if (err)
+    return fail(code_of(err), "cannot set up its tunnel: " + text_of(err));
+  peers_ = peers;
+  return {};
+}
+
 void kernel_network::remove() {
   auto old = *layout_;
   layout_.reset();
@@ -123,18 +140,7 @@ status kernel_network::apply(const kernel_plan& plan) {
     forget_flows(list_flows([&](const tracked_flow& flow) {
       return flow.is_udp && wanted->own.contains(flow.client);
     }));
-  if (peers_ == plan.peers)
-    return {};
-  peers_.reset();
-  if (!read_small_file(forwarding_setting).starts_with('1')
-      && !write_small_file(forwarding_setting, "1"))
-    return fail(errc::io_failed, "cannot set the sysctl net.ipv4.ip_forward");
-  machine_rules_.set_network(to_message(*wanted));
-  if (auto err
-      = has_tunnel ? set_up_tunnel(*wanted, plan.peers, key_file_) : status{})
-    return fail(code_of(err), "cannot set up its tunnel: " + text_of(err));
-  peers_ = plan.peers;
-  return {};
+  return peers_ == plan.peers ? status{} : load_peers(*wanted, plan.peers);
 }
 
 bool kernel_network::is_intact() {
@@ -142,7 +148,8 @@ bool kernel_network::is_intact() {
     return true;
   was_flushed_ = !is_dropped(sentinel_);
   if (was_flushed_ || read_small_file(forwarding_setting).starts_with('0')
-      || !has_tunnel_routes(*layout_, *peers_))
+      || (!peers_->empty() && routes_.may_have_changed()
+          && !has_tunnel_routes(*layout_, *peers_)))
     peers_.reset();
   return peers_.has_value();
 }

@@ -4,6 +4,7 @@
 
 #include "actors/agent/firewall/rule_keeper.hpp"
 #include "actors/agent/network/network_machine.hpp"
+#include "actors/agent/network/route_watch.hpp"
 #include "runtime/process/unique_fd.hpp"
 
 #include <filesystem>
@@ -30,6 +31,8 @@ public:
 private:
   status claim_machine(const node_layout& layout);
   status load_rules(std::string script);
+  status load_peers(const node_layout& layout,
+                    const std::vector<peer_node>& peers);
   void remove();
 
   std::filesystem::path key_file_;
@@ -37,6 +40,7 @@ private:
   std::optional<node_layout> layout_;
   /// Those to which the tunnel leads; unset if that is not known.
   std::optional<std::vector<peer_node>> peers_;
+  route_watch routes_;
   /// Each change makes the table drop datagrams to one more address of
   /// loopback. If one can be sent there, the table was flushed or replaced by a
   /// saved copy.

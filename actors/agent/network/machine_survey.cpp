@@ -65,7 +65,7 @@ result<std::string> wireguard_public_key(const std::filesystem::path& file) {
 /// Fills in the facts, and returns the obstacle.
 std::string find_facts(const agent_network_settings& own,
                        const cluster::NetworkSettings& settings,
-                       machine_facts& facts) {
+                       std::string route, machine_facts& facts) {
   if (facts.address == 0) {
     auto address = look_up_host(own.address);
     auto mtu = interface_mtu(address);
@@ -93,7 +93,6 @@ std::string find_facts(const agent_network_settings& own,
       return text_of(key.error());
   }
   auto range = address_plan{settings}.range();
-  auto route = overlapping_route(range);
   if (auto bridge = parse_subnet(own.cni.bridge_subnet);
       bridge && bridge->overlaps(range))
     route = bridge->text() + " of --bridge-subnet";
@@ -112,9 +111,10 @@ std::string find_facts(const agent_network_settings& own,
 
 machine_facts survey_machine(const agent_network_settings& own,
                              const cluster::NetworkSettings& settings,
-                             machine_facts known) {
-  known.obstacle
-    = own.obstacle.empty() ? find_facts(own, settings, known) : own.obstacle;
+                             const std::string& route, machine_facts known) {
+  known.obstacle = own.obstacle.empty()
+                     ? find_facts(own, settings, route, known)
+                     : own.obstacle;
   return known;
 }
 

@@ -25,10 +25,11 @@ struct agent_network_settings {
 };
 
 /// It is repeated, so that the agent joins once an obstacle is gone. May block.
+/// @param route The result of overlapping_route for the network's range.
 /// @param known The last result. An address, once found, stays.
 machine_facts survey_machine(const agent_network_settings& own,
                              const cluster::NetworkSettings& settings,
-                             machine_facts known);
+                             const std::string& route, machine_facts known);
 
 /// May block.
 std::vector<std::string>

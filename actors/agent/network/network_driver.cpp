@@ -6,7 +6,9 @@
 #include "actors/agent/network/tracked_flows.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/contract/codes.hpp"
+#include "runtime/network/machine_network.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace agora::network {
@@ -15,7 +17,7 @@ namespace {
 
 using steady = std::chrono::steady_clock;
 
-/// For flushed rules, drains, stale flows and probes.
+/// For flushed rules, drains and stale flows, while there can be any.
 constexpr std::chrono::milliseconds check_interval{250};
 constexpr std::chrono::seconds survey_interval{5};
 constexpr std::chrono::seconds lookup_interval{60};
@@ -112,6 +114,7 @@ void network_driver::receive(const std::string& update) {
   for (const auto& probe : whole->probes())
     if (probes_.size() < probes_limit)
       probes_.push_back(probe);
+  has_new_drains_ = has_new_drains_ || !whole->draining().empty();
   start_threads();
   notify();
 }
@@ -233,6 +236,35 @@ status network_driver::run_resolver(const std::optional<node_layout>& layout) {
   return {};
 }
 
+void network_driver::ping_peers(guard& lock) {
+  without(lock, [&] {
+    pings_.next_round(in_force_.layout.value_or(node_layout{}),
+                      in_force_.layout ? in_force_.pinged : ping_targets{});
+  });
+  if (machine_.set_peer_problems(pings_.problems(), pings_.unheard()))
+    notify();
+}
+
+/// A machine may have died while nobody here used it, and must not get the
+/// connections of the rounds that it takes to find that out.
+void network_driver::greet_strangers(guard& lock) {
+  // An update can come during a greeting. No peer is greeted twice.
+  while (in_force_.layout) {
+    std::vector<peer_node> strangers;
+    // No route leads to a peer that has only just joined.
+    for (const auto& one : machine_.pinged().used)
+      if (pings_.is_stranger(one)
+          && std::ranges::find(in_force_.peers, one) != in_force_.peers.end())
+        strangers.push_back(one);
+    if (strangers.empty())
+      return;
+    without(lock, [&] {
+      pings_.greet(strangers);
+    });
+    machine_.set_peer_problems(pings_.problems(), pings_.unheard());
+  }
+}
+
 bool network_driver::apply_plan(guard& lock) {
   auto plan = machine_.plan();
   auto err = without(lock, [&] {
@@ -258,21 +290,23 @@ void network_driver::keep_kernel(const std::stop_token& stop) {
   auto has_work = [&] {
     return machine_.needs_plan() && steady::now() >= retry_due;
   };
+  // A network that is not in use has nothing in the kernel to check.
+  auto next_due = [&] {
+    return in_force_.layout || machine_.needs_plan()
+             ? check_due
+             : steady::now() + survey_interval;
+  };
   for (guard lock{mutex_}; !stop.stop_requested();
-       changed_.wait_until(lock, stop, check_due, has_work)) {
+       changed_.wait_until(lock, stop, next_due(), has_work)) {
     if (has_come(check_due, check_interval) && !kernel_.is_intact()) {
       logfmt::warn("network rules or routes were removed; restoring them");
       machine_.forget_kernel();
       retry_due = {};
     }
-    if (has_come(pings_due, peer_pings::interval)) {
-      machine_.set_peer_problems(without(lock, [&] {
-        return in_force_.layout
-                 ? pings_.next_round(*in_force_.layout, in_force_.peers)
-                 : std::vector<PeerProblem>{};
-      }));
-      notify();
-    }
+    if (has_come(pings_due, peer_pings::interval))
+      ping_peers(lock);
+    if (has_work())
+      greet_strangers(lock);
     if (has_work() && !apply_plan(lock))
       retry_due = steady::now() + retry_pause;
     if (auto now = machine_.problem();
@@ -289,7 +323,9 @@ void network_driver::survey(guard& lock) {
     return;
   auto is_new = machine_.needs_facts();
   servers_.host = without(lock, [&] {
-    facts_ = survey_machine(settings_, *settings, facts_);
+    if (routes_.may_have_changed() || is_new)
+      overlap_ = overlapping_route(address_plan{*settings}.range());
+    facts_ = survey_machine(settings_, *settings, overlap_, facts_);
     return host_name_servers();
   });
   machine_.set_facts(facts_, *settings);
@@ -323,6 +359,7 @@ void network_driver::move_flows(guard& lock) {
 }
 
 void network_driver::check_drains(guard& lock) {
+  has_new_drains_ = false;
   for (auto address : std::set{machine_.draining()}) {
     auto found = spaces_.find(address);
     if (found != spaces_.end()
@@ -366,22 +403,39 @@ void network_driver::run_probe(guard& lock, const Probe& probe) {
   notify();
 }
 
+void network_driver::clear_flows(guard& lock) {
+  if (std::exchange(has_stale_flows_, false) && in_force_.layout)
+    move_flows(lock);
+  if (std::exchange(has_ended_leases_, false))
+    without(lock, std::bind_front(&address_leases::clear_flows, &leases_));
+}
+
 void network_driver::do_slow_work(const std::stop_token& stop) {
   steady::time_point survey_due;
-  auto has_work = [&] {
-    return machine_.needs_facts() || !probes_.empty();
+  // Unset while there is nothing to check. The delay lets many changes share
+  // one walk of the kernel's flows.
+  std::optional<steady::time_point> check_due;
+  auto needs_check = [&] {
+    return has_stale_flows_ || has_ended_leases_
+           || !machine_.draining().empty();
   };
-  for (guard lock{mutex_}; !stop.stop_requested();
-       changed_.wait_for(lock, stop, check_interval, has_work)) {
+  auto has_work = [&] {
+    return machine_.needs_facts() || !probes_.empty() || has_new_drains_
+           || (!check_due && needs_check());
+  };
+  for (guard lock{mutex_}; !stop.stop_requested(); changed_.wait_until(
+         lock, stop, check_due.value_or(survey_due), has_work)) {
     if (has_come(survey_due, survey_interval) || machine_.needs_facts())
       survey(lock);
-    if (std::exchange(has_stale_flows_, false) && in_force_.layout)
-      move_flows(lock);
-    if (std::exchange(has_ended_leases_, false))
-      without(lock, std::bind_front(&address_leases::clear_flows, &leases_));
     check_drains(lock);
+    if (check_due && steady::now() >= *check_due) {
+      check_due.reset();
+      clear_flows(lock);
+    }
     for (const auto& probe : std::exchange(probes_, {}))
       run_probe(lock, probe);
+    if (!check_due && needs_check())
+      check_due = steady::now() + check_interval;
   }
   leases_.clear_flows();
 }

@@ -74,12 +74,15 @@ private:
                const std::function<bool()>& is_done);
 
   void keep_kernel(const std::stop_token& stop);
+  void ping_peers(guard& lock);
+  void greet_strangers(guard& lock);
   bool apply_plan(guard& lock);
   status run_resolver(const std::optional<node_layout>& layout);
 
   void do_slow_work(const std::stop_token& stop);
   void survey(guard& lock);
   void move_flows(guard& lock);
+  void clear_flows(guard& lock);
   void check_drains(guard& lock);
   void run_probe(guard& lock, const Probe& probe);
 
@@ -100,12 +103,15 @@ private:
   name_servers servers_;
   bool has_stale_flows_ = false;
   bool has_ended_leases_ = false;
+  bool has_new_drains_ = false;
   std::vector<Probe> probes_;
   /// The last plan that has worked, without its rules.
   kernel_plan in_force_;
 
-  /// These two are of the slow thread.
+  /// These four are of the slow thread.
   machine_facts facts_;
+  route_watch routes_;
+  std::string overlap_;
   std::chrono::steady_clock::time_point lookups_due_;
 
   /// These four are of the kernel's thread.

@@ -18,6 +18,14 @@ bool is_same(const std::optional<cluster::NetworkSettings>& known,
 
 } // namespace
 
+network_machine::network_machine(network_view stored) {
+  inputs_.view = std::move(stored);
+  std::set<identity> all;
+  for (const auto& entry : inputs_.view.services())
+    all.insert(entry.first);
+  ping_planner_.follow(inputs_.view, all);
+}
+
 std::optional<Update> network_machine::receive(Update update) {
   // Tasks of which the cluster knows nothing keep their network.
   if (update.is_disabled()
@@ -41,8 +49,15 @@ std::optional<Update> network_machine::receive(Update update) {
   if (update.has_settings()
       && !is_same(inputs_.view.settings(), update.settings()))
     facts_.reset();
-  changed_.merge(inputs_.view.apply(update));
-  find_peers();
+  auto changed = inputs_.view.apply(update);
+  auto uses_other_peers = ping_planner_.follow(inputs_.view, changed);
+  changed_.merge(changed);
+  // Most updates have only services, and must not cost a walk of all nodes.
+  if (!update.nodes().empty() || update.has_settings() || update.has_agent_id()
+      || update.ends_snapshot() || update.is_disabled())
+    find_peers();
+  else if (uses_other_peers)
+    choose_pinged();
   ++revision_;
   session_->received = update.sequence();
   for (const auto& who : update.served())
@@ -63,6 +78,7 @@ void network_machine::disconnect() {
 
 void network_machine::find_peers() {
   inputs_.peers.clear();
+  pinged_ = {};
   const auto* own = inputs_.view.own_node();
   if (own == nullptr || !facts_)
     return;
@@ -72,6 +88,12 @@ void network_machine::find_peers() {
         && !loopback_range.contains(node.address()))
       inputs_.peers.push_back(
         {id, plan.subnet_of(node.subnet()), node.address(), node.public_key()});
+  choose_pinged();
+}
+
+void network_machine::choose_pinged() {
+  if (const auto* own = inputs_.view.own_node())
+    pinged_ = ping_planner_.plan(inputs_.peers, own->subnet());
 }
 
 Report::State network_machine::state() const {
@@ -156,16 +178,23 @@ void network_machine::set_facts(machine_facts facts,
   ++revision_;
 }
 
-void network_machine::set_peer_problems(std::vector<PeerProblem> problems) {
+bool network_machine::set_peer_problems(std::vector<PeerProblem> problems,
+                                        std::set<ipv4> unheard) {
+  auto is_as_reported = std::ranges::equal(
+    problems, peer_problems_, [](const auto& one, const auto& other) {
+      return one.kind() == other.kind() && one.agent_id() == other.agent_id();
+    });
   peer_problems_ = std::move(problems);
   const auto& nodes = inputs_.view.nodes();
-  std::set<ipv4> silent;
+  auto silent = std::move(unheard);
   for (const auto& one : peer_problems_)
     if (auto node = nodes.find(one.agent_id());
         one.kind() == PeerProblem::SILENT && node != nodes.end())
       silent.insert(node->second.subnet());
-  if (std::exchange(inputs_.silent, silent) != silent)
-    ++revision_;
+  if (std::exchange(inputs_.silent, silent) == silent)
+    return !is_as_reported;
+  ++revision_;
+  return true;
 }
 
 void network_machine::report_idle(ipv4 address) {
@@ -212,7 +241,7 @@ std::string network_machine::problem() const {
 }
 
 kernel_plan network_machine::plan() {
-  kernel_plan made{layout(), inputs_.peers, {}, revision_};
+  kernel_plan made{layout(), inputs_.peers, {}, revision_, pinged_};
   if (inputs_.members.empty() && inputs_.peers.empty())
     made.layout.reset();
   if (std::exchange(planned_layout_, made.layout) != made.layout)

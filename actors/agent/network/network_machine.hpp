@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/agent/network/ping_planner.hpp"
 #include "actors/agent/network/rule_planner.hpp"
 
 #include <chrono>
@@ -17,6 +18,7 @@ struct kernel_plan {
   rule_change rules;
   /// The last change that it includes.
   uint64_t revision = 0;
+  ping_targets pinged = {};
 };
 
 /// An agent's decisions about the cluster network: no thread, clock or I/O.
@@ -30,9 +32,7 @@ public:
   /// short tasks would load all services of its tenant.
   static constexpr std::chrono::seconds client_linger{10};
 
-  explicit network_machine(network_view stored = {}) {
-    inputs_.view = std::move(stored);
-  }
+  explicit network_machine(network_view stored = {});
 
   // -- the leader -------------------------------------------------------------
 
@@ -65,7 +65,16 @@ public:
     return inputs_.view.settings() && !facts_;
   }
 
-  void set_peer_problems(std::vector<PeerProblem> problems);
+  const ping_targets& pinged() const {
+    return pinged_;
+  }
+
+  /// @param unheard The subnets of peers that have not answered yet. They get
+  /// no
+  ///        connections either, but are not reported.
+  /// @returns false if nothing has changed.
+  bool set_peer_problems(std::vector<PeerProblem> problems,
+                         std::set<ipv4> unheard = {});
 
   /// The tasks for which `report_idle` is due when their connections end.
   const std::set<ipv4>& draining() const {
@@ -122,6 +131,7 @@ private:
   };
 
   void find_peers();
+  void choose_pinged();
   Report::State state() const;
 
   rule_inputs inputs_;
@@ -131,6 +141,8 @@ private:
   /// The revision at which each member was added.
   std::map<ipv4, uint64_t> added_;
   std::set<ipv4> draining_;
+  ping_planner ping_planner_;
+  ping_targets pinged_;
   std::vector<PeerProblem> peer_problems_;
 
   std::optional<rule_planner> planner_;

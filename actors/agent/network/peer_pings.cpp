@@ -8,8 +8,10 @@
 #include <netinet/ip.h>
 #include <netinet/ip_icmp.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <poll.h>
 #include <utility>
 
 namespace agora::network {
@@ -65,46 +67,79 @@ void peer_pings::read_answers() {
     if (found == peers_.end() || ntohs(answer.icmp.un.echo.id) != ping_id)
       continue;
     found->second.misses = 0;
+    unheard_.erase(found->second.subnet_first);
     if (ntohs(answer.ip.tot_len) > sizeof answer)
       found->second.large_misses = 0;
   }
 }
 
-std::vector<PeerProblem>
-peer_pings::next_round(const node_layout& layout,
-                       const std::vector<peer_node>& peers) {
-  if (!socket_ && !peers.empty())
+void peer_pings::ping(const node_layout& layout, const peer_node& peer,
+                      peer_state& state, bool adds_large) {
+  auto gateway = gateway_of(peer.tasks.first);
+  state.subnet_first = peer.tasks.first;
+  // The size is to blame only while small pings pass.
+  if (state.misses > 0)
+    state.large_misses = 0;
+  if (auto is_silent = state.misses >= misses_limit;
+      is_silent || state.is_narrow || state.large_misses >= misses_limit) {
+    problems_.emplace_back().set_agent_id(peer.agent_id);
+    problems_.back().set_kind(is_silent ? PeerProblem::SILENT
+                                        : PeerProblem::SMALL_MTU);
+  }
+  // A restarted agent has forgotten which peers were dead.
+  state.misses += round_ == 1 ? misses_limit : 1;
+  send(gateway, sizeof(ping_packet));
+  if (!adds_large)
+    return;
+  ++state.large_misses;
+  send(gateway, layout.mtu());
+  // Routers fragment the tunnel's packets silently, but report this one.
+  state.is_narrow
+    = !send(peer.address, layout.machine.path_mtu) && errno == EMSGSIZE;
+}
+
+void peer_pings::next_round(const node_layout& layout,
+                            const ping_targets& targets) {
+  auto count = targets.used.size() + targets.sampled.size();
+  if (!socket_ && count > 0)
     open_socket();
   if (!socket_)
-    return {};
+    return;
   read_answers();
-  std::vector<PeerProblem> problems;
+  problems_.clear();
   auto before = std::exchange(peers_, {});
   auto turn = ++round_;
-  for (const auto& one : peers) {
-    auto gateway = gateway_of(one.tasks.first);
-    auto& state = peers_[gateway] = before[gateway];
-    // The size is to blame only while small pings pass.
-    if (state.misses > 0)
-      state.large_misses = 0;
-    if (auto is_silent = state.misses >= misses_limit;
-        is_silent || state.is_narrow || state.large_misses >= misses_limit) {
-      problems.emplace_back().set_agent_id(one.agent_id);
-      problems.back().set_kind(is_silent ? PeerProblem::SILENT
-                                         : PeerProblem::SMALL_MTU);
+  for (const auto* part : {&targets.used, &targets.sampled})
+    for (const auto& one : *part) {
+      auto gateway = gateway_of(one.tasks.first);
+      ping(layout, one, peers_[gateway] = before[gateway],
+           turn++ % (count / large_pings_limit + 1) == 0);
     }
-    // A restarted agent has forgotten which peers were dead.
-    state.misses += round_ == 1 ? misses_limit : 1;
-    send(gateway, sizeof(ping_packet));
-    if (turn++ % (peers.size() / large_pings_limit + 1) != 0)
-      continue;
-    ++state.large_misses;
-    send(gateway, layout.mtu());
-    // Routers fragment the tunnel's packets silently, but report this one.
-    state.is_narrow
-      = !send(one.address, layout.machine.path_mtu) && errno == EMSGSIZE;
+  std::erase_if(unheard_, [&](ipv4 first) {
+    return !peers_.contains(gateway_of(first));
+  });
+}
+
+void peer_pings::greet(const std::vector<peer_node>& strangers) {
+  for (const auto& one : strangers) {
+    peers_[gateway_of(one.tasks.first)].subnet_first = one.tasks.first;
+    unheard_.insert(one.tasks.first);
+    send(gateway_of(one.tasks.first), sizeof(ping_packet));
   }
-  return problems;
+  auto is_unheard = [&](const peer_node& one) {
+    return unheard_.contains(one.tasks.first);
+  };
+  auto deadline = std::chrono::steady_clock::now() + greeting_timeout;
+  while (std::ranges::any_of(strangers, is_unheard)) {
+    auto left = std::chrono::ceil<std::chrono::milliseconds>(
+      deadline - std::chrono::steady_clock::now());
+    if (pollfd answer{socket_.get(), POLLIN, 0};
+        left.count() <= 0
+        || ::poll(&answer, 1, static_cast<int>(left.count())) <= 0)
+      break;
+    read_answers();
+  }
+  read_answers();
 }
 
 } // namespace agora::network

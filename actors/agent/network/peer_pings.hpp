@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/agent/network/node_layout.hpp"
+#include "actors/agent/network/ping_planner.hpp"
 #include "runtime/process/unique_fd.hpp"
 
 #include "agora/network/agent.pb.h"
@@ -25,12 +25,34 @@ public:
   /// So many peers get a ping of the full size in one round.
   static constexpr size_t large_pings_limit = 8;
 
+  /// How long `greet` waits for answers.
+  static constexpr std::chrono::milliseconds greeting_timeout{100};
+
   /// Reads the answers to the last round, and sends the next. It never waits.
-  std::vector<PeerProblem> next_round(const node_layout& layout,
-                                      const std::vector<peer_node>& peers);
+  /// The peers that are no targets any more are forgotten.
+  void next_round(const node_layout& layout, const ping_targets& targets);
+
+  /// Whether the rounds go on without this peer, which may so be long dead.
+  bool is_stranger(const peer_node& peer) const {
+    return round_ > 0 && !peers_.contains(gateway_of(peer.tasks.first));
+  }
+
+  /// Pings strangers at once, and waits briefly for their answers.
+  void greet(const std::vector<peer_node>& strangers);
+
+  /// As of the last round.
+  const std::vector<PeerProblem>& problems() const {
+    return problems_;
+  }
+
+  /// The subnets of the greeted peers that have never answered.
+  const std::set<ipv4>& unheard() const {
+    return unheard_;
+  }
 
 private:
   struct peer_state {
+    ipv4 subnet_first = 0;
     uint64_t misses = 0;
     uint64_t large_misses = 0;
     /// A router on the way has reported a smaller MTU.
@@ -38,6 +60,8 @@ private:
   };
 
   void open_socket();
+  void ping(const node_layout& layout, const peer_node& peer, peer_state& state,
+            bool adds_large);
   void read_answers();
   /// @returns false with errno.
   bool send(ipv4 to, size_t packet_bytes) const;
@@ -45,6 +69,8 @@ private:
   unique_fd socket_;
   /// By gateway.
   std::map<ipv4, peer_state> peers_;
+  std::vector<PeerProblem> problems_;
+  std::set<ipv4> unheard_;
   size_t round_ = 0;
 };
 

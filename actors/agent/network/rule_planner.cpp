@@ -136,6 +136,17 @@ void rule_planner::plan_members(const rule_inputs& inputs) {
   elements_.assign("members", std::move(all));
 }
 
+void rule_planner::plan_peers(const rule_inputs& inputs) {
+  if (peers_ == inputs.peers)
+    return;
+  peers_ = inputs.peers;
+  std::vector<element> all;
+  all.reserve(peers_.size());
+  for (const auto& one : peers_)
+    all.push_back({"peers", ipv4_text(layout_.tunnel_end(one))});
+  elements_.assign("peers", std::move(all));
+}
+
 rule_planner::planned_service
 rule_planner::plan_service(const rule_inputs& inputs, const identity& name) {
   planned_service planned;
@@ -226,11 +237,7 @@ rule_change rule_planner::plan(const rule_inputs& inputs,
   }
   for (const auto& key : vips)
     plan_vip(inputs, key);
-  std::vector<element> peers;
-  peers.reserve(inputs.peers.size());
-  for (const auto& one : inputs.peers)
-    peers.push_back({"peers", ipv4_text(layout_.tunnel_end(one))});
-  elements_.assign("peers", std::move(peers));
+  plan_peers(inputs);
   next_.script += elements_.take_script(layout_.table());
   return std::exchange(next_, {});
 }

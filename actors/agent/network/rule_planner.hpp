@@ -64,6 +64,7 @@ private:
 
   void add_affected(const rule_inputs& inputs, std::set<identity>& changed);
   void plan_members(const rule_inputs& inputs);
+  void plan_peers(const rule_inputs& inputs);
   planned_service plan_service(const rule_inputs& inputs, const identity& name);
   void plan_vip(const rule_inputs& inputs, const vip_key& key);
   /// The verdict that picks one of so many slots.
@@ -76,7 +77,8 @@ private:
   std::set<size_t> pick_chains_;
   std::map<identity, planned_service> services_;
   std::map<vip_key, std::set<identity>> vip_services_;
-  /// These three are as at the last plan.
+  /// These four are as at the last plan.
+  std::vector<peer_node> peers_;
   std::set<std::pair<identity, ipv4>> clients_;
   std::map<std::string, uint32_t> tenants_;
   std::set<ipv4> silent_;

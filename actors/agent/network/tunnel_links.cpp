@@ -10,6 +10,7 @@
 #include <net/if.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 namespace agora::network {
@@ -62,6 +63,24 @@ void remove_devices() {
       static_cast<void>(run_command("ip link delete " + word));
 }
 
+/// @param action addconf or syncconf. Unlike setconf, both keep the sessions of
+///        the peers that stay.
+status load_wireguard_peers(const node_layout& layout, const char* action,
+                            const std::vector<peer_node>& peers,
+                            const std::filesystem::path& key_file) {
+  auto config = fmt::format("[Interface]\nListenPort={}\nPrivateKey={}\n",
+                            layout.port + 1, read_small_file(key_file));
+  for (const auto& one : peers)
+    if (is_token(one.public_key, "+/=", 44))
+      config += fmt::format(
+        "[Peer]\nPublicKey={}\nEndpoint={}:{}\nAllowedIPs={}/32\n",
+        one.public_key, ipv4_text(one.address), layout.port + 1,
+        ipv4_text(layout.tunnel_end(one)));
+  return run_command(
+    fmt::format("wg {} {} /dev/stdin", action, layout.wireguard_device()),
+    config);
+}
+
 status set_up_wireguard(const node_layout& layout,
                         const std::vector<peer_node>& peers,
                         const std::filesystem::path& key_file) {
@@ -70,43 +89,55 @@ status set_up_wireguard(const node_layout& layout,
       && run_command("ip link add " + device + " type wireguard"))
     if (auto err = run_command("wireguard-go " + device))
       return fail(code_of(err), "the kernel has no WireGuard; " + text_of(err));
-  auto config = fmt::format("[Interface]\nListenPort={}\nPrivateKey={}\n",
-                            layout.port + 1, read_small_file(key_file));
-  auto links
-    = fmt::format("link set {0} mtu {1} up\naddress replace {2}/32 dev {0}\n",
-                  device, layout.mtu() + 50, ipv4_text(layout.tunnel_end()));
-  for (const auto& one : peers) {
-    auto end = ipv4_text(layout.tunnel_end(one));
-    links += fmt::format("route replace {} dev {}\n", end, device);
-    if (is_token(one.public_key, "+/=", 44))
-      config += fmt::format(
-        "[Peer]\nPublicKey={}\nEndpoint={}:{}\nAllowedIPs={}/32\n",
-        one.public_key, ipv4_text(one.address), layout.port + 1, end);
-  }
-  for (auto wanted = subnets_of(peers); auto first : routes_through(device))
-    if (!wanted.contains(first))
-      links
-        += fmt::format("route delete {} dev {}\n", ipv4_text(first), device);
-  // Unlike setconf, syncconf keeps the sessions of the peers that stay.
-  auto err = run_command("wg syncconf " + device + " /dev/stdin", config);
-  return err ? err : run_command("ip -batch -", links);
+  auto err = load_wireguard_peers(layout, "syncconf", peers, key_file);
+  return err ? err
+             : run_command(
+               "ip -batch -",
+               fmt::format(
+                 "link set {0} mtu {1} up\naddress replace {2}/32 dev {0}\n",
+                 device, layout.mtu() + 50, ipv4_text(layout.tunnel_end())));
 }
 
-void remove_former_peers(const node_layout& layout,
-                         const std::vector<peer_node>& peers) {
-  for (auto wanted = subnets_of(peers);
-       auto first : routes_through(tunnel_device)) {
-    if (wanted.contains(first))
-      continue;
-    // Each of the three may be gone already.
-    static_cast<void>(run_command(
-      "ip -force -batch -",
-      fmt::format("route delete {1} dev {0}\nneighbour delete {2} dev {0}\n",
-                  tunnel_device, subnet{first, layout.own.prefix}.text(),
-                  ipv4_text(gateway_of(first)))));
-    static_cast<void>(run_command(fmt::format("bridge fdb delete {} dev {}",
-                                              mac_of(first), tunnel_device)));
+/// @param former Their subnets.
+void remove_peers(const node_layout& layout, const std::set<ipv4>& former) {
+  std::string links;
+  std::string forwarding;
+  for (auto first : former) {
+    links += fmt::format(
+      "route delete {1} dev {0}\nneighbour delete {2} dev {0}\n", tunnel_device,
+      subnet{first, layout.own.prefix}.text(), ipv4_text(gateway_of(first)));
+    if (layout.encrypts)
+      links += fmt::format("route delete {} dev {}\n", ipv4_text(first),
+                           layout.wireguard_device());
+    forwarding
+      += fmt::format("fdb delete {} dev {}\n", mac_of(first), tunnel_device);
   }
+  if (former.empty())
+    return;
+  // Each entry may be gone already.
+  static_cast<void>(run_command("ip -force -batch -", links));
+  static_cast<void>(run_command("bridge -force -batch -", forwarding));
+}
+
+/// @param links Commands of ip that come first.
+status add_peers(const node_layout& layout, const std::vector<peer_node>& peers,
+                 std::string links = {}) {
+  std::string forwarding;
+  for (const auto& one : peers) {
+    auto end = ipv4_text(layout.tunnel_end(one));
+    if (layout.encrypts)
+      links += fmt::format("route replace {} dev {}\n", end,
+                           layout.wireguard_device());
+    links
+      += fmt::format("neighbour replace {1} lladdr {2} dev {0} nud "
+                     "permanent\nroute replace {3} via {1} dev {0} onlink\n",
+                     tunnel_device, ipv4_text(gateway_of(one.tasks.first)),
+                     mac_of(one.tasks.first), one.tasks.text());
+    forwarding += fmt::format("fdb replace {} dev {} dst {}\n",
+                              mac_of(one.tasks.first), tunnel_device, end);
+  }
+  auto err = run_command("ip -batch -", links);
+  return err ? err : run_command("bridge -batch -", forwarding);
 }
 
 } // namespace
@@ -127,23 +158,39 @@ status set_up_tunnel(const node_layout& layout,
   if (auto err
       = layout.encrypts ? set_up_wireguard(layout, peers, key_file) : status{})
     return err;
-  remove_former_peers(layout, peers);
+  auto former = routes_through(tunnel_device);
+  if (layout.encrypts)
+    former.merge(routes_through(layout.wireguard_device()));
+  for (const auto& one : peers)
+    former.erase(one.tasks.first);
+  remove_peers(layout, former);
   links
     += fmt::format("link set {0} mtu {1} up\naddress replace {2}/32 dev {0}\n",
                    tunnel_device, layout.mtu(), ipv4_text(layout.gateway()));
-  std::string forwarding;
-  for (const auto& one : peers) {
-    links
-      += fmt::format("neighbour replace {1} lladdr {2} dev {0} nud "
-                     "permanent\nroute replace {3} via {1} dev {0} onlink\n",
-                     tunnel_device, ipv4_text(gateway_of(one.tasks.first)),
-                     mac_of(one.tasks.first), one.tasks.text());
-    forwarding
-      += fmt::format("fdb replace {} dev {} dst {}\n", mac_of(one.tasks.first),
-                     tunnel_device, ipv4_text(layout.tunnel_end(one)));
-  }
-  auto err = run_command("ip -batch -", links);
-  return err ? err : run_command("bridge -batch -", forwarding);
+  return add_peers(layout, peers, std::move(links));
+}
+
+status change_peers(const node_layout& layout,
+                    const std::vector<peer_node>& before,
+                    const std::vector<peer_node>& peers,
+                    const std::filesystem::path& key_file) {
+  std::map<ipv4, const peer_node*> known;
+  for (const auto& one : before)
+    known[one.tasks.first] = &one;
+  auto former = subnets_of(before);
+  std::vector<peer_node> changed;
+  for (const auto& one : peers)
+    if (former.erase(one.tasks.first) == 0 || *known[one.tasks.first] != one)
+      changed.push_back(one);
+  // Only syncconf removes keys. A former peer's key may be another's now.
+  auto only_adds = before.size() + changed.size() == peers.size();
+  if (auto err = layout.encrypts ? load_wireguard_peers(
+                   layout, only_adds ? "addconf" : "syncconf",
+                   only_adds ? changed : peers, key_file)
+                                 : status{})
+    return err;
+  remove_peers(layout, former);
+  return changed.empty() ? status{} : add_peers(layout, changed);
 }
 
 bool has_tunnel_routes(const node_layout& layout,

@@ -17,6 +17,13 @@ status set_up_tunnel(const node_layout& layout,
                      const std::vector<peer_node>& peers,
                      const std::filesystem::path& key_file);
 
+/// Changes the entries of only those peers that differ.
+/// @param before Those of the last call, which had this layout and succeeded.
+status change_peers(const node_layout& layout,
+                    const std::vector<peer_node>& before,
+                    const std::vector<peer_node>& peers,
+                    const std::filesystem::path& key_file);
+
 /// Starts no process. A device that is down or deleted has lost its routes.
 bool has_tunnel_routes(const node_layout& layout,
                        const std::vector<peer_node>& peers);

@@ -65,7 +65,8 @@ public:
         machine.remove_member(member, {});
         return;
       case 2:
-        return machine.set_peer_problems({silent});
+        machine.set_peer_problems({silent});
+        return;
       default:
         return publish(who, index);
     }
