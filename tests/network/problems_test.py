@@ -87,6 +87,18 @@ class ProblemsTest(fixture.TwoMachinesTest):
         with input_rules(self.two, "ip protocol udp ip length > 1300 drop"):
             self.await_finding("MTU")
 
+    def test_doctor_names_a_small_table_of_neighbours(self):
+        """The real setting is of the whole kernel, so a file stands in."""
+        def report():
+            return self.site.tool("doctor").stdout
+        self.deploy(app("/db", self.two))
+        self.assertNotIn("gc_thresh3", report())
+        place = "/proc/sys/net/ipv4/neigh"
+        with changed(self.two, f"""mount -t tmpfs tmpfs {place}
+                     mkdir {place}/default
+                     echo 3 >{place}/default/gc_thresh3""", f"umount {place}"):
+            wait("it is named", lambda: "gc_thresh3=8192" in report())
+
     def submit(self, definition, *words):
         """Returns all that the command prints."""
         file = self.site.directory / "submitted.json"

@@ -8,9 +8,9 @@ agora_library(actors/agent/network
   DEPENDS agora::runtime_dns agora::runtime_network)
 agora_library(actors/agent/network_driver
   SOURCES address_leases.cpp builtin_ptp.cpp kernel_network.cpp
-          machine_survey.cpp netlink_socket.cpp network_driver.cpp
-          peer_pings.cpp task_attachment.cpp task_links.cpp task_sockets.cpp
-          tracked_flows.cpp tunnel_links.cpp view_store.cpp
+          machine_survey.cpp neighbour_table.cpp netlink_socket.cpp
+          network_driver.cpp peer_pings.cpp task_attachment.cpp task_links.cpp
+          task_sockets.cpp tracked_flows.cpp tunnel_links.cpp view_store.cpp
   DEPENDS agora::actors_agent_firewall agora::actors_agent_network
           ${AGORA_LIBMNL})
 target_compile_options(agora_actors_agent_network_driver

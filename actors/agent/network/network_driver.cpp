@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/network/network_driver.hpp"
 
+#include "actors/agent/network/neighbour_table.hpp"
 #include "actors/agent/network/task_sockets.hpp"
 #include "actors/agent/network/tracked_flows.hpp"
 #include "runtime/base/logfmt.hpp"
@@ -138,6 +139,20 @@ std::optional<std::string> network_driver::take_report() {
   const guard lock{mutex_};
   auto report = machine_.take_report(steady::now());
   return report ? std::optional{report->SerializeAsString()} : std::nullopt;
+}
+
+std::string network_driver::firewall_report() const {
+  auto report = rules_.report();
+  guard lock{mutex_};
+  if (auto layout = machine_.layout()) {
+    auto table = without(
+      lock, std::bind_front(read_neighbour_table, layout->machine.address));
+    const auto& inputs = machine_.inputs();
+    if (auto problem
+        = find_neighbour_problem(table, inputs.peers, inputs.members.size()))
+      *report.add_problems() = std::move(*problem);
+  }
+  return report.SerializeAsString();
 }
 
 // -- tasks --------------------------------------------------------------------

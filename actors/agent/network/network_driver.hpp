@@ -30,9 +30,7 @@ public:
   void disconnect() override;
   std::optional<std::string> take_report() override;
 
-  std::string firewall_report() const override {
-    return rules_.report().SerializeAsString();
-  }
+  std::string firewall_report() const override;
 
   std::map<std::string, double> metrics() const override {
     return rules_.metrics();
@@ -94,7 +92,7 @@ private:
   std::atomic<bool> has_news_ = false;
   std::atomic<bool> must_ask_for_machines_ = rules_.wants_machines();
 
-  std::mutex mutex_;
+  mutable std::mutex mutex_;
   std::condition_variable_any changed_;
   std::function<void()> wake_;
   view_store store_;

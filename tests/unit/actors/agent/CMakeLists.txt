@@ -23,7 +23,7 @@ agora_test(actors_agent_use_test
   DEPENDS agora::actors_agent)
 
 agora_test(actors_agent_network_test
-  SOURCES address_leases_test.cpp firewall_test.cpp
+  SOURCES address_leases_test.cpp firewall_test.cpp neighbour_table_test.cpp
           network_machine_test.cpp network_rules_test.cpp ping_planner_test.cpp
   DEPENDS agora::actors_agent_network_driver)
 target_compile_definitions(actors_agent_network_test PRIVATE
