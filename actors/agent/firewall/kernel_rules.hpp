@@ -19,6 +19,13 @@ struct rule_outcome {
   uint64_t restorations = 0;
 };
 
+/// Two generations of nftables between which only the cluster network's table
+/// has changed.
+struct own_generations {
+  uint32_t first = 0;
+  uint32_t last = 0;
+};
+
 /// Whether this machine can load the table of guests. Blocks.
 bool can_load_table(const rule_settings& settings);
 
@@ -33,6 +40,13 @@ public:
 
   /// @param surveys Reads the kernel's rules even if the state needs no change.
   void apply(const network::RuleState& state, bool surveys);
+
+  /// These changes need no survey, which would start four programs a second
+  /// while tasks come and go.
+  void skip(own_generations own) {
+    if (generation_ >= own.first && generation_ < own.last)
+      generation_ = own.last;
+  }
 
   /// Whether rules may have changed since the last survey. It starts no
   /// process.

@@ -119,6 +119,16 @@ void rule_keeper::set_machines(const network::Machines& machines) {
   note_change();
 }
 
+void rule_keeper::note_network_change(std::optional<uint32_t> before) {
+  // Each transaction adds one, so more is somebody else's.
+  if (!before || rules_generation() != *before + 1)
+    return;
+  const guard lock{mutex_};
+  if (own_generations_.last != *before)
+    own_generations_.first = *before;
+  own_generations_.last = *before + 1;
+}
+
 bool rule_keeper::takes_guests(bool maps_udp) {
   if (!can_load_)
     can_load_ = can_load_table(settings_);
@@ -207,6 +217,7 @@ void rule_keeper::keep(const std::stop_token& stop) {
   for (guard lock{mutex_}; has_work() || !stop.stop_requested();
        changed_.wait_until(lock, stop, watch_due, has_work)) {
     auto now = std::chrono::steady_clock::now();
+    kernel.skip(own_generations_);
     auto surveys = applied_ == 0 || (now >= watch_due && kernel.is_outdated());
     if (now >= watch_due) {
       watch_due = now + watch_interval;

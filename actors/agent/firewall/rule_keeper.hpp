@@ -33,6 +33,10 @@ public:
 
   void set_machines(const network::Machines& machines);
 
+  /// The cluster network has loaded one transaction.
+  /// @param before The rules_generation() before it.
+  void note_network_change(std::optional<uint32_t> before);
+
   doctor::Firewall report() const;
   std::map<std::string, double> metrics() const;
 
@@ -70,6 +74,7 @@ private:
   /// They may be names, which the thread looks up.
   std::optional<network::Machines> new_machines_;
   std::optional<std::string> balancer_ports_;
+  own_generations own_generations_;
   uint64_t revision_ = 0;
   uint64_t applied_ = 0;
   rule_outcome outcome_;

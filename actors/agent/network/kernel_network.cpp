@@ -87,8 +87,10 @@ status kernel_network::load_rules(std::string script) {
     next = 0x7f000001 | (std::random_device{}() & 0xffff00);
   script += fmt::format("add element ip {} sentinels {{ {} }}\n",
                         layout_->table(), ipv4_text(next));
+  auto generation = firewall::rules_generation();
   if (auto err = run_command("nft -f -", std::move(script)))
     return fail(code_of(err), "cannot load its rules: " + text_of(err));
+  machine_rules_.note_network_change(generation);
   sentinel_ = next;
   return {};
 }
