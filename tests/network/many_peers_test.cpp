@@ -88,6 +88,18 @@ TEST_F(ManyPeersTest, MachineThatDiedUnwatchedGetsNoFirstConnection) {
   EXPECT_THAT(slots, Not(HasSubstr("10.216.30.2")));
 }
 
+TEST_F(ManyPeersTest, LostGreetingIsRepeated) {
+  shell("ip address add 10.216.20.1 dev lo");
+  shell("nft 'table ip loss { chain in { type filter hook input priority 0;"
+        "ip daddr 10.216.20.1 numgen inc mod 1000 0 drop; }; }'");
+  Update update;
+  add_service(update, {"", "/db"}, 10,
+              {task_address(20, 0), task_address(30, 0)});
+  send(update);
+  EXPECT_THAT(shell("nft list map ip agora_0ad80000 slots"),
+              Not(HasSubstr("10.216.30.2")));
+}
+
 TEST_F(ManyPeersTest, JoinAndLeaveChangeOnlyThatPeersEntries) {
   // A rewrite of all entries would undo this.
   shell(

@@ -124,8 +124,16 @@ void peer_pings::greet(const std::vector<peer_node>& strangers) {
   for (const auto& one : strangers) {
     peers_[gateway_of(one.tasks.first)].subnet_first = one.tasks.first;
     unheard_.insert(one.tasks.first);
-    send(gateway_of(one.tasks.first), sizeof(ping_packet));
   }
+  for (auto attempt = 0; attempt < greetings_limit; ++attempt) {
+    for (const auto& one : strangers)
+      if (unheard_.contains(one.tasks.first))
+        send(gateway_of(one.tasks.first), sizeof(ping_packet));
+    await_answers(strangers);
+  }
+}
+
+void peer_pings::await_answers(const std::vector<peer_node>& strangers) {
   auto is_unheard = [&](const peer_node& one) {
     return unheard_.contains(one.tasks.first);
   };

@@ -25,8 +25,10 @@ public:
   /// So many peers get a ping of the full size in one round.
   static constexpr size_t large_pings_limit = 8;
 
-  /// How long `greet` waits for answers.
-  static constexpr std::chrono::milliseconds greeting_timeout{100};
+  /// How often `greet` pings, and how long it waits each time. A lost ping or a
+  /// first handshake of WireGuard must not make a live peer look dead.
+  static constexpr int greetings_limit = 4;
+  static constexpr std::chrono::milliseconds greeting_timeout{250};
 
   /// Reads the answers to the last round, and sends the next. It never waits.
   /// The peers that are no targets any more are forgotten.
@@ -37,7 +39,7 @@ public:
     return round_ > 0 && !peers_.contains(gateway_of(peer.tasks.first));
   }
 
-  /// Pings strangers at once, and waits briefly for their answers.
+  /// Pings strangers at once, and waits up to a second for their answers.
   void greet(const std::vector<peer_node>& strangers);
 
   /// As of the last round.
@@ -63,6 +65,7 @@ private:
   void ping(const node_layout& layout, const peer_node& peer, peer_state& state,
             bool adds_large);
   void read_answers();
+  void await_answers(const std::vector<peer_node>& strangers);
   /// @returns false with errno.
   bool send(ipv4 to, size_t packet_bytes) const;
 

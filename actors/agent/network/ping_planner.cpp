@@ -8,8 +8,7 @@ namespace agora::network {
 
 namespace {
 
-std::set<ipv4> subnets_to_choose_from(const network_view& view,
-                                      const identity& name) {
+std::set<ipv4> ready_subnets(const network_view& view, const identity& name) {
   const auto* service = view.find(name);
   if (service == nullptr || !view.settings())
     return {};
@@ -18,7 +17,7 @@ std::set<ipv4> subnets_to_choose_from(const network_view& view,
   for (const auto& one : service->instances())
     if (one.is_ready())
       all.insert(plan.subnet_of(one.address()).first);
-  return all.size() > 1 ? all : std::set<ipv4>{};
+  return all;
 }
 
 } // namespace
@@ -26,15 +25,18 @@ std::set<ipv4> subnets_to_choose_from(const network_view& view,
 bool ping_planner::follow(const network_view& view,
                           const std::set<identity>& changed) {
   auto has_changed = false;
+  auto counts_for = [this](const std::set<ipv4>& subnets) -> auto& {
+    return subnets.size() > 1 ? users_ : sole_users_;
+  };
   for (const auto& name : changed) {
-    auto now = subnets_to_choose_from(view, name);
+    auto now = ready_subnets(view, name);
     for (auto first : now)
-      if (++users_[first] == 1)
+      if (++counts_for(now)[first] == 1)
         has_changed = true;
     if (auto before = subnets_.extract(name))
       for (auto first : before.mapped())
-        if (--users_[first] == 0) {
-          users_.erase(first);
+        if (auto& counts = counts_for(before.mapped()); --counts[first] == 0) {
+          counts.erase(first);
           has_changed = true;
         }
     if (!now.empty())
@@ -54,10 +56,13 @@ ping_targets ping_planner::plan(const std::vector<peer_node>& peers,
       made.used.push_back(one);
   }
   std::ranges::sort(ring);
-  ring.resize(std::min(ring.size(), sample_size));
-  for (const auto& [distance, one] : ring)
-    if (!users_.contains(one->tasks.first))
+  for (size_t place = 0; const auto& [distance, one] : ring) {
+    auto is_near = place++ < sample_size;
+    auto is_sole = sole_users_.contains(one->tasks.first)
+                   && made.sampled.size() < sampled_limit;
+    if ((is_near || is_sole) && !users_.contains(one->tasks.first))
       made.sampled.push_back(*one);
+  }
   return made;
 }
 

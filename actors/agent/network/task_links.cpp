@@ -4,6 +4,7 @@
 
 #include "actors/agent/network/netlink_socket.hpp"
 #include "actors/agent/network/task_sockets.hpp"
+#include "runtime/isolation/group_namespaces.hpp"
 #include "runtime/process/cgroup_files.hpp"
 #include "runtime/process/unique_fd.hpp"
 
@@ -184,7 +185,8 @@ result<std::string> add_task_link(const task_link& link) {
 
 status remove_task_link(const std::filesystem::path& space,
                         const std::string& interface) {
-  auto error = 0;
+  // A link in a namespace that cannot be entered must keep its lease.
+  auto error = is_namespace_file(space) ? EIO : 0;
   run_within(space, [&] {
     netlink_socket kernel{NETLINK_ROUTE};
     mnl_attr_put_strz(kernel.begin(RTM_DELLINK, 0, ifinfomsg{}), IFLA_IFNAME,

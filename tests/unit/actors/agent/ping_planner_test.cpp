@@ -61,18 +61,42 @@ TEST(PingPlannerTest, PingsEachPeerWhoseSilenceWouldMatter) {
       machine.set_facts(own_facts(), {});
     }
     std::set<ipv4> expected;
+    std::set<ipv4> used;
     for (uint32_t peer = 1; peer < agents; ++peer) {
       auto first = plan.subnet_at(peer).first;
       auto matters = [&](const auto& entry) {
         return plan_slots(entry.second, plan, {first})
                != plan_slots(entry.second, plan, {});
       };
+      auto serves = [&](const auto& entry) {
+        return std::ranges::any_of(
+          plan_slots(entry.second, plan, {}), [&](const auto* one) {
+            return plan.subnet_of(one->address()).first == first;
+          });
+      };
+      const auto& services = machine.inputs().view.services();
+      if (std::ranges::any_of(services, matters))
+        used.insert(first);
       if (peer <= ping_planner::sample_size
-          || std::ranges::any_of(machine.inputs().view.services(), matters))
+          || std::ranges::any_of(services, serves))
         expected.insert(first);
     }
+    EXPECT_EQ(pinged_subnets({machine.pinged().used, {}}), used);
     EXPECT_EQ(pinged_subnets(machine.pinged()), expected);
   }
+}
+
+TEST(PingPlannerTest, SamplesOnlySoManyMachinesWithASingleInstance) {
+  constexpr uint32_t agents = 100;
+  auto all = empty_snapshot(agents);
+  for (uint32_t peer = 1; peer < agents; ++peer)
+    add_service(all, {"", "/" + std::to_string(peer)}, peer,
+                {task_address(peer, 0)});
+  network_machine machine;
+  machine.receive(all);
+  machine.set_facts(own_facts(), {});
+  EXPECT_EQ(pinged_subnets(machine.pinged()).size(),
+            ping_planner::sampled_limit);
 }
 
 } // namespace
