@@ -4,6 +4,7 @@
 
 #include "runtime/base/directories.hpp"
 #include "runtime/isolation/cache_partitions.hpp"
+#include "runtime/isolation/image_layers.hpp"
 #include "runtime/process/cgroup_files.hpp"
 #include "runtime/security/crypto.hpp"
 
@@ -61,6 +62,50 @@ void assign_partitions(std::vector<cache_entry>& images,
         = *std::ranges::min_element(all, {}, [&](const auto& one) {
             return std::pair{bytes[partition_family(one)], bytes[one]};
           });
+}
+
+uint64_t stored_bytes(const fs::path& directory) {
+  return std::strtoull(read_small_file(directory / "bytes").c_str(), nullptr,
+                       10);
+}
+
+/// What an image takes, and what it shares with others.
+struct image_room {
+  uint64_t own_bytes = 0;
+  std::map<std::string, uint64_t> layer_bytes;
+};
+
+/// Like plan_evictions, but an image frees only the layers that no other has.
+std::vector<fs::path>
+plan_image_evictions(std::vector<cache_entry> images,
+                     const std::map<fs::path, image_room>& rooms,
+                     uint64_t bytes_limit) {
+  uint64_t total = 0;
+  std::map<std::string, uint64_t> users;
+  std::map<std::pair<std::string, std::string>, uint64_t> partition_users;
+  for (const auto& image : images) {
+    total += rooms.at(image.path).own_bytes;
+    for (const auto& [layer, bytes] : rooms.at(image.path).layer_bytes) {
+      total += ++users[layer] == 1 ? bytes : 0;
+      ++partition_users[{image.partition, layer}];
+    }
+  }
+  // Otherwise a tenant with many releases on one base would seem the largest.
+  for (auto& image : images) {
+    image.bytes = rooms.at(image.path).own_bytes;
+    for (const auto& [layer, bytes] : rooms.at(image.path).layer_bytes)
+      image.bytes += bytes / partition_users[{image.partition, layer}];
+  }
+  std::vector<fs::path> evicted;
+  for (const auto& image : plan_evictions(std::move(images), 0)) {
+    if (total <= bytes_limit)
+      break;
+    evicted.push_back(image);
+    total -= rooms.at(image).own_bytes;
+    for (const auto& [layer, bytes] : rooms.at(image).layer_bytes)
+      total -= --users[layer] == 0 ? bytes : 0;
+  }
+  return evicted;
 }
 
 } // namespace
@@ -210,22 +255,42 @@ status image_cache::insert(const fs::path& image, const std::string& digest,
                            const std::string& name,
                            const std::string& key) const {
   auto guard = lock_all(LOCK_SH);
-  make_directories(root_ / "unpacked", 0700);
   make_directories(root_ / "references", 0700);
-  // This fails if another fetcher was first, whose image is as good.
-  std::error_code ignored;
-  if (!image.empty())
-    fs::rename(image, root_ / "unpacked" / digest, ignored);
+  if (!image.empty()) {
+    // An older agent must not find a stacked image, which it cannot run.
+    auto kind = root_ / (is_stacked_image(image) ? "stacked" : "unpacked");
+    make_directories(kind, 0700);
+    // This fails if another fetcher was first, whose image is as good.
+    std::error_code ignored;
+    fs::rename(image, kind / digest, ignored);
+  }
   // The time of this file is that of the last use.
-  if (::utimensat(AT_FDCWD, (root_ / "unpacked" / digest / "bytes").c_str(),
-                  nullptr, 0)
-        != 0
-      || ::symlink(("../../images/unpacked/" + digest).c_str(),
-                   lease_of(key).c_str())
+  if (auto place = place_of(digest);
+      place.empty()
+      || ::utimensat(AT_FDCWD, (root_ / place / "bytes").c_str(), nullptr, 0)
+           != 0
+      || ::symlink(("../../images" / place).c_str(), lease_of(key).c_str())
            != 0)
     return fail(errc::not_found, "the image is not in " + root_.string());
   remember(name, digest);
   return {};
+}
+
+fs::path image_cache::place_of(const std::string& digest) const {
+  for (const fs::path kind : {"unpacked", "stacked"})
+    if (std::error_code ignored; fs::exists(root_ / kind / digest, ignored))
+      return kind / digest;
+  return {};
+}
+
+layer_store image_cache::layers() const {
+  return {root_, partition_ + (has_agent_login_ ? "-agent" : "-own")};
+}
+
+status image_cache::hold_layers(const fs::path& image,
+                                const std::vector<std::string>& names) const {
+  auto guard = lock_all(LOCK_SH);
+  return layers().link(image, names);
 }
 
 void image_cache::evict(uint64_t bytes, const fs::path& trash) const {
@@ -236,21 +301,32 @@ void image_cache::evict(uint64_t bytes, const fs::path& trash) const {
     leased.insert(
       fs::read_symlink(container.path() / "image", ignored).filename());
   std::vector<cache_entry> images;
-  for (const auto& image :
-       fs::directory_iterator{root_ / "unpacked", ignored}) {
-    auto size = image.path() / "bytes";
-    images.push_back({{},
-                      image.path(),
-                      std::strtoull(read_small_file(size).c_str(), nullptr, 10),
-                      fs::last_write_time(size, ignored),
-                      leased.contains(image.path().filename())});
-  }
+  std::map<fs::path, image_room> rooms;
+  for (const auto* kind : {"unpacked", "stacked"})
+    for (const auto& entry : fs::directory_iterator{root_ / kind, ignored}) {
+      const auto& image = entry.path();
+      auto& room = rooms[image];
+      auto whole = room.own_bytes = stored_bytes(image);
+      for (const auto& layer : layers_of(image))
+        whole += room.layer_bytes[layer]
+          = stored_bytes(layers().path_of(layer));
+      images.push_back({{},
+                        image,
+                        whole,
+                        fs::last_write_time(image / "bytes", ignored),
+                        leased.contains(image.filename())});
+    }
   auto references = list_references(root_);
   assign_partitions(images, references);
-  for (const auto& image : plan_evictions(std::move(images), bytes))
+  for (const auto& image :
+       plan_image_evictions(std::move(images), rooms, bytes)) {
     fs::rename(image, trash / image.filename(), ignored);
+    // A power loss must not bring it back half deleted.
+    sync_renames(image.parent_path());
+  }
+  layers().collect(trash);
   for (const auto& reference : references)
-    if (!fs::exists(root_ / "unpacked" / digest_in(reference.path), ignored))
+    if (place_of(digest_in(reference.path)).empty())
       fs::remove(reference.path, ignored);
   for (const auto& reference :
        plan_evictions(list_references(root_), image_references_limit))

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "runtime/base/result.hpp"
+#include "runtime/isolation/layer_store.hpp"
 #include "runtime/process/unique_fd.hpp"
 
 #include <chrono>
@@ -13,7 +14,10 @@ namespace agora {
 
 /// Unpacked images, shared by an agent and its fetchers:
 ///
-///   WORK_DIR/images/unpacked/DIGEST/{rootfs,config.json,bytes}
+///   WORK_DIR/images/unpacked/DIGEST/{rootfs,config.json,bytes}    a flat image
+///   WORK_DIR/images/stacked/DIGEST/{top,1,2,...,config.json,bytes}
+///                                      an image of layers; see image_layers
+///   WORK_DIR/images/layers             see layer_store
 ///   WORK_DIR/images/references/[PARTITION.]HASH    what a name last meant,
 ///                                                  or where it was found
 ///   WORK_DIR/images/staging/KEY        what a fetcher is working on
@@ -22,7 +26,7 @@ namespace agora {
 ///
 /// An image appears by a rename, so it is whole or absent. It is stored once,
 /// but a role reaches it only by its own references, and gets those only by
-/// downloading all of it. Knowing a digest or a manifest is not enough.
+/// having downloaded each layer. Knowing a digest or a manifest is not enough.
 class image_cache {
 public:
   /// The cache as the tasks of `role` see it. What they have pulled with the
@@ -86,8 +90,17 @@ public:
   status insert(const std::filesystem::path& image, const std::string& digest,
                 const std::string& name, const std::string& key) const;
 
+  /// The layers, with the role's proofs.
+  layer_store layers() const;
+
+  /// Links the directory `image` in a fetcher's staging to its layers, which
+  /// keeps them from eviction.
+  status hold_layers(const std::filesystem::path& image,
+                     const std::vector<std::string>& names) const;
+
   /// Moves images without a lease into `trash`, as plan_evictions chooses,
-  /// until at most `bytes` are left.
+  /// until at most `bytes` are left. A layer counts once, and goes with the
+  /// last image that has it.
   void evict(uint64_t bytes, const std::filesystem::path& trash) const;
 
   /// Holds the lock `name` until the result is closed. Empty if it is taken.
@@ -95,6 +108,8 @@ public:
 
 private:
   std::filesystem::path reference_file(const std::string& name) const;
+  /// Below the cache's directory; empty if the image is not cached.
+  std::filesystem::path place_of(const std::string& digest) const;
   unique_fd open_lock(const char* file) const;
   /// @param how LOCK_EX to evict, LOCK_SH to prevent that.
   unique_fd lock_all(int how) const;

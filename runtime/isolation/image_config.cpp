@@ -4,6 +4,7 @@
 
 #include "runtime/base/architecture.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/isolation/image_layers.hpp"
 #include "runtime/json/json_value.hpp"
 #include "runtime/process/cgroup_files.hpp"
 #include "runtime/process/proc_stat.hpp"
@@ -200,6 +201,13 @@ result<image_defaults> read_image_defaults(const std::filesystem::path& image) {
 }
 
 unique_fd open_in_image(const std::filesystem::path& image, const char* path) {
+  if (is_stacked_image(image)) {
+    auto found = find_in_layers(image, path);
+    return unique_fd{
+      found.parts.empty()
+        ? -1
+        : ::open(found.parts[0].c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC)};
+  }
   const unique_fd root{::open((image / "rootfs").c_str(), O_PATH | O_CLOEXEC)};
   const open_how how{O_PATH | O_CLOEXEC, 0, RESOLVE_IN_ROOT};
   // Any rename or mount on the machine can make the kernel give up with EAGAIN.

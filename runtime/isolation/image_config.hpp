@@ -20,6 +20,7 @@ namespace agora {
 result<image_defaults> read_image_defaults(const std::filesystem::path& image);
 
 /// Opens with O_PATH. No link leads out of the image. Empty with errno.
+/// Of a stacked image's directory, this is only the uppermost part.
 unique_fd open_in_image(const std::filesystem::path& image, const char* path);
 
 /// Follows links as the container would.

@@ -3,12 +3,16 @@
 #include "runtime/isolation/volume_seed.hpp"
 
 #include "runtime/isolation/image_config.hpp"
+#include "runtime/isolation/image_layers.hpp"
 
 #include <sys/sendfile.h>
 
+#include <algorithm>
 #include <array>
 #include <fcntl.h>
 #include <mutex>
+#include <optional>
+#include <set>
 #include <unistd.h>
 
 namespace agora {
@@ -36,22 +40,39 @@ bool take_attributes(int file, const struct stat& from) {
          && ::futimens(file, times.data()) == 0;
 }
 
+/// Without those that an upper layer has deleted. Nothing with errno.
+std::optional<std::set<std::string>> seed_names(const merged_file& directory) {
+  std::set<std::string> names;
+  for (const auto& part : directory.parts) {
+    std::error_code code;
+    for (fs::directory_iterator at{part, code};
+         !code && at != fs::directory_iterator{}; at.increment(code))
+      names.insert(at->path().filename());
+    errno = code.value();
+    if (code)
+      return std::nullopt;
+  }
+  std::erase_if(names, [&](const auto& name) {
+    return merged_child(directory, name).parts.empty() && errno == ENOENT;
+  });
+  return names;
+}
+
 /// The source never changes. The target may, so it is reached only by single
 /// names below descriptors, and no link is followed. Failures leave errno.
 class seed_copier {
 public:
-  bool copy_entries(const fs::path& from, int to, int depth) {
-    std::error_code code;
-    for (fs::directory_iterator at{from, code};
-         !code && at != fs::directory_iterator{}; at.increment(code))
-      if (!copy_entry(at->path(), to, depth))
-        return false;
-    errno = code.value();
-    return !code;
+  bool copy_entries(const merged_file& from, int to, int depth) {
+    auto names = seed_names(from);
+    return names && std::ranges::all_of(*names, [&](const auto& name) {
+             auto file = merged_child(from, name);
+             return !file.parts.empty() && copy_entry(file, to, depth);
+           });
   }
 
 private:
-  bool copy_entry(const fs::path& from, int to, int depth) {
+  bool copy_entry(const merged_file& file, int to, int depth) {
+    const auto& from = file.parts[0];
     const auto last = from.filename();
     const auto* name = last.c_str();
     struct stat info {};
@@ -67,7 +88,7 @@ private:
       if (::mkdirat(to, name, 0700) != 0 && errno != EEXIST)
         return false;
       auto made = open_seed_entry(to, name, O_DIRECTORY);
-      return made && copy_entries(from, made.get(), depth + 1)
+      return made && copy_entries(file, made.get(), depth + 1)
              && take_attributes(made.get(), info);
     }
     if (std::error_code code; S_ISLNK(info.st_mode))
@@ -89,7 +110,7 @@ private:
   off_t room_ = seed_bytes_limit;
 };
 
-bool fill_volume(const unique_fd& source, const fs::path& volume, bool copies) {
+bool fill_volume(const merged_file& from, const fs::path& volume, bool copies) {
   const auto target = open_seed_entry(AT_FDCWD, volume.c_str(), O_DIRECTORY);
   if (!target)
     return false;
@@ -100,11 +121,10 @@ bool fill_volume(const unique_fd& source, const fs::path& volume, bool copies) {
   if (!is_marked && !fs::is_empty(volume, code))
     return true;
   // Another image may have chosen a mode; 750 is that of a new volume.
-  if (::fstat(source.get(), &info) != 0 || !S_ISDIR(info.st_mode))
+  if (!S_ISDIR(from.mode) || ::stat(from.parts[0].c_str(), &info) != 0)
     return ::fstat(to, &info) == 0
            && ((info.st_mode & ALLPERMS) != 0750 || ::fchmod(to, 0755) == 0);
-  const fs::path from = "/proc/self/fd/" + std::to_string(source.get());
-  if (!copies || fs::is_empty(from, code))
+  if (auto names = seed_names(from); !copies || (names && names->empty()))
     return is_marked || take_attributes(to, info);
   return (is_marked || ::mkdirat(to, seed_marker, 0700) == 0)
          && ::fsync(to) == 0 && seed_copier{}.copy_entries(from, to, 0)
@@ -119,7 +139,13 @@ status seed_volume(const fs::path& image, const std::string& directory,
   // A container could hold a file lock on its volume for ever.
   static std::array<std::mutex, 256> locks;
   const std::lock_guard turn{locks.at(fs::hash_value(volume) % locks.size())};
-  if (fill_volume(open_in_image(image, directory.c_str()), volume, copies))
+  const auto source = open_in_image(image, directory.c_str());
+  merged_file from;
+  if (is_stacked_image(image))
+    from = find_in_layers(image, directory);
+  else if (struct stat info{}; ::fstat(source.get(), &info) == 0)
+    from = {{"/proc/self/fd/" + std::to_string(source.get())}, info.st_mode};
+  if (fill_volume(from, volume, copies))
     return {};
   auto why = errno == EFBIG ? "it has more than 4 GiB or 100 levels"
                             : std::generic_category().message(errno);

@@ -86,7 +86,10 @@ class DockerDefaultsTest(ContainerTest):
         outside.mkdir()
         (outside / "host").touch()
         image = write_layout(self.files / "data",
-                             [*DATA, link("away", str(outside)),
+                             [entry("data/gone"), entry("data/sub/hidden")],
+                             [*DATA[:2], entry("data/.wh.gone"),
+                              entry("data/sub/.wh.hidden")],
+                             [*DATA[2:], link("away", str(outside)),
                               entry(f"{outside}/own"[1:])])
         self.post("db", image=image, dockerDefaults=True,
                   volumes={"/data": 9, "/away": 9},

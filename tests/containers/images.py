@@ -49,7 +49,7 @@ def base_layer():
     ]
 
 
-def write_layout(directory, *layers, platform=(), **config):
+def write_layout(directory, *layers, platform=(), has_base=True, **config):
     """Returns the reference of a new image, whose layers follow the base."""
     blobs = directory / "blobs/sha256"
     blobs.mkdir(parents=True, exist_ok=True)
@@ -70,7 +70,8 @@ def write_layout(directory, *layers, platform=(), **config):
                 archive.addfile(info, io.BytesIO(content))
         return data.getvalue()
 
-    archives = [packed(layer) for layer in (base_layer(), *layers)]
+    base = [base_layer()] if has_base else []
+    archives = [packed(layer) for layer in (*base, *layers)]
     image = {
         "architecture": ARCHITECTURE,
         "os": "linux",

@@ -109,6 +109,29 @@ class ImagesTest(ContainerTest):
                 text,
             )
 
+    def test_users_come_from_the_layers_as_the_container_sees_them(self):
+        def accounts(name, uid):
+            return entry(name, b"web:x:%d:5::/:/bin/sh\n" % uid)
+
+        image = self.layout(
+            "accounts",
+            [accounts("a/passwd", 1), accounts("b/passwd", 2), entry("b/x/y")],
+            [link("etc/passwd", "/a/../passwd"), entry("etc/.wh.group")],
+            [link("a", "b/x"), accounts("b/passwd", 3)],
+            User="web",
+        )
+        self.assertEqual(
+            self.shell("id -u; id -G; cat /etc/passwd", "--image", image),
+            "3\n5\nweb:x:3:5::/:/bin/sh\n",
+        )
+
+    def test_flattened_image_runs(self):
+        hard = link("hard", "etc/os-release", tarfile.LNKTYPE)
+        image = self.layout("flat", [hard])
+        self.assertEqual(
+            self.shell("stat -c %h /hard", "--image", image), "2\n"
+        )
+
     def test_bad_images_fail_with_the_reason(self):
         self.assertFails(f"oci:{self.files}/none", "no such file")
         self.assertFails(self.layout("dots", [entry("../../escaped")]), '".."')
@@ -117,7 +140,7 @@ class ImagesTest(ContainerTest):
             ("hard", link("up", "../x", tarfile.LNKTYPE)),
         ):
             self.assertFails(self.layout(name, [bad]), "link out of the image")
-        image = self.layout("damaged", [entry("file")])
+        image = self.layout("damaged", [entry("file", os.urandom(2 << 20))])
         layer = max(
             (self.files / "damaged/blobs/sha256").iterdir(), key=os.path.getsize
         )
@@ -153,7 +176,7 @@ class ImagesTest(ContainerTest):
 
     def test_cache_evicts_unused_images_only(self):
         def sized(name):
-            return self.layout(name, [entry(name, bytes(3 << 20))])
+            return self.layout(name, [entry(name, bytes(4 << 20))])
 
         task, _ = self.start("echo up; sleep 600", "--image", sized("used"))
         for name in ("second", "third", "fourth"):
@@ -179,7 +202,7 @@ class ImagesTest(ContainerTest):
             self.shell("true", "--image", image, code=125),
             "disk is full|no space left",
         )
-        self.assertEqual(list(cache.glob("unpacked/*")), [])
+        self.assertEqual(list(cache.glob("*/*/rootfs")), [])
         self.assertRuns(self.image)
         eventually(lambda: not list(self.work_dir.glob("containers/*")))
 

@@ -219,6 +219,19 @@ class DownloadsTest(TwoTenantsTest):
         eventually(lambda: self.cluster.get("/metrics/snapshot", "agent1")[
             "slave/cache_images_bytes"])
 
+    def test_image_of_127_layers_runs_also_in_a_user_namespace(self):
+        self.need("userns")
+        self.need("images")
+        layers = [[entry(f"many/{n}", uid=n)] for n in range(126)]
+        app = image(write_layout(self.files / "many", *layers))
+        app["cmd"] = "echo $(ls /many | wc -l) $(stat -c %u /many/[17] /bin/sh)"
+        paths = "--host-paths", f"{self.files}/many:ro"
+        self.allow("alpha", *paths)
+        self.allow("bravo", *paths, "--user-namespace")
+        for tenant in "alpha", "bravo":
+            self.expect(tenant, app, "<126 1 7 0>")
+        self.assertTrue(list(self.work_dir.glob("images/stacked/*/127")))
+
     def test_links_do_not_lead_out_of_the_host_paths(self):
         self.expect("bravo", {"cmd": "echo hers | tee diary"}, "<hers>")
         allowed = self.files / "allowed"
@@ -301,7 +314,7 @@ class DownloadsTest(TwoTenantsTest):
         name = self.push("moving", "one")
         for tenant in "alpha", "bravo":
             self.expect(tenant, image(name, "login"), "<one>")
-        marks = self.work_dir.glob("images/unpacked/*/rootfs/mark")
+        marks = self.work_dir.glob("images/*/*/rootfs/mark")
         self.assertEqual([mark.read_text() for mark in marks].count("one"), 1)
         self.push("moving", "two")
         self.expect("alpha", image(name, "login", forcePullImage=True), "<two>")

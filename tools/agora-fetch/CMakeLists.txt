@@ -6,7 +6,8 @@ find_package(ZLIB REQUIRED)
 agora_program(agora-fetch
   SOURCES cluster_runner.cpp
           disk_guard.cpp download_cache.cpp extraction.cpp image_pull.cpp
-          layer_check.cpp main.cpp manifest_head.cpp pull_tools.cpp
+          layer_check.cpp layer_pull.cpp layer_stack.cpp layer_stream.cpp
+          layer_unpack.cpp main.cpp manifest_head.cpp pull_tools.cpp
           backup_reader.cpp backup_writer.cpp
           dump_stream.cpp restic.cpp volume_runner.cpp
   DEPENDS agora::runtime_backup agora::runtime_http_client agora::runtime_isolation

@@ -14,6 +14,8 @@
 #include "runtime/security/crypto.hpp"
 #include "runtime/validation/container_options.hpp"
 #include "tools/agora-fetch/layer_check.hpp"
+#include "tools/agora-fetch/layer_pull.hpp"
+#include "tools/agora-fetch/layer_unpack.hpp"
 #include "tools/agora-fetch/manifest_head.hpp"
 #include "tools/agora-fetch/pull_tools.hpp"
 
@@ -21,7 +23,6 @@
 #include <cstdlib>
 #include <fcntl.h>
 #include <fstream>
-#include <thread>
 
 namespace agora {
 
@@ -47,8 +48,9 @@ std::string hex_of(const std::string& digest) {
 
 class image_pull {
 public:
-  image_pull(const pull_plan& plan, registry_login login)
+  image_pull(const pull_plan& plan, registry_login login, bool stacks_layers)
     : plan_(plan),
+      stacks_layers_(stacks_layers),
       login_(std::move(login)),
       partition_(partition_of(plan.role)),
       cache_(plan.work_dir, plan.role, plan.has_agent_login),
@@ -74,7 +76,7 @@ public:
       return fail(errc::io_failed,
                   "cannot write in the image cache: " + code.message());
     // Of many instances of one image, the first one pulls.
-    auto turn = await_lock(partition_ + " image " + name_, 1);
+    auto turn = tools_.await_lock(cache_, partition_ + " image " + name_, 1);
     if (!turn)
       return turn.error();
     // Registries limit look-ups, so launches that wait together share one. An
@@ -160,16 +162,6 @@ private:
                && cache_.lease(name_, plan_.key)
              ? digest
              : "";
-  }
-
-  /// Takes one of `count` locks.
-  result<unique_fd> await_lock(const std::string& stem, size_t count) const {
-    for (; pull_clock::now() < deadline_;
-         std::this_thread::sleep_for(std::chrono::milliseconds{20}))
-      for (size_t number = 0; number < count; ++number)
-        if (auto held = cache_.try_lock(stem + " " + std::to_string(number)))
-          return held;
-    return fail(errc::timeout, "it has timed out behind other pulls");
   }
 
   std::string source() const {
@@ -278,37 +270,100 @@ private:
     return encode_hex(sha256_of(copied + *original));
   }
 
+  /// Has skopeo download the blobs that the staged layout lacks.
+  /// @param for_umoci Recompresses zstd, which umoci cannot read.
+  /// @returns the manifest.
+  result<json_value> copy_blobs(const std::string& digest,
+                                bool for_umoci) const {
+    discard({"layout/index.json"});
+    std::vector<std::string> arguments{"copy", "--quiet", "--remove-signatures",
+                                       "--dest-compress-level=1"};
+    if (for_umoci)
+      arguments.emplace_back("--dest-compress-format=gzip");
+    arguments.push_back(pinned(digest));
+    arguments.push_back(std::string{"oci:"} + staged_layout);
+    auto copied
+      = tools_.run_skopeo(std::move(arguments), deadline_ - pull_clock::now());
+    return copied ? parse_json(read_small_file(blob(copied_manifest())))
+                  : copied.error();
+  }
+
+  void discard(std::initializer_list<const char*> staged) const {
+    std::error_code ignored;
+    for (const auto* name : staged)
+      fs::remove_all(staging_ / name, ignored);
+  }
+
   /// Leases the image as `name`.
   status download(const std::string& digest, const std::string& name) const {
-    auto slot = await_lock(partition_ + " slot", parallel_pulls);
-    auto family_slot = slot
-                         ? await_lock(partition_family(partition_) + " family",
-                                      parallel_family_pulls)
-                         : slot.error();
+    auto slot = tools_.await_lock(cache_, partition_ + " slot", parallel_pulls);
+    auto family_slot
+      = slot
+          ? tools_.await_lock(cache_, partition_family(partition_) + " family",
+                              parallel_family_pulls)
+          : slot.error();
     if (!family_slot)
       return family_slot.error();
     std::error_code ignored;
     fs::current_path(staging_, ignored);
-    auto copied = tools_.run_skopeo({"copy", "--quiet", "--remove-signatures",
-                                     "--dest-compress-format=gzip",
-                                     "--dest-compress-level=1", pinned(digest),
-                                     std::string{"oci:"} + staged_layout},
-                                    deadline_ - pull_clock::now());
-    auto manifest = copied
-                      ? parse_json(read_small_file(blob(copied_manifest())))
-                      : copied.error();
-    if (!manifest)
-      return manifest.error();
-    if (auto err = check_layers(*manifest))
+    // A fetcher that was killed may have left these.
+    discard({"layout", "layers", "image", "rewritten", "config.json"});
+    layer_pull layers{tools_, cache_};
+    if (stacks_layers_)
+      layers.skip_proven_layers();
+    auto manifest = copy_blobs(digest, !stacks_layers_);
+    // Each round has fewer empty blobs.
+    while (manifest && layers.remove_evicted_blobs(*manifest))
+      manifest = copy_blobs(digest, false);
+    if (manifest && stacks_layers_) {
+      auto err = store_stacked(layers, *manifest, digest, name);
+      discard({"layers", "image"});
+      if (code_of(err) != needs_flattening)
+        return err;
+      if (layers.remove_unusable_blobs(*manifest))
+        manifest = copy_blobs(digest, true);
+    }
+    return manifest ? store_flat(*manifest, digest, name) : manifest.error();
+  }
+
+  /// The file of the configuration, after restore_config.
+  fs::path config_of(const json_value& manifest) const {
+    std::error_code ignored;
+    auto original = staging_ / "config.json";
+    return fs::exists(original, ignored) ? original : blob(manifest["config"]);
+  }
+
+  status store_stacked(layer_pull& layers, const json_value& manifest,
+                       const std::string& digest,
+                       const std::string& name) const {
+    if (auto err = layers.check_blobs(manifest))
       return err;
-    // The copy names the image, whatever its source has claimed. It proves that
-    // the role has every layer, so it may share what another has unpacked.
-    auto stored = restore_config(digest, blob((*manifest)["config"]));
+    return store(manifest, digest, name, [&](const fs::path& image) {
+      return layers.stack(config_of(manifest), image);
+    });
+  }
+
+  status store_flat(const json_value& manifest, const std::string& digest,
+                    const std::string& name) const {
+    if (auto err = check_layers(manifest))
+      return err;
+    return store(manifest, digest, name, [&](const fs::path& image) {
+      return unpack(manifest, image);
+    });
+  }
+
+  /// The copy names the image, whatever its source has claimed. The role has
+  /// proven that it has every layer, so it may share what another has unpacked.
+  /// @param make Fills the image's directory, if the cache lacks it.
+  status store(const json_value& manifest, const std::string& digest,
+               const std::string& name,
+               const std::function<status(const fs::path&)>& make) const {
+    auto stored = restore_config(digest, blob(manifest["config"]));
     if (!stored)
       return stored.error();
     if (!cache_.insert({}, *stored, name, plan_.key))
       return {};
-    auto err = unpack(*manifest, staging_ / "image");
+    auto err = make(staging_ / "image");
     return err ? err
                : cache_.insert(staging_ / "image", *stored, name, plan_.key);
   }
@@ -349,9 +404,7 @@ private:
     if (err)
       return err;
     auto bytes = disk_usage(image);
-    auto original = staging_ / "config.json";
-    fs::rename(fs::exists(original, code) ? original : blob(manifest["config"]),
-               image / "config.json", code);
+    fs::rename(config_of(manifest), image / "config.json", code);
     const unique_fd disk{::open(image.c_str(), O_RDONLY | O_CLOEXEC)};
     if (code || !(std::ofstream{image / "bytes"} << bytes << std::flush)
         || ::syncfs(disk.get()) != 0)
@@ -360,6 +413,7 @@ private:
   }
 
   const pull_plan& plan_;
+  bool stacks_layers_;
   registry_login login_;
   std::string partition_;
   image_cache cache_;
@@ -372,11 +426,12 @@ private:
 } // namespace
 
 status pull_image(const pull_plan& plan,
-                  const std::optional<std::string>& login) {
+                  const std::optional<std::string>& login, bool stacks_layers) {
   if (plan.reference.empty() || plan.timeout_ms == 0)
     return fail(errc::invalid_argument, "agora-fetch is run by agents only");
   auto parsed = login ? parse_registry_login(*login) : registry_login{};
-  return parsed ? image_pull{plan, std::move(*parsed)}.run() : parsed.error();
+  return parsed ? image_pull{plan, std::move(*parsed), stacks_layers}.run()
+                : parsed.error();
 }
 
 } // namespace agora

@@ -13,7 +13,8 @@ namespace agora {
 /// Brings an image into the agent's cache with skopeo and umoci, and leases it.
 /// Whatever fails, or kills this process, leaves the cache as it was.
 /// @param login The contents of the task's secret, if it has one.
+/// @param stacks_layers Whether the agent can run a stacked image.
 status pull_image(const pull_plan& plan,
-                  const std::optional<std::string>& login);
+                  const std::optional<std::string>& login, bool stacks_layers);
 
 } // namespace agora

@@ -7,7 +7,12 @@
 #include <filesystem>
 #include <functional>
 
+struct archive_entry;
+
 namespace agora {
+
+/// Refuses one entry as check_layer does.
+status check_layer_entry(archive_entry* entry);
 
 /// Reads a layer of an image, and refuses one with a name or a relative link
 /// that leads out of its root. umoci would confine these without saying so.

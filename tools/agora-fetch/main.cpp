@@ -9,6 +9,7 @@
 #include "runtime/base/utf8.hpp"
 #include "runtime/http/download.hpp"
 #include "runtime/isolation/host_files.hpp"
+#include "runtime/isolation/image_layers.hpp"
 #include "runtime/json/base64.hpp"
 #include "runtime/process/fetch_protocol.hpp"
 #include "runtime/process/unique_fd.hpp"
@@ -186,6 +187,7 @@ int main(int count, char** arguments) {
     ::prctl(PR_SET_DUMPABLE, 0);
   }
   return agora::report(agora::pull_image(
-    agora::read_pull_plan({arguments, arguments + count}), login));
+    agora::read_pull_plan({arguments, arguments + count}), login,
+    std::string_view{arguments[count - 1]} == agora::stacks_layers_argument));
 }
 // NOLINTEND(concurrency-mt-unsafe)

@@ -6,7 +6,6 @@
 #include "runtime/base/words.hpp"
 #include "runtime/isolation/disk_usage.hpp"
 #include "runtime/isolation/host_program.hpp"
-#include "runtime/isolation/image_cache.hpp"
 
 #include <sys/statvfs.h>
 
@@ -61,6 +60,17 @@ status pull_tools::check_room() const {
           || disk.f_favail < disk.f_files / 100))
     return fail(errc::store_full, "the disk is full");
   return {};
+}
+
+result<unique_fd> pull_tools::await_lock(const image_cache& cache,
+                                         const std::string& stem,
+                                         size_t count) const {
+  for (; pull_clock::now() < deadline;
+       std::this_thread::sleep_for(std::chrono::milliseconds{20}))
+    for (size_t number = 0; number < count; ++number)
+      if (auto held = cache.try_lock(stem + " " + std::to_string(number)))
+        return held;
+  return fail(errc::timeout, "it has timed out behind other pulls");
 }
 
 result<std::string> pull_tools::run_tool(std::vector<std::string> arguments,

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "runtime/isolation/image_cache.hpp"
 #include "runtime/isolation/registry_login.hpp"
 #include "tools/agora-fetch/image_pull.hpp"
 
@@ -30,6 +31,10 @@ struct pull_tools {
   status check_deadline() const;
   /// The agent's own store is on this disk too.
   status check_room() const;
+
+  /// Takes one of `count` locks.
+  result<unique_fd> await_lock(const image_cache& cache,
+                               const std::string& stem, size_t count) const;
 
   /// @param limit For each attempt.
   /// @param log Gets its standard error.

@@ -92,14 +92,14 @@ bool detach_sources(const launch_plan& plan, int users, bool two_way,
 }
 
 /// The root of an overlay has the owner and mode of its upper directory.
-bool make_upper_directory(uint32_t root_id) {
+bool make_upper_directory(const char* image_root, uint32_t root_id) {
   auto on_host = [&](uint32_t id) {
     return root_id + (root_id == 0 || id < mapped_ids ? id : 0);
   };
   // An image that was packed from a private directory must run as any user.
   constexpr mode_t least_mode = 0755;
   struct stat root {};
-  return stat("image/rootfs", &root) == 0 && mkdir("upper", 0700) == 0
+  return stat(image_root, &root) == 0 && mkdir("upper", 0700) == 0
          && chown("upper", on_host(root.st_uid), on_host(root.st_gid)) == 0
          && chmod("upper", (root.st_mode & ALLPERMS) | least_mode) == 0;
 }
@@ -109,20 +109,38 @@ bool pivot_here() {
          && chdir("/") == 0;
 }
 
+/// Those of a stacked image, the uppermost first, each after a colon.
+/// runtime/isolation/image_layers.hpp has the layout.
+std::string image_layers() {
+  std::string layers;
+  for (int number = 1;; ++number) {
+    auto link = "image/" + std::to_string(number);
+    // A layer that is gone must fail the mount, not end the list.
+    if (struct stat info{}; lstat(link.c_str(), &info) != 0)
+      return layers;
+    layers.insert(0, ":" + link + "/rootfs");
+  }
+}
+
 bool enter_overlay(const isolation_spec& spec, int users) {
-  // Relative paths: the work directory's may have commas or colons.
-  const std::string layers
-    = "lowerdir=image/rootfs,upperdir=upper,workdir=work";
+  if (chdir(spec.overlay.c_str()) != 0)
+    return false;
+  // Relative paths: the work directory's may have commas or colons, and the
+  // options have 4096 bytes.
+  auto lower = image_layers();
+  const auto* image_root = lower.empty() ? "image/rootfs" : "image/top";
+  // One mount of the whole cache maps the owners in all layers.
+  const auto* mapped = lower.empty() ? image_root : "image/../..";
+  auto layers
+    = "lowerdir=" + (image_root + lower) + ",upperdir=upper,workdir=work";
   auto mount_with = [](const std::string& options) {
     return mount("overlay", "root", "overlay", MS_NODEV, options.c_str()) == 0;
   };
   // Without `volatile`, the unmount would sync the whole disk. With it, fsync
   // does nothing, so a power loss would damage files that are kept.
-  return chdir(spec.overlay.c_str()) == 0
-         && (make_upper_directory(spec.root_id)
-             || (spec.docker.keeps_files && errno == EEXIST))
-         && (spec.root_id == 0
-             || mount_mapped("image/rootfs", "image/rootfs", users))
+  return (make_upper_directory(image_root, spec.root_id)
+          || (spec.docker.keeps_files && errno == EEXIST))
+         && (spec.root_id == 0 || mount_mapped(mapped, mapped, users))
          && mkdir("work", 0700) == 0 && mkdir("root", 0700) == 0
          && ((!spec.docker.keeps_files && mount_with(layers + ",volatile"))
              || mount_with(layers))

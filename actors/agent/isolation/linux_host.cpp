@@ -25,6 +25,7 @@
 #include "runtime/isolation/image_cache.hpp"
 #include "runtime/isolation/image_check.hpp"
 #include "runtime/isolation/image_config.hpp"
+#include "runtime/isolation/image_layers.hpp"
 #include "runtime/isolation/seccomp_profile.hpp"
 #include "runtime/isolation/thread_descriptors.hpp"
 #include "runtime/json/base64.hpp"
@@ -165,6 +166,7 @@ public:
        static_cast<uint64_t>(settings.pull_timeout.count()),
        what.config->confinement.role(), has_agent_login(*what.config),
        options.resolves_tag});
+    spec.arguments.emplace_back(stacks_layers_argument);
     spec.environment = fetcher_.environment;
     // Without this, skopeo would use the logins of the agent's user.
     spec.environment.emplace_back("HOME", spec.sandbox);

@@ -30,11 +30,12 @@ metric_values measure_caches(const std::filesystem::path& work_dir) {
   values["containerizer/fetcher/cache_size_used_bytes"]
     = values["slave/cache_downloads_bytes"];
   // image_cache describes the layout.
-  for (std::filesystem::directory_iterator at{work_dir / "images/unpacked",
-                                              code};
-       !code && at != end(at); at.increment(code))
-    if (uint64_t bytes = 0; std::ifstream{at->path() / "bytes"} >> bytes)
-      add("images", 1, bytes);
+  for (const std::string kind : {"unpacked", "stacked", "layers"})
+    for (std::filesystem::directory_iterator at{work_dir / "images" / kind,
+                                                code};
+         !code && at != end(at); at.increment(code))
+      if (uint64_t bytes = 0; std::ifstream{at->path() / "bytes"} >> bytes)
+        add("images", kind == "layers" ? 0 : 1, bytes);
   return values;
 }
 
