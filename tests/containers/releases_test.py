@@ -9,13 +9,15 @@ import contextlib
 import json
 import os
 import pathlib
+import re
 import sys
+import threading
 
 from cluster import eventually, request
 from fixture import ServicesTest
 from images import copy, entry, write_layout
 from node import ContainerTest
-from registries import registry
+from registries import MockRegistry, registry
 
 TESTS = pathlib.Path(__file__).parents[1]
 BACKUP = TESTS / "compatibility/health/pinned-1.backup"
@@ -64,6 +66,30 @@ class ReleasesTest(ContainerTest):
         self.assertEqual(self.builds(), ["one"])
         self.release(env={"FIXED": "1"})
         self.assertEqual(self.builds(), ["one"])
+
+    def test_wait_shows_the_progress_of_a_pull(self):
+        slow = self.enterContext(MockRegistry(write_layout(
+            self.files / "slow", [entry("large", os.urandom(3 << 20))],
+            [entry("late", os.urandom(1 << 16))])))
+        is_seen, read = threading.Event(), slow.read
+        self.addCleanup(is_seen.set)
+
+        def hold_one_layer_back(name):
+            if 1 << 16 < len(data := read(name)) < 1 << 17:
+                is_seen.wait(60)
+            return data
+
+        slow.read = hold_one_layer_back
+        image = f"{slow.address}/web"
+        tool = self.spawn("app", "deploy", "-", "--wait")
+        json.dump({"id": "/web", "image": image, "cmd": "sleep 600",
+                   "minReadySeconds": 0}, tool.stdin)
+        tool.stdin.close()
+        # Another test may have cached the base layer.
+        shown = f"/web: pulling image {image}, [34] MiB downloaded$"
+        self.assertTrue(any(re.search(shown, line) for line in tool.stderr))
+        is_seen.set()
+        self.assertEqual(tool.wait(100), 0)
 
     def test_one_version_is_one_image(self):
         self.release()

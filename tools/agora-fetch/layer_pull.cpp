@@ -97,18 +97,24 @@ result<std::vector<unique_fd>> layer_pull::unpack_new_layers() const {
   constexpr uint64_t block_bytes = 4096;
   constexpr uint64_t unchecked_bytes_limit = uint64_t{1} << 20;
   uint64_t total = 0;
+  uint64_t unpacked = 0;
   uint64_t unchecked = 0;
-  auto on_read = [&](uint64_t bytes) {
+  auto check = [&](uint64_t bytes) {
     if ((unchecked += bytes) < unchecked_bytes_limit)
       return status{};
     unchecked = 0;
+    tools_.note_progress(std::to_string(unpacked >> 20) + " MiB unpacked");
     auto full = tools_.check_room();
     return full ? full : tools_.check_deadline();
+  };
+  auto on_read = [&](uint64_t bytes) {
+    unpacked += bytes;
+    return check(bytes);
   };
   auto on_entry = [&](uint64_t bytes) {
     total += std::clamp<uint64_t>(bytes, block_bytes, INT64_MAX);
     auto err = tools_.check_size(total);
-    return err ? err : on_read(block_bytes);
+    return err ? err : check(block_bytes);
   };
   std::vector<unique_fd> locks;
   // In one order, so that no two pulls wait for each other.

@@ -4,12 +4,14 @@
 
 #include "runtime/base/architecture.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/pull_progress.hpp"
 #include "runtime/isolation/disk_usage.hpp"
 #include "runtime/isolation/host_program.hpp"
 
 #include <sys/statvfs.h>
 
 #include <algorithm>
+#include <fstream>
 #include <thread>
 #include <unistd.h>
 
@@ -37,6 +39,19 @@ bool mentions(const std::string& said,
                              [text = ascii_lower(said)](const char* sign) {
                                return text.find(sign) != std::string::npos;
                              });
+}
+
+void pull_tools::note_progress(const std::string& text) const {
+  // Each change becomes a status update, so a long pull has ever fewer.
+  auto now = pull_clock::now();
+  if (now - noted < std::chrono::seconds{1} + (noted - started) / 4)
+    return;
+  noted = now;
+  auto file = image_cache{plan.work_dir}.lease_of(plan.key).replace_filename(
+    pull_progress_file);
+  std::error_code ignored;
+  if (std::ofstream{staging / pull_progress_file} << text << std::flush)
+    std::filesystem::rename(staging / pull_progress_file, file, ignored);
 }
 
 status pull_tools::check_size(uint64_t bytes) const {
@@ -82,8 +97,11 @@ result<std::string> pull_tools::run_tool(std::vector<std::string> arguments,
                 arguments[0] + " is not installed on the agent");
   arguments[0] = path;
   auto check = [this] {
+    auto bytes = disk_usage(staging / "layout");
+    if (auto mib = bytes >> 20; mib > 0)
+      note_progress(std::to_string(mib) + " MiB downloaded");
     auto err = check_room();
-    return err ? err : check_size(disk_usage(staging / "layout"));
+    return err ? err : check_size(bytes);
   };
   // Its input is a file in memory, which REGISTRY_AUTH_FILE names.
   host_program tool{std::move(arguments), {}, login.auth_file, until, check};

@@ -26,6 +26,11 @@ struct pull_tools {
   const registry_login& login;
   std::filesystem::path staging;
   pull_clock::time_point deadline;
+  pull_clock::time_point started = pull_clock::now();
+  mutable pull_clock::time_point noted = started;
+
+  /// Tells the agent how far the pull is, unless it was told recently.
+  void note_progress(const std::string& text) const;
 
   status check_size(uint64_t bytes) const;
   status check_deadline() const;

@@ -3,7 +3,9 @@
 #include "actors/agent/containerizer/launch_progress.hpp"
 
 #include "actors/agent/containerizer/csi_volumes.hpp"
+#include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "runtime/base/utf8.hpp"
+#include "runtime/contract/pull_progress.hpp"
 
 namespace agora {
 
@@ -53,16 +55,48 @@ std::string wait_text(containerizer_ptr self, const held_container& which) {
 }
 
 void report_next_wait(containerizer_ptr self, const container_id& id,
+                      const std::string& last);
+
+/// @param progress Of its pull, if that still runs.
+void report_wait(containerizer_ptr self, const container_id& id,
+                 const std::string& last, const std::string& progress = {}) {
+  const auto* which = find_container(self, id);
+  if (which == nullptr || which->machine.phase() >= container_phase::running)
+    return;
+  auto text = wait_text(self, *which);
+  if (which->machine.phase() == container_phase::pulling && !progress.empty())
+    text += ", " + valid_utf8(progress);
+  if (auto owner = caf::actor_cast<container_owner_actor>(which->owner);
+      owner && text != last)
+    self->send(owner, container_events{{}, {container_wait{id, text}}});
+  report_next_wait(self, id, text);
+}
+
+void report_pull(containerizer_ptr self, const container_id& id,
+                 const std::string& last) {
+  constexpr size_t progress_bytes = 100;
+  const auto& options = self->state.options;
+  self
+    ->request(self->state.keepers.maker, options.file_timeout,
+              sandbox_read{container_directory(options.work_dir, id.text()),
+                           pull_progress_file, 0, progress_bytes})
+    .then(
+      [self, id, last](const session::FileChunk& progress) {
+        report_wait(self, id, last, progress.data());
+      },
+      [self, id, last](const caf::error&) {
+        report_wait(self, id, last);
+      });
+}
+
+void report_next_wait(containerizer_ptr self, const container_id& id,
                       const std::string& last) {
   auto report = [self, id, last] {
     const auto* which = find_container(self, id);
-    if (which == nullptr || which->machine.phase() >= container_phase::running)
-      return;
-    auto text = wait_text(self, *which);
-    if (auto owner = caf::actor_cast<container_owner_actor>(which->owner);
-        owner && text != last)
-      self->send(owner, container_events{{}, {container_wait{id, text}}});
-    report_next_wait(self, id, text);
+    if (which != nullptr && which->machine.phase() == container_phase::pulling)
+      report_pull(self, id, last);
+    else
+      report_wait(self, id, last);
   };
   self->delayed_send(self, wait_report_interval,
                      actor_continuation{std::move(report)});

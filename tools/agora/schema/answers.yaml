@@ -165,6 +165,7 @@ DeploymentState:
     failing: textOrNull
     waitingFor: textOrNull
     preparing: text
+    starting: text
     failedJob: JobOutcome
     canaries: [CanaryProgress]
     catalogSequence: total

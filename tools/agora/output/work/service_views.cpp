@@ -299,8 +299,9 @@ std::string progress_view(const json_value& deployment) {
   if (deployment["totalSteps"].number() > 1)
     text += ", step " + to_json(deployment["currentStep"]) + " of "
             + to_json(deployment["totalSteps"]);
-  if (const auto& wait = deployment["preparing"].text(); !wait.empty())
-    text += "; " + printable(wait);
+  for (const auto* key : {"preparing", "starting"})
+    if (const auto& wait = deployment[key].text(); !wait.empty())
+      text += "; " + printable(wait);
   return text;
 }
 

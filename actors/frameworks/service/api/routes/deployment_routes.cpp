@@ -12,6 +12,15 @@ namespace agora::service {
 
 namespace {
 
+/// What an agent has said of a slow start, such as the progress of a pull.
+std::string first_launch_wait(const service_entry& service) {
+  for (const auto& [id, one] : service.instances)
+    for (const auto& task : one.record.tasks())
+      if (task.state() == v1::TASK_STARTING && task.has_waits_for())
+        return service.id + ": " + task.waits_for();
+  return {};
+}
+
 json_value deployment_view(const api_call& call, const deployment& which) {
   auto steps = write_steps(call.view.deployments.steps_of(which));
   json_array apps;
@@ -148,6 +157,7 @@ http_response get_deployment(api_call& call) {
   size_t outdated = 0;
   json_value failing;
   std::string preparing;
+  std::string starting;
   json_array canaries;
   for (const auto& step : which.steps) {
     for (const auto& member : step) {
@@ -165,6 +175,8 @@ http_response get_deployment(api_call& call) {
         failing = member;
       if (preparing.empty())
         preparing = call.view.preparations.explain(service);
+      if (starting.empty())
+        starting = first_launch_wait(service);
       if (auto canary = canary_view(call, service); !canary.is_null())
         canaries.push_back(std::move(canary));
     }
@@ -184,6 +196,7 @@ http_response get_deployment(api_call& call) {
     {"outdated", outdated},
     {"failing", failing},
     {"preparing", preparing},
+    {"starting", starting},
     {"canaries", std::move(canaries)},
     {"waitingFor",
      which.pending.empty() ? json_value{} : *which.pending.begin()}});
