@@ -199,7 +199,11 @@ status discovery_machine::take_update(source_update update) {
     listed_.replace(std::move(*update.snapshot), source->root.has_value());
     findings_version_.reset();
   }
-  source->is_live = update.is_live && !source->framework.empty();
+  auto is_live = update.is_live && !source->framework.empty();
+  // A release waits until its position is applied, also if no pool changes.
+  if (std::exchange(source->is_live, is_live) != is_live || update.snapshot
+      || !update.changes.empty())
+    wake_outputs();
   if (update.is_live)
     source->heard_at = update.received;
   auto was_oversized = listed_.oversized().contains(source->framework);
@@ -305,6 +309,8 @@ void discovery_machine::note_drains(const std::string& name) {
   for (const auto& one : listed_.find(name)->instances())
     if (one.state() == catalog::Instance::DRAINING)
       (held.contains(one.id()) ? held_ : draining_)[name].push_back(one.id());
+  if (draining_.contains(name))
+    wake_outputs();
 }
 
 /// Brings `catalog_` up to date, and returns the services that changed in it.

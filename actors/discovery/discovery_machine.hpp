@@ -43,6 +43,8 @@ struct output_state {
   std::optional<steady_time> pending_since = {};
   std::optional<steady_time> applying_since = {};
   bool is_syncing = false;
+  /// A sync is due although no pool may have changed.
+  bool is_outdated = false;
   steady_time poll_at = {};
   /// Of each source: as of the last batch, and of the last that was applied.
   std::map<size_t, stream_position> given = {};
@@ -91,6 +93,9 @@ public:
   /// Nothing while the output is busy or not due, and before there is a
   /// catalog: a first start must not empty a proxy that has routes.
   std::optional<output_batch> take_batch(size_t output, steady_time now);
+
+  /// Makes a sync of each output due.
+  void wake_outputs();
 
   void take_report(size_t output, output_report report, steady_time now);
 

@@ -14,6 +14,7 @@ namespace agora::discovery {
 
 constexpr std::chrono::milliseconds idle_poll{200};
 constexpr std::chrono::milliseconds quick_poll{20};
+constexpr std::chrono::minutes longest_sync_pause{1};
 /// Keeps a report within the size of a request.
 constexpr int findings_limit = 20'000;
 
@@ -21,8 +22,9 @@ std::optional<output_batch> discovery_machine::take_batch(size_t output,
                                                           steady_time now) {
   auto& state = outputs_.at(output);
   if (!has_catalog_ || state.is_syncing
-      || (state.pending.empty() && now < state.poll_at))
+      || (state.pending.empty() && !state.is_outdated && now < state.poll_at))
     return std::nullopt;
+  state.is_outdated = false;
   output_batch batch{
     std::exchange(state.pending, {}), {}, {}, knows_all_frameworks_};
   for (const auto& entry : draining_)
@@ -42,6 +44,11 @@ std::optional<output_batch> discovery_machine::take_batch(size_t output,
   return batch;
 }
 
+void discovery_machine::wake_outputs() {
+  for (auto& output : outputs_)
+    output.is_outdated = true;
+}
+
 void discovery_machine::take_report(size_t output, output_report report,
                                     steady_time now) {
   auto& state = outputs_.at(output);
@@ -49,6 +56,8 @@ void discovery_machine::take_report(size_t output, output_report report,
   state.poll_at
     = now
       + (report.busy.empty() && !report.has_sleepers ? idle_poll : quick_poll);
+  if (report.due)
+    state.poll_at = std::min(*report.due, now + longest_sync_pause);
   if (report.findings) {
     state.findings = *std::exchange(report.findings, std::nullopt);
     findings_version_.reset();

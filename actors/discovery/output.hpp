@@ -98,6 +98,9 @@ struct output_report {
   /// Whether no client can choose the address that apps see. Unset if only this
   /// machine can be its client.
   std::optional<bool> is_strict = {};
+  /// Unless the batch changes, it needs no sync before this time. Unset if it
+  /// must poll its target.
+  std::optional<steady_time> due = {};
 
   static output_report failure(const status& why) {
     return {false, text_of(why)};
@@ -113,9 +116,9 @@ public:
   /// "haproxy", for reports and metrics.
   virtual std::string kind() const = 0;
 
-  /// Applies `batch`. It is also called several times a second with no changes,
-  /// to notice restarts. Each change comes once, so an output that fails must
-  /// remember what it has yet to do.
+  /// Applies `batch`. It is also called with no changes, to notice restarts:
+  /// several times a second, or at output_report::due. Each change comes once,
+  /// so an output that fails must remember what it has yet to do.
   virtual output_report sync(const output_batch& batch, steady_time now) = 0;
 
   /// This process is shutting down: stops what the output supervises.

@@ -49,7 +49,8 @@ public:
       unwritten_.erase(unwritten_.begin(), next);
       bad = await_writes();
     }
-    return bad ? output_report::failure(bad) : output_report{};
+    return bad ? output_report::failure(bad)
+               : output_report{.due = steady_time::max()};
   }
 
 private:

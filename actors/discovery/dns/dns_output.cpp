@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/discovery/dns/dns_output.hpp"
 
+#include "actors/discovery/dns/answer_table.hpp"
 #include "actors/discovery/dns/host_follower.hpp"
 #include "actors/discovery/dns/name_table.hpp"
 #include "runtime/base/logfmt.hpp"
@@ -20,7 +21,9 @@ namespace {
 class dns_output final : public output {
 public:
   explicit dns_output(const dns_options& options)
-    : ttl_(options.ttl), tenants_(split_words(options.tenants, ", ")) {
+    : ttl_(options.ttl),
+      tenants_(split_words(options.tenants, ", ")),
+      answers_(ttl_, std::chrono::steady_clock::now()) {
     // nop
   }
 
@@ -56,21 +59,14 @@ public:
 
   output_report sync(const output_batch& batch, steady_time now) override {
     for (const auto& [name, changed] : batch.pools) {
+      auto served = changed && is_served(changed->tenant) ? changed : nullptr;
       const std::lock_guard guard{mutex_};
-      names_.put(name,
-                 changed && is_served(changed->tenant) ? changed : nullptr);
-    }
-    output_report report;
-    auto before = std::exchange(draining_since_, {});
-    for (const auto& name : batch.draining) {
-      auto since = draining_since_[name]
-        = before.try_emplace(name, now).first->second;
-      if (now < since + ttl_)
-        report.busy.insert(name);
+      names_.put(name, served);
+      answers_.put(name, served);
     }
     const std::lock_guard guard{mutex_};
     is_loaded_ = true;
-    return report;
+    return answers_.review(batch.draining, now);
   }
 
 private:
@@ -83,15 +79,20 @@ private:
 
   dns_lookup find(const std::string& name) {
     const std::lock_guard guard{mutex_};
-    return is_loaded_ ? names_.find(name, random_)
-                      : dns_lookup{dns_lookup::outcome::not_loaded};
+    if (!is_loaded_)
+      return {dns_lookup::outcome::not_loaded};
+    std::string pool_name;
+    auto found = names_.find(name, random_, &pool_name);
+    if (!found.records.empty())
+      answers_.answered(pool_name, std::chrono::steady_clock::now());
+    return found;
   }
 
   std::chrono::milliseconds ttl_;
   std::vector<std::string> tenants_;
-  std::map<std::string, steady_time> draining_since_;
   std::mutex mutex_;
   name_table names_;
+  answer_table answers_;
   bool is_loaded_ = false;
   std::mt19937_64 random_{std::random_device{}()};
   /// Last, because their threads use the rest until they are destroyed.

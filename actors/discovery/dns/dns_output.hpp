@@ -10,7 +10,7 @@ namespace agora::discovery {
 
 struct dns_options {
   std::string domain = "mesos";
-  /// Also how long a drain waits for clients to forget an instance.
+  /// A drain waits until the last answer that named its instance is this old.
   std::chrono::milliseconds ttl{5'000};
   /// Roles with commas between them. If there are any, other tenants have no
   /// names here.

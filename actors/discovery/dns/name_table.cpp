@@ -188,8 +188,8 @@ void name_table::put_hosts(host_kind kind, const host_records& records) {
   loaded_.insert(kind);
 }
 
-dns_lookup name_table::find(const std::string& name,
-                            std::mt19937_64& random) const {
+dns_lookup name_table::find(const std::string& name, std::mt19937_64& random,
+                            std::string* pool_name) const {
   // Resolvers would remember that the name does not exist.
   if (auto kind = node_kind_of(name); kind && !loaded_.contains(*kind))
     return {dns_lookup::outcome::not_loaded};
@@ -203,6 +203,8 @@ dns_lookup name_table::find(const std::string& name,
               : dns_lookup::outcome::no_such_name};
   }
   const auto& all = *found->second.begin()->second;
+  if (pool_name != nullptr)
+    *pool_name = std::get<3>(found->second.begin()->first);
   dns_lookup answer;
   auto first = random() % std::max<size_t>(all.size(), 1);
   auto limit = node_kind_of(name) == host_kind::agent ? agent_records_limit

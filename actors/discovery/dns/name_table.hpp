@@ -35,7 +35,9 @@ public:
   void put_hosts(host_kind kind, const host_records& records);
 
   /// The records of a name below the domain, shuffled.
-  dns_lookup find(const std::string& name, std::mt19937_64& random) const;
+  /// @param pool_name If given, it gets the pool that the records are of.
+  dns_lookup find(const std::string& name, std::mt19937_64& random,
+                  std::string* pool_name = nullptr) const;
 
 private:
   /// The lowest wins: nodes, apps, frameworks, and last the tasks of other

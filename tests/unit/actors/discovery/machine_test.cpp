@@ -112,6 +112,20 @@ TEST_F(DiscoveryMachineTest,
   EXPECT_EQ(drained(), 1);
 }
 
+TEST_F(DiscoveryMachineTest, OutputSleepsUntilItIsDueOrThePositionChanges) {
+  snapshot(1, "g", {});
+  snapshot(0, "f", {});
+  auto due = now + std::chrono::seconds{5};
+  sync(0, {.busy = {"server"}, .due = due});
+  sync(1, {.due = steady_time::max()});
+  EXPECT_EQ(machine.next_deadline(), due);
+  EXPECT_FALSE(machine.take_batch(1, due));
+  source_update update;
+  update.changes.emplace_back().set_sequence(1);
+  machine.take_update(std::move(update));
+  EXPECT_TRUE(machine.take_batch(1, now));
+}
+
 TEST(ServiceCatalog, KeepsAnAddressThatCannotBeResolvedAgain) {
   service_catalog services{"e"};
   auto service = sample("/a");
