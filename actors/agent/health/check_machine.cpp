@@ -21,6 +21,11 @@ constexpr uint32_t early_retry_doublings = 4;
 /// A hurried check pauses for this part of the time that it has waited so far.
 constexpr int hurried_pause_divisor = 20;
 constexpr int probe_pause_divisor = 200;
+/// So that many starting tasks do not slow each other down, the shortest pause
+/// grows with each so many hurried checks, up to a limit.
+constexpr size_t hurried_checks_per_step = 4;
+constexpr size_t hurried_steps_limit = 10;
+constexpr int http_unavailable = 503;
 
 milliseconds check_seconds(double seconds) {
   return milliseconds{static_cast<int64_t>(std::min(seconds, 1e9) * 1000)};
@@ -109,6 +114,13 @@ std::string failure_of(const v1::HealthCheck& check, const probe_done& result) {
   return passed ? "" : "HTTP status " + std::to_string(code);
 }
 
+/// Whether a check without a verdict has an answer that is worth keeping for a
+/// whole interval.
+bool has_come_up(const v1::HealthCheck& check, const probe_done& result) {
+  return check.type() == v1::HealthCheck::COMMAND
+         || (result.code && *result.code != http_unavailable);
+}
+
 } // namespace
 
 void check_machine::start(checks_start what, time_point now) {
@@ -130,11 +142,15 @@ void check_machine::start(checks_start what, time_point now) {
                    ? milliseconds{0}
                    : check_seconds(definition.grace_period_seconds());
     std::optional<time_point> hurried_since;
-    if ((definition.has_unhealthy_after() || definition.hurried())
-        && !what.healthy) {
+    if (decides_health
+          ? (definition.has_unhealthy_after() || definition.hurried())
+              && !what.healthy
+          : what.ran_for.count() == 0)
       hurried_since = started;
+    if (hurried_since && definition.has_unhealthy_after())
       grace = std::max(grace, check_seconds(definition.interval_seconds()));
-    }
+    if (hurried_since && definition.hurried())
+      hurried_.emplace(what.task, task.checks.size());
     task.checks.push_back(
       {std::move(definition), decides_health, started + grace, hurried_since});
   };
@@ -151,6 +167,7 @@ void check_machine::stop(const task_key& task) {
   for (size_t i = 0; i < found->second.checks.size(); ++i) {
     abandon_attempt(found->second, found->second.checks[i]);
     due_.erase({task, i});
+    hurried_.erase({task, i});
   }
   tasks_.erase(found);
 }
@@ -181,6 +198,7 @@ void check_machine::begin_attempt(const check_key& key, time_point now) {
   if (which.definition.from_image() && !which.definition.has_command())
     return judge_health(key.first, task, which, {0, 0, {}}, now);
   which.attempt = ++last_attempt_;
+  which.began_at = now;
   attempts_.emplace(which.attempt, key);
   due_.set(key, now + attempt_timeout(which.definition));
   if (which.definition.type() != v1::HealthCheck::COMMAND) {
@@ -229,38 +247,64 @@ void check_machine::attempt_ended(const probe_done& result, time_point now) {
     finish_attempt(check_key{found->second}, result, now);
 }
 
-void check_machine::finish_attempt(const check_key& key,
-                                   const probe_done& result, time_point now) {
-  auto& task = tasks_.at(key.first);
-  auto& which = task.checks[key.second];
-  abandon_attempt(task, which);
+milliseconds check_machine::hurried_pause(const check& which,
+                                          time_point now) const {
+  auto waited = std::chrono::floor<milliseconds>(now - *which.hurried_since);
+  if (!which.definition.hurried())
+    return std::max(first_early_retry, waited / hurried_pause_divisor);
+  auto steps = static_cast<int>(std::clamp<size_t>(
+    hurried_.size() / hurried_checks_per_step, 1, hurried_steps_limit));
+  // Each attempt of a command costs a process.
+  return which.definition.type() == v1::HealthCheck::COMMAND
+           ? std::max(first_early_retry * steps, waited / hurried_pause_divisor)
+           : std::max(shortest_interval * steps, waited / probe_pause_divisor);
+}
+
+milliseconds check_machine::regular_pause(check& which,
+                                          const probe_done& result,
+                                          time_point now) {
   auto wait = std::max(check_seconds(which.definition.interval_seconds()),
                        shortest_interval);
   auto is_starting = which.decides_health
                        ? now < which.grace_end
                        : which.early_retries < early_retry_doublings;
-  if (is_starting && !result.code
-      && which.definition.type() != v1::HealthCheck::COMMAND)
-    wait = std::min(
-      wait, first_early_retry
-              * (1 << std::min(which.early_retries++, early_retry_doublings)));
-  if (which.hurried_since && failure_of(which.definition, result).empty())
+  if (!is_starting || result.code
+      || which.definition.type() == v1::HealthCheck::COMMAND)
+    return wait;
+  return std::min(
+    wait, first_early_retry
+            * (1 << std::min(which.early_retries++, early_retry_doublings)));
+}
+
+void check_machine::finish_attempt(const check_key& key,
+                                   const probe_done& result, time_point now) {
+  auto& task = tasks_.at(key.first);
+  auto& which = task.checks[key.second];
+  abandon_attempt(task, which);
+  auto is_extra = which.began_at < which.regular_at;
+  if (which.decides_health ? failure_of(which.definition, result).empty()
+                           : has_come_up(which.definition, result)) {
     which.hurried_since.reset();
-  if (which.hurried_since) {
-    auto waited = std::chrono::floor<milliseconds>(now - *which.hurried_since);
-    // Each attempt of a command costs a process.
-    auto is_cheap = which.definition.hurried()
-                    && which.definition.type() != v1::HealthCheck::COMMAND;
-    wait = std::min(
-      wait, is_cheap
-              ? std::max(shortest_interval, waited / probe_pause_divisor)
-              : std::max(first_early_retry, waited / hurried_pause_divisor));
+    hurried_.erase(key);
+    is_extra = false;
   }
-  due_.set(key, now + wait);
-  if (which.decides_health)
-    judge_health(key.first, task, which, result, now);
-  else
+  if (!is_extra)
+    which.regular_at = now + regular_pause(which, result, now);
+  auto next = which.regular_at;
+  if (which.hurried_since) {
+    auto extra = now + hurried_pause(which, now);
+    // Such a check has no regular attempts yet: judge_health limits its count.
+    if (which.definition.has_unhealthy_after())
+      next = which.regular_at = std::min(next, extra);
+    // An attempt that hangs must not put off the next one that counts.
+    else if (extra + (now - which.began_at) < next)
+      next = extra;
+  }
+  due_.set(key, next);
+  if (!which.decides_health)
     judge_check(key.first, task, which, result);
+  else if (!is_extra)
+    judge_health(key.first, task, which, result, now);
 }
 
 void check_machine::judge_health(const task_key& key, checked_task& task,
@@ -271,7 +315,7 @@ void check_machine::judge_health(const task_key& key, checked_task& task,
     return;
   which.grace_end = now;
   // Extra attempts must not use up the allowed failures any sooner.
-  if (which.hurried_since)
+  if (which.hurried_since && which.definition.has_unhealthy_after())
     which.grace_end += check_seconds(which.definition.interval_seconds());
   which.failures = failure.empty() ? 0 : which.failures + 1;
   if (failure.empty()) {

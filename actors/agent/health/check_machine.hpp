@@ -7,6 +7,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -48,8 +49,11 @@ private:
     v1::HealthCheck definition;
     bool decides_health = true;
     time_point grace_end;
-    /// Set while a check with `unhealthy_after` awaits its first success.
+    /// Set while it makes extra attempts, which end with its first success.
     std::optional<time_point> hurried_since = {};
+    /// An attempt that begins earlier is extra, and its failure does not count.
+    time_point regular_at = {};
+    time_point began_at = {};
     std::optional<bool> passing = {};
     uint32_t failures = 0;
     uint32_t early_retries = 0;
@@ -72,6 +76,10 @@ private:
 
   void begin_attempt(const check_key& key, time_point now);
   void abandon_attempt(const checked_task& task, check& which);
+  std::chrono::milliseconds hurried_pause(const check& which,
+                                          time_point now) const;
+  static std::chrono::milliseconds
+  regular_pause(check& which, const probe_done& result, time_point now);
   void finish_attempt(const check_key& key, const probe_done& result,
                       time_point now);
   void judge_health(const task_key& key, checked_task& task, check& which,
@@ -82,6 +90,8 @@ private:
   std::map<task_key, checked_task> tasks_;
   std::map<uint64_t, check_key> attempts_;
   std::map<container_id, uint64_t> commands_;
+  /// The checks with `hurried` that have yet to pass.
+  std::set<check_key> hurried_;
   /// The next attempt, or the timeout of the one in flight.
   deadline_queue<check_key> due_;
   uint64_t last_attempt_ = 0;

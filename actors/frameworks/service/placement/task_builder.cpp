@@ -59,6 +59,9 @@ v1::HealthCheck task_health_check(const HealthCheck& from,
   check.set_consecutive_failures(from.max_consecutive_failures());
   if (from.has_unhealthy_after())
     check.set_unhealthy_after(from.unhealthy_after());
+  // A release waits for the first success. Docker's kinds have their own pace.
+  if (!is_docker_check(from))
+    check.set_hurried(true);
   if (from.from_image()) {
     check.set_type(v1::HealthCheck::COMMAND);
     check.set_from_image(true);
@@ -140,6 +143,10 @@ void add_waking_checks(v1::TaskInfo& task, const App& app,
     if (check.has_grace_period_seconds())
       check.set_grace_period_seconds(
         std::max(check.grace_period_seconds(), check.delay_seconds()));
+    // The first attempt comes before any program can listen.
+    if (!is_docker_check(from))
+      check.set_grace_period_seconds(
+        std::max(check.grace_period_seconds(), check.interval_seconds()));
     check.set_delay_seconds(0);
     check.set_hurried(true);
   }

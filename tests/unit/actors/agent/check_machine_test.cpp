@@ -48,6 +48,28 @@ protected:
     return reports;
   }
 
+  /// Follows the machine's deadlines for `span`. Each attempt ends after
+  /// `takes` with `code`.
+  /// @returns when it has reported, counted from the call.
+  std::vector<std::chrono::nanoseconds>
+  follow(std::chrono::seconds span, std::optional<int> code,
+         std::chrono::milliseconds takes = 0ms) {
+    std::vector<std::chrono::nanoseconds> reports;
+    auto began = now;
+    while (machine.next_deadline()
+           && *machine.next_deadline() <= began + span) {
+      machine.tick(now = std::max(now, *machine.next_deadline()));
+      for (const auto& output : machine.take_outputs()) {
+        ++attempts;
+        machine.attempt_ended(
+          {std::get<network_probe>(output).attempt, code, {}}, now += takes);
+      }
+      reports.insert(reports.end(), machine.take_outputs().size(), now - began);
+    }
+    return reports;
+  }
+
+  int attempts = 0;
   checks_start what;
   check_machine machine;
   check_machine::time_point now;
@@ -85,6 +107,48 @@ TEST_F(CheckMachineTest, HurriedCheckRepeatsQuicklyUntilItPasses) {
   EXPECT_EQ(machine.next_deadline(), now - 990ms);
   EXPECT_EQ(run(1, {{1, 200}}), "H");
   EXPECT_EQ(machine.next_deadline(), now);
+}
+
+TEST_F(CheckMachineTest, HurriedCheckFailsExactlyWhenAnUnhurriedOneDoes) {
+  auto& check = what.health_checks.emplace_back(http_check(1));
+  check.set_interval_seconds(7);
+  for (auto grace : {0, 8, 30})
+    for (auto delay : {0, 15})
+      for (auto takes : {0ms, 3ms, 1'900ms})
+        for (auto code : {std::optional<int>{}, std::optional{500}}) {
+          check.set_grace_period_seconds(grace);
+          check.set_delay_seconds(delay);
+          check.set_hurried(false);
+          machine.start(what, now);
+          auto expected = follow(100s, code, takes);
+          ASSERT_EQ(expected.size(), 2U);
+          check.set_hurried(true);
+          machine.start(what, now);
+          EXPECT_EQ(follow(100s, code, takes), expected)
+            << grace << " " << delay << " " << takes.count();
+        }
+}
+
+TEST_F(CheckMachineTest, ManyHurriedChecksShareALimitedRate) {
+  what.health_checks.emplace_back(http_check(1)).set_hurried(true);
+  for (int i = 0; i < 40; ++i) {
+    what.task.task = task_id{std::to_string(i)};
+    machine.start(what, now);
+  }
+  follow(1s, 500);
+  EXPECT_EQ(attempts, 40 * 11);
+}
+
+TEST_F(CheckMachineTest, PlainCheckIsHurriedUntilItsServerIsAvailable) {
+  auto& check = what.check.emplace();
+  check.set_type(v1::CheckInfo::HTTP);
+  check.set_delay_seconds(0);
+  check.set_interval_seconds(30);
+  machine.start(what, now);
+  follow(3s, std::nullopt);
+  EXPECT_EQ(follow(1s, 503).size(), 1U);
+  EXPECT_EQ(follow(1s, 200).size(), 1U);
+  EXPECT_EQ(machine.next_deadline(), now + 30s);
 }
 
 TEST_F(CheckMachineTest, ZeroFailuresNeverKillsAndKeepsChecking) {

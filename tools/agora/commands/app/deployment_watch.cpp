@@ -29,6 +29,12 @@ bool is_past(wait_deadline deadline) {
   return std::chrono::steady_clock::now() >= deadline;
 }
 
+/// The next pause of a poll. It adds about a tenth to the time of a wait.
+std::chrono::milliseconds longer(std::chrono::milliseconds pause,
+                                 std::chrono::milliseconds longest) {
+  return std::min(pause * 11 / 10, longest);
+}
+
 /// Gives the balancers a moment to route what a deployment has started.
 void await_balancers(services_client& api, const json_value& ended) {
   auto wanted = ended["catalogSequence"].number();
@@ -233,7 +239,7 @@ status follow_deployment(services_client& api, const tool_settings& tool,
   deployment_reporter reporter{{api, tool}};
   auto route = "/agora/deployments/" + id;
   std::string since;
-  for (auto pause = 10ms;; pause = std::min(pause * 3 / 2, 200ms)) {
+  for (auto pause = 10ms;; pause = longer(pause, 200ms)) {
     auto seen = api.get(route + since);
     if (!seen
         && (code_of(seen.error()) != errc::unreachable || is_past(deadline)))
@@ -269,7 +275,7 @@ status follow_deployment(services_client& api, const tool_settings& tool,
 status await_job(services_client& api, const tool_settings& tool,
                  const std::string& id, wait_deadline deadline) {
   progress_printer progress;
-  for (auto pause = 10ms;; pause = std::min(pause * 3 / 2, 200ms)) {
+  for (auto pause = 10ms;; pause = longer(pause, 200ms)) {
     auto seen = api.get("/agora/jobs" + id);
     if (!seen
         && (code_of(seen.error()) != errc::unreachable || is_past(deadline)))
@@ -316,7 +322,7 @@ status await_health(services_client& api, const tool_settings& tool,
     if (!seen
         && (code_of(seen.error()) != errc::unreachable || is_past(deadline)))
       return seen.error();
-    pause = std::min(pause * 3 / 2, 100ms);
+    pause = longer(pause, 100ms);
     if (!seen)
       continue;
     pause += 1ms * static_cast<int>((*seen)["services"].items().size() / 10);
