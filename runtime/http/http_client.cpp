@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/http/http_client.hpp"
 
+#include "runtime/http/kept_connections.hpp"
 #include "runtime/http/system_ca_file.hpp"
 
 #include <curl/curl.h>
@@ -267,6 +268,28 @@ result<http_response> http_exchange(http_request request,
   initialize_curl();
   curl_transfer one{std::move(request), options};
   return one.finish(curl_easy_perform(one.handle()));
+}
+
+result<http_response>
+http_exchange_on_kept_connection(http_request request,
+                                 const http_client_options& options) {
+  constexpr int progress_ms = 1'000;
+  initialize_curl();
+  // It owns the connections.
+  thread_local const std::unique_ptr<CURLM, CURLMcode (*)(CURLM*)> multi{
+    curl_multi_init(), curl_multi_cleanup};
+  curl_transfer one{std::move(request), options};
+  auto bad = curl_multi_add_handle(multi.get(), one.handle());
+  int running = 0;
+  while (bad == CURLM_OK
+         && (bad = curl_multi_perform(multi.get(), &running)) == CURLM_OK
+         && running > 0)
+    bad = curl_multi_poll(multi.get(), nullptr, 0, progress_ms, nullptr);
+  const auto* done = curl_multi_info_read(multi.get(), &running);
+  auto answer
+    = one.finish(done != nullptr ? done->data.result : CURLE_FAILED_INIT);
+  curl_multi_remove_handle(multi.get(), one.handle());
+  return answer;
 }
 
 struct http_client::engine {

@@ -8,6 +8,7 @@
 #include "runtime/contract/markers.hpp"
 #include "runtime/contract/older_wording.hpp"
 #include "runtime/http/cluster_request.hpp"
+#include "runtime/http/kept_connections.hpp"
 #include "runtime/security/crypto.hpp"
 #include "runtime/validation/framework_roles.hpp"
 #include "tools/agora/client/cluster_client.hpp"
@@ -66,6 +67,13 @@ status refusal_of(const http_response& response) {
       std::string{field_value(response.headers, codes::error_header)}, text);
   auto did_nothing = !field_value(response.headers, "Retry-After").empty();
   return fail(did_nothing ? errc::unreachable : errc::conflict, text);
+}
+
+/// A stream has a connection of its own, since its reader may ask meanwhile.
+result<http_response> send_to_scheduler(const http_request& request,
+                                        const http_client_options& options) {
+  return options.on_data ? http_exchange(request, options)
+                         : http_exchange_on_kept_connection(request, options);
 }
 
 } // namespace
@@ -214,14 +222,15 @@ services_client::try_once(http_request request,
   request.target.insert(0, url_);
   if (!idempotency_key_.empty())
     request.headers.emplace_back("Idempotency-Key", idempotency_key_);
-  auto response = http_exchange(request, with_credentials(options, ticket_));
+  auto response
+    = send_to_scheduler(request, with_credentials(options, ticket_));
   // The ticket has expired, or has ended with a key rotation.
   if (response && response->status == 401 && ticket_ && locate() == url_)
-    response = http_exchange(request, with_credentials(options, ticket_));
+    response = send_to_scheduler(request, with_credentials(options, ticket_));
   // A standby redirects event streams.
   if (response && response->status == 307) {
     request.target = field_value(response->headers, "Location");
-    response = http_exchange(
+    response = send_to_scheduler(
       request,
       with_credentials(
         options, std::string{field_value(response->headers, "Agora-Ticket")}));
@@ -258,6 +267,7 @@ result<http_response> services_client::exchange(const http_request& request,
   options.timeout = options.on_data ? stream_silence : settings_.timeout;
   options.connect_timeout = std::max<std::chrono::milliseconds>(
     locate_timeout, settings_.timeout / 5);
+  options.is_repeatable = repeats_changes_;
   options.is_replaced = [this] {
     return is_replaced();
   };
