@@ -3,6 +3,7 @@
 """`agorad discovery --dns-listen`, asked by dnspython."""
 import random
 import socket
+import time
 
 import dns.flags
 import dns.message
@@ -70,6 +71,14 @@ class Dns(ServicesTest):
                              (code, []), name)
         self.cluster.agora("app", "destroy", "/shop/web", "--wait")
         eventually(lambda: self.code("web-shop.services.mesos") == "NXDOMAIN")
+
+    def test_an_instance_outlives_the_last_answer_that_named_it(self):
+        # Meanwhile, the answers of any earlier process expire.
+        self.deploy("/web", minReadySeconds=1.5, portDefinitions=[{}])
+        asked_at = time.monotonic()
+        self.assertTrue(self.records("web.services.mesos"))
+        self.cluster.agora("app", "destroy", "/web", "--wait")
+        self.assertGreaterEqual(time.monotonic() - asked_at, 1)
 
     def test_the_zone_names_its_server_and_follows_the_edns_rules(self):
         for send in dns.query.udp, dns.query.tcp:
