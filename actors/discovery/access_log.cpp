@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/discovery/access_log.hpp"
 
+#include "runtime/base/await_readable.hpp"
 #include "runtime/base/digits.hpp"
 #include "runtime/base/directories.hpp"
 #include "runtime/base/utf8.hpp"
@@ -20,8 +21,8 @@ constexpr auto request_pipe = "pipe";
 constexpr uint64_t request_files = 8;
 /// The most that Linux gives a process without privileges.
 constexpr int request_pipe_bytes = 1 << 20;
-/// The pipe holds this long at 100,000 requests a second. Waiting for input
-/// instead would cost the proxy a wakeup for each request.
+/// The pipe holds this long at 100,000 requests a second. Copying at once
+/// would cost the proxy a wakeup for each request.
 constexpr std::chrono::milliseconds request_copy_interval{50};
 
 /// Also for reading, so that it neither blocks nor breaks without a peer.
@@ -106,9 +107,12 @@ void access_log::copy_pipe(const std::stop_token& stop) {
   unique_fd pipe;
   std::string buffer(request_pipe_bytes, '\0');
   while (!stop.stop_requested()) {
-    std::this_thread::sleep_for(request_copy_interval);
     if (!pipe)
       pipe = open_request_pipe(directory_);
+    // Without a pipe, no proxy has started yet.
+    if (pipe)
+      await_readable(pipe.get(), stop);
+    std::this_thread::sleep_for(request_copy_interval);
     // Lines are written whole, and the buffer takes all that the pipe has.
     if (auto bytes = ::read(pipe.get(), buffer.data(), buffer.size());
         bytes > 0)

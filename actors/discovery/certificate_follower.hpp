@@ -25,6 +25,10 @@ public:
   /// @returns whether the certificates or the challenges have changed.
   bool poll(bool is_loaded);
 
+  steady_time next_poll() const {
+    return leader_.next_step();
+  }
+
   /// Has one PEM file for each host, and nothing else.
   const std::filesystem::path& certificates() const {
     return certificates_;

@@ -273,6 +273,10 @@ void start_parts(discovery_ptr self, const discovery_options& options) {
                                        std::to_string(std::random_device{}())};
   for (const auto& target : options.outputs) {
     settings.output_kinds.push_back(target->kind());
+    target->on_change([address = self->address()] {
+      if (auto owner = caf::actor_cast<discovery_actor>(address))
+        caf::anon_send(owner, caf::update_atom::value);
+    });
     state.outputs.push_back(
       self->spawn<caf::detached + caf::linked>(run_output, target));
   }
@@ -333,6 +337,10 @@ run_discovery(discovery_ptr self,
     [self](api_request& what) {
       self->state.api.handle(std::move(what.request), what.reply,
                              *self->state.machine, self->clock().now());
+    },
+    [self](caf::update_atom) {
+      self->state.machine->wake_outputs();
+      flush(self);
     },
     [self](caf::tick_atom) {
       self->state.timer.fired(self->clock().now());

@@ -53,6 +53,8 @@ using discovery_actor = caf::typed_actor<
   caf::replies_to<ticket_request>::with<std::string>,
   // From the HTTP server's thread.
   caf::reacts_to<api_request>,
+  // From any thread: an output's target has changed.
+  caf::reacts_to<caf::update_atom>,
   // INTERNAL: an output, a watch or a probe is due.
   caf::reacts_to<caf::tick_atom>>;
 

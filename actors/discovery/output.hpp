@@ -4,6 +4,7 @@
 
 #include "actors/discovery/pool.hpp"
 
+#include <functional>
 #include <optional>
 #include <utility>
 
@@ -121,6 +122,11 @@ public:
   /// so an output that fails must remember what it has yet to do.
   virtual output_report sync(const output_batch& batch, steady_time now) = 0;
 
+  /// Called before the first sync. `wake` asks for a sync, from any thread.
+  virtual void on_change(const std::function<void()>& /*wake*/) {
+    // nop
+  }
+
   /// This process is shutting down: stops what the output supervises.
   virtual void stop() {
     // nop
@@ -145,6 +151,11 @@ public:
   /// @param output Becomes its standard output; -1 for its log.
   virtual status start(const std::vector<std::string>& arguments, int output)
     = 0;
+
+  /// `wake` runs on another thread when this or a later daemon has exited.
+  virtual void on_exit(const std::function<void()>& /*wake*/) {
+    // nop
+  }
 
   /// Sends the daemon SIGHUP.
   virtual void hang_up() = 0;

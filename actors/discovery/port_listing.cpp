@@ -54,6 +54,10 @@ public:
     return proxy_->sync(batch, now);
   }
 
+  void on_change(const std::function<void()>& wake) override {
+    proxy_->on_change(wake);
+  }
+
   void stop() override {
     proxy_->stop();
   }

@@ -52,11 +52,11 @@ void traffic_meter::take_changes(const pool_changes& changes) {
   }
 }
 
-bool traffic_meter::is_due(steady_time now) const {
+steady_time traffic_meter::next_reading() const {
   constexpr size_t servers_per_millisecond = 2;
   const std::chrono::milliseconds interval{
     std::clamp<size_t>(servers_ / servers_per_millisecond, 1'000, 5'000)};
-  return !read_at_ || now >= *read_at_ + interval;
+  return read_at_ ? *read_at_ + interval : steady_time::min();
 }
 
 void traffic_meter::add(const std::string& backend_name,

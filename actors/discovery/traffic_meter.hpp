@@ -14,7 +14,11 @@ public:
   void take_changes(const pool_changes& changes);
 
   /// Once a second, and down to every 5 s with many servers.
-  bool is_due(steady_time now) const;
+  steady_time next_reading() const;
+
+  bool is_due(steady_time now) const {
+    return now >= next_reading();
+  }
 
   /// Notes what a server has got since it was last read. It counts only for a
   /// member of that backend, since a tenant can choose its servers' names.

@@ -21,6 +21,10 @@ public:
   /// @returns whether lists() has changed.
   bool poll(const pool_changes& changes);
 
+  steady_time next_poll() const {
+    return wanted_.empty() ? steady_time::max() : leader_.next_step();
+  }
+
   /// Those that some pool names, and that are valid.
   const std::map<users_secret, user_list>& lists() const {
     return lists_;

@@ -7,6 +7,7 @@
 #include "runtime/base/wall_clock.hpp"
 #include "runtime/security/crypto.hpp"
 
+#include <algorithm>
 #include <atomic>
 
 namespace agora::https {
@@ -17,6 +18,7 @@ constexpr std::chrono::seconds enabled_interval{1};
 constexpr std::chrono::seconds disabled_interval{3};
 /// A leader of an older release refuses the request, and audits each refusal.
 constexpr std::chrono::seconds refused_interval{60};
+constexpr std::chrono::milliseconds answer_poll_interval{200};
 
 } // namespace
 
@@ -35,6 +37,11 @@ leader_poll::leader_poll(std::shared_ptr<const link_slot> masters)
 void leader_poll::hurry() {
   if (is_enabled_ && last_error_.empty())
     due_ = {};
+}
+
+std::chrono::steady_clock::time_point leader_poll::next_step() const {
+  auto soon = std::chrono::steady_clock::now() + answer_poll_interval;
+  return open_ ? soon : std::max(due_, soon);
 }
 
 std::optional<Response>

@@ -42,8 +42,11 @@ public:
   explicit leader_poll(std::shared_ptr<const link_slot> masters);
 
   /// Returns a response that has arrived, or else sends a request if one is
-  /// due. It never blocks; call it several times a second.
+  /// due. It never blocks; call it again at next_step().
   std::optional<Response> step(const std::function<Request()>& make_request);
+
+  /// When step() may have something to do.
+  std::chrono::steady_clock::time_point next_step() const;
 
   /// Makes the next request due at once, unless the last has failed.
   void hurry();

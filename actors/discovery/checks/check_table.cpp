@@ -312,8 +312,16 @@ void check_table::take_result(const probe_result& ended) {
 }
 
 std::optional<steady_time> check_table::next_deadline() const {
-  return agents_.empty() && open_.empty() ? std::nullopt
-                                          : std::optional{round_at_};
+  if (!open_.empty())
+    return round_at_;
+  std::optional<steady_time> next;
+  for (const auto& [place, agent] : agents_) {
+    if (agent.has_suspects)
+      return round_at_;
+    if (place.second != 0)
+      next = std::min(agent.probed.due, next.value_or(agent.probed.due));
+  }
+  return next ? std::optional{std::max(*next, round_at_)} : next;
 }
 
 } // namespace agora::discovery

@@ -39,7 +39,7 @@ public:
   std::vector<probe> take_probes(steady_time now);
   void take_result(const probe_result& ended);
 
-  /// The next round; unset while there is nothing to check.
+  /// The next round that has work; unset while there is nothing to check.
   std::optional<steady_time> next_deadline() const;
 
   /// The services in which is_silent() or has_ended() has changed.

@@ -7,19 +7,18 @@
 #include "runtime/base/stoppable_sleep.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/http/cluster_request.hpp"
+#include "runtime/http/kept_connections.hpp"
 
 #include <algorithm>
-#include <future>
 
 namespace agora::discovery {
 
 namespace {
 
 constexpr std::chrono::seconds hosts_interval{1};
-constexpr std::chrono::milliseconds resolve_interval{200};
 constexpr size_t failures_before_warning = 10;
 
-result<json_value> fetch_hosts(http_client& client, const std::string& url,
+result<json_value> fetch_hosts(const std::string& url,
                                const std::stop_token& stop) {
   http_client_options options;
   options.timeout = std::chrono::seconds{3};
@@ -27,13 +26,8 @@ result<json_value> fetch_hosts(http_client& client, const std::string& url,
   options.is_replaced = [&stop] {
     return stop.stop_requested();
   };
-  auto answer = std::make_shared<std::promise<result<http_response>>>();
-  auto answered = answer->get_future();
-  client.send({"GET", url + "/agora/hosts", {}, {}, {}},
-              with_credentials(options), [answer](result<http_response> got) {
-                answer->set_value(std::move(got));
-              });
-  auto response = answered.get();
+  auto response = http_exchange_on_kept_connection(
+    {"GET", url + "/agora/hosts", {}, {}, {}}, with_credentials(options));
   if (!response)
     return response.error();
   if (response->status != 200)
@@ -88,8 +82,6 @@ host_follower::host_follower(options with) : options_(std::move(with)) {
 }
 
 void host_follower::poll(const std::stop_token& stop) {
-  // It keeps the connection, which saves a TLS handshake each second.
-  http_client client;
   size_t next = 0;
   size_t failures = 0;
   do {
@@ -97,10 +89,11 @@ void host_follower::poll(const std::stop_token& stop) {
     if (urls.empty())
       continue;
     const auto& url = urls[next % urls.size()];
-    if (auto hosts = fetch_hosts(client, url, stop)) {
+    if (auto hosts = fetch_hosts(url, stop)) {
       failures = 0;
       const std::lock_guard guard{mutex_};
       hosts_ = std::make_shared<json_value>(std::move(*hosts));
+      fetched_.notify_all();
     } else {
       ++next;
       if (++failures == failures_before_warning)
@@ -115,10 +108,13 @@ void host_follower::resolve(host_kind kind, const std::stop_token& stop) {
   host_resolver resolver;
   std::shared_ptr<const json_value> hosts;
   std::optional<host_records> served;
-  while (sleep_unless_stopped(stop, resolve_interval)) {
-    if (const std::lock_guard guard{mutex_};
-        std::exchange(hosts, hosts_) == hosts_)
-      continue;
+  auto take_next = [&] {
+    std::unique_lock lock{mutex_};
+    return fetched_.wait(lock, stop, [&] {
+      return std::exchange(hosts, hosts_) != hosts_;
+    });
+  };
+  while (!stop.stop_requested() && take_next()) {
     host_records records;
     const auto& entries = (*hosts)[list_key(kind)].items();
     for (size_t i = 0; i < entries.size(); ++i) {

@@ -6,6 +6,7 @@
 #include "actors/discovery/scheduler_urls.hpp"
 #include "runtime/json/json_value.hpp"
 
+#include <condition_variable>
 #include <mutex>
 #include <thread>
 
@@ -31,6 +32,7 @@ private:
 
   options options_;
   std::mutex mutex_;
+  std::condition_variable_any fetched_;
   std::shared_ptr<const json_value> hosts_;
   /// One polls, and each kind has another, so that the slow lookup of a
   /// framework's host cannot delay a new leader. Last: they use the others.

@@ -94,7 +94,12 @@ public:
     report.applied = !bad;
     report.error = bad ? text_of(bad) : config_error_;
     describe(report);
+    report.due = sleeps_until(report);
     return report;
+  }
+
+  void on_change(const std::function<void()>& wake) override {
+    program_->on_exit(wake);
   }
 
   void stop() override {
@@ -102,6 +107,21 @@ public:
   }
 
 private:
+  /// Unset while only a poll shows what HAProxy does. That includes a restart
+  /// of one that the site runs.
+  std::optional<steady_time> sleeps_until(const output_report& report) const {
+    auto now = std::chrono::steady_clock::now();
+    if (!options_.layout.is_standalone || !report.error.empty()
+        || !report.busy.empty() || !is_loaded_.value_or(false)
+        || routes_have_changed_ || !workers_.is_settled()
+        || !sleepers_.backends().empty() || meter_.is_due(now))
+      return std::nullopt;
+    auto due = std::min(meter_.next_reading(), now + recheck_interval);
+    if (options_.follower)
+      due = std::min(due, options_.follower->next_poll());
+    return options_.users ? std::min(due, options_.users->next_poll()) : due;
+  }
+
   void describe(output_report& report) {
     const auto& layout = options_.layout;
     if (std::exchange(has_installed_, false) && layout.https)

@@ -42,6 +42,11 @@ public:
   status find_busy(const std::set<std::string>& draining,
                    std::set<std::string>& busy);
 
+  /// Whether no old worker is left, and no server waits for its deletion.
+  bool is_settled() const {
+    return retiring_.empty() && old_workers_.empty();
+  }
+
   /// Gives the meter what all servers have got since they were last read.
   status count_traffic();
 

@@ -3,18 +3,22 @@
 #include "tools/agorad/discovery/supervised_proxy.hpp"
 
 #include "runtime/base/await_condition.hpp"
+#include "runtime/base/await_readable.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/replace_file.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/process/process_identity.hpp"
+#include "runtime/process/unique_fd.hpp"
 #include "tools/agorad/child.hpp"
 #include "tools/agorad/restart_policy.hpp"
 
+#include <sys/syscall.h>
 #include <sys/wait.h>
 
 #include <csignal>
 #include <fstream>
+#include <thread>
 
 namespace agora {
 
@@ -40,6 +44,11 @@ public:
       >> daemon_.boot_id;
     if (is_running())
       logfmt::info("proxy adopted program={} pid={}", name(), daemon_.pid);
+  }
+
+  void on_exit(const std::function<void()>& wake) override {
+    wake_ = wake;
+    watch_daemon();
   }
 
   void hang_up() override {
@@ -89,6 +98,7 @@ public:
     if (!started)
       return started.error();
     daemon_ = *started;
+    watch_daemon();
     policy_.started(steady_clock::now());
     logfmt::info("proxy started program={} pid={}", name(), *pid);
     return replace_file(
@@ -118,6 +128,19 @@ public:
   }
 
 private:
+  /// If this fails, the output's next sync notices the exit.
+  void watch_daemon() {
+    if (!wake_ || daemon_.pid <= 0)
+      return;
+    unique_fd process{
+      static_cast<int>(::syscall(SYS_pidfd_open, daemon_.pid, 0))};
+    watcher_ = std::jthread{[process = std::move(process),
+                             wake = wake_](const std::stop_token& stop) {
+      if (await_readable(process.get(), stop))
+        wake();
+    }};
+  }
+
   std::string name() const {
     return program_.filename().string();
   }
@@ -160,6 +183,8 @@ private:
   restart_policy policy_;
   steady_clock::time_point start_at_;
   std::string last_log_line_;
+  std::function<void()> wake_;
+  std::jthread watcher_;
 };
 
 } // namespace

@@ -195,7 +195,10 @@ void run_acme_orders(const std::stop_token& stop,
     });
     if (response)
       follow_orders(*response, runs);
-  } while (sleep_unless_stopped(stop, acme_tick));
+  } while (sleep_unless_stopped(
+    stop, runs.empty() ? std::chrono::ceil<std::chrono::milliseconds>(
+            leader.next_step() - std::chrono::steady_clock::now())
+                       : acme_tick));
 }
 
 } // namespace agora

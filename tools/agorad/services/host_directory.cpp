@@ -17,6 +17,8 @@ constexpr std::chrono::minutes hosts_idle_timeout{1};
 /// A larger cluster's agents are listed less often, which bounds the leader's
 /// work.
 constexpr int agents_per_poll = 256;
+/// While the log stands still, the lists are reused for this long.
+constexpr std::chrono::seconds host_lists_lifetime{10};
 constexpr int listed_frameworks_limit = 100'000;
 
 /// Asks in rounds. After a failure, the round's further responses are empty.
@@ -26,6 +28,10 @@ struct hosts_query {
   bool has_failed = false;
   session::AgentList agents = {};
   std::chrono::steady_clock::time_point agents_due = {};
+  session::FrameworkList framework_list = {};
+  /// The masters' answer after the lists were last read.
+  session::MasterList listed_at = {};
+  std::chrono::steady_clock::time_point lists_expire = {};
 
   session::ToolResponse ask(const session::ToolRequest& request) {
     if (has_failed)
@@ -86,18 +92,39 @@ struct hosts_query {
     return page.after().empty() ? all : session::FrameworkList{};
   }
 
+  session::MasterList masters() {
+    session::ToolRequest request;
+    request.mutable_get_masters();
+    return ask(request).masters();
+  }
+
+  bool has_log_moved(const session::MasterList& now) const {
+    return now.leader() == 0 || now.leader() != now.answered_by()
+           || now.term() != listed_at.term()
+           || now.applied_index() != listed_at.applied_index();
+  }
+
   /// Empty after a failure.
   std::string run() {
     has_failed = false;
+    auto now = std::chrono::steady_clock::now();
+    if (now < lists_expire)
+      if (auto seen = masters(); !has_log_moved(seen))
+        return to_json(describe_hosts(seen, agents, framework_list));
+    has_failed = false;
+    lists_expire = {};
+    auto lists_agents = now >= agents_due;
     // These come first, because they take the link to the leader.
     refresh_agents();
-    auto framework_list = frameworks();
-    session::ToolRequest request;
-    request.mutable_get_masters();
-    auto response = ask(request);
-    if (has_failed || response.masters().leader() == 0)
+    framework_list = frameworks();
+    auto seen = masters();
+    if (has_failed || seen.leader() == 0)
       return {};
-    return to_json(describe_hosts(response.masters(), agents, framework_list));
+    // Only then can no change have come between the lists and `seen`.
+    if (lists_agents && !has_log_moved(seen))
+      lists_expire = now + host_lists_lifetime;
+    listed_at = seen;
+    return to_json(describe_hosts(seen, agents, framework_list));
   }
 };
 

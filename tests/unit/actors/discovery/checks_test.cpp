@@ -323,5 +323,18 @@ TEST_F(ChecksTest, RestartKeepsASilentInstanceOut) {
   EXPECT_EQ(routed_with({}), both);
 }
 
+TEST(CheckTable, SleepsBetweenTheProbesOfAnAgentThatAnswers) {
+  auto service = sample("/a");
+  service.mutable_instances(0)->set_agent_port(1);
+  check_table table;
+  table.put("f/a", std::make_shared<catalog::Service>(service));
+  const steady_time start;
+  auto probes = table.take_probes(start);
+  EXPECT_EQ(table.next_deadline(), start + check_table::round_interval);
+  table.take_result({probes.at(0).id, probe_outcome::answered});
+  table.take_changed();
+  EXPECT_EQ(table.next_deadline(), start + check_table::probe_interval);
+}
+
 } // namespace
 } // namespace agora::discovery
