@@ -53,6 +53,7 @@ public:
     set(CURLOPT_HTTPHEADER, headers_.get());
     set(CURLOPT_WRITEFUNCTION, on_body);
     set(CURLOPT_WRITEDATA, this);
+    set(CURLOPT_SOCKOPTFUNCTION, on_socket);
     if (!options_.request_target.empty())
       set(CURLOPT_REQUEST_TARGET, options_.request_target.c_str());
     if (!options_.unix_socket.empty())
@@ -177,6 +178,12 @@ private:
       ::close(space);
     }}.join();
     return made;
+  }
+
+  /// A program that this one starts must not keep its connections open.
+  static int on_socket(void*, curl_socket_t socket, curlsocktype) {
+    ::fcntl(socket, F_SETFD, FD_CLOEXEC);
+    return CURL_SOCKOPT_OK;
   }
 
   bool trusts_server() {
