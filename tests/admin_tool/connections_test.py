@@ -8,6 +8,8 @@ import threading
 from cluster import request
 from tool_fixture import SLEEPER, ToolTest
 
+APP = json.dumps({**SLEEPER, "id": "/a", "minReadySeconds": 0.2})
+
 
 class Relay(http.server.BaseHTTPRequestHandler):
     """Notes each request, and drops the answers that `server.drops` names."""
@@ -27,7 +29,7 @@ class Relay(http.server.BaseHTTPRequestHandler):
             self.send_header("Marathon-Deployment-Id", deployment)
         self.end_headers()
         self.wfile.write(real.data)
-    do_POST = do_PUT = do_GET
+    do_DELETE = do_PUT = do_GET
 
 
 class Connections(ToolTest):
@@ -41,16 +43,17 @@ class Connections(ToolTest):
         threading.Thread(target=self.relay.serve_forever, args=[0.02]).start()
         self.addCleanup(self.relay.shutdown)
 
-    def deploy(self, status, text=""):
-        self.assertEnds(
-            self.begin("app", "deploy", "-", "--wait", "--services",
-                       f"http://127.0.0.1:{self.relay.server_port}"),
-            status, text, json.dumps(
-                {**SLEEPER, "id": "/a", "minReadySeconds": 0.2}))
+    def through_relay(self, *words):
+        return self.begin("app", *words, "--services",
+                          f"http://127.0.0.1:{self.relay.server_port}")
+
+    def deploy(self):
+        self.assertEnds(self.through_relay("deploy", "-", "--wait"), 0,
+                        stdin=APP)
 
     def test_reads_share_one_connection(self):
         self.relay.drops = lambda _: False
-        self.deploy(0)
+        self.deploy()
         reads = [one[2] for one in self.relay.seen if one[0] == "GET"]
         self.assertGreater(len(reads), 1)
         self.assertEqual(len(set(reads)), 1)
@@ -58,13 +61,16 @@ class Connections(ToolTest):
     def test_a_read_survives_the_end_of_a_kept_connection(self):
         self.relay.drops = lambda asked: sum(
             one[2] is asked.connection for one in self.relay.seen) > 1
-        self.deploy(0)
+        self.deploy()
 
     def test_a_change_whose_answer_is_lost_is_sent_once(self):
         def is_change(method, path):
             return method != "GET" and "dryRun=true" not in path
 
         self.relay.drops = lambda asked: is_change(asked.command, asked.path)
-        self.deploy(1, "may or may not have been applied")
+        self.agora("app", "deploy", "-", "--wait", stdin=APP)
+        # This command reads first, so it has a kept connection.
+        self.assertEnds(self.through_relay("destroy", "/a"), 1,
+                        "may or may not have been applied")
         self.assertIn("GET", [one[0] for one in self.relay.seen])
         self.assertEqual(sum(is_change(*one[:2]) for one in self.relay.seen), 1)
