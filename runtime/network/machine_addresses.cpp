@@ -39,7 +39,8 @@ bool is_public_address(const std::string& address) {
     "169.254.0.0/16", "172.16.0.0/12", "192.168.0.0/16", "224.0.0.0/3"};
   auto number = parse_ipv4(address);
   return number && std::ranges::none_of(closed, [&](const char* range) {
-           return parse_subnet(range)->contains(*number);
+           auto parsed = parse_subnet(range);
+           return parsed && parsed->contains(*number);
          });
 }
 

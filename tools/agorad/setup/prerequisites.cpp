@@ -92,6 +92,7 @@ std::string age_problem(const std::string& program, const char* version_flag,
   if (found.empty() || found >= version_in(oldest))
     return {};
   std::vector<std::string> parts;
+  parts.reserve(found.size());
   for (auto number : found)
     parts.push_back(std::to_string(number));
   return fmt::format("{} is version {}; install {} or later", program,
