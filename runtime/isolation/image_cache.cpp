@@ -96,9 +96,12 @@ plan_image_evictions(std::vector<cache_entry> images,
     for (const auto& [layer, bytes] : rooms.at(image.path).layer_bytes)
       image.bytes += bytes / partition_users[{image.partition, layer}];
   }
+  // Small releases take little room, but each pull reads the links of them all.
+  constexpr size_t images_limit = 1000;
+  auto count = images.size();
   std::vector<fs::path> evicted;
   for (const auto& image : plan_evictions(std::move(images), 0)) {
-    if (total <= bytes_limit)
+    if (total <= bytes_limit && count - evicted.size() <= images_limit)
       break;
     evicted.push_back(image);
     total -= rooms.at(image).own_bytes;
@@ -302,14 +305,19 @@ void image_cache::evict(uint64_t bytes, const fs::path& trash) const {
       fs::read_symlink(container.path() / "image", ignored).filename());
   std::vector<cache_entry> images;
   std::map<fs::path, image_room> rooms;
+  std::map<std::string, uint64_t> sizes;
+  auto bytes_of = [&](const std::string& layer) {
+    auto [known, is_new] = sizes.try_emplace(layer);
+    return is_new ? known->second = stored_bytes(layers().path_of(layer))
+                  : known->second;
+  };
   for (const auto* kind : {"unpacked", "stacked"})
     for (const auto& entry : fs::directory_iterator{root_ / kind, ignored}) {
       const auto& image = entry.path();
       auto& room = rooms[image];
       auto whole = room.own_bytes = stored_bytes(image);
       for (const auto& layer : layers_of(image))
-        whole += room.layer_bytes[layer]
-          = stored_bytes(layers().path_of(layer));
+        whole += room.layer_bytes[layer] = bytes_of(layer);
       images.push_back({{},
                         image,
                         whole,
@@ -318,12 +326,15 @@ void image_cache::evict(uint64_t bytes, const fs::path& trash) const {
     }
   auto references = list_references(root_);
   assign_partitions(images, references);
+  std::set<fs::path> changed;
   for (const auto& image :
        plan_image_evictions(std::move(images), rooms, bytes)) {
     fs::rename(image, trash / image.filename(), ignored);
-    // A power loss must not bring it back half deleted.
-    sync_renames(image.parent_path());
+    changed.insert(image.parent_path());
   }
+  // A power loss must not bring an image back half deleted.
+  for (const auto& directory : changed)
+    sync_renames(directory);
   layers().collect(trash);
   for (const auto& reference : references)
     if (place_of(digest_in(reference.path)).empty())

@@ -220,6 +220,16 @@ class LayerStoreTest(unittest.TestCase):
         self.assertEqual(self.downloads(image), [1, 1])
         self.assertEqual(len(self.cache.layers()), 3)
 
+    def test_cache_keeps_a_thousand_images_however_small(self):
+        first = self.cache.pull(self.layout(sized("base")))
+        stacked = first.resolve()
+        for number in range(1005):
+            shutil.copytree(stacked, stacked.with_name(f"{number:064x}"),
+                            symlinks=True)
+        self.cache.pull(self.layout(sized("new")))
+        self.assertEqual(len(list(stacked.parent.iterdir())), 1000)
+        self.assertTrue(stacked.exists())
+
     def test_known_layers_count_towards_an_images_size(self):
         base = sized("base", 2 * MIB)
         self.cache.pull(self.layout(base), size=3 * MIB)

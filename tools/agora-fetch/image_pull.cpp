@@ -313,8 +313,13 @@ private:
       layers.skip_proven_layers();
     auto manifest = copy_blobs(digest, !stacks_layers_);
     // Each round has fewer empty blobs.
-    while (manifest && layers.remove_evicted_blobs(*manifest))
+    while (manifest && stacks_layers_) {
+      if (auto err = layers.hold(*manifest, staging_ / "image"))
+        return err;
+      if (!layers.remove_evicted_blobs(*manifest))
+        break;
       manifest = copy_blobs(digest, false);
+    }
     if (manifest && stacks_layers_) {
       auto err = store_stacked(layers, *manifest, digest, name);
       discard({"layers", "image"});
@@ -322,6 +327,7 @@ private:
         return err;
       if (layers.remove_unusable_blobs(*manifest))
         manifest = copy_blobs(digest, true);
+      tools_.note_progress("flattening it: " + text_of(err));
     }
     return manifest ? store_flat(*manifest, digest, name) : manifest.error();
   }

@@ -59,6 +59,17 @@ void layer_pull::skip_proven_layers() {
       skipped_.insert(layer);
 }
 
+status layer_pull::hold(const json_value& manifest,
+                        const fs::path& image) const {
+  std::vector<std::string> all;
+  for (const auto& descriptor : manifest["layers"].items())
+    if (all.size() < stacked_layers_limit)
+      all.push_back(layer_name(descriptor));
+  std::error_code ignored;
+  fs::remove_all(image, ignored);
+  return cache_.hold_layers(image, distinct_layers(all));
+}
+
 bool layer_pull::remove_evicted_blobs(const json_value& manifest) {
   auto is_incomplete = false;
   for (const auto& descriptor : manifest["layers"].items())
@@ -149,8 +160,6 @@ status layer_pull::stack(const fs::path& config, const fs::path& image) const {
   if (!parsed || (*parsed)["rootfs"]["type"].text() != "layers"
       || (*parsed)["rootfs"]["diff_ids"].items().size() != layers_.size())
     return fail(needs_flattening, "its configuration lists other layers");
-  if (auto err = cache_.hold_layers(image, distinct_layers(layers_)))
-    return err;
   auto locks = unpack_new_layers();
   if (!locks)
     return locks.error();

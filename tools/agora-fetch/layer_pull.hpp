@@ -18,6 +18,10 @@ public:
   /// proven, since skopeo skips the blobs that its destination has.
   void skip_proven_layers();
 
+  /// Makes the directory `image`, whose links keep its layers from eviction.
+  status hold(const json_value& manifest,
+              const std::filesystem::path& image) const;
+
   /// Removes the empty blobs of layers that were evicted during the download.
   /// @returns whether the image has any, and must be copied again.
   bool remove_evicted_blobs(const json_value& manifest);
@@ -27,8 +31,8 @@ public:
   /// @returns needs_flattening.
   status check_blobs(const json_value& manifest);
 
-  /// Stores the layers of `check_blobs` that are new, and makes the directory
-  /// `image`, which is then durable and ready for the cache.
+  /// Stores the layers of `check_blobs` that are new, and fills the directory
+  /// of `hold`, which is then durable and ready for the cache.
   /// @param config The file of the image's configuration.
   /// @returns as unpack_layer does.
   status stack(const std::filesystem::path& config,

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <sys/ioctl.h>
+
 #include <cstdio>
 #include <string>
 #include <unistd.h>
@@ -23,10 +25,23 @@ public:
 
   void show(const std::string& text) {
     if (std::exchange(shown_, text) != text)
-      std::fprintf(stderr, on_terminal_ ? "\r%s\x1b[K" : "%s\n", text.c_str());
+      std::fprintf(stderr, on_terminal_ ? "\r%s\x1b[K" : "%s\n",
+                   fitted(text).c_str());
   }
 
 private:
+  /// A line that wraps cannot be rewritten. Both its ends have counts, so the
+  /// middle goes.
+  static std::string fitted(const std::string& text) {
+    constexpr size_t end_bytes = 20;
+    winsize size{};
+    if (::ioctl(STDERR_FILENO, TIOCGWINSZ, &size) != 0
+        || size.ws_col < 2 * end_bytes || text.size() < size.ws_col)
+      return text;
+    return text.substr(0, size.ws_col - end_bytes - 4) + "..."
+           + text.substr(text.size() - end_bytes);
+  }
+
   bool on_terminal_ = ::isatty(STDERR_FILENO) == 1;
   std::string shown_;
 };
