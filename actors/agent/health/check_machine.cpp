@@ -25,6 +25,9 @@ constexpr int probe_pause_divisor = 200;
 /// grows with each so many hurried checks, up to a limit.
 constexpr size_t hurried_checks_per_step = 4;
 constexpr size_t hurried_steps_limit = 10;
+/// Among so many extra attempts, a server that nearly always answers with an
+/// error would pass one. So after an error, it must pass several in a row.
+constexpr uint32_t confirmations_after_error = 4;
 constexpr int http_unavailable = 503;
 
 milliseconds check_seconds(double seconds) {
@@ -195,8 +198,10 @@ void check_machine::tick(time_point now) {
 void check_machine::begin_attempt(const check_key& key, time_point now) {
   auto& task = tasks_.at(key.first);
   auto& which = task.checks[key.second];
-  if (which.definition.from_image() && !which.definition.has_command())
+  if (which.definition.from_image() && !which.definition.has_command()) {
+    hurried_.erase(key);
     return judge_health(key.first, task, which, {0, 0, {}}, now);
+  }
   which.attempt = ++last_attempt_;
   which.began_at = now;
   attempts_.emplace(which.attempt, key);
@@ -282,8 +287,15 @@ void check_machine::finish_attempt(const check_key& key,
   auto& which = task.checks[key.second];
   abandon_attempt(task, which);
   auto is_extra = which.began_at < which.regular_at;
-  if (which.decides_health ? failure_of(which.definition, result).empty()
-                           : has_come_up(which.definition, result)) {
+  auto passes = which.decides_health
+                  ? failure_of(which.definition, result).empty()
+                  : has_come_up(which.definition, result);
+  if (!passes && result.code && which.decides_health
+      && which.definition.type() == v1::HealthCheck::HTTP) {
+    which.missing_confirmations = confirmations_after_error;
+  } else if (passes && is_extra && which.missing_confirmations > 0) {
+    --which.missing_confirmations;
+  } else if (passes) {
     which.hurried_since.reset();
     hurried_.erase(key);
     is_extra = false;

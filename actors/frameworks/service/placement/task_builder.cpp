@@ -60,7 +60,9 @@ v1::HealthCheck task_health_check(const HealthCheck& from,
   if (from.has_unhealthy_after())
     check.set_unhealthy_after(from.unhealthy_after());
   // A release waits for the first success. Docker's kinds have their own pace.
-  if (!is_docker_check(from))
+  // A hurried command would meet a server that an entrypoint starts briefly,
+  // whose success ends the grace period.
+  if (!is_docker_check(from) && from.protocol() != HealthCheck::COMMAND)
     check.set_hurried(true);
   if (from.from_image()) {
     check.set_type(v1::HealthCheck::COMMAND);

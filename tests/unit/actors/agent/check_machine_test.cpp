@@ -129,6 +129,23 @@ TEST_F(CheckMachineTest, HurriedCheckFailsExactlyWhenAnUnhurriedOneDoes) {
         }
 }
 
+TEST_F(CheckMachineTest, ServerThatSeldomWorksPassesNoExtraAttempt) {
+  auto& check = what.health_checks.emplace_back(http_check(1));
+  check.set_hurried(true);
+  check.set_interval_seconds(60);
+  check.set_grace_period_seconds(300);
+  machine.start(what, now);
+  auto reports_after = [&](int code) {
+    machine.tick(now = std::max(now, *machine.next_deadline()));
+    auto probe = std::get<network_probe>(machine.take_outputs().at(0));
+    machine.attempt_ended({probe.attempt, code, {}}, now);
+    return machine.take_outputs().size();
+  };
+  for (auto code : {500, 200, 500, 200, 200, 200, 200, 500, 200, 200, 200, 200})
+    EXPECT_EQ(reports_after(code), 0U);
+  EXPECT_EQ(reports_after(200), 1U);
+}
+
 TEST_F(CheckMachineTest, ManyHurriedChecksShareALimitedRate) {
   what.health_checks.emplace_back(http_check(1)).set_hurried(true);
   for (int i = 0; i < 40; ++i) {
