@@ -80,6 +80,13 @@ class Dns(ServicesTest):
         self.cluster.agora("app", "destroy", "/web", "--wait")
         self.assertGreaterEqual(time.monotonic() - asked_at, 1)
 
+    def test_a_server_outlives_its_last_answer(self):
+        self.deploy("/web", portDefinitions=[{}])
+        asked_at = time.monotonic()
+        self.assertTrue(self.records("web.services.mesos"))
+        self.cluster.stop("discovery")
+        self.assertGreaterEqual(time.monotonic() - asked_at, 1)
+
     def test_the_zone_names_its_server_and_follows_the_edns_rules(self):
         for send in dns.query.udp, dns.query.tcp:
             server, = self.records("mesos", "NS", send=send)

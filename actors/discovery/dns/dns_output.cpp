@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <mutex>
+#include <thread>
 
 namespace agora::discovery {
 
@@ -50,7 +51,12 @@ public:
   }
 
   void stop() override {
+    constexpr std::chrono::seconds wait_limit{10};
     hosts_.reset();
+    server_.reset();
+    // Once this process has left, no drain waits for its answers.
+    std::this_thread::sleep_until(
+      answered_at_ + std::min<std::chrono::milliseconds>(ttl_, wait_limit));
   }
 
   std::string kind() const override {
@@ -83,8 +89,10 @@ private:
       return {dns_lookup::outcome::not_loaded};
     std::string pool_name;
     auto found = names_.find(name, random_, &pool_name);
-    if (!found.records.empty())
-      answers_.answered(pool_name, std::chrono::steady_clock::now());
+    if (!found.records.empty() && !pool_name.empty()) {
+      answered_at_ = std::chrono::steady_clock::now();
+      answers_.answered(pool_name, answered_at_);
+    }
     return found;
   }
 
@@ -93,6 +101,7 @@ private:
   std::mutex mutex_;
   name_table names_;
   answer_table answers_;
+  steady_time answered_at_;
   bool is_loaded_ = false;
   std::mt19937_64 random_{std::random_device{}()};
   /// Last, because their threads use the rest until they are destroyed.
