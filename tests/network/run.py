@@ -23,7 +23,7 @@ import play  # noqa: E402
 SUITES = ("local", "traffic", "faults", "encryption", "problems", "traps",
           "compose", "rules", "balancer", "lost_binds", "releases",
           "firewall", "exposure", "goals", "bind_goals", "address",
-          "balancer_goals", "cost_goals")
+          "balancer_goals", "cost_goals", "waits")
 
 
 def parse_options():
