@@ -289,7 +289,7 @@ http_exchange_on_kept_connection(http_request request,
   auto bad = curl_multi_add_handle(multi.get(), one.handle());
   int running = 0;
   while (bad == CURLM_OK
-         && (bad = curl_multi_perform(multi.get(), &running)) == CURLM_OK
+         && curl_multi_perform(multi.get(), &running) == CURLM_OK
          && running > 0)
     bad = curl_multi_poll(multi.get(), nullptr, 0, progress_ms, nullptr);
   const auto* done = curl_multi_info_read(multi.get(), &running);
