@@ -62,6 +62,10 @@ class LocalCluster(unittest.TestCase):
                 eventually(lambda: socket.create_connection(
                     ("127.0.0.1", 7050))).close()
                 eventually(lambda: "attached" in self.agora("agents"))
+                # A deployment can be over before the balancer has started.
+                if "--balancer" in flags:
+                    eventually(lambda: socket.create_connection(
+                        ("127.0.0.1", 8000))).close()
                 yield log.read_text()
             finally:
                 process.terminate()

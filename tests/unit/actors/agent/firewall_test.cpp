@@ -103,7 +103,7 @@ TEST(ForeignRules, ACutListingIsRead) {
     EXPECT_LE(parse_iptables(whole.substr(0, size) + "\\").chains.size(), 9U);
 }
 
-class FirewallExceptions : public testing::Test {
+class FirewallExceptionsTest : public testing::Test {
 protected:
   static std::vector<std::string> plan(const foreign_table& table) {
     return plan_exceptions(table, {{"forward", "-i agora0", "iifname agora0"}},
@@ -116,7 +116,7 @@ protected:
   }
 };
 
-TEST_F(FirewallExceptions, GoAfterSingleRefusalsAndBeforeTheGeneralOne) {
+TEST_F(FirewallExceptionsTest, GoAfterSingleRefusalsAndBeforeTheGeneralOne) {
   EXPECT_THAT(plan(parse_iptables(ufw_like)),
               ElementsAre(StartsWith("iptables -w -I FORWARD 2 -i agora0 ")));
   EXPECT_THAT(plan(parse_nftables(*parse_json(firewalld_like))),
@@ -127,7 +127,7 @@ TEST_F(FirewallExceptions, GoAfterSingleRefusalsAndBeforeTheGeneralOne) {
               IsEmpty());
 }
 
-TEST_F(FirewallExceptions, OneBehindARefusalMovesAndOthersRulesStay) {
+TEST_F(FirewallExceptionsTest, OneBehindARefusalMovesAndOthersRulesStay) {
   const std::string old = " -m comment --comment agora-network -j ACCEPT";
   auto table = parse_iptables("-P FORWARD ACCEPT\n-A FORWARD -s 10.216.4.0/24"
                               + old + "\n-A FORWARD -s 10.216.5.0/24" + old
@@ -139,7 +139,7 @@ TEST_F(FirewallExceptions, OneBehindARefusalMovesAndOthersRulesStay) {
   EXPECT_EQ(plan_removal(table).size(), 3U);
 }
 
-TEST_F(FirewallExceptions, NoneLetsStrangersReachTheBridge) {
+TEST_F(FirewallExceptionsTest, NoneLetsStrangersReachTheBridge) {
   auto conditions = [](const char* address, port_scope scope) {
     std::vector<std::string> all;
     for (const auto& one : wanted_exceptions(
@@ -167,10 +167,11 @@ TEST(Exposure, ListsWhatNothingCloses) {
                                  {{5432}, "10.0.0.1"},
                                  {{10000}, "203.0.113.1", 0, 99}},
                                 99};
-  auto seen = [&](const char* address, port_scope scope, host_rules rules) {
-    return describe_exposure(settings_at(address, scope), state, rules,
-                             machine);
-  };
+  auto seen
+    = [&](const char* address, port_scope scope, const host_rules& rules) {
+        return describe_exposure(settings_at(address, scope), state, rules,
+                                 machine);
+      };
   EXPECT_THAT(
     seen("203.0.113.1", port_scope::advertised, {}).public_ports(),
     ElementsAre("22/tcp", "80/tcp", "10000/tcp", "31000/tcp", "31500/tcp"));
