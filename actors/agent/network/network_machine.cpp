@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/network/network_machine.hpp"
 
+#include "runtime/network/network_changes.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -45,7 +47,9 @@ std::optional<Update> network_machine::receive(Update update) {
     if (!update.ends_snapshot())
       return std::nullopt;
     update = *std::exchange(parts, std::nullopt);
+    session_->has_nodes = true;
   }
+  inputs_.view.complete(update);
   if (update.has_settings()
       && !is_same(inputs_.view.settings(), update.settings()))
     facts_.reset();
@@ -115,6 +119,10 @@ Report::State network_machine::state() const {
     if (const auto* own = inputs_.view.own_node())
       node.set_subnet(own->subnet());
   }
+  made.set_takes_changes(true);
+  // Later, each join would make all agents report.
+  if (session_ && !session_->has_nodes)
+    made.set_nodes_digest(nodes_digest(inputs_.view.nodes()));
   for (const auto& entry : clients_)
     *made.add_clients() = to_message(entry.first);
   return made;

@@ -122,6 +122,7 @@ private:
   /// What ends with the session.
   struct leader_session {
     std::optional<Update> snapshot;
+    bool has_nodes = false;
     uint64_t received = 0;
     /// The last update in the plan that is in flight.
     uint64_t planned = 0;

@@ -2,7 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/network/network_view.hpp"
 
+#include "runtime/network/network_changes.hpp"
 #include "runtime/network/network_names.hpp"
+
+#include <utility>
 
 namespace agora::network {
 
@@ -58,6 +61,20 @@ void network_view::put(const identity& name, const Service& service) {
     hosts_[host].insert(name);
 }
 
+void network_view::complete(Update& update) const {
+  if (update.keeps_nodes()) {
+    auto later = std::exchange(*update.mutable_nodes(), {});
+    for (const auto& entry : nodes_)
+      *update.add_nodes() = entry.second;
+    update.mutable_nodes()->MergeFrom(later);
+    update.clear_keeps_nodes();
+  }
+  for (auto& service : *update.mutable_services())
+    if (const auto* known = find(identity_of(service.identity()));
+        known != nullptr && service.is_change())
+      service = apply_change(*known, service);
+}
+
 std::set<identity> network_view::apply(const Update& update) {
   std::set<identity> changed;
   if (update.is_disabled()
@@ -70,11 +87,15 @@ std::set<identity> network_view::apply(const Update& update) {
     settings_ = update.settings();
   if (update.has_agent_id())
     agent_id_ = update.agent_id();
-  for (const auto& node : update.nodes()) {
-    // A node that was kept through a restore may have lost its subnet.
+  // A node that was kept through a restore may have lost its subnet.
+  std::set<ipv4> taken;
+  for (const auto& node : update.nodes())
+    taken.insert(node.subnet());
+  if (!taken.empty())
     std::erase_if(nodes_, [&](const auto& entry) {
-      return entry.second.subnet() == node.subnet();
+      return taken.contains(entry.second.subnet());
     });
+  for (const auto& node : update.nodes()) {
     nodes_.erase(node.agent_id());
     if (node.subnet() != 0)
       nodes_[node.agent_id()] = node;

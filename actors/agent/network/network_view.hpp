@@ -17,6 +17,10 @@ namespace agora::network {
 /// agent's tasks may reach.
 class network_view {
 public:
+  /// Puts in what the leader has left out because this view has it. So what is
+  /// applied and stored never depends on an earlier update.
+  void complete(Update& update) const;
+
   /// @param update A snapshot must be whole.
   /// @returns the services that it has added, changed or removed.
   std::set<identity> apply(const Update& update);

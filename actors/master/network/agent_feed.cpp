@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/network/agent_feed.hpp"
 
+#include "runtime/network/network_changes.hpp"
+
 #include <algorithm>
 #include <iterator>
 
@@ -59,6 +61,8 @@ void agent_feed::take(const agent_id& agent, const Report& report) {
     fed.applied = std::min(report.applied(), fed.sent);
   if (!report.has_state())
     return;
+  fed.takes_changes = report.state().takes_changes();
+  fed.nodes_digest = report.state().nodes_digest();
   std::set<identity> clients;
   for (const auto& client : report.state().clients())
     clients.insert(identity_of(client));
@@ -92,7 +96,7 @@ void agent_feed::set_clients(const agent_id& agent, fed_agent& fed,
     for (const auto& name : directory_.open_to(one))
       if (const auto& admitted = directory_.find(name)->audiences;
           have_common(admitted, before) != have_common(admitted, fed.audiences))
-        fed.unsent_services.insert(name);
+        fed.unsent_services[name] = false;
   }
 }
 
@@ -105,12 +109,15 @@ void agent_feed::forget(const agent_id& agent) {
 
 void agent_feed::repeat_snapshots() {
   for (auto& [agent, fed] : agents_) {
-    set_clients(agent, fed, std::exchange(fed, {}).clients);
+    auto old = std::exchange(fed, {});
+    fed.takes_changes = old.takes_changes;
+    set_clients(agent, fed, std::move(old.clients));
     behind_.insert(agent);
   }
 }
 
 void agent_feed::node_changed(const std::string& node) {
+  nodes_digest_.clear();
   for (auto& [agent, fed] : agents_)
     if (fed.has_begun_snapshot) {
       fed.unsent_nodes.insert(node);
@@ -127,11 +134,18 @@ void agent_feed::tenant_changed(const std::string& tenant) {
 
 void agent_feed::service_changed(const identity& name,
                                  const audience_set& concerned) {
+  std::set<agent_id> told;
   for (const auto& clients : concerned)
-    for (const auto& agent : listeners_.of(clients)) {
-      agents_.at(agent).unsent_services.insert(name);
-      behind_.insert(agent);
-    }
+    told.insert(listeners_.of(clients).begin(), listeners_.of(clients).end());
+  // After a restore, agents keep instances that the leader does not know.
+  auto are_alike = !context_.state.is_restore_unconfirmed();
+  for (const auto& agent : told) {
+    auto& fed = agents_.at(agent);
+    auto has_last = are_alike && fed.takes_changes && fed.snapshot != 0
+                    && !fed.unsent_services.contains(name);
+    fed.unsent_services[name] = has_last;
+    behind_.insert(agent);
+  }
 }
 
 /// A snapshot replaces all that the agent has, so an early one would cut off
@@ -157,16 +171,26 @@ void agent_feed::add_served(fed_agent& fed, Update& update,
   });
 }
 
+Update agent_feed::begin_snapshot(const agent_id& agent, fed_agent& fed) {
+  const auto& nodes = context_.state.network().nodes();
+  auto update = sender_.settings();
+  update.set_begins_snapshot(true);
+  update.set_agent_id(agent.text());
+  if (nodes_digest_.empty())
+    nodes_digest_ = nodes_digest(nodes);
+  if (!nodes.empty() && fed.nodes_digest == nodes_digest_)
+    update.set_keeps_nodes(true);
+  else
+    for (const auto& [id, node] : nodes)
+      fed.unsent_nodes.insert(id);
+  return update;
+}
+
 bool agent_feed::send_next(const agent_id& agent, fed_agent& fed) {
   const auto& table = context_.state.network();
-  Update update;
-  if (!std::exchange(fed.has_begun_snapshot, true)) {
-    update = sender_.settings();
-    update.set_begins_snapshot(true);
-    update.set_agent_id(agent.text());
-    for (const auto& [id, node] : table.nodes())
-      fed.unsent_nodes.insert(id);
-  }
+  auto update = std::exchange(fed.has_begun_snapshot, true)
+                  ? Update{}
+                  : begin_snapshot(agent, fed);
   size_t bytes = 0;
   auto fill = [&](auto& unsent, auto add) {
     for (; !unsent.empty() && bytes < update_bytes_limit;
@@ -189,13 +213,16 @@ bool agent_feed::send_next(const agent_id& agent, fed_agent& fed) {
     return tenant.size();
   });
   std::string services;
-  fill(fed.unsent_services, [&](const identity& name) {
+  fill(fed.unsent_services, [&](const auto& entry) {
+    const auto& [name, has_last] = entry;
     const auto* service = directory_.find(name);
     if (service == nullptr || !have_common(service->audiences, fed.audiences))
       return (*update.add_services()->mutable_identity() = to_message(name))
         .ByteSizeLong();
-    services += service->update;
-    return service->update.size();
+    const auto& news = has_last && !service->change.empty() ? service->change
+                                                            : service->update;
+    services += news;
+    return news.size();
   });
   if (fed.snapshot == 0 && bytes < update_bytes_limit)
     update.set_ends_snapshot(true);

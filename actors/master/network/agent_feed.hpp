@@ -14,6 +14,9 @@ namespace agora::network {
 struct fed_agent {
   std::set<identity> clients;
   audience_set audiences;
+  /// These two are as in Report::State.
+  bool takes_changes = false;
+  std::string nodes_digest;
   bool has_begun_snapshot = false;
   /// The sequences of the update that has ended its snapshot (0 until then), of
   /// the last one with services, and of the last that its kernel has.
@@ -25,7 +28,8 @@ struct fed_agent {
   // newest version of each, once.
   std::set<std::string> unsent_nodes;
   std::set<std::string> unsent_tenants;
-  std::set<identity> unsent_services;
+  /// With whether it lacks only the last change.
+  std::map<identity, bool> unsent_services;
   std::set<identity> unserved;
 };
 
@@ -91,6 +95,8 @@ private:
   bool awaits_log(const agent_id& agent, const fed_agent& fed) const;
   void add_served(fed_agent& fed, Update& update, size_t& bytes) const;
 
+  Update begin_snapshot(const agent_id& agent, fed_agent& fed);
+
   /// @returns whether another update must follow.
   bool send_next(const agent_id& agent, fed_agent& fed);
 
@@ -102,6 +108,8 @@ private:
   set_index<audience, agent_id> listeners_;
   /// The agents that have yet to get something.
   std::set<agent_id> behind_;
+  /// Of the log's nodes; empty until it is needed.
+  std::string nodes_digest_;
 };
 
 } // namespace agora::network

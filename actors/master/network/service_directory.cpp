@@ -4,6 +4,7 @@
 
 #include "actors/master/network/network_validator.hpp"
 #include "actors/master/state/framework_reports.hpp"
+#include "runtime/network/network_changes.hpp"
 #include "runtime/network/network_keys.hpp"
 #include "runtime/validation/framework_roles.hpp"
 #include "storage/cluster/access/task_policies.hpp"
@@ -32,6 +33,18 @@ Instance instance_message(const known_instance& known) {
     made.set_is_canary(true);
   *made.mutable_ports() = known.record.ports();
   return made;
+}
+
+/// All three are serialized updates.
+std::string serialized_change(const std::string& before,
+                              const std::string& after) {
+  Update both;
+  if (before.empty() || after.empty() || !both.ParseFromString(before + after))
+    return {};
+  Update update;
+  if (auto change = change_between(both.services(0), both.services(1)))
+    *update.add_services() = std::move(*change);
+  return update.SerializeAsString();
 }
 
 /// A live task's verified address on the cluster network; 0 if it has none.
@@ -285,6 +298,7 @@ std::map<identity, audience_set> service_directory::publish() {
         && state_.network().number_of({name.tenant, name.name}) != 0)
       build_update(name, service);
     if (service.update != before) {
+      service.change = serialized_change(before, service.update);
       for (const auto& clients : concerned)
         open_to_.remove(clients, name);
       for (const auto& clients : service.audiences)

@@ -35,6 +35,9 @@ struct known_service {
   audience_set audiences;
   /// A serialized Update with only this service, which all agents share.
   std::string update;
+  /// The same for what it has changed in the one before; empty if that is more
+  /// than instances.
+  std::string change;
   size_t ready = 0;
 };
 

@@ -98,6 +98,15 @@ TEST_F(NetworkMachineTest, NewLeaderGetsNoOldAcknowledgement) {
   EXPECT_EQ(report->state().node().subnet(), all.nodes(0).subnet());
 }
 
+TEST_F(NetworkMachineTest, OnlyANewLeaderHearsOfItsNodes) {
+  EXPECT_FALSE(machine.take_report(now)->state().has_nodes_digest());
+  machine.disconnect();
+  machine.receive({});
+  auto state = machine.take_report(now)->state();
+  EXPECT_TRUE(state.takes_changes());
+  EXPECT_TRUE(state.has_nodes_digest());
+}
+
 TEST_F(NetworkMachineTest, OnlyWholeAndCurrentSnapshotRemovesServices) {
   auto next = empty_snapshot(2);
   next.set_may_be_old(true);

@@ -30,9 +30,12 @@ struct network_agent : peer {
   std::vector<uint32_t> draining;
   std::vector<network::Probe> probes;
   std::optional<network::Machines> machines;
+  /// All that it has got, as sent.
+  std::vector<network::Update> updates;
 
   void take(const network::Update& update) {
     EXPECT_LT(std::exchange(sequence, update.sequence()), update.sequence());
+    updates.push_back(update);
     if (update.has_machines()) {
       machines = update.machines();
       return;
