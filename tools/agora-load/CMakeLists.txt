@@ -12,8 +12,9 @@ agora_library(tools/agora_load_model
 agora_library(tools/agora_load_emulation ACTORS
   SOURCES emulation/emulated_agents.cpp emulation/emulated_frameworks.cpp
           emulation/load_scheduler_actor.cpp emulation/shared_link_actor.cpp
-          emulation/separate_link_actor.cpp
-  DEPENDS agora::actors_agent agora::actors_scheduler agora::runtime_node
+          emulation/separate_link_actor.cpp emulation/emulated_network.cpp
+  DEPENDS agora::actors_agent agora::actors_agent_network
+          agora::actors_scheduler agora::runtime_node
           agora::runtime_resources agora::tools_agora_load_model)
 
 # Traces, played through the allocator on virtual time.
@@ -26,7 +27,7 @@ add_subdirectory(log)
 
 agora_program(agora-load ACTORS
   SOURCES cluster/child_program.cpp cluster/core_split.cpp cluster/line_pipe.cpp
-          cluster/cluster_readings.cpp
+          cluster/cluster_readings.cpp cluster/load_network.cpp
           cluster/load_cluster.cpp cluster/load_credentials.cpp
           cluster/own_masters.cpp cluster/process_usage.cpp
           cluster/progress_line.cpp cluster/scheduler_process.cpp
@@ -37,6 +38,7 @@ agora_program(agora-load ACTORS
           runs/restart_run.cpp runs/services_run.cpp runs/tenants_run.cpp
           runs/jobs_run.cpp runs/scheduled_load.cpp runs/history_run.cpp
   DEPENDS agora::operator_proto agora::storage_history agora_version
+          agora::network_proto
           agora::actors_frameworks_service_names agora::runtime_http_server
           agora::runtime_json agora::runtime_node agora::runtime_process
           agora::tools_agora_client agora::tools_agora_load_emulation

@@ -21,6 +21,10 @@ status check_settings(const load_settings& settings) {
     return fail(
       errc::invalid_config,
       "--secure is for emulated agents and a cluster that is started");
+  if (settings.network && (settings.real || settings.masters))
+    return fail(
+      errc::invalid_config,
+      "--network is for emulated agents and a cluster that is started");
   for (auto& err :
        {limit(settings.agents, 1,
               settings.real ? real_agents_limit : agents_limit, "--agents"),

@@ -24,6 +24,8 @@ struct load_settings {
   uint32_t own_masters = 1;
   /// The cluster that is started has TLS and authorization.
   bool secure = false;
+  /// The agents join the cluster network.
+  bool network = false;
   bool without_history = false;
   /// Of the own masters, which validate it; empty for their default.
   std::string election_timeout;

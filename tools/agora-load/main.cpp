@@ -42,6 +42,8 @@ void add_scale_options(command& cmd, load_settings& settings) {
            "each emulated agent has its own connection to each master");
   cmd.flag("--secure", settings.secure,
            "start the cluster with TLS and authorization");
+  cmd.flag("--network", settings.network,
+           "enable the cluster network, and have the agents join it");
   cmd.flag("--without-history", settings.without_history, "start the masters with --history-size 0");
   cmd.flag("--pin", settings.pin,
            "run the masters on one core, and the load on another");

@@ -114,6 +114,13 @@ TEST_F(agora_load_test, agents_with_own_tls_connections_survive_a_restart) {
   EXPECT_EQ(figures.tasks_doubled(), 0u);
 }
 
+TEST_F(agora_load_test, agents_rejoin_the_cluster_network_after_a_failover) {
+  auto figures = run<FailoverFigures>({"failover", "--agents", "20", "--tasks",
+                                       "100", "--rounds", "1", "--network"});
+  EXPECT_EQ(figures.seconds_to_all_agents_size(), 1);
+  EXPECT_EQ(figures.tasks_lost(), 0u);
+}
+
 TEST_F(agora_load_test, failover_loses_and_doubles_nothing) {
   auto figures
     = run<FailoverFigures>({"failover", "--agents", "20", "--frameworks", "2",

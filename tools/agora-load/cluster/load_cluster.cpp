@@ -206,6 +206,8 @@ result<load_worker> load_cluster::start_worker(const std::string& name,
     file(name), "--connections", std::to_string(connections)};
   if (settings_.connection_per_agent)
     arguments.emplace_back("--connection-per-agent");
+  if (settings_.network)
+    arguments.emplace_back("--network");
   if (settings_.secure)
     arguments.insert(
       arguments.end(),
@@ -265,7 +267,7 @@ status load_cluster::start_agents(uint32_t count) {
   }
   auto asked = clock::time_point{};
   uint32_t attached = 0;
-  return wait([&]() -> std::optional<std::string> {
+  auto err = wait([&]() -> std::optional<std::string> {
     if (clock::now() - asked >= ask_interval) {
       asked = clock::now();
       if (auto now = ask_status())
@@ -275,6 +277,7 @@ status load_cluster::start_agents(uint32_t count) {
       return std::nullopt;
     return of(attached, agents_wanted_, "agents are attached");
   });
+  return err || !settings_.network ? err : await_network();
 }
 
 status load_cluster::start_frameworks(uint32_t count) {

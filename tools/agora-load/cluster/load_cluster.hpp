@@ -71,6 +71,10 @@ public:
   /// Waits until each acknowledgement is committed and has reached its agent.
   status settle();
 
+  /// Enables the cluster network if it is off, and waits until each agent has a
+  /// subnet and has reported to the present leader.
+  status await_network();
+
   /// Waits until each agent has a session to each of the own masters.
   status await_standbys();
 

@@ -121,6 +121,7 @@ private:
                                       settings_.connections, what.on_loopback(),
                                       settings_.connection_per_agent};
       options.racks = what.racks();
+      options.has_network = settings_.network;
       auto opened = emulated_agents::open(std::move(options), processes_);
       if (!opened)
         return opened.error();
@@ -204,6 +205,7 @@ void add_emulate_options(command& cmd, emulate_settings& settings) {
              "connections of agents, and of frameworks, to the master");
   cmd.flag("--connection-per-agent", settings.connection_per_agent,
            "agents do not share those connections");
+  cmd.flag("--network", settings.network, "agents join the cluster network");
 }
 
 int run_emulate(const emulate_settings& settings) {

@@ -22,6 +22,7 @@ struct emulate_settings {
   std::filesystem::path work_dir;
   uint32_t connections = 1;
   bool connection_per_agent = false;
+  bool network = false;
   /// One of these is the key file of a secure cluster.
   std::string admin_of;
   std::string agent_of;

@@ -10,6 +10,7 @@
 #include "runtime/resources/resources_text.hpp"
 #include "storage/store/rocksdb_store.hpp"
 #include "storage/store/shared_store.hpp"
+#include "tools/agora-load/emulation/emulated_network.hpp"
 #include "tools/agora-load/emulation/emulated_processes.hpp"
 #include "tools/agora-load/emulation/separate_link_actor.hpp"
 #include "tools/agora-load/emulation/shared_link_actor.hpp"
@@ -138,6 +139,8 @@ private:
     seams->file_threads = false;
     seams->check_host = nullptr;
     seams->probe = nullptr;
+    if (options_.has_network)
+      seams->network = make_emulated_network(number);
     seams->make_launcher = [this](launcher::listener listener) {
       return result<std::unique_ptr<launcher>>{
         processes_.make_launcher(std::move(listener))};

@@ -32,6 +32,8 @@ struct emulated_agents_options {
   bool connection_per_agent = false;
   /// How many values the agents' attribute `rack` has; 0 for no attribute.
   uint32_t racks = 0;
+  /// They join the cluster network, if there is one.
+  bool has_network = false;
 };
 
 /// Agents by the thousand in one process: each is the agent's own code over

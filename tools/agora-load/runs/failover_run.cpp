@@ -94,6 +94,11 @@ status play_round(load_cluster& cluster, round_figures& figures) {
     return err;
   if (auto err = await_leader(cluster, killed, figures))
     return err;
+  if (cluster.settings().network) {
+    if (auto err = cluster.await_network())
+      return err;
+    figures.all_agents.back() = seconds_since(killed);
+  }
   return cluster.start_master(*leads);
 }
 
