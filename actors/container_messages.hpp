@@ -161,6 +161,12 @@ struct sandbox_write {
   google::protobuf::RepeatedPtrField<v1::SandboxFile> files;
 };
 
+/// Pulls the image of the task that will replace that of a running container.
+struct successor_pull {
+  container_id container;
+  session::PullTaskImage order;
+};
+
 struct volume_link {
   std::filesystem::path directory;
   /// Relative to the sandbox.
@@ -318,6 +324,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::containers_forget)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::containers_known)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::sandbox_read)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::sandbox_write)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::successor_pull)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::sandbox_prepare)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::sandbox_prepared)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::sandbox_inventory)

@@ -217,6 +217,8 @@ using containerizer_actor = caf::typed_actor<
   caf::reacts_to<containers_forget>, caf::reacts_to<containers_known>,
   caf::reacts_to<container_resize>,
   caf::reacts_to<csi_message>, caf::reacts_to<csi_shutdown>,
+  // From the agent, which gets a session::TaskImagePull now and at the end.
+  caf::reacts_to<successor_pull>,
   // From the agent: what the master reclaims.
   caf::reacts_to<session::UnrequestedDisk>,
   // From the agent: at each attachment, and when its volumes change.
@@ -294,7 +296,7 @@ using agent_actor = caf::typed_actor<
   caf::reacts_to<container_events>,
   // From the containerizer, for the master.
   caf::reacts_to<session::UnrequestedDisk>, caf::reacts_to<csi_message>,
-  caf::reacts_to<use_report>,
+  caf::reacts_to<use_report>, caf::reacts_to<session::TaskImagePull>,
   caf::reacts_to<session::Lending>,
   // From the host monitor.
   caf::reacts_to<host_report>,

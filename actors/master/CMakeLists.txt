@@ -69,7 +69,8 @@ agora_library(actors/master_decisions
           tasks/executor_shutdown.cpp tasks/launch_sender.cpp
           tasks/reconciliation_table.cpp tasks/task_desk.cpp
           tasks/task_kills.cpp tasks/task_origin.cpp
-          tasks/task_reconciliation.cpp tasks/task_relays.cpp
+          tasks/image_pulls.cpp tasks/task_reconciliation.cpp
+          tasks/task_relays.cpp
           tasks/reservation_finder.cpp
           tasks/task_statuses.cpp
           transfers/step_planner.cpp transfers/target_planner.cpp

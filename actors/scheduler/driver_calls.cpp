@@ -69,6 +69,7 @@ status driver_machine::keep(Call call) {
     case Call::WATCH_FRAMEWORKS: // It would have ended with the subscription.
     case Call::READ_USAGE:
     case Call::GROW_VOLUME:
+    case Call::PULL_IMAGE:
     case Call::SET_DEMANDS:
     case Call::LIST_AGENTS:
     case Call::LIST_ORPHANS:

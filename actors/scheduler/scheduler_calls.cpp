@@ -193,6 +193,12 @@ v1::scheduler::Call set_child(v1::ChildFramework child, uint64_t request) {
   return call;
 }
 
+v1::scheduler::Call pull_image(v1::PullImage pull) {
+  auto call = of_type(Call::PULL_IMAGE);
+  *call.mutable_pull_image() = std::move(pull);
+  return call;
+}
+
 v1::scheduler::Call write_files(v1::WriteFiles files) {
   auto call = of_type(Call::WRITE_FILES);
   *call.mutable_write_files() = std::move(files);

@@ -91,6 +91,10 @@ v1::scheduler::Call remove_child(const std::string& name, bool recursive,
 /// Replaces files of a task's command. Send it again until FILES_WRITTEN comes.
 v1::scheduler::Call write_files(v1::WriteFiles files);
 
+/// Pulls the image of a running task's successor. Repeat it until IMAGE_PULL
+/// says that the pull has ended.
+v1::scheduler::Call pull_image(v1::PullImage pull);
+
 /// Asks for one AGENTS event.
 /// @param revision Of the list that the scheduler has.
 /// @param after The id of the last agent of the previous page.

@@ -50,6 +50,8 @@ bool has_content(const Call& call) {
       return call.has_read_usage();
     case Call::GROW_VOLUME:
       return call.has_grow_volume();
+    case Call::PULL_IMAGE:
+      return call.has_pull_image();
     case Call::ADOPT:
       return call.has_adopt();
     case Call::SET_DEMANDS:

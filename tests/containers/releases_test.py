@@ -91,6 +91,42 @@ class ReleasesTest(ContainerTest):
         is_seen.set()
         self.assertEqual(tool.wait(100), 0)
 
+    def test_an_app_with_a_volume_serves_during_its_pull(self):
+        slow = self.enterContext(MockRegistry(write_layout(
+            self.files / "next", [entry("www/index.html", b"two")],
+            Cmd=["httpd", "-f", "-p", "8080", "-h", "/www"])))
+        app = {"id": "/web", "image": f"{slow.address}/web", "port": 8080,
+               "cpus": 0.1, "minReadySeconds": 0, "volumes": {"/data": "1MiB"}}
+        self.release(volumes=app["volumes"])
+        slow.is_open.clear()
+        tool = self.spawn("app", "deploy", "-", "--wait")
+        json.dump(app, tool.stdin)
+        tool.stdin.close()
+        eventually(lambda: slow.paths + slow.heads)
+        self.assertEqual(self.builds(), ["one"])
+        self.assertTrue(any("pulling image" in line for line in tool.stderr))
+        self.assertIn("before the old instance on",
+                      self.agora("explain", "app", "/web"))
+        self.restart_agent()
+        self.assertEqual(eventually(self.builds), ["one"])
+        slow.is_open.set()
+        self.assertEqual(tool.wait(100), 0)
+        self.assertEqual(self.builds(), ["two"])
+        eventually(lambda: not list(self.work_dir.glob("containers/*-next-*")))
+
+    def test_a_mistyped_image_stops_no_app_with_a_volume(self):
+        volumes = {"/data": "1MiB"}
+        self.release(volumes=volumes)
+        before = self.marathon("GET", "/v2/apps/web")["app"]["tasks"]
+        self.assertIn(f"cannot pull image {self.address}/wbe", self.release(
+            volumes=volumes, image=f"{self.address}/wbe", code=1))
+        self.release("--force", volumes=volumes)
+        self.assertEqual(
+            [task["id"] for task in before],
+            [task["id"] for task in
+             self.marathon("GET", "/v2/apps/web")["app"]["tasks"]])
+        self.assertEqual(self.builds(), ["one"])
+
     def test_one_version_is_one_image(self):
         self.release()
         self.push("two")

@@ -302,6 +302,11 @@ agent_actor::behavior_type agent(agent_ptr self, agent_options options,
       if (self->state.attached)
         send_to_master(self, self->state.csi_report);
     },
+    [self](session::TaskImagePull& report) {
+      session::AgentMessage message;
+      *message.mutable_image_pull() = std::move(report);
+      send_to_master(self, std::move(message));
+    },
     [self](const use_report& report) {
       forward_use(self, report);
     },

@@ -104,6 +104,15 @@ void write_task_files(agent_ptr self, session::WriteTaskFiles& request) {
                  answer);
 }
 
+void pull_task_image(agent_ptr self, session::PullTaskImage& order) {
+  const auto* task
+    = self->state.books().tasks.find({id_of<framework_id>(order.framework_id()),
+                                      id_of<task_id>(order.task().task_id())});
+  self->send(self->state.containers,
+             successor_pull{task != nullptr ? task->container : container_id{},
+                            std::move(order)});
+}
+
 void master_attached(agent_ptr self, const session::AgentAttached& answer) {
   auto& state = self->state;
   if (auto err = state.machine->attached(answer)) {
@@ -232,6 +241,8 @@ void obey(agent_ptr self, session::MasterMessage& what) {
                         csi_message{what.external_volumes()});
     case message::kWriteFiles:
       return write_task_files(self, *what.mutable_write_files());
+    case message::kPullImage:
+      return pull_task_image(self, *what.mutable_pull_image());
     case message::kReadUsage:
       return read_task_usage(self, what.read_usage());
     case message::kResendStatuses:

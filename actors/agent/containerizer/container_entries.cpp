@@ -9,6 +9,7 @@
 #include "actors/agent/containerizer/launch_progress.hpp"
 #include "actors/agent/containerizer/process/process_spec.hpp"
 #include "actors/agent/containerizer/process/tenant_program.hpp"
+#include "actors/agent/containerizer/successor_pulls.hpp"
 #include "actors/container/container_secrets.hpp"
 
 // How a container enters the containerizer's table, and leaves it.
@@ -150,6 +151,8 @@ void erase_container(containerizer_ptr self, const container_id& id) {
   state.volumes.cancel(id);
   state.volumes.release(id);
   release_csi(self, id);
+  if (erased)
+    cancel_pull(self, erased.mapped());
   if (erased.empty() || erased.mapped().owner)
     return;
   auto& nested = erased.mapped();

@@ -4,6 +4,7 @@
 
 #include "actors/agent/containerizer/container_phases.hpp"
 #include "actors/agent/containerizer/process/process_spec.hpp"
+#include "actors/agent/containerizer/successor_pulls.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/process/container_names.hpp"
 #include "runtime/process/listening_ports.hpp"
@@ -182,7 +183,7 @@ void list_containers(containerizer_ptr self,
   const std::set<std::string> only{request.only().begin(),
                                    request.only().end()};
   for (const auto& [id, which] : self->state.containers)
-    if ((which.what.config || !which.owner)
+    if ((which.what.config || !which.owner) && !only_pulls(which)
         && (only.empty() || only.contains(id.text()))
         && !authorize_for(self, request, permission::view_metrics, id)) {
       *list.add_containers() = summary_of(self, which);

@@ -15,6 +15,7 @@
 #include "actors/agent/containerizer/usage/lending.hpp"
 #include "actors/agent/containerizer/process_changes.hpp"
 #include "actors/agent/containerizer/process/process_spec.hpp"
+#include "actors/agent/containerizer/successor_pulls.hpp"
 #include "actors/agent/containerizer/usage/use_reports.hpp"
 #include "actors/agent/containerizer/volume_sizes.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
@@ -165,6 +166,9 @@ keep_disks_hidden(self);
     },
     [self](csi_shutdown) {
       self->state.is_shutting_down = true;
+    },
+    [self](successor_pull& what) {
+      pull_for_successor(self, std::move(what));
     },
     [self](const session::UnrequestedDisk& what) {
       reclaim_disk(self, what);

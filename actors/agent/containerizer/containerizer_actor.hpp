@@ -30,6 +30,7 @@ namespace agora {
 
 class csi_host;
 struct csi_state;
+struct image_pull;
 struct lending_state;
 struct use_state;
 
@@ -108,6 +109,8 @@ struct containerizer_state {
     std::set<std::filesystem::path> overfull_volumes = {};
     /// It has skipped the preparation, so the launcher makes its sandbox.
     bool needs_sandbox = false;
+    /// Null unless it has been asked to pull for its successor, or only pulls.
+    std::shared_ptr<image_pull> pull = {};
   };
 
   /// A mount or path disk. Its chores run apart from all others, since it may hang.

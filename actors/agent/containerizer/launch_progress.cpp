@@ -65,28 +65,11 @@ void report_wait(containerizer_ptr self, const container_id& id,
     return;
   auto text = wait_text(self, *which);
   if (which->machine.phase() == container_phase::pulling && !progress.empty())
-    text += ", " + valid_utf8(progress);
+    text += ", " + progress;
   if (auto owner = caf::actor_cast<container_owner_actor>(which->owner);
       owner && text != last)
     self->send(owner, container_events{{}, {container_wait{id, text}}});
   report_next_wait(self, id, text);
-}
-
-void report_pull(containerizer_ptr self, const container_id& id,
-                 const std::string& last) {
-  constexpr size_t progress_bytes = 100;
-  const auto& options = self->state.options;
-  self
-    ->request(self->state.keepers.maker, options.file_timeout,
-              sandbox_read{container_directory(options.work_dir, id.text()),
-                           pull_progress_file, 0, progress_bytes})
-    .then(
-      [self, id, last](const session::FileChunk& progress) {
-        report_wait(self, id, last, progress.data());
-      },
-      [self, id, last](const caf::error&) {
-        report_wait(self, id, last);
-      });
 }
 
 void report_next_wait(containerizer_ptr self, const container_id& id,
@@ -94,7 +77,9 @@ void report_next_wait(containerizer_ptr self, const container_id& id,
   auto report = [self, id, last] {
     const auto* which = find_container(self, id);
     if (which != nullptr && which->machine.phase() == container_phase::pulling)
-      report_pull(self, id, last);
+      read_pull_progress(self, id, [self, id, last](const auto& progress) {
+        report_wait(self, id, last, progress);
+      });
     else
       report_wait(self, id, last);
   };
@@ -103,6 +88,25 @@ void report_next_wait(containerizer_ptr self, const container_id& id,
 }
 
 } // namespace
+
+void read_pull_progress(containerizer_ptr self, const container_id& id,
+                        const std::function<void(const std::string&)>& then) {
+  constexpr size_t progress_bytes = 100;
+  const auto& options = self->state.options;
+  // NOLINTBEGIN(*.NewDeleteLeaks): it misreads a captured std::function.
+  self
+    ->request(self->state.keepers.maker, options.file_timeout,
+              sandbox_read{container_directory(options.work_dir, id.text()),
+                           pull_progress_file, 0, progress_bytes})
+    .then(
+      [then](const session::FileChunk& progress) {
+        then(valid_utf8(progress.data()));
+      },
+      [then](const caf::error&) {
+        then({});
+      });
+  // NOLINTEND(*.NewDeleteLeaks)
+}
 
 void report_waits(containerizer_ptr self, const held_container& which) {
   if (which.what.config && which.what.config->reports_waits)

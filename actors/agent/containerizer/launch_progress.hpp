@@ -11,4 +11,9 @@ namespace agora {
 /// under a second has none.
 void report_waits(containerizer_ptr self, const held_container& which);
 
+/// Calls `then` with how far a container's pull is, for people; empty if that
+/// is not known.
+void read_pull_progress(containerizer_ptr self, const container_id& id,
+                        const std::function<void(const std::string&)>& then);
+
 } // namespace agora

@@ -40,6 +40,7 @@ agora_library(actors/frameworks/service_decisions ACTORS
           placement/placement_round.cpp placement/unable_agents.cpp
           placement/reservation_handler.cpp placement/reservation_planner.cpp
           placement/spec_needs.cpp placement/task_builder.cpp
+          deployment/pull_handler.cpp
           deployment/trial_handler.cpp deployment/unreachable_planner.cpp
           state/restart_rules.cpp
           state/service_goal.cpp deployment/size_guard.cpp

@@ -44,6 +44,7 @@ void service_machine::subscribed(const v1::scheduler::Event::Subscribed& what) {
   launches.subscribed(what);
   reservations.subscribed(what);
   context.reads_usage = what.reads_usage();
+  context.pulls_images = what.pulls_images();
   context.home_region = master.domain().fault_domain().region().name();
   // The masters that this process was told of may all have been replaced.
   auto leader = to_string(
@@ -118,6 +119,8 @@ void service_machine::handle(const v1::scheduler::Event& event) {
     files.take_result(event.files_written());
     take_trial_answer(context, event.files_written());
   }
+  if (event.has_image_pull())
+    pulls.take_result(event.image_pull());
   if (event.has_volume_grown())
     reservations.take_growth(event.volume_grown());
   if (event.has_update_operation_status())
@@ -261,6 +264,8 @@ void service_machine::converge(service_entry& service) {
     plan.kill.clear();
     wake(service, (context.now / held_release_pause + 1) * held_release_pause);
   }
+  wake(service,
+       pulls.hold_kills(service, goal, plan, !balancers.is_suspended()));
   auto wish = limit_launches(service, goal, plan);
 
   for (const auto& id : plan.kill)

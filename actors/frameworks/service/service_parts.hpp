@@ -13,6 +13,7 @@
 #include "actors/frameworks/service/deployment/deployment_handler.hpp"
 #include "actors/frameworks/service/deployment/drain_handler.hpp"
 #include "actors/frameworks/service/deployment/instance_tracker.hpp"
+#include "actors/frameworks/service/deployment/pull_handler.hpp"
 #include "actors/frameworks/service/deployment/rollout_planner.hpp"
 #include "actors/frameworks/service/deployment/size_guard.hpp"
 #include "actors/frameworks/service/placement/agent_directory.hpp"
@@ -55,6 +56,7 @@ struct service_parts {
   deployment_handler deployments{context};
   instance_tracker instances{context};
   drain_handler drains{context, instances};
+  pull_handler pulls{context, instances};
   reservation_handler reservations{context};
   launch_queue launches{context, reservations};
   copy_handler copies{context, drains, launches};

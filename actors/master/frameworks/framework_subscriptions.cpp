@@ -233,6 +233,7 @@ void framework_desk::send_subscribed(session_number session,
   if (!is_mesos_compatible(record.info)) {
     note.set_generation(context_.own_epoch.generation);
     note.set_reads_usage(true);
+    note.set_pulls_images(true);
     note.set_changes_volumes(true);
     note.set_takes_demands(context_.state.supports(feature::preemption));
   }

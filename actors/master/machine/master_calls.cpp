@@ -4,6 +4,7 @@
 #include "actors/master/agents/machine_handler.hpp"
 #include "actors/master/machine/master_machine.hpp"
 #include "actors/master/tasks/executor_shutdown.hpp"
+#include "actors/master/tasks/image_pulls.hpp"
 #include "actors/master/tasks/task_relays.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/contract/markers.hpp"
@@ -151,6 +152,9 @@ void master_machine::handle_subscribed(const framework_id& framework,
       return growth_.take(framework, call.grow_volume());
     case wire::READ_USAGE:
       return relay_usage_request(context_, framework, call.read_usage());
+    case wire::PULL_IMAGE:
+      return relay_pull_request(context_, framework, from.session,
+                                call.pull_image());
     case wire::LIST_AGENTS:
       return listing_.answer(from.session, framework, call.list_agents());
     case wire::LIST_ORPHANS:

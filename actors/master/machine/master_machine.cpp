@@ -15,6 +15,7 @@
 #include "actors/master/operator/cluster_changes.hpp"
 #include "actors/master/security/security_requests.hpp"
 #include "runtime/base/check.hpp"
+#include "actors/master/tasks/image_pulls.hpp"
 #include "actors/master/tasks/task_relays.hpp"
 #include "storage/history/entry_clock.hpp"
 #include "storage/history/recorder.hpp"
@@ -167,6 +168,8 @@ void master_machine::handle(const agent_id& agent,
     case session::AgentMessage::kFilesWritten:
       return relay_files_written(context_, agent,
                                  *message.mutable_files_written());
+    case session::AgentMessage::kImagePull:
+      return relay_pull_report(context_, agent, message.image_pull());
     case session::AgentMessage::kExternalVolumes:
       return context_.external->take_report(agent, message.external_volumes());
     case session::AgentMessage::kNodeReport:

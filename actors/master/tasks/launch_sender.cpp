@@ -56,6 +56,20 @@ agent_id wrap_call(const framework_id& framework, v1::scheduler::Call& call,
 
 } // namespace
 
+session::LaunchSecrets
+secrets_to(const master_context& context, session_number agent,
+           const framework_id& framework,
+           const std::vector<v1::TaskInfo>& tasks,
+           const std::optional<v1::ExecutorInfo>& group_executor) {
+  const auto* authority = context.settings.authority.get();
+  const auto* sealer = is_authenticated(context.principal_of(agent))
+                         ? &authority->key()
+                         : context.settings.secrets_key.get();
+  return sealer != nullptr ? secrets_for(context.state, *sealer, authority,
+                                         framework, tasks, group_executor)
+                           : session::LaunchSecrets{};
+}
+
 void launch_sender::send(const agent_id& agent, const framework_id& framework,
                          std::vector<proposed_launch> launches) {
   auto session = context_.agents.session_of(agent);
@@ -236,15 +250,10 @@ size_t launch_sender::add_launch(session_number session,
                                  proposed_launch launch,
                                  session::RunTasks& run) {
   auto& wire = *run.add_launches();
-  const auto* authority = context_.settings.authority.get();
-  if (const auto* sealer = is_authenticated(context_.principal_of(session))
-                             ? &authority->key()
-                             : context_.settings.secrets_key.get()) {
-    auto secrets = secrets_for(context_.state, *sealer, authority, framework,
-                               launch.tasks, launch.group_executor);
-    if (secrets.ByteSizeLong() > 0)
-      *wire.mutable_secrets() = std::move(secrets);
-  }
+  if (auto secrets = secrets_to(context_, session, framework, launch.tasks,
+                                launch.group_executor);
+      secrets.ByteSizeLong() > 0)
+    *wire.mutable_secrets() = std::move(secrets);
   stamp_origins(context_, framework, launch);
   for (auto& task : launch.tasks) {
     if (task.has_confinement())

@@ -100,4 +100,11 @@ private:
   std::map<framework_id, size_t> held_bytes_;
 };
 
+/// As secrets_for(), as far as that agent's session may have them.
+session::LaunchSecrets
+secrets_to(const master_context& context, session_number agent,
+           const framework_id& framework,
+           const std::vector<v1::TaskInfo>& tasks,
+           const std::optional<v1::ExecutorInfo>& group_executor);
+
 } // namespace agora

@@ -78,19 +78,26 @@ bool take_digest(service_table& table, service_entry& service,
                  const InstanceRecord& record, const std::string& task,
                  const std::string& digest) {
   const auto* spec = service.find_config(record.config());
+  return spec == nullptr
+         || pin_image(table, service, record.config(),
+                      std::string{image_of_task(*spec, task)}, digest);
+}
+
+bool pin_image(service_table& table, service_entry& service, timestamp config,
+               const std::string& image, const std::string& digest) {
+  const auto* spec = service.find_config(config);
   if (spec == nullptr || !is_image_digest(digest))
     return true;
-  auto image = image_of_task(*spec, task);
   auto pin = spec->pinned_images().find(image);
   if (pin == spec->pinned_images().end())
     return true;
   if (pin->second.has_digest())
     return pin->second.digest() == digest;
   table.edit(service, [&](ServiceRecord& edited) {
-    if (edited.target().config() == record.config())
+    if (edited.target().config() == config)
       (*edited.mutable_target()->mutable_pinned_images())[image].set_digest(
         digest);
-    if (edited.original().config() == record.config())
+    if (edited.original().config() == config)
       (*edited.mutable_original()->mutable_pinned_images())[image].set_digest(
         digest);
   });

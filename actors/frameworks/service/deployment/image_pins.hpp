@@ -26,4 +26,8 @@ bool take_digest(service_table& table, service_entry& service,
                  const InstanceRecord& record, const std::string& task,
                  const std::string& digest);
 
+/// The same for an image of the version with that configuration.
+bool pin_image(service_table& table, service_entry& service, timestamp config,
+               const std::string& image, const std::string& digest);
+
 } // namespace agora::service

@@ -358,6 +358,18 @@ void instance_tracker::record_failure(service_entry& service,
   context_.table.save_failure(service);
 }
 
+void instance_tracker::note_failed_pull(service_entry& service,
+                                        const instance& old,
+                                        const v1::ImagePull& result) {
+  InstanceRecord successor;
+  successor.set_host(old.record.host());
+  successor.set_agent_id(old.record.agent_id());
+  successor.set_config(service.target()->config());
+  successor.set_version(service.target()->version());
+  record_failure(service, successor, {}, v1::TASK_FAILED,
+                 short_message(result.message()), result.cause());
+}
+
 void instance_tracker::give_up(service_entry& service, const std::string& id,
                                const std::string& why) {
   const auto& record = service.instances.at(id).record;

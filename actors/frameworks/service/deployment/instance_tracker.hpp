@@ -31,6 +31,10 @@ public:
   void give_up(service_entry& service, const std::string& id,
                const std::string& why);
 
+  /// Counts a failure of the target, whose image `old`'s agent cannot pull.
+  void note_failed_pull(service_entry& service, const instance& old,
+                        const v1::ImagePull& result);
+
   /// Kills the instances that are drained, or whose time to drain is over.
   /// @returns the earliest deadline of those that still wait.
   std::optional<timestamp> finish_drains(service_entry& service);

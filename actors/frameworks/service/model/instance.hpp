@@ -44,6 +44,22 @@ struct port_readings {
   timestamp serves_from = 0;
 };
 
+/// How far an instance's agent has pulled the next version. See pull_handler.
+struct pull_progress {
+  /// The configuration whose images it pulls, and how many it has.
+  timestamp config = 0;
+  size_t pulled = 0;
+  /// Of the present attempt; 0 between two.
+  uint64_t request = 0;
+  timestamp ask_at = 0;
+  int unanswered = 0;
+  /// The instance is kept for the pull.
+  bool is_awaited = false;
+  /// What it pulls now, and how far it is, for people.
+  std::string image = {};
+  std::string detail = {};
+};
+
 /// One copy of an app, or of all containers of a pod.
 struct instance {
   InstanceRecord record;
@@ -57,6 +73,7 @@ struct instance {
   /// The master has said that the cluster network no longer needs it.
   bool has_left_network = false;
   port_readings listening = {};
+  pull_progress next_images = {};
 
   bool is_unreachable() const {
     return record.has_unreachable_at();

@@ -42,6 +42,8 @@ struct service_context {
   std::string home_region;
   /// An older master would refuse READ_USAGE.
   bool reads_usage = false;
+  /// The same for PULL_IMAGE.
+  bool pulls_images = false;
   /// How long a kill waits for the balancers, at most.
   timestamp drain_timeout = default_drain_timeout.count();
 };

@@ -26,6 +26,7 @@ agora_test(actors_master_test
           security/rotation_test.cpp
           tasks/executor_shutdown_test.cpp tasks/kill_cause_test.cpp
           tasks/batched_updates_test.cpp
+          tasks/image_pulls_test.cpp
           tasks/tasks_test.cpp tasks/usage_test.cpp tasks/spare_updates_test.cpp
           frameworks/tenant_upgrade_test.cpp
   DEPENDS agora::actors_master_decisions agora::actors_allocator)
@@ -33,6 +34,7 @@ agora_test(actors_master_transfers_test
   SOURCES transfers/transfers_test.cpp
   DEPENDS agora::actors_master_decisions agora::actors_allocator)
 agora_test(actors_master_network_test
-  SOURCES network/addresses_test.cpp network/requests_test.cpp
-          network/services_test.cpp
-  DEPENDS agora::actors_master_decisions agora::actors_allocator)
+  SOURCES network/addresses_test.cpp network/changes_test.cpp
+          network/requests_test.cpp network/services_test.cpp
+  DEPENDS agora::actors_master_decisions agora::actors_allocator
+          agora::actors_agent_network)

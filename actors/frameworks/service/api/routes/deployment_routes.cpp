@@ -7,6 +7,7 @@
 #include "actors/frameworks/service/api/verdict_judge.hpp"
 #include "actors/frameworks/service/codec/app_codec.hpp"
 #include "actors/frameworks/service/codec/pod_codec.hpp"
+#include "actors/frameworks/service/deployment/pull_handler.hpp"
 
 namespace agora::service {
 
@@ -18,7 +19,8 @@ std::string first_launch_wait(const service_entry& service) {
     for (const auto& task : one.record.tasks())
       if (task.state() == v1::TASK_STARTING && task.has_waits_for())
         return service.id + ": " + task.waits_for();
-  return {};
+  auto pull = explain_pull(service);
+  return pull.empty() ? "" : service.id + ": " + pull;
 }
 
 json_value deployment_view(const api_call& call, const deployment& which) {

@@ -9,6 +9,7 @@
 #include "actors/frameworks/service/api/routes/usage_routes.hpp"
 #include "actors/frameworks/service/codec/app_validator.hpp"
 #include "actors/frameworks/service/deployment/crash_watch.hpp"
+#include "actors/frameworks/service/deployment/pull_handler.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
 #include "actors/frameworks/service/placement/spec_needs.hpp"
 #include "actors/frameworks/service/state/network_membership.hpp"
@@ -387,7 +388,9 @@ http_response explain_service(api_call& call) {
   }
   for (const auto& [reason, count] : waiting)
     lines.emplace_back(counted(count, "instance") + ": " + reason + ".");
-  if (spec != nullptr && plan.outdated > stopping)
+  if (auto pull = explain_pull(*service); !pull.empty())
+    lines.emplace_back("The new version is " + pull + ".");
+  else if (spec != nullptr && plan.outdated > stopping)
     lines.emplace_back(
       counted(plan.outdated - stopping, "old instance")
       + (spec->app().numbered()

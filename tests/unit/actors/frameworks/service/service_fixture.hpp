@@ -168,6 +168,7 @@ protected:
     v1::scheduler::Event::Subscribed what;
     what.mutable_framework_id()->set_value("own");
     what.set_generation(generation);
+    what.set_pulls_images(pulls_images);
     machine->subscribed(what);
   }
 
@@ -237,6 +238,8 @@ protected:
   bool suppressed = false;
   /// Whether they confirm that the instances on trial run.
   bool agents_answer = true;
+  /// Whether the master knows PULL_IMAGE, from the next subscription on.
+  bool pulls_images = false;
   /// Of the next scheduler.
   service_scope scope;
   std::chrono::milliseconds drain_timeout = default_drain_timeout;
