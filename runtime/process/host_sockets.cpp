@@ -147,6 +147,41 @@ std::vector<host_socket> list_servers() {
   return sockets;
 }
 
+result<std::vector<host_socket>> list_tcp_listeners() {
+  std::vector<host_socket> sockets;
+  if (auto err
+      = add_sockets(false, socket_selection::servers, nullptr, sockets))
+    return err;
+  return sockets;
+}
+
+result<bool> has_tcp_clients() {
+  // In FIN_WAIT2 and TIME_WAIT, the client has all that the server has sent.
+  constexpr auto in_use = 1U << TCP_ESTABLISHED | 1U << TCP_SYN_RECV
+                          | 1U << TCP_FIN_WAIT1 | 1U << TCP_CLOSE_WAIT
+                          | 1U << TCP_LAST_ACK | 1U << TCP_CLOSING;
+  auto has_clients = false;
+  // A connection has the family of its listener.
+  for (auto family : {AF_INET, AF_INET6}) {
+    std::set<uint16_t> ports;
+    auto visit = [&](const inet_diag_msg& one) {
+      if (one.idiag_state == TCP_LISTEN)
+        ports.insert(one.id.idiag_sport);
+      else if (!std::ranges::equal(one.id.idiag_src, one.id.idiag_dst))
+        has_clients |= ports.contains(one.id.idiag_sport);
+    };
+    inet_diag_req_v2 query{
+      static_cast<uint8_t>(family), IPPROTO_TCP, 0, 0, 1U << TCP_LISTEN, {}};
+    auto err = dump_sockets(query, visit);
+    query.idiag_states = in_use;
+    if (!err && !ports.empty())
+      err = dump_sockets(query, visit);
+    if (err)
+      return err;
+  }
+  return has_clients;
+}
+
 std::optional<std::set<uint64_t>> sockets_outside(std::vector<pid_t> processes,
                                                   std::set<uint64_t> inodes) {
   constexpr size_t processes_limit = 100'000;

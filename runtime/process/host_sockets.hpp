@@ -57,6 +57,14 @@ list_sockets(const std::set<transport_port>& ports, socket_selection which);
 /// The servers on all ports, as far as they can be listed.
 std::vector<host_socket> list_servers();
 
+// /proc/net/tcp would tell these two as well, but each read of it walks the
+// whole machine's table of connections, which takes milliseconds.
+
+result<std::vector<host_socket>> list_tcp_listeners();
+
+/// Whether a client from another address is connected to a TCP listener.
+result<bool> has_tcp_clients();
+
 /// Those of `inodes` that neither these processes nor their descendants have
 /// open. Unset if one of them cannot be inspected.
 std::optional<std::set<uint64_t>> sockets_outside(std::vector<pid_t> processes,

@@ -5,7 +5,6 @@
 #include <sys/types.h>
 
 #include <cstdint>
-#include <istream>
 #include <optional>
 #include <vector>
 
@@ -16,9 +15,6 @@ struct tcp_listener {
   bool is_loopback = false;
   uint64_t inode = 0;
 };
-
-/// Reads a table in the form of /proc/net/tcp or tcp6.
-std::vector<tcp_listener> parse_tcp_listeners(std::istream& table);
 
 /// All listeners in the network of `task`, if that is not the caller's.
 /// Otherwise those of `ancestor` and its descendants. It blocks, and opens no

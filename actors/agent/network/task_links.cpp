@@ -3,9 +3,9 @@
 #include "actors/agent/network/task_links.hpp"
 
 #include "actors/agent/network/netlink_socket.hpp"
-#include "actors/agent/network/task_sockets.hpp"
 #include "runtime/isolation/group_namespaces.hpp"
 #include "runtime/process/cgroup_files.hpp"
+#include "runtime/process/network_namespace.hpp"
 #include "runtime/process/unique_fd.hpp"
 
 #include <arpa/inet.h>

@@ -3,56 +3,17 @@
 #include "actors/agent/network/task_sockets.hpp"
 
 #include "actors/agent/network/socket_address.hpp"
-#include "runtime/base/words.hpp"
-#include "runtime/process/cgroup_files.hpp"
-#include "runtime/process/unique_fd.hpp"
-
-#include <netinet/tcp.h>
-
-#include <algorithm>
-#include <fcntl.h>
-#include <sched.h>
-#include <set>
-#include <thread>
+#include "runtime/process/host_sockets.hpp"
+#include "runtime/process/network_namespace.hpp"
 
 namespace agora::network {
 
-void run_within(const std::filesystem::path& space,
-                const std::function<void()>& work) {
-  std::thread{[&] {
-    const unique_fd file{::open(space.c_str(), O_RDONLY | O_CLOEXEC)};
-    if (file && ::setns(file.get(), CLONE_NEWNET) == 0)
-      work();
-  }}.join();
-}
-
-bool lists_inbound_connection(const std::string& sockets) {
-  enum field : uint8_t { own_address = 1, own_port, peer_address, state = 5 };
-  std::set<std::string> listening;
-  std::set<std::string> connected;
-  for (const auto& line : split_words(sockets, "\n")) {
-    auto fields = split_words(line, " :");
-    fields.resize(state + 1);
-    auto now = std::strtol(fields[state].c_str(), nullptr, 16);
-    if (now == TCP_LISTEN)
-      listening.insert(fields[own_port]);
-    // In the last two states, the client has all that the task has sent.
-    else if (fields[own_address] != fields[peer_address] && now != TCP_TIME_WAIT
-             && now != TCP_FIN_WAIT2)
-      connected.insert(fields[own_port]);
-  }
-  return std::ranges::any_of(listening, [&](const auto& port) {
-    return connected.contains(port);
-  });
-}
-
 bool has_inbound_connection(const std::filesystem::path& space) {
-  std::string sockets;
+  result<bool> has_clients = false;
   run_within(space, [&] {
-    sockets = read_small_file("/proc/thread-self/net/tcp")
-              + read_small_file("/proc/thread-self/net/tcp6");
+    has_clients = has_tcp_clients();
   });
-  return lists_inbound_connection(sockets);
+  return !has_clients || *has_clients;
 }
 
 std::string try_connection(const std::filesystem::path& space, ipv4 address,

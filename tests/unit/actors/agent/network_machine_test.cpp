@@ -1,7 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/network/name_router.hpp"
-#include "actors/agent/network/task_sockets.hpp"
 #include "actors/agent/network/view_store.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/network/network_names.hpp"
@@ -202,17 +201,6 @@ TEST_F(NetworkMachineTest, OpensTheFilesOfTheFirstRelease) {
   EXPECT_TRUE(view.resolve(web, "db"));
   EXPECT_FALSE(view.resolve({"", "/shop/other"}, "db"));
   EXPECT_TRUE(view.find(db)->instances(0).is_ready());
-}
-
-TEST(TaskSocketsTest, OnlyClientsFromOutsideHoldADrain) {
-  const std::string idle = "  sl  local_address rem_address   st\n"
-                           " 0: 00000000:0050 00000000:0000 0A 0\n"
-                           " 1: 0200D80A:9C40 0A00DF0A:1538 01 0\n"
-                           " 2: 0100007F:0050 0100007F:9C41 01 0\n"
-                           " 3: 0200D80A:0050 0201D80A:9C42 06 0\n";
-  EXPECT_FALSE(lists_inbound_connection(idle));
-  EXPECT_TRUE(
-    lists_inbound_connection(idle + " 4: 0200D80A:0050 0201D80A:9C43 01 0\n"));
 }
 
 TEST(AddressPlanTest, RefusesWhatCannotBeDivided) {
