@@ -27,7 +27,7 @@ constexpr size_t hurried_checks_per_step = 4;
 constexpr size_t hurried_steps_limit = 10;
 /// Among so many extra attempts, a server that nearly always answers with an
 /// error would pass one. So after an error, it must pass several in a row.
-constexpr uint32_t confirmations_after_error = 4;
+constexpr uint32_t confirmations_after_error = 5;
 constexpr int http_unavailable = 503;
 
 milliseconds check_seconds(double seconds) {
@@ -290,10 +290,11 @@ void check_machine::finish_attempt(const check_key& key,
   auto passes = which.decides_health
                   ? failure_of(which.definition, result).empty()
                   : has_come_up(which.definition, result);
-  if (!passes && result.code && which.decides_health
+  if (!passes && (result.code || which.missing_confirmations > 0)
+      && which.decides_health
       && which.definition.type() == v1::HealthCheck::HTTP) {
     which.missing_confirmations = confirmations_after_error;
-  } else if (passes && is_extra && which.missing_confirmations > 0) {
+  } else if (passes && is_extra && which.missing_confirmations > 1) {
     --which.missing_confirmations;
   } else if (passes) {
     which.hurried_since.reset();

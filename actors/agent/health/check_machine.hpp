@@ -54,7 +54,7 @@ private:
     /// An attempt that begins earlier is extra, and its failure does not count.
     time_point regular_at = {};
     time_point began_at = {};
-    /// Extra attempts that must pass before one counts.
+    /// The extra attempts that must still pass, with the one that counts.
     uint32_t missing_confirmations = 0;
     std::optional<bool> passing = {};
     uint32_t failures = 0;

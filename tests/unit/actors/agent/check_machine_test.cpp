@@ -135,14 +135,18 @@ TEST_F(CheckMachineTest, ServerThatSeldomWorksPassesNoExtraAttempt) {
   check.set_interval_seconds(60);
   check.set_grace_period_seconds(300);
   machine.start(what, now);
-  auto reports_after = [&](int code) {
+  auto reports_after = [&](std::optional<int> code) {
     machine.tick(now = std::max(now, *machine.next_deadline()));
     auto probe = std::get<network_probe>(machine.take_outputs().at(0));
-    machine.attempt_ended({probe.attempt, code, {}}, now);
+    machine.attempt_ended({probe.attempt, code, code ? "" : "reset"}, now);
     return machine.take_outputs().size();
   };
   for (auto code : {500, 200, 500, 200, 200, 200, 200, 500, 200, 200, 200, 200})
     EXPECT_EQ(reports_after(code), 0U);
+  // A reset connection has no code.
+  EXPECT_EQ(reports_after(std::nullopt), 0U);
+  for (int i = 0; i < 4; ++i)
+    EXPECT_EQ(reports_after(200), 0U);
   EXPECT_EQ(reports_after(200), 1U);
 }
 
