@@ -13,29 +13,29 @@ void send_pull_report(containerizer_ptr self, session::TaskImagePull report) {
     self->send(agent, std::move(report));
 }
 
-/// What has failed outside the pull may not fail for the successor, which has
-/// its own user and mounts.
 void pull_ended(containerizer_ptr self, image_pull& pull) {
   auto& result = *pull.report.mutable_result();
   const auto* puller = find_container(self, pull.puller);
   const auto* failed = puller != nullptr && puller->end
                          ? std::get_if<container_failed>(&*puller->end)
                          : nullptr;
-  if (failed != nullptr && !failed->cancelled
-      && failed->cause.step() == v1::TaskCause::PULL) {
-    result.set_state(v1::ImagePull::FAILED);
-    result.set_message(failed->text);
-    *result.mutable_cause() = failed->cause;
-  } else if (result.state() == v1::ImagePull::PULLING) {
+  if (result.state() == v1::ImagePull::PULLING) {
     result.set_state(v1::ImagePull::SKIPPED);
+    if (failed != nullptr && !failed->cancelled) {
+      result.set_state(v1::ImagePull::FAILED);
+      result.set_message(failed->text);
+      *result.mutable_cause() = failed->cause;
+    }
   }
   send_pull_report(self, pull.report);
 }
 
 void begin_pull(containerizer_ptr self, held_container& running,
                 session::PullTaskImage order, session::TaskImagePull report) {
-  const container_id id{running.what.container.text() + "-next-"
-                        + std::to_string(order.request())};
+  // The files of an earlier agent process's puller may not be gone yet.
+  const container_id id{
+    running.what.container.text() + "-next-"
+    + std::to_string(to_nanoseconds(self->state.options.clock()))};
   auto start = configure_task({}, {}, order.task(), {}, id, {});
   auto config = std::make_shared<container_config>(*start.config);
   config->resources = running.what.config->resources;
@@ -69,14 +69,15 @@ void pull_for_successor(containerizer_ptr self, successor_pull what) {
     return send_pull_report(self, std::move(report));
   result.set_state(v1::ImagePull::PULLING);
   auto pull = running->pull;
-  if (pull && pull->report.result().request() == result.request())
+  if (pull && pull->report.result().request() == result.request()) {
+    // The answer must not wait for the disk, so it has the last reading.
+    send_pull_report(self, pull->report);
     return read_pull_progress(
-      self, pull->puller, [self, pull](const std::string& progress) {
-        auto now = pull->report;
-        if (now.result().state() == v1::ImagePull::PULLING)
-          now.mutable_result()->set_message(progress);
-        send_pull_report(self, std::move(now));
+      self, pull->puller, [pull](const std::string& progress) {
+        if (pull->report.result().state() == v1::ImagePull::PULLING)
+          pull->report.mutable_result()->set_message(progress);
       });
+  }
   send_pull_report(self, report);
   // A task has one pull at a time. The next call begins the new one.
   if (pull && find_container(self, pull->puller) != nullptr)
@@ -88,6 +89,7 @@ void pull_for_successor(containerizer_ptr self, successor_pull what) {
 void finish_pull(containerizer_ptr self, held_container& puller) {
   auto& result = *puller.pull->report.mutable_result();
   result.set_state(v1::ImagePull::PULLED);
+  result.clear_message();
   if (puller.what.config->options.resolves_tag)
     result.set_image_digest(
       self->state.options.host->resolved_digest(puller.what.container));

@@ -77,8 +77,12 @@ void relay_pull_request(master_context& context, const framework_id& framework,
   }
   auto session = context.agents.session_of(running->agent->id);
   if (!session || !context.open_sessions.contains(*session)
-      || context.is_full(*session))
-    return;
+      || context.is_full(*session)) {
+    // The scheduler would take silence for an older agent, and stop the task.
+    result.set_state(v1::ImagePull::PULLING);
+    result.set_message("waiting for its agent");
+    return send_pull_result(context, from, std::move(result));
+  }
   order.mutable_framework_id()->set_value(framework.text());
   order.set_request(call.request());
   *order.mutable_secrets()

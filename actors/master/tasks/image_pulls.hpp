@@ -9,8 +9,8 @@
 
 namespace agora {
 
-/// Passes a PULL_IMAGE on to the task's agent, or answers it if it is refused.
-/// A full session gets none.
+/// Passes a PULL_IMAGE on to the task's agent, or answers it if it is refused,
+/// or if the agent cannot take it now.
 void relay_pull_request(master_context& context, const framework_id& framework,
                         session_number from, const v1::PullImage& call);
 

@@ -5,6 +5,7 @@
 #include "actors/frameworks/definition/launch/task_info.hpp"
 #include "actors/frameworks/definition/shared_volumes.hpp"
 #include "actors/frameworks/kit/scheduler_machine.hpp"
+#include "actors/frameworks/kit/task_end.hpp"
 #include "actors/frameworks/service/codec/pod_codec.hpp"
 #include "actors/frameworks/service/deployment/image_pins.hpp"
 #include "actors/frameworks/service/model/pinned_images.hpp"
@@ -19,8 +20,10 @@ namespace agora::service {
 namespace {
 
 constexpr timestamp pull_call_pause = 1'000;
-/// An older agent answers none.
+/// An older agent answers none. After any answer, silence is more likely a
+/// partition, which the master notices in time.
 constexpr int unanswered_calls_limit = 5;
+constexpr int later_unanswered_calls_limit = 120;
 
 /// The app, or a pod's containers, as far as they have images.
 std::vector<App> image_users(const Spec& spec) {
@@ -45,8 +48,8 @@ bool is_replaced_in_place(const service_entry& service, const instance& which,
                           const Spec& target) {
   const auto* own = service.find_config(which.record.config());
   return own != nullptr && own->config() != target.config() && !which.leaving
-         && which.is_available() && !which.is_unknown()
          && has_local_volume(own->app())
+         && which.record.number() < target.app().instances()
          && own->app().role() == target.app().role()
          && std::ranges::none_of(service.instances, [&](const auto& entry) {
               const auto& other = entry.second;
@@ -54,6 +57,15 @@ bool is_replaced_in_place(const service_entry& service, const instance& which,
                      && other.record.agent_id() == which.record.agent_id()
                      && other.is_running();
             });
+}
+
+/// One that has served when the pull began is kept through a bad moment too.
+/// If the pull fails, nothing would take its place.
+bool is_worth_keeping(const instance& which, const Spec& target,
+                      timestamp now) {
+  return which.next_images.config == target.config()
+           ? which.is_active(target.app().unreachable_strategy(), now)
+           : which.is_available() && !which.is_unknown();
 }
 
 v1::PullImage pull_of(const Spec& spec, const App& user) {
@@ -70,18 +82,18 @@ std::optional<timestamp> pull_handler::hold_kills(service_entry& service,
                                                   const service_goal& goal,
                                                   rollout_plan& plan,
                                                   bool is_connected) {
-  const auto* target = goal.target();
-  if (target == nullptr || !has_local_volume(target->app()))
-    return std::nullopt;
   for (auto& [id, one] : service.instances)
     one.next_images.is_awaited = false;
-  if (!context_.pulls_images || !goal.replaces || plan.wanted == 0)
+  const auto* target = goal.target();
+  if (!context_.pulls_images || target == nullptr || !goal.replaces
+      || plan.available >= plan.wanted || !has_local_volume(target->app()))
     return std::nullopt;
   std::optional<timestamp> next;
   std::erase_if(plan.kill, [&](const std::string& id) {
     auto& one = service.instances.at(id);
     auto& progress = one.next_images;
     progress.is_awaited = is_replaced_in_place(service, one, *target)
+                          && is_worth_keeping(one, *target, context_.now)
                           && pull(id, one, goal.versions.front(), is_connected);
     if (progress.is_awaited)
       next = kit::earliest({next, progress.ask_at});
@@ -96,18 +108,21 @@ bool pull_handler::pull(const std::string& id, instance& which,
   if (progress.config != target.spec->config())
     progress = {target.spec->config()};
   auto users = image_users(*target.spec);
-  auto task = std::ranges::find(which.record.tasks(), v1::TASK_RUNNING,
-                                &InstanceRecord::Task::state);
+  auto task = std::ranges::find_if_not(which.record.tasks(), kit::has_ended,
+                                       &InstanceRecord::Task::state);
   if (progress.pulled >= users.size() || task == which.record.tasks().end())
     return false;
-  if (progress.request == 0 && target.delayed_until > context_.now)
-    progress.ask_at = target.delayed_until;
-  else if (progress.request == 0)
-    progress.ask_at = 0;
   if (progress.ask_at > context_.now)
     return true;
+  if (progress.request == 0 && target.delayed_until > context_.now) {
+    // A user may end the delay.
+    progress.ask_at
+      = std::min(target.delayed_until, context_.now + pull_call_pause);
+    return true;
+  }
   progress.unanswered = is_connected ? progress.unanswered + 1 : 0;
-  if (progress.unanswered > unanswered_calls_limit)
+  if (progress.unanswered > (progress.has_answer ? later_unanswered_calls_limit
+                                                 : unanswered_calls_limit))
     return false;
   if (progress.request == 0) {
     progress.request = last_request_
@@ -135,6 +150,7 @@ void pull_handler::take_result(const v1::ImagePull& result) {
     return;
   constexpr size_t detail_bytes = 100;
   progress.unanswered = 0;
+  progress.has_answer = true;
   progress.detail.clear();
   if (result.state() == v1::ImagePull::PULLING) {
     progress.detail = valid_utf8(result.message().substr(0, detail_bytes));
@@ -145,6 +161,7 @@ void pull_handler::take_result(const v1::ImagePull& result) {
   if (result.state() == v1::ImagePull::FAILED)
     return instances_.note_failed_pull(*service, one, result);
   ++progress.pulled;
+  progress.ask_at = 0;
   // With the digest, the successor does not even ask the registry.
   pin_image(context_.table, *service, progress.config, progress.image,
             result.image_digest());

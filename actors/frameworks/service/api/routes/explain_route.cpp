@@ -294,7 +294,7 @@ std::string suspect_task(const service_entry& service,
              : service.record.failed_job().task();
   const auto& failure = service.failure;
   // While instances keep failing, the newest has not said why yet.
-  if (failure.has_task_id() && service.target() != nullptr
+  if (!failure.task_id().empty() && service.target() != nullptr
       && failure.version() >= service.target()->configured_at()
       && std::ranges::none_of(service.instances, [&](const auto& entry) {
            return entry.second.record.tasks(0).first_success() > failure.at();

@@ -80,6 +80,26 @@ TEST_F(SuccessorPullTest, AFailureCountsAndIsRepeatedAfterTheBackoff) {
   EXPECT_THAT(to_json(health), HasSubstr("no such tag"));
 }
 
+TEST_F(SuccessorPullTest, WithoutABackoffAFailureIsRepeatedEachSecond) {
+  create("'image':'db:2','backoffSeconds':0,");
+  answer(asked().value_or(v1::PullImage{}), v1::ImagePull::FAILED);
+  EXPECT_FALSE(asked());
+  pass(1000);
+  EXPECT_TRUE(asked());
+}
+
+TEST_F(SuccessorPullTest, ABadMomentOfTheOldInstanceDoesNotStopIt) {
+  answer(release(), v1::ImagePull::FAILED);
+  for (auto state : {v1::TASK_UNREACHABLE, v1::TASK_RUNNING}) {
+    update(task(), state, [](auto& news) {
+      news.set_healthy(false);
+    });
+    for (int i = 0; i < 20; ++i)
+      pass(1000);
+    EXPECT_THAT(killed, IsEmpty());
+  }
+}
+
 TEST_F(SuccessorPullTest, AnAnswerAboutAnEarlierReleaseStopsNothing) {
   auto first = release();
   auto second = release("db:3");

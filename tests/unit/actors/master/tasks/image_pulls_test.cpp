@@ -63,6 +63,12 @@ TEST_F(PullRelayTest, TheAgentGetsNothingButTheImage) {
   EXPECT_TRUE(order.task().container().volumes().empty());
 }
 
+TEST_F(PullRelayTest, TheMasterAnswersForAnAgentThatIsAway) {
+  bench.lose(agent.session);
+  ask_to_pull(owner, "docker {image: 'db'}");
+  EXPECT_EQ(results_of(owner).at(0).state(), v1::ImagePull::PULLING);
+}
+
 TEST_F(PullRelayTest, WhatALaunchWouldRefuseFails) {
   for (const auto& [container, why] : std::map<std::string, std::string>{
          {"docker {image: 'db' config {type: REFERENCE reference {name: 'n'}}}",
