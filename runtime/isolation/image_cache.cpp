@@ -231,6 +231,17 @@ bool image_cache::is_confirmed_since(const std::string& name,
   return !missing && since < asked && asked <= fs::file_time_type::clock::now();
 }
 
+bool image_cache::lease_resolved(const std::string& reference,
+                                 const std::string& key,
+                                 fs::file_time_type since) const {
+  auto name = name_of_pinned(reference);
+  auto digest = is_confirmed_since(name, since) ? registry_digest_of(name) : "";
+  // By the digest, since a pull may move the tag meanwhile.
+  return !digest.empty()
+         && (std::ofstream{digest_note_of(key)} << digest << std::flush)
+         && lease(name_of_digest(digest), key);
+}
+
 void image_cache::remember_location(const std::string& name,
                                     const std::string& location) const {
   auto guard = lock_all(LOCK_SH);

@@ -73,6 +73,16 @@ public:
   void confirm(const std::string& name,
                std::filesystem::file_time_type asked) const;
 
+  /// Gives the container the image of a tag that it is to resolve, and notes
+  /// the digest. False unless the registry has confirmed the tag since then.
+  bool lease_resolved(const std::string& reference, const std::string& key,
+                      std::filesystem::file_time_type since) const;
+
+  /// The name of a tag that is resolved for a pin.
+  static std::string name_of_pinned(const std::string& reference) {
+    return "pinned " + name_of(reference);
+  }
+
   bool is_confirmed_since(const std::string& name,
                           std::filesystem::file_time_type since) const;
 

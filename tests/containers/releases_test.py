@@ -144,6 +144,12 @@ class ReleasesTest(ContainerTest):
         self.agora("app", "rollback", "/web", "--wait")
         self.assertEqual(self.builds(), ["one"])
 
+    def test_instances_that_share_a_look_up_run_the_newest_build(self):
+        for build in "one", "two":
+            self.push(build)
+            self.release("--pull", instances=8, env={"BUILD": build})
+            self.assertEqual(self.builds(), [build] * 8)
+
     def test_a_pull_that_corrects_another_is_no_rollback(self):
         self.release()
         self.push("broken", port=9000)

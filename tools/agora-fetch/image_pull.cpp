@@ -55,8 +55,8 @@ public:
       partition_(partition_of(plan.role)),
       cache_(plan.work_dir, plan.role, plan.has_agent_login),
       staging_(cache_.staging(plan.key)),
-      name_((plan.resolves_tag ? "pinned " : "")
-            + image_cache::name_of(plan.reference)),
+      name_(plan.resolves_tag ? image_cache::name_of_pinned(plan.reference)
+                              : image_cache::name_of(plan.reference)),
       deadline_(pull_clock::now() + std::chrono::milliseconds{plan.timeout_ms}),
       tools_{plan_, login_, staging_, deadline_} {
     // nop

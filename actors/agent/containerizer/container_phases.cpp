@@ -14,6 +14,7 @@
 #include "actors/agent/containerizer/launch_progress.hpp"
 #include "actors/agent/containerizer/process/process_spec.hpp"
 #include "actors/agent/containerizer/sandbox_preparation.hpp"
+#include "actors/agent/containerizer/shared_look_ups.hpp"
 #include "actors/agent/containerizer/successor_pulls.hpp"
 #include "actors/agent/containerizer/usage/lending.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
@@ -198,6 +199,8 @@ struct phase_performer {
         auto* held = find_container(actor, key);
         if (!found || held == nullptr)
           return cannot_start(actor, key, found ? status{} : found.error());
+        if (found->needs_pull && await_look_up(actor, *held))
+          return;
         if (only_pulls(*held) && !found->needs_pull)
           return finish_pull(actor, *held);
         if (!found->unkept_paths.empty())

@@ -111,6 +111,8 @@ struct containerizer_state {
     bool needs_sandbox = false;
     /// Null unless it has been asked to pull for its successor, or only pulls.
     std::shared_ptr<image_pull> pull = {};
+    /// How many look-ups of its tag it has shared.
+    int look_ups = 0;
   };
 
   /// A mount or path disk. Its chores run apart from all others, since it may hang.
@@ -136,6 +138,8 @@ struct containerizer_state {
   std::map<caf::actor_addr, container_events> unsent_events;
   /// By their top-level container, oldest first.
   std::map<container_id, std::vector<container_id>> nested;
+  /// By role and tag: the container that resolves it, and then those that wait.
+  std::map<std::string, std::vector<container_id>> look_ups;
   /// Found running after a restart, and not wanted.
   std::unordered_map<std::string, bool> strays;
   /// Recovered containers that were still fetching: they have not run.

@@ -7,6 +7,7 @@
 #include "actors/agent/containerizer/container_phases.hpp"
 #include "actors/agent/containerizer/exclusive_ports.hpp"
 #include "actors/agent/containerizer/process/process_spec.hpp"
+#include "actors/agent/containerizer/shared_look_ups.hpp"
 #include "actors/agent/containerizer/usage/lending.hpp"
 #include "actors/agent/containerizer/usage/use_reports.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
@@ -40,6 +41,7 @@ void helper_changed(containerizer_ptr self, const container_id& id,
   const auto* exited = std::get_if<process_exited>(&event);
   if (which == nullptr)
     return;
+  end_look_up(self, *which);
   if (exited == nullptr)
     phase_failed(self, id,
                  helper_failure(*which)

@@ -242,6 +242,12 @@ public:
                        what.config->confinement.root_id());
     const auto& key = what.container.text();
     const auto& options = what.config->options;
+    // An earlier look-up could have missed the push that this launch is for.
+    std::error_code is_new;
+    auto launched
+      = options.resolves_tag
+          ? fs::last_write_time(directory_of(what.container), is_new)
+          : fs::file_time_type{};
     if (auto code = make_directories(directory_of(what.container), 0700))
       return fail(errc::io_failed,
                   "cannot make the container's directory: " + code.message());
@@ -261,8 +267,10 @@ public:
                   ? image_cache::name_of(options.image)
                   : image_cache::name_of_digest(options.image_digest);
     if (!fs::exists(images_.lease_of(key), ignored)
-        && (options.always_pulls || options.resolves_tag
-            || !own_images.lease(name, key)))
+        && (options.resolves_tag
+              ? is_new
+                  || !own_images.lease_resolved(options.image, key, launched)
+              : options.always_pulls || !own_images.lease(name, key)))
       return provisioned_container{true};
     auto image = read_image_defaults(images_.lease_of(key));
     if (!image)
