@@ -13,7 +13,7 @@ agora_library(tools/agora_load_emulation ACTORS
   SOURCES emulation/emulated_agents.cpp emulation/emulated_frameworks.cpp
           emulation/load_scheduler_actor.cpp emulation/shared_link_actor.cpp
           emulation/separate_link_actor.cpp emulation/emulated_network.cpp
-  DEPENDS agora::actors_agent agora::actors_agent_network
+  DEPENDS agora::actors_agent agora::runtime_network
           agora::actors_scheduler agora::runtime_node
           agora::runtime_resources agora::tools_agora_load_model)
 

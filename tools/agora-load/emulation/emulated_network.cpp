@@ -2,7 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora-load/emulation/emulated_network.hpp"
 
-#include "actors/agent/network/network_machine.hpp"
+#include "runtime/network/network_changes.hpp"
+
+#include <utility>
 
 namespace agora::load {
 
@@ -11,7 +13,7 @@ namespace {
 /// Only the agent's actor calls it.
 class emulated_network final : public network_host {
 public:
-  explicit emulated_network(network::ipv4 address) : address_(address) {
+  explicit emulated_network(uint32_t address) : address_(address) {
     // nop
   }
 
@@ -20,24 +22,36 @@ public:
   }
 
   void receive(const std::string& bytes) override {
-    constexpr uint32_t path_mtu = 1500;
     network::Update update;
-    if (!update.ParseFromString(bytes) || !machine_.receive(std::move(update)))
+    if (!update.ParseFromString(bytes))
       return;
-    if (const auto& settings = machine_.inputs().view.settings())
-      machine_.set_facts({"", address_, path_mtu}, *settings);
-    machine_.applied(machine_.plan(), {});
+    if (update.begins_snapshot() && !update.keeps_nodes())
+      nodes_.clear();
+    for (auto& node : *update.mutable_nodes())
+      if (auto id = node.agent_id(); node.subnet() != 0)
+        nodes_[id] = std::move(node);
+      else
+        nodes_.erase(id);
+    next_.set_applied(update.sequence());
+    if (update.has_settings()) {
+      auto& state = *next_.mutable_state();
+      state.mutable_node()->set_address(address_);
+      state.set_takes_changes(true);
+      if (!update.begins_snapshot())
+        state.set_nodes_digest(network::nodes_digest(nodes_));
+    }
     if (wake_)
       wake_();
   }
 
   void disconnect() override {
-    machine_.disconnect();
+    next_.Clear();
   }
 
   std::optional<std::string> take_report() override {
-    auto report = machine_.take_report({});
-    return report ? std::optional{report->SerializeAsString()} : std::nullopt;
+    if (!next_.has_applied())
+      return std::nullopt;
+    return std::exchange(next_, {}).SerializeAsString();
   }
 
   std::string firewall_report() const override {
@@ -49,8 +63,9 @@ public:
   }
 
 private:
-  network::ipv4 address_;
-  network::network_machine machine_;
+  uint32_t address_;
+  std::map<std::string, cluster::NetworkNode> nodes_;
+  network::Report next_;
   std::function<void()> wake_;
 };
 
@@ -58,7 +73,7 @@ private:
 
 std::shared_ptr<network_host> make_emulated_network(uint32_t number) {
   // 198.18.0.0/15 is reserved for benchmarks.
-  constexpr network::ipv4 first_address = 0xc6120001;
+  constexpr uint32_t first_address = 0xc6120001;
   return std::make_shared<emulated_network>(first_address + number);
 }
 

@@ -9,8 +9,9 @@
 
 namespace agora::load {
 
-/// An agent's own decisions about the cluster network, without a kernel. It
-/// sends no packet, and has no task on the network.
+/// Gives the leader the work of a member of the cluster network: it joins,
+/// keeps the nodes, and confirms each update. It plans no rules, because one
+/// core cannot do that for all agents, and has no task on the network.
 /// @param number Of the agent, for an address of its own.
 std::shared_ptr<network_host> make_emulated_network(uint32_t number);
 
