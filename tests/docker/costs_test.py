@@ -9,6 +9,7 @@ import contextlib
 import os
 import pathlib
 import random
+import tarfile
 import threading
 import unittest
 import urllib.request
@@ -34,10 +35,14 @@ def large_layer(seed):
                    for top, _, names in os.walk(f"/usr/{part}")
                    for name in names)
     random.Random(seed).shuffle(files)
-    size = 0
+    size, made = 0, set()
     for file in files:
         if not file.is_symlink() and file.stat().st_size < 1 << 19:
             size += file.stat().st_size
+            # Builders give each directory an entry.
+            for parent in sorted(set(file.parents) - made):
+                made.add(parent)
+                yield images.entry(f"opt{parent}", type=tarfile.DIRTYPE)
             yield images.entry(f"opt{file}", file.read_bytes())
         if size > LARGE_BYTES:
             return

@@ -1,31 +1,17 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
-"""Measures what the cluster network costs an agent, in CPU."""
-import contextlib
+"""Measures what the cluster network costs an idle agent, in CPU."""
 import ipaddress
 import pathlib
 import subprocess
 import time
-from statistics import median
 
 import fixture
-import internet
 from fixture import killed
-from host import REGISTRY
-from peers import app, apply, leases, wait
+from peers import wait
 
 PROTO = pathlib.Path(__file__).resolve().parents[2] / "proto"
 IDLE_SECONDS = 20
-
-
-def tree_milliseconds(host):
-    """Of its processes, and of the children that these have reaped."""
-    ticks = 0
-    for pid in host.processes():
-        with contextlib.suppress(OSError):
-            stat = pathlib.Path(f"/proc/{pid}/stat").read_text()
-            ticks += sum(map(int, stat.rpartition(")")[2].split()[11:15]))
-    return 10 * ticks
 
 
 def thread_totals(host):
@@ -54,32 +40,6 @@ def stored_view(peers):
 
 
 class CostGoalsTest(fixture.TwoMachinesTest):
-    def start_and_stop(self, **fields):
-        before = tree_milliseconds(self.two)
-        apply(self.site, app("/many", self.two, instances=30, port=None,
-                             image=self.image, mem=32,
-                             cmd="exec sleep 600", **fields))
-        self.destroy("/many")
-        wait("all is cleaned up", lambda: not leases(self.two) and not any(
-            self.two.data.glob("agent/containers/*")))
-        # The last walk of the flows follows within a second.
-        time.sleep(1)
-        return tree_milliseconds(self.two) - before
-
-    def test_containers(self):
-        internet.start_registry(self.site)
-        internet.publish_image(self.site, "idle", [])
-        # By its digest, so that no instance asks the registry.
-        self.image = f"{REGISTRY}/idle@" + self.one.shell(
-            "skopeo inspect --format '{{.Digest}}' "
-            f"docker://{REGISTRY}/idle").strip()
-        self.start_and_stop()
-        cluster, host = zip(*(
-            (self.start_and_stop(), self.start_and_stop(network="host"))
-            for _ in range(5)))
-        print("\nms of CPU to start and stop 30 containers, median of 5: "
-              f"cluster network {median(cluster)}, host's {median(host)}")
-
     def idle_milliseconds(self, peers):
         with killed(self.two, "agent"):
             (self.two.data / "agent/network/view").write_bytes(

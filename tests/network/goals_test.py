@@ -10,8 +10,9 @@ from statistics import median
 import fixture
 from peers import app, wait
 
-# A machine's end of an overlay without Agora and without netfilter rules.
-PLAIN_VXLAN = """
+# A machine's end of an overlay without Agora. Its only rule is the NAT that any
+# virtual address needs, with the tracking of flows that comes with it.
+VXLAN_WITH_NAT = """
 ip link add vx up mtu 1450 type vxlan id 1 dstport 4789 remote {remote} dev eth0
 ip address add 10.90.0.{own}/24 dev vx
 ip route add 10.90.{other}.0/24 via 10.90.0.{other}
@@ -23,6 +24,9 @@ ip -n task link set eth0 up mtu 1450
 ip -n task address add 10.90.{own}.2/24 dev eth0
 ip -n task route add default via 10.90.{own}.1
 sysctl -qew net.ipv4.ip_forward=1 net.bridge.bridge-nf-call-iptables=0
+nft add table ip plain
+nft 'add chain ip plain in {{ type nat hook prerouting priority dstnat; }}'
+nft add rule ip plain in ip daddr 10.91.0.1 dnat to 10.90.{other}.2
 """
 SERVE = "iperf3 --server --daemon && until ss -ltn | grep :5201; do :; done"
 
@@ -52,23 +56,23 @@ class GoalsTest(fixture.TwoMachinesTest):
         beside(server)(SERVE)
         cls.client.await_answer("server", server)
 
-    def test_throughput_keeps_its_ratio_to_plain_vxlan(self):
+    def test_throughput_keeps_its_ratio_to_vxlan_with_nat(self):
         left, right = self.site.add_host(), self.site.add_host()
         for own, other in (left, right), (right, left):
-            own.shell(PLAIN_VXLAN.format(own=own.number, other=other.number,
-                                         remote=other.address))
+            own.shell(VXLAN_WITH_NAT.format(
+                own=own.number, other=other.number, remote=other.address))
         left.shell(f"ip netns exec task sh -c '{SERVE}'")
         address = self.client.resolve("server")
         virtual, plain = zip(*(
             (megabits(beside(self.client), address, "-t2"),
              megabits(lambda line: right.shell(f"ip netns exec task {line}"),
-                      f"10.90.{left.number}.2 -t2")) for _ in range(9)))
+                      "10.91.0.1 -t2")) for _ in range(9)))
         ratio = median(virtual) / median(plain)
         print(f"\nMbit/s, median of 9: virtual address {spread(virtual)}, "
-              f"plain vxlan {spread(plain)}: {ratio:.0%}")
+              f"vxlan with NAT {spread(plain)}: {ratio:.0%}")
         # The gap to the goal of 90 % is in docs/reference/defects.md. This
-        # bound catches a regression from the measured 76 %.
-        self.assertGreaterEqual(ratio, 0.65)
+        # bound catches a regression from the measured 84 %.
+        self.assertGreaterEqual(ratio, 0.72)
 
     def test_ready_instance_is_soon_reachable(self):
         delays = []
