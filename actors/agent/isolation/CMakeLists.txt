@@ -4,6 +4,7 @@ agora_library(actors/agent/isolation ACTORS
   SOURCES confinement.cpp container_groups.cpp host_probe.cpp host_view.cpp
           image_conventions.cpp
           kept_files.cpp isolation_planner.cpp isolation_settings.cpp
+          container_images.cpp
           linux_host.cpp name_files.cpp device_planner.cpp
           container_privileges.cpp container_setup.cpp backup_files.cpp
           external_mounts.cpp

@@ -8,6 +8,7 @@
 #include "actors/agent/isolation/backup_files.hpp"
 #include "actors/agent/isolation/confinement.hpp"
 #include "actors/agent/isolation/container_groups.hpp"
+#include "actors/agent/isolation/container_images.hpp"
 #include "actors/agent/isolation/container_setup.hpp"
 #include "actors/agent/isolation/device_planner.hpp"
 #include "actors/agent/isolation/external_mounts.hpp"
@@ -19,16 +20,13 @@
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/sandbox/tree_removal.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
-#include "actors/container/container_secrets.hpp"
 #include "runtime/base/directories.hpp"
-#include "runtime/isolation/host_files.hpp"
 #include "runtime/isolation/image_cache.hpp"
 #include "runtime/isolation/image_check.hpp"
 #include "runtime/isolation/image_config.hpp"
 #include "runtime/isolation/image_layers.hpp"
 #include "runtime/isolation/seccomp_profile.hpp"
 #include "runtime/isolation/thread_descriptors.hpp"
-#include "runtime/json/base64.hpp"
 #include "runtime/network/network_keys.hpp"
 #include "runtime/process/cgroup_files.hpp"
 #include "runtime/process/files/upload_mark.hpp"
@@ -61,27 +59,6 @@ status remove_whole(const fs::path& path) {
            ? fail(errc::io_failed,
                   "cannot remove " + path.string() + ": " + code.message())
            : status{};
-}
-
-bool has_agent_login(const container_config& config) {
-  return config.options.pull_secret.empty()
-         && (!config.confinement.has_role()
-             || config.confinement.agent_registry_login());
-}
-
-/// Root reads a local image, so a link could lead to another tenant's.
-status check_local_image(const container_config& config,
-                         const fs::path& work_dir) {
-  if (!config.confinement.has_tenant() || !is_local_image(config.options.image))
-    return {};
-  const auto& paths = config.confinement.host_paths();
-  std::error_code missing;
-  auto real = fs::canonical(local_image_path(config.options.image), missing);
-  if (missing
-      || host_files{{paths.begin(), paths.end()}, work_dir}.covers(real))
-    return {};
-  return fail(errc::permission_denied,
-              "its image leads out of the task policy's host paths");
 }
 
 /// Why the agent can never join the cluster network; empty if it may.
@@ -151,33 +128,7 @@ public:
   }
 
   launch_spec puller(const container_start& what) const override {
-    const auto& settings = planner_.settings();
-    const auto& options = what.config->options;
-    launch_spec spec;
-    spec.sandbox = directory_of(what.container);
-    spec.shell = false;
-    spec.command = fetcher_.program;
-    spec.arguments = pull_plan_arguments(
-      {work_dir_, what.container.text(),
-       options.image + (options.image_digest.empty() ? "" : "@")
-         + options.image_digest,
-       options.always_pulls, planner_.is_insecure(options.image),
-       settings.image_cache_bytes,
-       static_cast<uint64_t>(settings.pull_timeout.count()),
-       what.config->confinement.role(), has_agent_login(*what.config),
-       options.resolves_tag});
-    spec.arguments.emplace_back(stacks_layers_argument);
-    spec.environment = fetcher_.environment;
-    // Without this, skopeo would use the logins of the agent's user.
-    spec.environment.emplace_back("HOME", spec.sandbox);
-    spec.environment.emplace_back("REGISTRY_AUTH_FILE",
-                                  settings.registry_auth_file.empty()
-                                      || !has_agent_login(*what.config)
-                                    ? (spec.sandbox / "auth.json").string()
-                                    : settings.registry_auth_file);
-    if (const auto* login = pull_secret_contents(what))
-      spec.environment.emplace_back(pull_login_variable, to_base64(*login));
-    return spec;
+    return puller_spec(what, planner_, fetcher_, work_dir_);
   }
 
   void resize(const container_id& container,
@@ -242,12 +193,7 @@ public:
                        what.config->confinement.root_id());
     const auto& key = what.container.text();
     const auto& options = what.config->options;
-    // An earlier look-up could have missed the push that this launch is for.
-    std::error_code is_new;
-    auto launched
-      = options.resolves_tag
-          ? fs::last_write_time(directory_of(what.container), is_new)
-          : fs::file_time_type{};
+    auto launched = first_provisioned_at(what, work_dir_);
     if (auto code = make_directories(directory_of(what.container), 0700))
       return fail(errc::io_failed,
                   "cannot make the container's directory: " + code.message());
@@ -260,17 +206,7 @@ public:
       return provisioned_container{};
     if (auto err = check_local_image(*what.config, work_dir_))
       return err;
-    const image_cache own_images{work_dir_, what.config->confinement.role(),
-                                 has_agent_login(*what.config)};
-    std::error_code ignored;
-    auto name = options.image_digest.empty()
-                  ? image_cache::name_of(options.image)
-                  : image_cache::name_of_digest(options.image_digest);
-    if (!fs::exists(images_.lease_of(key), ignored)
-        && (options.resolves_tag
-              ? is_new
-                  || !own_images.lease_resolved(options.image, key, launched)
-              : options.always_pulls || !own_images.lease(name, key)))
+    if (!lease_image(what, work_dir_, launched))
       return provisioned_container{true};
     auto image = read_image_defaults(images_.lease_of(key));
     if (!image)
