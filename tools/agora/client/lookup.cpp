@@ -177,6 +177,12 @@ result<session::AgentSummary> find_agent(cluster_client& cluster,
   for (const auto& agent : agents)
     ids.push_back(agent.info().id().value());
   auto found = find_id(text, ids, "agent");
+  auto is_on_host = [&](const session::AgentSummary& agent) {
+    return agent.info().hostname() == text && agent.state() != "gone";
+  };
+  if (!found && code_of(found.error()) == errc::not_found
+      && std::ranges::count_if(agents, is_on_host) == 1)
+    return *std::ranges::find_if(agents, is_on_host);
   if (!found)
     return found.error();
   return agents[static_cast<int>(*found)];

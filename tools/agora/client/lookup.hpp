@@ -37,7 +37,8 @@ result<session::StateList> framework_state(cluster_client& cluster,
                                            const v1::FrameworkID& framework,
                                            session::ListState list);
 
-/// An agent, by its id or the beginning or end of it. Fails likewise.
+/// An agent, by its id, the beginning or end of it, or a host that has no other.
+/// Fails likewise.
 result<session::AgentSummary> find_agent(cluster_client& cluster,
                                          const std::string& text);
 
