@@ -4,6 +4,8 @@
 
 tests/docker compares them with Docker. These are the cases that it lacks.
 """
+import images
+import internet
 from host import REGISTRY
 from peers import wait
 from projects import LOOP, ProjectTest
@@ -72,6 +74,21 @@ class RulesTest(ProjectTest):
                          "two\none\nimage")
         self.enter("inner", db={"volumes": ["./renamed:/data"]})
         self.assertIn("an empty bind", self.up("--remove-orphans", 1))
+
+    def test_an_images_volume_outlasts_failed_pulls(self):
+        self.enter("typo", app={"image": f"{REGISTRY}/store"})
+        self.up()
+        self.inside("echo kept >/store/row")
+        self.enter("typo", app={"image": f"{REGISTRY}/late"})
+        for _ in range(2):
+            self.up(status=1)
+            self.assertEqual(self.inside("cat /store/row"), "kept")
+        internet.publish_image(self.site, "late", [images.entry("late")],
+                               Cmd=["sh", "-c", LOOP], Volumes={"/store": {}})
+        self.await_inside("ls /late; cat /store/row", "/late\nkept")
+        self.assertNotIn("restarts", self.up())
+        self.enter("typo", app={})
+        self.assertIn("its new image has no VOLUME /store", self.up())
 
     def test_an_images_volume_goes_where_its_service_may_run(self):
         self.enter("placed", **{name: {

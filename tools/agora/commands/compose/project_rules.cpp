@@ -59,8 +59,21 @@ bool is_inspected(const deployed_project& project, const site_object& app) {
   const auto* old = project.find("app", app.id);
   return old != nullptr && !project.settings.pull
          && !old->fields["labels"][image_volumes_label].is_null()
+         && old->fields["labels"][unknown_image_label].is_null()
          && old->fields["container"]["docker"]["image"].text()
               == app.fields["image"].text();
+}
+
+void take_volumes(deployed_project& project, const std::string& id,
+                  std::set<std::string> paths) {
+  auto& known = project.options.image_volumes[id];
+  for (const auto& path : known)
+    if (!paths.contains(path))
+      print_site_messages("warning: ",
+                          {id + ": its new image has no VOLUME " + path
+                           + ", so it sees that data only if its `volumes` "
+                             "mount it; `agora volumes` lists it"});
+  known = std::move(paths);
 }
 
 } // namespace
@@ -132,8 +145,7 @@ std::set<std::string> inspect_images(deployed_project& project,
                            + " are not known: " + text_of(run.error())});
     for (const auto& id : apps[image])
       if (run)
-        project.options.image_volumes[id]
-          = paths_in((*run)["outputs"]["VOLUMES"]);
+        take_volumes(project, id, paths_in((*run)["outputs"]["VOLUMES"]));
       else
         unknown.insert(id);
   }

@@ -11,6 +11,10 @@ namespace agora::compose {
 /// On an app: its image's VOLUMEs as a JSON list, once they are known.
 inline constexpr const char* image_volumes_label = "compose.imageVolumes";
 
+/// On an app: its image, if that could not be pulled. The list above is then
+/// that of the image before, or the next `up` would unmount those volumes.
+inline constexpr const char* unknown_image_label = "compose.unknownImage";
+
 /// Sets `docker_rules` in the project's options: as `wanted`, or else as its
 /// deployed services have it. A new project gets them if the cluster knows
 /// them. Also fills in the VOLUMEs of the deployed images.

@@ -135,6 +135,23 @@ struct project_starter {
                     "registry.example/team or localhost:5000");
   }
 
+  void mark_image(const site_object& service, const site_object* old,
+                  json_value& labels) const {
+    const auto& known = project.options.image_volumes;
+    if (!known.contains(service.id))
+      return;
+    labels.set(image_volumes_label,
+               to_json(to_json_array(known.at(service.id))));
+    const auto& image = images.contains(service.id)
+                          ? images.at(service.id)
+                          : service.fields["image"].text();
+    // It stays as long as the image does, since its removal would be a restart.
+    if (uninspected.contains(service.id)
+        || (old != nullptr
+            && old->fields["labels"][unknown_image_label].text() == image))
+      labels.set(unknown_image_label, image);
+  }
+
   void mark(site_object& service) const {
     json_value labels = service.fields["labels"].members();
     labels.set(project_label, project.name);
@@ -150,11 +167,8 @@ struct project_starter {
         labels.set(key, uploaded.times.at(id));
       else if (old != nullptr && !old->fields["labels"][key].is_null())
         labels.set(key, old->fields["labels"][key]);
-    const auto& known = project.options.image_volumes;
-    if (project.options.docker_rules && known.contains(service.id)
-        && !uninspected.contains(service.id))
-      labels.set(image_volumes_label,
-                 to_json(to_json_array(known.at(service.id))));
+    if (project.options.docker_rules)
+      mark_image(service, old, labels);
     if (old != nullptr)
       if (auto count = leading_number<uint32_t>(
                          old->fields["labels"][renewals_label].text())
