@@ -118,8 +118,9 @@ class ReleasesTest(ContainerTest):
         volumes = {"/data": "1MiB"}
         self.release(volumes=volumes)
         before = self.marathon("GET", "/v2/apps/web")["app"]["tasks"]
-        self.assertIn(f"cannot pull image {self.address}/wbe", self.release(
-            volumes=volumes, image=f"{self.address}/wbe", code=1))
+        self.assertRegex(
+            self.release(volumes=volumes, image=f"{self.address}/wbe", code=1),
+            "cannot pull image .*/wbe: .* The old version still serves")
         self.release("--force", volumes=volumes)
         self.assertEqual(
             [task["id"] for task in before],

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/verdict_judge.hpp"
 
+#include "actors/frameworks/service/deployment/crash_watch.hpp"
 #include "runtime/contract/codes.hpp"
 
 #include <algorithm>
@@ -73,6 +74,10 @@ verdict verdict_judge::decide(const service_entry& service,
   if (health.is == is::crashing && service.failure.at() < since
       && health.code != codes::not_restarted)
     return {pending, codes::crashed_before, said};
+  if (health.is == is::crashing && old_version_serves(service)
+      && cause_of(service.failure).step() == v1::TaskCause::PULL)
+    said += ". The old version still serves; correct the release, or roll it "
+            "back.";
   // Many programs exit until their database is up.
   if (health.is == is::crashing)
     return {lock == nullptr || health_.needs_change(service) ? failed : pending,

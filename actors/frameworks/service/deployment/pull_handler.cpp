@@ -167,6 +167,12 @@ void pull_handler::take_result(const v1::ImagePull& result) {
             result.image_digest());
 }
 
+bool is_kept_for_pull(const service_entry& service) {
+  return std::ranges::any_of(service.instances, [](const auto& entry) {
+    return entry.second.next_images.is_awaited;
+  });
+}
+
 std::string explain_pull(const service_entry& service) {
   for (const auto& [id, one] : service.instances)
     if (const auto& progress = one.next_images;

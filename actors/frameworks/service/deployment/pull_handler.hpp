@@ -38,6 +38,8 @@ private:
   uint64_t last_request_ = 0;
 };
 
+bool is_kept_for_pull(const service_entry& service);
+
 /// Empty unless an instance is kept for a pull that runs.
 std::string explain_pull(const service_entry& service);
 

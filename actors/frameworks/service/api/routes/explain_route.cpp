@@ -390,6 +390,11 @@ http_response explain_service(api_call& call) {
     lines.emplace_back(counted(count, "instance") + ": " + reason + ".");
   if (auto pull = explain_pull(*service); !pull.empty())
     lines.emplace_back("The new version is " + pull + ".");
+  else if (is_kept_for_pull(*service))
+    lines.emplace_back("The old instance runs until the new image is pulled. "
+                       "Nothing replaces it if it ends, so correct the release "
+                       "or run `agora app rollback "
+                       + service->id + "`.");
   else if (spec != nullptr && plan.outdated > stopping)
     lines.emplace_back(
       counted(plan.outdated - stopping, "old instance")

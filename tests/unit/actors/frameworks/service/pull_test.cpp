@@ -70,6 +70,7 @@ TEST_F(SuccessorPullTest, AFailureCountsAndIsRepeatedAfterTheBackoff) {
   for (int i = 0; i < 3; ++i) {
     answer(call, v1::ImagePull::FAILED, "no such tag");
     EXPECT_FALSE(asked());
+    EXPECT_THAT(explanation_of("/db"), HasSubstr("agora app rollback /db"));
     pass(5000);
     auto next = asked().value_or(call);
     EXPECT_NE(std::exchange(call, next).request(), next.request());
