@@ -120,7 +120,11 @@ class ReleasesTest(ContainerTest):
         before = self.marathon("GET", "/v2/apps/web")["app"]["tasks"]
         self.assertRegex(
             self.release(volumes=volumes, image=f"{self.address}/wbe", code=1),
-            "cannot pull image .*/wbe: .* The old version still serves")
+            "agora app rollback /web.*\n.*cannot pull image .*/wbe")
+        running, = self.marathon("GET", "/v2/deployments")
+        verdict = self.marathon(
+            "GET", f"/agora/deployments/{running['id']}")["verdict"]
+        self.assertIn("The old version still serves", verdict["message"])
         self.release("--force", volumes=volumes)
         self.assertEqual(
             [task["id"] for task in before],
