@@ -7,6 +7,8 @@
 #include "tools/agora/commands/compose/shim_job.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
 
+#include <spdlog/fmt/fmt.h>
+
 #include <algorithm>
 
 namespace agora::compose {
@@ -69,10 +71,11 @@ void take_volumes(deployed_project& project, const std::string& id,
   auto& known = project.options.image_volumes[id];
   for (const auto& path : known)
     if (!paths.contains(path))
-      print_site_messages("warning: ",
-                          {id + ": its new image has no VOLUME " + path
-                           + ", so it sees that data only if its `volumes` "
-                             "mount it; `agora volumes` lists it"});
+      print_site_messages(
+        "warning: ",
+        {fmt::format("{}: its new image has no VOLUME {}, so it sees that data "
+                     "only if its `volumes` mount it; `agora volumes` lists it",
+                     id, path)});
   known = std::move(paths);
 }
 
