@@ -8,11 +8,6 @@ agora_library(actors/mesos_protocol ACTORS
   DEPENDS agora::operator_proto agora::runtime_http_server agora::runtime_json
           agora::runtime_metrics agora::storage_cluster)
 
-agora_library(actors/doctor_reading
-  SOURCES notify/doctor_reading.cpp
-  DEPENDS agora::actors_doctor agora::actors_notify)
-target_compile_options(agora_actors_doctor_reading PRIVATE ${AGORA_COLD_CODE})
-
 agora_library(actors/mesos_api ACTORS
   SOURCES agent/agent_api.cpp agent/agent_files.cpp agent/container_api.cpp
           agent/cache_probe.cpp agent/agent_logs.cpp
@@ -22,16 +17,8 @@ agora_library(actors/mesos_api ACTORS
           master/master_api.cpp master/master_reader.cpp
           master/operator_changes.cpp master/operator_reads.cpp
           master/scheduler_api.cpp node/call_stream.cpp node/logging_switch.cpp
-          node/node_api.cpp node/node_client.cpp web/destinations.cpp
-          web/forwarder.cpp web/summaries.cpp web/task_summaries.cpp web/demand_summaries.cpp
-          web/drill_route.cpp web/secret_summaries.cpp
-          web/sso_api.cpp web/usage_history.cpp web/web_api.cpp
-          web/history_route.cpp web/scheduler_access.cpp notify/notifier.cpp
-          notify/doctor_source.cpp
+          node/node_api.cpp node/node_client.cpp
   DEPENDS agora::actors_agent_sandbox agora::actors_mesos_protocol
-          agora::actors_doctor_reading agora::actors_scheduler_survey
-          agora::runtime_pattern
-          agora::runtime_messaging agora::runtime_oidc agora::runtime_zookeeper
-          agora::runtime_history_report agora::volume_proto
-          agora::runtime_isolation agora::service_proto agora::storage_log)
+          agora::actors_doctor agora::runtime_pattern agora::runtime_messaging
+          agora::runtime_zookeeper agora::runtime_isolation agora::storage_log)
 target_compile_options(agora_actors_mesos_api PRIVATE ${AGORA_COLD_CODE})

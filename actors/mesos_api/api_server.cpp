@@ -5,9 +5,6 @@
 #include "actors/mesos_api/agent/agent_api.hpp"
 #include "actors/mesos_api/master/leader_announcer.hpp"
 #include "actors/mesos_api/master/master_api.hpp"
-#include "actors/mesos_api/notify/notifier.hpp"
-#include "actors/mesos_api/web/sso_api.hpp"
-#include "actors/mesos_api/web/web_api.hpp"
 #include "runtime/validation/mesos_rules.hpp"
 
 #include <arpa/inet.h>
@@ -20,7 +17,7 @@ namespace {
 
 /// They end in reverse order: the server wakes workers that wait for a client.
 struct running_api {
-  std::jthread notifier;
+  std::shared_ptr<void> extension;
   std::unique_ptr<leader_announcer> announcer;
   std::unique_ptr<node_api> api;
   router routes;
@@ -28,15 +25,8 @@ struct running_api {
 };
 
 result<api_server> start_api(api_options& options,
-                             std::unique_ptr<node_api> api,
-                             const master_handles* master = nullptr,
-                             std::unique_ptr<leader_announcer> announcer = {}) {
-  auto running = std::make_shared<running_api>();
-  running->announcer = std::move(announcer);
-  running->api = std::move(api);
+                             const std::shared_ptr<running_api>& running) {
   running->api->add_routes(running->routes);
-  if (master != nullptr)
-    add_web_api(running->routes, *master, options.web_ui);
   http_server_options limits;
   limits.connections = options.connections;
   // A reconciliation of 100,000 tasks comes at once.
@@ -44,7 +34,7 @@ result<api_server> start_api(api_options& options,
   limits.streamed_type = recordio_type;
   limits.any_host = options.is_public;
   limits.guard = options.guard;
-  limits.login_prefix = master != nullptr ? "/agora/sso/" : "";
+  limits.login_prefix = options.extend ? "/agora/sso/" : "";
   limits.host_names = {options.address.host};
   // Clients take the end of their connection for calls as the loss of the
   // master.
@@ -55,9 +45,6 @@ result<api_server> start_api(api_options& options,
   if (!server)
     return std::move(server.error());
   running->server = std::move(*server);
-  if (master != nullptr)
-    running->notifier
-      = notify::start_notifier(*master, options.guard != nullptr);
   return api_server{running};
 }
 
@@ -72,24 +59,26 @@ result<api_server> serve_master(api_options options, caf::actor_system& system,
                                 const master_actor& master,
                                 const log_replica_actor& log,
                                 v1::MasterInfo info) {
-  master_handles node{&system, master, log,
-                      std::make_shared<sso_api>(options.leader)};
-  std::unique_ptr<leader_announcer> announcer;
+  master_handles node{&system, master, log};
+  auto running = std::make_shared<running_api>();
   if (options.zookeeper)
-    announcer
+    running->announcer
       = std::make_unique<leader_announcer>(node, options.zookeeper, info);
-  node.announcer = announcer.get();
-  return start_api(
-    options,
-    std::make_unique<master_api>(facts_of(options), node, std::move(info)),
-    &node, std::move(announcer));
+  node.announcer = running->announcer.get();
+  if (options.extend)
+    running->extension = options.extend(running->routes, node);
+  running->api
+    = std::make_unique<master_api>(facts_of(options), node, std::move(info));
+  return start_api(options, running);
 }
 
 result<api_server> serve_agent(api_options options, caf::actor_system& system,
                                const agent_actor& agent,
                                const std::filesystem::path& work_dir) {
-  return start_api(options, std::make_unique<agent_api>(
-                              facts_of(options), system, agent, work_dir));
+  auto running = std::make_shared<running_api>();
+  running->api
+    = std::make_unique<agent_api>(facts_of(options), system, agent, work_dir);
+  return start_api(options, running);
 }
 
 std::string numeric_address(const std::string& host) {

@@ -19,6 +19,9 @@
 
 namespace agora::mesos {
 
+class router;
+struct master_handles;
+
 /// Sends a request to the leader with this master's certificate, and calls back
 /// on any thread.
 using leader_link = std::function<void(
@@ -38,8 +41,9 @@ struct api_options {
   std::function<std::map<std::string, double>()> operator_metrics;
   /// Null without security.
   std::shared_ptr<access_guard> guard;
-  /// Of a master: the files of the web UI, by name. The texts are not copied.
-  std::map<std::string, std::string_view> web_ui;
+  /// Of a master: adds the other routes of its port. What it returns is dropped
+  /// after the server. May be null.
+  std::function<std::shared_ptr<void>(router&, master_handles&)> extend;
   /// Of a secure master.
   leader_link leader;
   /// Publishes a master while it leads; may be null.

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/mesos_api/notify/doctor_reading.hpp"
+#include "actors/notifier/doctor_reading.hpp"
 #include "runtime/json/json_codec.hpp"
 
 #include <gmock/gmock.h>

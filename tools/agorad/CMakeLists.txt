@@ -37,7 +37,7 @@ agora_program(agorad ACTORS
           agora::actors_agent_transfer agora::actors_frameworks_definition_obstacles
           agora::actors_client agora::actors_discovery
           agora::actors_frameworks_job agora::actors_frameworks_service
-          agora::actors_gateway agora::actors_master agora::actors_mesos_api
+          agora::actors_gateway agora::actors_master agora::actors_notifier
           agora::runtime_resources agora::storage_inspection
           agora::storage_store agora::storage_backup
           agora::runtime_machine_network agora::runtime_backup

@@ -9,6 +9,8 @@
 #include "actors/master/access/cluster_authority.hpp"
 #include "actors/master/master_node.hpp"
 #include "actors/replication/replica_options.hpp"
+#include "actors/notifier/notifier.hpp"
+#include "actors/web/web_api.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/messaging/tcp_gate.hpp"
 #include "runtime/node/command_line.hpp"
@@ -322,8 +324,12 @@ result<running_node> start(const master_node_settings& settings,
     return all;
   };
   declare_master_latencies();
-  http->web_ui = web_ui_files();
-  auto api = mesos::serve_master(std::move(*http), system, node->master,
+  http->extend = [&http](mesos::router& routes, mesos::master_handles& own) {
+    web::add_web_api(routes, own, *http, web_ui_files());
+    return std::make_shared<std::jthread>(
+      notify::start_notifier(own, http->guard != nullptr));
+  };
+  auto api = mesos::serve_master(*http, system, node->master,
                                  node->log, std::move(info));
   if (!api)
     return api.error();

@@ -8,7 +8,6 @@
 #include "actors/mesos_api/master/operator_reads.hpp"
 #include "actors/mesos_api/master/scheduler_api.hpp"
 #include "actors/mesos_api/protocol/legacy_json.hpp"
-#include "actors/mesos_api/web/sso_api.hpp"
 #include "runtime/validation/framework_roles.hpp"
 
 #include <algorithm>
@@ -145,7 +144,8 @@ result<metric_values> master_api::metrics() {
   if (node_.announcer != nullptr)
     values["master/zookeeper_published"]
       = node_.announcer->state().is_published ? 1 : 0;
-  node_.sso->add_metrics(values);
+  if (node_.add_metrics)
+    node_.add_metrics(values);
   add_system_metrics(values);
   values["system/disk_used_ratio"] = doctor::node_probe::fullest_disk();
   return values;

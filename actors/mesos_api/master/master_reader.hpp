@@ -8,14 +8,14 @@
 namespace agora::mesos {
 
 class leader_announcer;
-class sso_api;
 
 /// The actors of a master that its HTTP API talks to.
 struct master_handles {
   caf::actor_system* system = nullptr;
   master_actor master;
   log_replica_actor log;
-  std::shared_ptr<sso_api> sso;
+  /// Adds the metrics of the other routes on its port. May be null.
+  std::function<void(std::map<std::string, double>&)> add_metrics = {};
   /// Null without --zookeeper. It outlives all requests.
   const leader_announcer* announcer = nullptr;
 };

@@ -2,13 +2,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/mesos_api/master/master_reader.hpp"
+#include "actors/web/master_routes.hpp"
 
 #include <deque>
 #include <mutex>
 #include <thread>
 
-namespace agora::mesos {
+namespace agora::web {
 
 /// The cluster's total and allocated resources over the last hour, as this
 /// master has applied them. Sampling begins with the first read, so a cluster
@@ -34,4 +34,4 @@ private:
   std::jthread sampler_;
 };
 
-} // namespace agora::mesos
+} // namespace agora::web

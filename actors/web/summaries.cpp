@@ -1,9 +1,9 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/mesos_api/web/summaries.hpp"
+#include "actors/web/summaries.hpp"
 
-#include "actors/mesos_api/protocol/legacy_json.hpp"
-#include "actors/mesos_api/web/destinations.hpp"
+#include "actors/web/master_routes.hpp"
+#include "actors/web/destinations.hpp"
 #include "runtime/resources/tag_codec.hpp"
 #include "runtime/validation/policy_fields.hpp"
 
@@ -11,7 +11,7 @@
 
 #include <map>
 
-namespace agora::mesos {
+namespace agora::web {
 
 namespace {
 
@@ -326,4 +326,4 @@ status change_maintenance(master_reader& reader, const exchange& asked,
   return {};
 }
 
-} // namespace agora::mesos
+} // namespace agora::web

@@ -1,11 +1,11 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/mesos_api/web/scheduler_access.hpp"
+#include "actors/web/scheduler_access.hpp"
 
-#include "actors/mesos_api/web/destinations.hpp"
+#include "actors/web/destinations.hpp"
 #include "runtime/http/cluster_request.hpp"
 
-namespace agora::mesos {
+namespace agora::web {
 
 namespace {
 
@@ -62,4 +62,4 @@ doctor::scheduler_survey survey_schedulers(master_reader& reader,
           }};
 }
 
-} // namespace agora::mesos
+} // namespace agora::web

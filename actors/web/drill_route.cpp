@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/mesos_api/web/drill_route.hpp"
+#include "actors/web/drill_route.hpp"
 
 #include "runtime/contract/codes.hpp"
 #include "runtime/isolation/host_program.hpp"
@@ -12,7 +12,7 @@
 #include <mutex>
 #include <unistd.h>
 
-namespace agora::mesos {
+namespace agora::web {
 
 namespace {
 
@@ -77,4 +77,4 @@ result<std::string> drill_zones(master_reader& reader,
   return found;
 }
 
-} // namespace agora::mesos
+} // namespace agora::web

@@ -2,10 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/mesos_api/master/master_reader.hpp"
+#include "actors/web/master_routes.hpp"
 #include "actors/scheduler_survey/scheduler_survey.hpp"
 
-namespace agora::mesos {
+namespace agora::web {
 
 /// Lets a master ask the schedulers of `all`, with tickets of the reader's
 /// principal. It stops asking after 20 s. `reader` must outlive the result.
@@ -14,4 +14,4 @@ doctor::scheduler_survey survey_schedulers(master_reader& reader,
                                            bool is_secure,
                                            const std::stop_token& stop = {});
 
-} // namespace agora::mesos
+} // namespace agora::web

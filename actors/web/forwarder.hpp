@@ -2,10 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/mesos_api/protocol/exchange.hpp"
+#include "actors/web/master_routes.hpp"
 #include "runtime/http/http_proxy.hpp"
 
-namespace agora::mesos {
+namespace agora::web {
 
 /// Marks a request that a master has forwarded.
 inline constexpr const char* forwarded_header = "Agora-Forwarded";
@@ -37,4 +37,4 @@ answer forward_to(http_proxy& proxy, const exchange& asked,
 /// as long as both stay. Unlike the proxy's streams, it blocks a thread.
 answer relay_call(const exchange& asked, const proxy_destination& to);
 
-} // namespace agora::mesos
+} // namespace agora::web

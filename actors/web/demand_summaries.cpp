@@ -1,10 +1,10 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/mesos_api/protocol/legacy_json.hpp"
-#include "actors/mesos_api/web/summaries.hpp"
+#include "actors/web/master_routes.hpp"
+#include "actors/web/summaries.hpp"
 #include "runtime/base/text_file.hpp"
 
-namespace agora::mesos {
+namespace agora::web {
 
 namespace {
 
@@ -62,4 +62,4 @@ status summarize_demands(master_reader& reader, const exchange& asked,
   return {};
 }
 
-} // namespace agora::mesos
+} // namespace agora::web

@@ -1,13 +1,13 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/mesos_api/protocol/legacy_json.hpp"
-#include "actors/mesos_api/web/summaries.hpp"
+#include "actors/web/master_routes.hpp"
+#include "actors/web/summaries.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/contract/markers.hpp"
 #include "runtime/contract/task_names.hpp"
 #include "runtime/validation/task_states.hpp"
 
-namespace agora::mesos {
+namespace agora::web {
 
 namespace {
 
@@ -221,4 +221,4 @@ status summarize_tasks(master_reader& reader, const exchange& asked,
   return {};
 }
 
-} // namespace agora::mesos
+} // namespace agora::web

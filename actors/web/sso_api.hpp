@@ -4,26 +4,26 @@
 
 #include "actors/mesos_api/api_server.hpp"
 #include "actors/mesos_api/node/node_metrics.hpp"
-#include "actors/mesos_api/protocol/router.hpp"
+#include "actors/web/master_routes.hpp"
 #include "runtime/oidc/provider_client.hpp"
 
 #include <atomic>
 
-namespace agora::mesos {
+namespace agora::web {
 
 /// The routes below /agora/sso, which need no token. The master talks to the
 /// provider, so clients need neither the client secret nor CORS. It keeps
 /// nothing between the steps of a login, so each may go to another master.
 class sso_api {
 public:
-  explicit sso_api(leader_link leader) : leader_(std::move(leader)) {
+  explicit sso_api(mesos::leader_link leader) : leader_(std::move(leader)) {
     // nop
   }
 
   /// This object must outlive `routes`.
   void add_routes(router& routes);
 
-  void add_metrics(metric_values& values) const;
+  void add_metrics(mesos::metric_values& values) const;
 
 private:
   /// Of one address within `rate_window`. Further addresses share one count.
@@ -47,7 +47,7 @@ private:
   result<json_value> log_in(oidc::provider_client& client,
                             const json_value& body, const exchange& asked);
 
-  leader_link leader_;
+  mesos::leader_link leader_;
   std::mutex mutex_;
   std::shared_ptr<oidc::provider_client> provider_;
   std::map<std::string, int> requests_;
@@ -57,4 +57,4 @@ private:
   std::atomic<uint64_t> failed_ = 0;
 };
 
-} // namespace agora::mesos
+} // namespace agora::web

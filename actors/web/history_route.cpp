@@ -1,13 +1,13 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/mesos_api/web/history_route.hpp"
+#include "actors/web/history_route.hpp"
 
 #include "runtime/base/wall_clock.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/history_report/csv.hpp"
 #include "runtime/history_report/report.hpp"
 
-namespace agora::mesos {
+namespace agora::web {
 
 namespace {
 
@@ -63,4 +63,4 @@ answer serve_history(master_reader& reader, const exchange& asked) {
                                        (*report)["rows"].items())};
 }
 
-} // namespace agora::mesos
+} // namespace agora::web

@@ -1,9 +1,9 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/mesos_api/notify/notifier.hpp"
+#include "actors/notifier/notifier.hpp"
 
-#include "actors/mesos_api/notify/doctor_source.hpp"
-#include "actors/mesos_api/web/destinations.hpp"
+#include "actors/notifier/doctor_source.hpp"
+#include "actors/web/destinations.hpp"
 #include "actors/notify/message_planner.hpp"
 #include "actors/notify/requests.hpp"
 #include "runtime/base/logfmt.hpp"
@@ -55,9 +55,9 @@ source_id source_of(const FrameworkSummary& framework) {
   if (auto base = name.substr(0, name.rfind("-jobs"));
       framework.key() == job_framework_key(base) && name.ends_with("-jobs"))
     return {"", base};
-  if (mesos::serves_apps(framework) && !framework.has_lineage())
+  if (web::serves_apps(framework) && !framework.has_lineage())
     return {"", name};
-  return {mesos::role_of(framework), name.substr(0, name.rfind("._jobs"))};
+  return {web::role_of(framework), name.substr(0, name.rfind("._jobs"))};
 }
 
 /// The run behind an event, and where to ask about it.
@@ -363,7 +363,7 @@ struct notifier {
     std::map<std::string, source_id> owners;
     for (const auto& one : all->frameworks()) {
       const auto& id = owners[one.info().id().value()] = source_of(one);
-      if (mesos::serves_apps(one)
+      if (web::serves_apps(one)
           && sources.try_emplace(id, std::move(before[id])).second) {
         sources.at(id).url = calls.url_of(one);
         poll(id, scheduler_interval_ns, &remote_calls::read_scheduler, calls,

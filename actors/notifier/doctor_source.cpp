@@ -1,12 +1,12 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/mesos_api/notify/doctor_source.hpp"
+#include "actors/notifier/doctor_source.hpp"
 
 #include "actors/doctor/survey.hpp"
-#include "actors/mesos_api/notify/doctor_reading.hpp"
-#include "actors/mesos_api/web/destinations.hpp"
-#include "actors/mesos_api/web/drill_route.hpp"
-#include "actors/mesos_api/web/scheduler_access.hpp"
+#include "actors/notifier/doctor_reading.hpp"
+#include "actors/web/destinations.hpp"
+#include "actors/web/drill_route.hpp"
+#include "actors/web/scheduler_access.hpp"
 #include "runtime/base/wall_clock.hpp"
 #include "runtime/json/json_codec.hpp"
 
@@ -47,7 +47,7 @@ drill_all_zones(mesos::master_reader& leader,
       if (after.empty())
         break;
     }
-  auto said = mesos::drill_zones(leader, to_json(pages));
+  auto said = web::drill_zones(leader, to_json(pages));
   doctor::Diagnosis found;
   if (!said || from_json(*said, found))
     return std::nullopt;
@@ -68,11 +68,11 @@ reading doctor_source::read(mesos::master_reader& leader, bool is_secure,
     return {now_ns()};
   auto out = reading_of(*seen, 0);
   const auto& all = seen->frameworks();
-  auto schedulers = mesos::survey_schedulers(leader, all, is_secure, stop);
+  auto schedulers = web::survey_schedulers(leader, all, is_secure, stop);
   auto reachable
     = schedulers.examine(all, [&](const auto& framework, const auto& found) {
         add_scheduler_findings(
-          framework.has_lineage() ? mesos::role_of(framework) : "", found, out);
+          framework.has_lineage() ? web::role_of(framework) : "", found, out);
       });
   if (!has_several_zones(seen->agents())) {
     zones_.emplace();

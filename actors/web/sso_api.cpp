@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/mesos_api/web/sso_api.hpp"
+#include "actors/web/sso_api.hpp"
 
 #include "actors/mesos_api/node/node_client.hpp"
 #include "runtime/base/utf8.hpp"
@@ -12,7 +12,7 @@
 #include <algorithm>
 #include <future>
 
-namespace agora::mesos {
+namespace agora::web {
 
 namespace {
 
@@ -129,7 +129,7 @@ void sso_api::add_routes(router& routes) {
   add("POST", "agora/sso/login", std::bind_front(&sso_api::log_in, this));
 }
 
-void sso_api::add_metrics(metric_values& values) const {
+void sso_api::add_metrics(mesos::metric_values& values) const {
   values["master/logins_succeeded"] = static_cast<double>(succeeded_);
   values["master/logins_refused"] = static_cast<double>(refused_);
   values["master/logins_failed"] = static_cast<double>(failed_);
@@ -250,4 +250,4 @@ result<json_value> sso_api::log_in(oidc::provider_client& client,
                                 {"tokens", std::move(tokens)}}};
 }
 
-} // namespace agora::mesos
+} // namespace agora::web

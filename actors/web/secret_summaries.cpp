@@ -1,9 +1,9 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/mesos_api/web/summaries.hpp"
+#include "actors/web/summaries.hpp"
 #include "runtime/contract/changed_secrets.hpp"
 
-namespace agora::mesos {
+namespace agora::web {
 
 status summarize_changed_secrets(master_reader& reader, const exchange& asked,
                                  json_stream& out) {
@@ -28,4 +28,4 @@ status summarize_changed_secrets(master_reader& reader, const exchange& asked,
   return {};
 }
 
-} // namespace agora::mesos
+} // namespace agora::web

@@ -1,12 +1,12 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/mesos_api/web/forwarder.hpp"
+#include "actors/web/forwarder.hpp"
 
 #include "runtime/base/words.hpp"
 #include "runtime/http/cluster_request.hpp"
 #include "runtime/json/json_value.hpp"
 
-namespace agora::mesos {
+namespace agora::web {
 
 namespace {
 
@@ -120,4 +120,4 @@ answer relay_call(const exchange& asked, const proxy_destination& to) {
   return has_begun ? answered() : sanitized(to.origin, std::move(got));
 }
 
-} // namespace agora::mesos
+} // namespace agora::web

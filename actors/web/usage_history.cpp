@@ -1,14 +1,14 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/mesos_api/web/usage_history.hpp"
+#include "actors/web/usage_history.hpp"
 
-#include "actors/mesos_api/protocol/legacy_json.hpp"
-#include "actors/mesos_api/web/summaries.hpp"
+#include "actors/web/master_routes.hpp"
+#include "actors/web/summaries.hpp"
 #include "runtime/base/stoppable_sleep.hpp"
 #include "runtime/base/wall_clock.hpp"
 #include "runtime/base/words.hpp"
 
-namespace agora::mesos {
+namespace agora::web {
 
 namespace {
 
@@ -48,4 +48,4 @@ void usage_history::sample() {
     samples_.pop_front();
 }
 
-} // namespace agora::mesos
+} // namespace agora::web

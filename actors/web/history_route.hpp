@@ -2,12 +2,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/mesos_api/master/master_reader.hpp"
-#include "actors/mesos_api/protocol/exchange.hpp"
+#include "actors/web/master_routes.hpp"
 
-namespace agora::mesos {
+namespace agora::web {
 
 /// /agora/history, and its tasks, agents and usage: one page, as JSON or CSV.
 answer serve_history(master_reader& reader, const exchange& asked);
 
-} // namespace agora::mesos
+} // namespace agora::web

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/mesos_api/web/destinations.hpp"
+#include "actors/web/destinations.hpp"
 
 #include "runtime/base/words.hpp"
 #include "runtime/contract/markers.hpp"
@@ -9,7 +9,7 @@
 #include "runtime/messaging/address.hpp"
 #include "runtime/validation/framework_roles.hpp"
 
-namespace agora::mesos {
+namespace agora::web {
 
 namespace {
 
@@ -193,4 +193,4 @@ result<proxy_destination> leader_destination(const master_handles& node,
   return fail(errc::unreachable, "No leader elected");
 }
 
-} // namespace agora::mesos
+} // namespace agora::web

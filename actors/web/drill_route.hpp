@@ -2,10 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/mesos_api/master/master_reader.hpp"
-#include "actors/mesos_api/protocol/exchange.hpp"
+#include "actors/web/master_routes.hpp"
 
-namespace agora::mesos {
+namespace agora::web {
 
 /// The doctor's findings on zones, as JSON, for the workloads that the client
 /// has read from the schedulers. The admin tool plans in a process of its own,
@@ -13,4 +12,4 @@ namespace agora::mesos {
 result<std::string> drill_zones(master_reader& reader,
                                 const std::string& workloads);
 
-} // namespace agora::mesos
+} // namespace agora::web

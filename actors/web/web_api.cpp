@@ -1,16 +1,16 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/mesos_api/web/web_api.hpp"
+#include "actors/web/web_api.hpp"
 
 #include "actors/doctor/checks.hpp"
 #include "actors/doctor/survey.hpp"
-#include "actors/mesos_api/web/destinations.hpp"
-#include "actors/mesos_api/web/drill_route.hpp"
-#include "actors/mesos_api/web/history_route.hpp"
-#include "actors/mesos_api/web/scheduler_access.hpp"
-#include "actors/mesos_api/web/sso_api.hpp"
-#include "actors/mesos_api/web/summaries.hpp"
-#include "actors/mesos_api/web/usage_history.hpp"
+#include "actors/web/destinations.hpp"
+#include "actors/web/drill_route.hpp"
+#include "actors/web/history_route.hpp"
+#include "actors/web/scheduler_access.hpp"
+#include "actors/web/sso_api.hpp"
+#include "actors/web/summaries.hpp"
+#include "actors/web/usage_history.hpp"
 #include "actors/notify/requests.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/http/request_authentication.hpp"
@@ -18,7 +18,7 @@
 
 #include "agora/network/requests.pb.h"
 
-namespace agora::mesos {
+namespace agora::web {
 
 namespace {
 
@@ -182,7 +182,8 @@ struct leader_routes {
 
 } // namespace
 
-void add_web_api(router& routes, const master_handles& node,
+void add_web_api(router& routes, master_handles& node,
+ const mesos::api_options& options,
                  const std::map<std::string, std::string_view>& files) {
   // The page has the login, and no data.
   routes.add("ui", permission::none, lane::direct,
@@ -195,7 +196,9 @@ void add_web_api(router& routes, const master_handles& node,
              });
   routes.add("agora/exec", permission::operate, lane::attached,
              std::bind_front(relay_exec, node), "POST");
-  node.sso->add_routes(routes);
+  auto sso = std::make_shared<sso_api>(options.leader);
+  sso->add_routes(routes);
+  node.add_metrics = std::bind_front(&sso_api::add_metrics, sso);
   const leader_routes leader{routes, node};
   auto add_read = [&](const char* path, lane where, auto write) {
     leader.add(path, "GET", permission::view, where,
@@ -235,4 +238,4 @@ void add_web_api(router& routes, const master_handles& node,
              leader.forwarded(agent_destination));
 }
 
-} // namespace agora::mesos
+} // namespace agora::web

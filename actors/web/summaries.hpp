@@ -2,15 +2,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/mesos_api/master/master_reader.hpp"
-#include "actors/mesos_api/protocol/exchange.hpp"
+#include "actors/web/master_routes.hpp"
 #include "runtime/json/json_stream.hpp"
 
 // The answers below /agora; see docs/reference/web-ui-api.md. Each writes the
 // members of one JSON object. They block, and the master hides what the client
 // may not see.
 
-namespace agora::mesos {
+namespace agora::web {
 
 status summarize_status(master_reader& reader, const exchange& asked,
                         json_stream& out);
@@ -41,4 +40,4 @@ status change_maintenance(master_reader& reader, const exchange& asked,
 void write_scalars(json_stream& out, const char* key,
                    const wire_resources& list);
 
-} // namespace agora::mesos
+} // namespace agora::web

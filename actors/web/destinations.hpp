@@ -2,13 +2,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/mesos_api/master/master_reader.hpp"
-#include "actors/mesos_api/web/forwarder.hpp"
+#include "actors/web/master_routes.hpp"
+#include "actors/web/forwarder.hpp"
 
 // Where a master forwards to, and with which credential. A client names an id,
 // never an address. Its token goes to masters only; all others get a ticket.
 
-namespace agora::mesos {
+namespace agora::web {
 
 /// The role that access to the framework goes by; empty for the cluster.
 std::string role_of(const session::FrameworkSummary& framework);
@@ -44,4 +44,4 @@ result<proxy_destination> leader_destination(const master_handles& node,
 result<std::string> ticket_for(master_reader& reader,
                                const session::FrameworkSummary& framework);
 
-} // namespace agora::mesos
+} // namespace agora::web

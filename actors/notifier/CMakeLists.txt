@@ -1,0 +1,13 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+agora_library(actors/doctor_reading
+  SOURCES doctor_reading.cpp
+  DEPENDS agora::actors_doctor agora::actors_notify)
+
+agora_library(actors/notifier ACTORS
+  SOURCES doctor_source.cpp notifier.cpp
+  DEPENDS agora::actors_doctor_reading agora::actors_web)
+
+foreach(cold agora_actors_doctor_reading agora_actors_notifier)
+  target_compile_options(${cold} PRIVATE ${AGORA_COLD_CODE})
+endforeach()
